@@ -11,6 +11,7 @@ fn git(arguments: &[&str]) -> Option<String> {
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
     let mut version = env!("CARGO_PKG_VERSION").to_owned();
+
     // an unpacked package may be inside another repository
     let is_own = git(&["ls-files", "--error-unmatch", "build.rs"]).is_some();
     if let Some(commit) = is_own.then(|| git(&["rev-parse", "--short=10", "HEAD"])).flatten() {
@@ -21,5 +22,6 @@ fn main() {
             println!("cargo:rerun-if-changed={log}");
         }
     }
+
     println!("cargo:rustc-env=AGENCYSH_VERSION={version}");
 }

@@ -66,6 +66,7 @@ fn use_store() -> Result<AgencyValue, AnyError> {
         .map(|operations| store.apply(operations))
         .transpose()?;
     assert_ne!(before, store);
+
     Ok(store.get("/a/b").cloned().ok_or("key not found")?)
 }
 
@@ -74,6 +75,7 @@ fn main() -> Result<(), AnyError> {
     let endpoints: Vec<String> = cluster.servers()?.into_iter().map(|agent| agent.endpoint).collect();
     let agency = connect(&endpoints)?;
     let next = use_client(&agency)?;
+
     println!("the next job is {next}; the store has {:?}", use_store()?);
     assert_eq!(next, 6);
     Ok(())

@@ -35,6 +35,7 @@ fn module(stock: &Stock) -> Module {
 /// Waits a moment, but not beyond the deadline of the script; then takes the pieces from stock.
 fn take(run: &NativeContext, shelf: &Stock, article: &str, number: i64) -> NativeResult<i64> {
     run.deadline.sleep(Duration::from_millis(1))?;
+
     let mut shelf = shelf.lock().unwrap_or_else(PoisonError::into_inner);
     let remaining = shelf
         .get_mut(article)
@@ -62,6 +63,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .lock()
         .unwrap_or_else(PoisonError::into_inner)
         .insert("disk".to_owned(), 3);
+
     let host = host(&stock)?;
     println!("remaining: {}", host.eval("stock::take(\"disk\", 2)")?.to_json()?);
     if let Err(error) = host.eval("stock::take(\"disk\", 2)") {
@@ -79,8 +81,10 @@ mod tests {
         let stock = Stock::default();
         stock.lock().unwrap().insert("disk".to_owned(), 3);
         let host = host(&stock).unwrap();
+
         assert_eq!(host.eval("stock::take(\"disk\", 2)").unwrap().value.as_int(), Ok(1));
         assert_eq!(stock.lock().unwrap()["disk"], 1);
+
         let error = host.eval("let x = 1;\nstock::take(\"disk\", 2)").unwrap_err();
         assert_eq!((error.kind(), error.line()), ("stock.short", Some(2)));
         assert_eq!(error.to_json()["context"]["article"], "disk");

@@ -13,6 +13,7 @@ fn replace_leader(cluster: &Cluster) -> Result<String, Box<dyn std::error::Error
     let agency = cluster.agency()?;
     let before = agency.leader()?.id;
     cluster.kill(&before)?;
+
     // requests are retried until there is a new leader
     agency.set("Test/Survived", before.into())?;
     Ok(agency.leader()?.id)
@@ -39,6 +40,7 @@ mod tests {
         let agency = cluster.agency()?;
         let first = agency.leader()?.id;
         agency.set("Test/Before", 1.into())?;
+
         let second = replace_leader(&cluster)?;
         assert_ne!(first, second);
         assert_eq!(agency.get("Test/Before")?, Some(1.into()));

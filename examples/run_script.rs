@@ -19,6 +19,7 @@ fn main() -> ExitCode {
         .next()
         .unwrap_or_else(|| "examples/scripts/shards.rhai".to_owned());
     let arguments: Vec<String> = arguments.collect();
+
     match run(Path::new(&script), &arguments, |text| print!("{text}")) {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
@@ -36,6 +37,7 @@ fn run(script: &Path, arguments: &[String], output: impl Fn(&str) + Send + Sync 
         .deadline(Duration::from_secs(60))
         .output(output)
         .build()?;
+
     let outcome = host.run_file(script, arguments)?;
     Ok(u8::try_from(outcome.exit_code.unwrap_or(0)).unwrap_or(u8::MAX))
 }

@@ -49,6 +49,7 @@ impl HostConfig {
     pub(crate) fn build(&self) -> Result<Host, HostError> {
         let id = HostId::next();
         let mut builder = self.settings.clone();
+
         if let Some(sink) = self.output {
             builder = builder.output(move |text| id.run_callback(|| sink.write(text)));
         }
@@ -58,9 +59,11 @@ impl HostConfig {
         if let Some(sink) = self.log {
             builder = builder.log_sink(move |record| id.run_callback(|| sink.write(record)));
         }
+
         for (name, module) in Native::modules(&self.natives, id) {
             builder = builder.module(name, module);
         }
+
         Ok(Host::new(builder.build()?, id))
     }
 }
@@ -182,6 +185,7 @@ pub unsafe extern "C" fn agencysh_builder_native(
         let namespace = unsafe { required(namespace_name, "namespace_name") }?;
         // SAFETY: as above
         let name = unsafe { required(name, "name") }?;
+
         let function = function.ok_or_else(no_function)?;
         let native = Native::new((namespace, name), arity, function, UserPointer(user))?;
         if config.natives.iter().any(|other| other.has_same_signature(&native)) {
@@ -189,6 +193,7 @@ pub unsafe extern "C" fn agencysh_builder_native(
                 "{namespace}::{name} with {arity} arguments is registered already"
             )));
         }
+
         config.natives.push(native);
         Ok(())
     };

@@ -185,6 +185,7 @@ pub unsafe extern "C" fn agencysh_tests(
         let options = unsafe { json(options_json, "options") }?;
         let options = options.ok_or_else(|| invalid("options is NULL".to_owned()))?;
         let options = TestsOptions::from_json(options)?;
+
         let run = host.tests(options.paths(), options.settings()?, &options.selection()?, &())?;
         Ok(run.to_json())
     };

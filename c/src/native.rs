@@ -53,6 +53,7 @@ impl Native {
         if arity > MAX_ARGUMENTS {
             return Err(invalid(format!("arity is {arity}, the maximum is {MAX_ARGUMENTS}")));
         }
+
         for (argument, identifier) in [("namespace", namespace), ("name", name)] {
             let is_valid = identifier
                 .chars()
@@ -99,6 +100,7 @@ impl Native {
                 error.with_context("func", name).into_engine_error(position)
             })
         };
+
         registration.set_into_module_raw(
             module,
             types,
@@ -132,11 +134,13 @@ impl Native {
             deadline,
             result: Mutex::new(Ok(Value::Null)),
         };
+
         host.run_callback(|| {
             // SAFETY: the program registered the function for these arguments, the call is valid until it returns, and
             // only the value behind the lock is changed through the pointer
             unsafe { (self.function)((&raw const call).cast_mut(), self.user.pointer()) }
         });
+
         call.result
             .into_inner()
             .unwrap_or_else(PoisonError::into_inner)
@@ -175,6 +179,7 @@ pub unsafe extern "C" fn agencysh_native_return(call: *mut NativeCall, value_jso
     let Some(call) = (unsafe { call.as_ref() }) else {
         return false;
     };
+
     catch_panic(false, || {
         // SAFETY: the caller passes NULL or a string that is valid during the call
         match unsafe { json(value_json, "the result") } {

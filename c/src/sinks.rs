@@ -80,6 +80,7 @@ impl RecordSink {
             message: message.pointer(),
             message_length: record.message.len(),
         };
+
         // SAFETY: the program registered the function for these arguments, and the record is valid during the call
         unsafe { (self.function)(&raw const record, self.user.pointer()) }
     }

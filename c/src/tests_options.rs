@@ -38,6 +38,7 @@ impl TestsOptions {
         if !options.is_object() {
             return Err(invalid("options are a JSON object".to_owned()));
         }
+
         let options: Self =
             serde_json::from_value(options).map_err(|error| invalid(format!("invalid options: {error}")))?;
         if options.paths.is_empty() {

@@ -26,6 +26,7 @@ pub(crate) unsafe fn optional<'a>(pointer: *const c_char, name: &str) -> Result<
     if pointer.is_null() {
         return Ok(None);
     }
+
     // SAFETY: it is not NULL; the caller guarantees the rest
     let text = unsafe { CStr::from_ptr(pointer) };
     text.to_str()

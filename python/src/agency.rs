@@ -72,6 +72,7 @@ impl Agency {
         if self.deadline.is_some() {
             deadline.set_run_timeout(remaining(self.clients.environment(), self.deadline));
         }
+
         let handle = deadline.clone();
         let result = run_interruptible(py, move || handle.interrupt(), || work(client));
         if self.deadline.is_some() {
@@ -194,6 +195,7 @@ impl Agency {
         if paths.is_empty() {
             return Err(PyValueError::new_err("paths: at least one is needed"));
         }
+
         let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
         let tree = self.run(py, |client| client.read(&paths))?;
         let subtree = segments(&self.prefix).try_fold(&tree, |tree, step| tree.get(step));
@@ -214,6 +216,7 @@ impl Agency {
         let items = argument("transactions", transactions)?;
         let items =
             transactions::items(&items, |path| self.path(path)).map_err(|error| errors::of_client(py, error))?;
+
         let outcome = self.run(py, |client| transactions::run(client, &items))?;
         let results = outcome.results.iter().zip(&items).map(|(result, item)| {
             let prefix = if transactions::is_read(item) {
@@ -335,6 +338,7 @@ impl Agency {
     ///     agency.health()["healthy"]
     fn health<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
         let health = self.run(py, AgencyClient::health)?;
+
         let agents = health.agents.iter().map(|member| {
             let mut agent = agent_json(&member.agent);
             agent["reachable"] = member.reachable.into();

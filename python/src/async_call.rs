@@ -57,6 +57,7 @@ impl AsyncCall {
     fn cancel(&self, shell: &Bound<'_, Shell>) {
         // a run that begins later sees the mark
         self.cancelled.store(true, Ordering::SeqCst);
+
         // locked until the interrupt is sent, so that the call cannot end before
         let thread = self.thread();
         if let Some(thread) = *thread {

@@ -76,6 +76,7 @@ impl Drop for Watcher {
             std::mem::forget(updates);
             return;
         }
+
         self.deadline.interrupt();
         // the thread may be blocked in `send`
         drop(updates);
@@ -163,6 +164,7 @@ impl Changes {
     fn __next__(&self, py: Python<'_>) -> PyResult<Option<Change>> {
         let Some(watcher) = self.watcher() else { return Ok(None) };
         errors::check_owner(py, watcher.owner)?;
+
         let interrupts = self.clients.interrupts();
         let next = poll_until(py, |interval| {
             if self.clients.is_closed() {

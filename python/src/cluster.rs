@@ -90,6 +90,7 @@ impl Cluster {
         let deadline = servers.deadline().independent();
         deadline.set_wait_hook(Arc::new(check_signals));
         deadline.set_run_timeout(remaining(deadline.environment(), self.deadline));
+
         let handle = deadline.clone();
         let result = run_interruptible(
             py,
@@ -99,6 +100,7 @@ impl Cluster {
                 deadline.run_detached(move || work(&servers))
             },
         )?;
+
         let result = result.map_err(|stop| errors::of_native(py, stop.into()))?;
         result.map_err(|error| errors::of_host(py, &HostError::from(error)))
     }
@@ -120,11 +122,13 @@ impl Cluster {
         launch: Option<Bound<'_, PyDict>>,
     ) -> PyResult<Self> {
         let options = launch_options(py, agents, dbservers, coordinators, backend, arangod, launch)?;
+
         // the host prepares the cluster; the first operation starts the servers, so that Ctrl-C can interrupt it
         let mut host = Host::builder().target(Target::Launched(Box::new(options)));
         if let Some(program) = program::server_program(py)? {
             host = host.server_program(program);
         }
+
         let cluster = py.detach(|| host.build()?.cluster());
         let servers = cluster.map_err(|error| errors::of_host(py, &error))?;
         let cluster = Self::of(servers, Owner::This);
@@ -172,16 +176,19 @@ impl Cluster {
     #[getter]
     fn agency(&self, py: Python<'_>) -> PyResult<Agency> {
         self.servers(py)?;
+
         if self.clients.get().is_none() {
             let client = self.run(py, Servers::agency)?;
             // the deadlines of all operations are copies of this one, which checks for signals
             let deadline = client.deadline().independent();
             deadline.set_wait_hook(Arc::new(check_signals));
             let client = client.with_deadline(deadline);
+
             // objects of `within` are not closed with their shell, which has to stop the servers
             let servers = (self.owner != Owner::Other).then(|| self.servers(py)).transpose()?;
             self.clients.get_or_init(|| Arc::new(ClientPool::new(client, servers)));
         }
+
         let clients = self.clients.get().ok_or_else(|| errors::closed(py, "cluster"))?;
         Ok(Agency::new(Arc::clone(clients)).with_deadline(self.deadline))
     }
@@ -261,6 +268,7 @@ impl Cluster {
             let group = group.try_iter()?.map(|name| name?.extract::<String>());
             names.push(group.collect::<PyResult<Vec<_>>>()?);
         }
+
         self.run(py, move |servers| servers.partition(&names))
     }
 
@@ -380,6 +388,7 @@ impl Cluster {
         if !self.process.is_current() || self.lock().is_none() {
             return Ok(());
         }
+
         self.run(py, Servers::shutdown)?;
         self.drop_handle(py)
     }
@@ -423,6 +432,7 @@ impl Cluster {
         if !self.process.is_current() {
             return Ok(());
         }
+
         if let Some(clients) = self.clients.get() {
             clients.close();
         }

@@ -44,6 +44,7 @@ pub(crate) fn launch_options(
     if let Value::Object(known) = known {
         options.extend(known);
     }
+
     LaunchOptions::from_map(&options).map_err(|error| errors::of_host(py, &HostError::Launch(error)))
 }
 

@@ -103,6 +103,7 @@ pub(crate) fn describe(py: Python<'_>, error: &PyErr) -> NativeError {
     } else {
         (None, value.str().ok().map(|text| text.to_string()))
     };
+
     let message = message.filter(|text| !text.is_empty()).unwrap_or_else(|| name.clone());
     let kind = kind.unwrap_or_else(|| format!("python.{name}"));
     NativeError::without_number(kind, ErrorName::Error, message).with_context("exception", name)

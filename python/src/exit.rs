@@ -28,6 +28,7 @@ impl ExitGuard {
     pub(crate) fn new() -> PyResult<Self> {
         GUARDS.fetch_add(1, Ordering::SeqCst);
         let guard = Self(());
+
         match EXITING_THREAD.get() {
             Some(id) if *id != thread::current().id() => Err(exiting()),
             _ => Ok(guard),
@@ -58,6 +59,7 @@ pub(crate) fn attach_unless_exiting<T>(function: impl FnOnce(Python<'_>) -> T) -
 #[pyfunction]
 pub(crate) fn finish_callbacks(py: Python<'_>) {
     EXITING_THREAD.get_or_init(|| thread::current().id());
+
     let begin = Instant::now();
     py.detach(|| {
         while GUARDS.load(Ordering::SeqCst) > 0 && begin.elapsed() < EXIT_TIMEOUT {

@@ -38,6 +38,7 @@ pub(crate) fn modules(functions: &Bound<'_, PyAny>, callbacks: &Arc<Callbacks>) 
         }
         modules.push((name, module));
     }
+
     Ok(modules)
 }
 
@@ -45,6 +46,7 @@ fn members<'py>(mapping: &Bound<'py, PyAny>, name: &str) -> PyResult<Vec<(String
     let dict = PyDict::new(mapping.py());
     let invalid = |_| PyTypeError::new_err(format!("{name} must be a dict with keys of type str"));
     dict.call_method1("update", (mapping,)).map_err(invalid)?;
+
     dict.into_iter()
         .map(|(key, value)| Ok((key.extract().map_err(invalid)?, value)))
         .collect()
@@ -65,6 +67,7 @@ fn register(module: &mut Module, name: &str, function: Arc<Py<PyAny>>, callbacks
             let position = context.map_or(Position::NONE, |context| context.call_position());
             result.map_err(|error| error.into_engine_error(position))
         };
+
         let types = vec![TypeId::of::<Dynamic>(); count];
         // volatile, so that the engine does not evaluate it at compile time
         let (has_context, is_pure, is_volatile) = (true, true, true);

@@ -37,8 +37,10 @@ use pyo3::prelude::*;
 #[pymodule]
 fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add("__version__", env!("CARGO_PKG_VERSION"))?;
+
     let atexit = module.py().import("atexit")?;
     atexit.call_method1("register", (wrap_pyfunction!(exit::finish_callbacks, module)?,))?;
+
     module.add("ABSENT", absent::absent(module.py())?)?;
     module.add_class::<absent::Absent>()?;
     module.add_class::<agency::Agency>()?;

@@ -67,6 +67,7 @@ impl OpenShell {
         if let Some(clients) = self.clients.get() {
             clients.close();
         }
+
         let host = poll_until(py, |interval| {
             self.interrupts.interrupt();
             match self.host.try_write() {
@@ -78,6 +79,7 @@ impl OpenShell {
                 }
             }
         })?;
+
         run_detached(py, move || drop(host)).map(drop)
     }
 
@@ -131,6 +133,7 @@ impl OpenShell {
         if let Some(exception) = self.callbacks.take_uncaught() {
             return Err(exception);
         }
+
         match outcome.exit_code {
             None | Some(0) => from_dynamic(py, &outcome.value),
             Some(code) => {

@@ -29,6 +29,7 @@ impl ShellSettings<'_, '_> {
     /// A setting is invalid.
     pub(crate) fn builder(self, py: Python<'_>, callbacks: &Arc<Callbacks>) -> PyResult<HostBuilder> {
         let _guard = ExitGuard::new()?;
+
         let given = self.host.into_iter().filter_map(|(name, value)| Some((name, value?)));
         let settings = given
             .map(|(name, value)| Ok((name.to_owned(), setting(name, &value)?)))
@@ -36,6 +37,7 @@ impl ShellSettings<'_, '_> {
         let mut builder = HostSettings::from_json(&Value::Object(settings))
             .and_then(HostSettings::builder)
             .map_err(|error| errors::of_host(py, &HostError::from(error)))?;
+
         if let Some(program) = program::server_program(py)? {
             builder = builder.server_program(program);
         }
@@ -47,6 +49,7 @@ impl ShellSettings<'_, '_> {
                 builder = builder.module(name, module);
             }
         }
+
         builder = sinks::connect(builder, self.output.map(Bound::unbind), callbacks);
         Ok(builder.while_waiting(signals::check_signals))
     }

@@ -138,6 +138,7 @@ impl Shell {
         // the settings report an invalid value
         let seconds = deadline.as_ref().and_then(|seconds| seconds.extract().ok());
         let run_timeout = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+
         let host = named![
             embedded,
             launch,
@@ -181,6 +182,7 @@ impl Shell {
         let host = py
             .detach(|| builder.build())
             .map_err(|error| errors::of_host(py, &error))?;
+
         *self.lock() = Some(Arc::new(OpenShell::new(host, callbacks, run_timeout)));
         if let Some(cluster) = cluster {
             self.cluster.get_or_init(|| cluster.unbind());
@@ -240,6 +242,7 @@ impl Shell {
             dynamic(&argument).map_err(name)
         });
         let converted = converted.collect::<PyResult<Vec<_>>>()?;
+
         self.open(py)?.run(py, |host| host.call_function(function, converted))
     }
 
@@ -320,8 +323,10 @@ impl Shell {
             strict,
             dumps,
         };
+
         let (settings, mut selection) = arguments.settings()?;
         selection.named = paths.iter().filter(|path| path.is_file()).cloned().collect();
+
         let observer = EventCallback {
             function: on_event,
             callbacks: Arc::clone(&open.callbacks),
@@ -330,6 +335,7 @@ impl Shell {
         if let Some(exception) = open.callbacks.take_uncaught() {
             return Err(exception);
         }
+
         let run = run.ok_or_else(|| errors::closed(py, "shell"))?;
         Ok(run.map_err(|error| errors::of_run(py, &error, &open.callbacks))?.into())
     }
@@ -341,6 +347,7 @@ impl Shell {
         if !self.owner.is_current() {
             return;
         }
+
         let open = self.lock().clone();
         if let Some(open) = open {
             open.interrupt();
@@ -354,12 +361,15 @@ impl Shell {
         if !self.owner.is_current() {
             return Ok(());
         }
+
         let Some(open) = self.lock().clone() else { return Ok(()) };
         if open.is_busy() {
             return Err(errors::busy());
         }
+
         drop(self.lock().take());
         open.close(py)?;
+
         // a handle would keep the servers running
         match self.cluster.get() {
             Some(cluster) => cluster.get().close_with_shell(py),
@@ -378,6 +388,7 @@ impl Shell {
         if let Some(agency) = self.agency.get(py) {
             return Ok(agency.clone_ref(py));
         }
+
         let client = if open.callbacks.is_in_callback() {
             open.with_host(py, agency_during_run)?
         } else {
@@ -389,6 +400,7 @@ impl Shell {
             HostError::Busy => errors::busy(),
             error => errors::of_run(py, &error, &open.callbacks),
         })?;
+
         let servers = open.with_host(py, |host| host.cluster().ok())?.flatten();
         let clients = open.clients.get_or_init(|| Arc::new(ClientPool::new(client, servers)));
         let clients = Arc::clone(clients);
@@ -407,9 +419,11 @@ impl Shell {
         if let Some(cluster) = self.cluster.get() {
             return Ok(cluster.clone_ref(py));
         }
+
         let cluster = open.with_host(py, Host::cluster)?;
         let cluster = cluster.ok_or_else(|| errors::closed(py, "shell"))?;
         let cluster = cluster.map_err(|error| errors::of_host(py, &error))?;
+
         let cluster = Py::new(py, Cluster::of(cluster, Owner::Shell))?;
         Ok(self.cluster.get_or_init(|| cluster).clone_ref(py))
     }

@@ -46,9 +46,11 @@ pub(crate) fn check_signals() {
     {
         return;
     }
+
     LAST_CHECK.set(Some(Instant::now()));
     let handled = on_caller_stack(|| Python::try_attach(|py| py.check_signals()));
     let Some(Err(error)) = handled else { return };
+
     let interrupt = BLOCKING_CALLS.with_borrow_mut(|calls| {
         let call = calls.last_mut()?;
         call.raised = Some(error);
@@ -63,6 +65,7 @@ fn is_main(py: Python<'_>) -> PyResult<bool> {
     if IS_MAIN.get() {
         return Ok(true);
     }
+
     let _guard = ExitGuard::new()?;
     static MAIN_THREAD: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     static CURRENT_IDENT: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
@@ -71,6 +74,7 @@ fn is_main(py: Python<'_>) -> PyResult<bool> {
         .call0()?
         .getattr("ident")?;
     let own = CURRENT_IDENT.import(py, "threading", "get_ident")?.call0()?;
+
     IS_MAIN.set(own.eq(main)?);
     Ok(IS_MAIN.get())
 }
@@ -87,12 +91,14 @@ pub(crate) fn run_interruptible<T: Send>(
     if !is_main(py)? {
         return Ok(py.detach(work));
     }
+
     let call = BlockingCall {
         interrupt: Arc::new(interrupt),
         raised: None,
     };
     BLOCKING_CALLS.with_borrow_mut(|calls| calls.push(call));
     let guard = CallGuard;
+
     let result = py.detach(work);
     match guard.finish() {
         Some(raised) => Err(raised),

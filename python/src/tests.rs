@@ -144,11 +144,13 @@ impl TestArguments<'_> {
         if let Some(timeout) = self.timeout {
             settings.timeout = seconds("timeout", timeout)?;
         }
+
         match self.jobs {
             Some(0) => return Err(PyValueError::new_err("jobs: must be at least 1")),
             Some(jobs) => settings.jobs = jobs,
             None => {}
         }
+
         let filters = strings(self.filter.as_ref())?.unwrap_or_default();
         let selection = Selection {
             filters: filters.iter().map(|text| Glob::parse(text)).collect(),
@@ -196,6 +198,7 @@ impl EventCallback {
     /// Passes an event; returns false if the function returns False.
     fn send(&self, event: &Value) -> bool {
         let Some(function) = &self.function else { return true };
+
         let mut admitted = true;
         self.callbacks.notify(|py| {
             let result = function.bind(py).call1((from_json(py, event)?,))?;

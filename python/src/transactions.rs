@@ -41,6 +41,7 @@ fn with_paths(item: &Value, path: &impl Fn(&str) -> String) -> Value {
     let Some(parts) = item.as_array() else {
         return item.clone();
     };
+
     let is_read = is_read(item);
     let part = |part: &Value| match part {
         Value::String(one) if is_read => path(one).into(),
@@ -73,6 +74,7 @@ pub(crate) fn run(client: &AgencyClient, items: &[Value]) -> Result<TransactOutc
         }
         return Ok(TransactOutcome { status, results });
     }
+
     let transactions: Result<Vec<Transaction>, _> = items.iter().map(AgencyClient::parse_transaction).collect();
     let outcome = client.write(&transactions?)?;
     let results = outcome.results.into_iter().map(Value::from).collect();
@@ -90,6 +92,7 @@ impl TransactOutcome {
         let operations = first.get(0).and_then(Value::as_object);
         let path = operations.and_then(|operations| operations.keys().next());
         let path = path.cloned().unwrap_or_default();
+
         Some(match self.status {
             412 => Rejection::Precondition,
             403 => Rejection::Other(ClientError::Forbidden { path }),

@@ -139,6 +139,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
                 if is_script {
                     result.args.push("run".into());
                 }
+
                 let is_run = text == "run";
                 result.args.push(arg);
                 if is_script || is_run && take_script(&mut rest, &mut result, command) {
@@ -149,6 +150,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
                     }
                     script_tail = rest.len();
                 }
+
                 has_command = true;
                 break;
             }
@@ -164,6 +166,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
     if !has_command && result.steps.is_empty() {
         result.steps = from_files.steps;
     }
+
     let after_program = result.args.len().min(1);
     result.args.splice(after_program..after_program, from_files.args);
     Ok(result)
@@ -209,6 +212,7 @@ fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool
     let Some((_, option)) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name) else {
         return false;
     };
+
     match option {
         Flag(if_true, if_false) => {
             let Some(is_set) = parse_bool(value) else { return false };
@@ -222,6 +226,7 @@ fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool
         Value(Some(ours)) => result.args.push(format!("{ours}{value}").into()),
         Value(None) => {}
     }
+
     true
 }
 
@@ -241,6 +246,7 @@ fn expand_aliases(args: &mut [OsString], command: &clap::Command, config: &Confi
             *arg = config.expand(text).into();
         }
     }
+
     has_alias
 }
 
@@ -278,6 +284,7 @@ fn configured_options(
             result.args.push(format!("--{name}={value}").into());
         }
     }
+
     result
         .args
         .retain(|arg| !is_given(split_option(&arg.to_string_lossy()).0));

@@ -165,15 +165,18 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
             "--port-base {base} leaves no ports for {servers} servers"
         )));
     }
+
     let contents = up.from.as_deref().map(read_tree).transpose();
     let contents = contents.map_err(|error| usage(with_causes(&error)))?;
     let contents = contents.map(|tree| rename_servers(tree, &up.rename)).transpose();
     let contents = contents.map_err(|error| usage(format!("--rename: {error}")))?;
+
     let deadline = Deadline::after(options.deadline);
     let handle = deadline.clone();
     // fails only if a handler is installed already; the program installs one
     let _ = ctrlc::set_handler(move || handle.interrupt());
     let is_expired = || deadline.check() == Err(Stop::Deadline);
+
     // a temporary folder is removed at the end
     let (data, _temporary) = launch.create_root().map_err(failure)?;
     let topology = options.connection.announced_topology_file();
@@ -197,6 +200,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
     if let Err(code) = output::try_write(&format!("ready: {}\n", topology.display())) {
         return Ok(code);
     }
+
     while !cluster.is_down() && deadline.sleep(POLL_INTERVAL).is_ok() {}
     Ok(if is_expired() { ExitCode::DEADLINE } else { ExitCode::OK })
 }
@@ -266,6 +270,7 @@ fn status(options: &GlobalOptions) -> Result<ExitCode, Failure> {
         let exit = exit.map_or_else(String::new, |exit| format!("  {exit}"));
         output::write(&format!("{name:<12} {state:<9} {pid:>8}  {url}  {id}{exit}\n"));
     }
+
     let has_crashed = servers.iter().any(|server| server.state == State::Crashed);
     Ok(if has_crashed { ExitCode::FINDINGS } else { ExitCode::OK })
 }

@@ -39,6 +39,7 @@ fn write_files(folder: &Path) -> std::io::Result<usize> {
     let mut engine = Engine::new();
     reference::register_metadata(&mut engine);
     std::fs::create_dir_all(folder)?;
+
     let mut count = 0;
     for (name, text) in engine.definitions().iter_files() {
         std::fs::write(folder.join(name), with_script_types(&text))?;
@@ -104,6 +105,7 @@ mod tests {
         let text = "/// EngineResult<x>\nfn read(path: string) -> EngineResult<String >;\nfn a() -> EngineResult<Agency >;\nfn b() -> bool;\n";
         let expected = "/// EngineResult<x>\nfn read(path: string) -> string;\nfn a() -> Agency;\nfn b() -> bool;\n";
         assert_eq!(with_script_types(text), expected);
+
         let text = "fn get(url: string, options: Option<Map >) -> EngineResult<Map >;";
         let expected = "fn get(url: string) -> map;\n\nfn get(url: string, options: map) -> map;\n";
         assert_eq!(with_script_types(text), expected);

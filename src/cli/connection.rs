@@ -288,6 +288,7 @@ impl ConnectionArgs {
         let Some(file) = self.topology_file() else {
             return Ok(None);
         };
+
         let option = if self.topology.is_some() {
             "--topology"
         } else {
@@ -336,6 +337,7 @@ impl ConnectionArgs {
             }
             _ => {}
         }
+
         Ok(summary)
     }
 
@@ -364,6 +366,7 @@ impl ConnectionArgs {
             let problem = "'none' selects no agent: it cannot be combined with other endpoints";
             return Err(format!("{option}: {problem}"));
         }
+
         let endpoints = endpoints.iter().map(|text| text.trim().to_owned()).collect();
         let servers = HostSettings {
             endpoints: Some(endpoints),
@@ -397,6 +400,7 @@ impl ConnectionArgs {
             }
             _ => self.password.clone(),
         };
+
         let settings = HostSettings {
             username,
             password,
@@ -408,6 +412,7 @@ impl ConnectionArgs {
             connect_timeout: self.connect_timeout.as_ref().map(Duration::as_secs_f64),
             ..servers
         };
+
         settings.target().map_err(|error| match &error {
             SettingsError::Endpoint { source, .. } => format!("{option}: {source}"),
             SettingsError::Topology { .. } => format!("{option}: {}", with_causes(&error)),
@@ -428,6 +433,7 @@ fn read_password(user: &str) -> Option<String> {
     if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
         return None;
     }
+
     let settings = tcgetattr(&terminal).ok()?;
     let mut hidden = settings.clone();
     hidden.local_flags.remove(LocalFlags::ECHO);
@@ -476,6 +482,7 @@ fn parse_servers(text: &str) -> Result<ClusterSize, String> {
         dbservers: 0,
         coordinators: 0,
     };
+
     let mut seen = Vec::new();
     for (index, part) in text.split(',').enumerate() {
         let (role, number) = match part.split_once('=') {
@@ -491,12 +498,14 @@ fn parse_servers(text: &str) -> Result<ClusterSize, String> {
         if seen.contains(&role) {
             return Err(format!("'{role}' is given twice"));
         }
+
         *count = number
             .trim()
             .parse()
             .map_err(|_| format!("'{number}' is not a number"))?;
         seen.push(role);
     }
+
     Ok(servers)
 }
 
@@ -556,6 +565,7 @@ mod tests {
                 "{text}"
             );
         }
+
         for text in [
             "",
             "x",

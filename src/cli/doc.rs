@@ -19,6 +19,7 @@ pub(super) fn print(name: Option<&str>, list_command: &str) -> ExitCode {
         output::write(&text);
         return ExitCode::OK;
     }
+
     let name = name.unwrap_or_default();
     let all = format!("`{list_command}` lists all");
     unknown(&format!("unknown name '{name}'"), nearest_name(name).as_deref(), all)
@@ -37,6 +38,7 @@ pub(super) fn print_source(name: &str) -> ExitCode {
         output::write(text);
         return ExitCode::OK;
     }
+
     let known: Vec<String> = stdlib::command_names()
         .into_iter()
         .map(str::to_owned)
@@ -63,6 +65,7 @@ fn nearest_name(name: &str) -> Option<String> {
         });
         known.extend(arangosh_names::replaced_names(doc).into_iter().map(str::to_owned));
     }
+
     known.extend(language_reference().iter().map(|doc| doc.name.clone()));
     known.extend(
         arangosh_names::UNMAPPED_NAMES
@@ -123,6 +126,7 @@ fn text(name: Option<&str>) -> Option<String> {
             summaries(&same)
         });
     }
+
     match reference::find(docs, name).as_slice() {
         [] => arangosh_names::find_unmapped_name(name).map(|replacement| match replacement {
             UnmappedName::Alternative(way) => format!("{name} in arangosh: {way}\n"),
@@ -161,6 +165,7 @@ fn overview(docs: &[NativeDoc]) -> String {
     for (namespace, names) in namespaces {
         text.push_str(&format!("{namespace}\n    {}\n", names.join(" ")));
     }
+
     text.push_str("\n`agencysh doc NAMESPACE` and `agencysh doc NAMESPACE::NAME` show details.\n");
     text
 }
@@ -199,6 +204,7 @@ fn details(doc: &NativeDoc) -> String {
     } else {
         format!("Example:{example}")
     };
+
     let mut paragraphs = vec![
         &*doc.signature,
         &doc.summary,

@@ -74,6 +74,7 @@ pub(super) fn run_script<T>(handle: InterruptHandle, reporter: Reporter, run: im
             }
         }
     });
+
     let result = run();
     drop(running);
     result

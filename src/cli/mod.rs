@@ -296,6 +296,7 @@ fn parse(command: &mut clap::Command, args: &[OsString]) -> clap::error::Result<
     let mentioned = command.get_subcommands().filter(is_mentioned).cloned();
     let root = without_empty_variables(options::add_format_shortcuts(root_command()));
     let matches = root.subcommands(mentioned).try_get_matches_from(args);
+
     matches.or_else(|error| {
         if error.kind() == clap::error::ErrorKind::DisplayVersion {
             return Err(error);

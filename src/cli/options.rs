@@ -103,6 +103,7 @@ impl GlobalOptions {
             }
             level = matches.subcommand().map(|(_, inner)| inner);
         }
+
         self
     }
 
@@ -227,17 +228,20 @@ impl GlobalOptions {
         if let Some(name) = &self.connection.database {
             builder = builder.database(name);
         }
+
         for folder in &self.module_path {
             if !folder.is_dir() {
                 return Err(format!("--module-path: there is no folder '{}'", folder.display()));
             }
             builder = builder.module_folder(folder);
         }
+
         for spec in &self.log_level {
             builder = builder
                 .log_level(spec)
                 .map_err(|error| format!("--log-level: {}", error.message()))?;
         }
+
         if !self.no_warnings {
             let reporter = self.reporter();
             builder = builder.warnings(move |warning| reporter.script_error(warning));

@@ -154,6 +154,7 @@ pub(super) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
         LogLevel::Warning => Some(33),
         _ => None,
     };
+
     for output in outputs {
         match color.filter(|_| output.is_colored && !json) {
             Some(color) => output.write(&format!("\x1b[{color}m{line}\x1b[0m")),
@@ -207,9 +208,11 @@ pub(super) fn format_value(value: &Dynamic, format: OutputFormat) -> NativeResul
         }
         OutputFormat::Text => {}
     }
+
     if value.is_unit() {
         return Ok(None);
     }
+
     let text = value.read_lock::<ImmutableString>().map(|text| text.to_string());
     Ok(Some(text.unwrap_or_else(|| natives::pretty(value))))
 }

@@ -61,6 +61,7 @@ fn try_run(replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
     for failed in &replayed.failed {
         output::note(&format!("entry {} has no effect: {}", failed.index, failed.error));
     }
+
     let mut code = ExitCode::OK;
     if let Some(path) = &replay.get {
         code = get(&replayed, path);
@@ -98,11 +99,13 @@ fn verify(dump: &RecordedLog, replayed: &ReplayResult) -> Result<Option<ExitCode
     for difference in &differences {
         output::write_line(&line(difference));
     }
+
     let summary = summary(replayed);
     if differences.is_empty() {
         output::write(&format!("equal: {summary}\n"));
         return Ok(None);
     }
+
     output::write(&format!("{} differences: {summary}\n", differences.len()));
     Ok(Some(ExitCode::FINDINGS))
 }

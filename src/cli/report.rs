@@ -175,6 +175,7 @@ fn call_stack(error: &ScriptError, calls: Calls) -> Vec<String> {
     if all.len() <= 2 * SHOWN_FRAMES {
         return all;
     }
+
     let (first, last) = (&all[..SHOWN_FRAMES], &all[all.len() - SHOWN_FRAMES..]);
     let omitted = format!("… {} more calls …", all.len() - 2 * SHOWN_FRAMES);
     [first, &[omitted], last].concat()

@@ -84,6 +84,7 @@ impl Restrictions {
             processes: !self.no_exec,
             read_only: self.read_only,
         };
+
         PermissionSettings::Some(granted).permissions().map_err(|error| {
             let option = match error {
                 PermissionError::Folder { .. } => "--fs-root",

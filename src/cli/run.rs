@@ -160,9 +160,11 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
         // the error of a missing script suggests commands
         Err(_) => return run_file(options, file, arguments),
     }
+
     let scripts = [file.to_owned()];
     let watch = FileWatch::new(&scripts);
     let starts_servers = options.connection.existing_target()?.is_none();
+
     let mut cluster: Option<Cluster> = None;
     loop {
         watch.add_project_files(file);
@@ -172,11 +174,13 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
         if let Some(cluster) = cluster {
             builder = builder.target(Target::Shared(cluster));
         }
+
         let host = options::build(builder)?;
         interrupt::on_ctrl_c(host.interrupt_handle());
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
         }
+
         let result = read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
         exit_code(options, &result, ExitCode::of_exit_call);
         cluster = host.cluster().ok().filter(|one| starts_servers && one.prepare_reuse());
@@ -237,6 +241,7 @@ pub(super) fn eval(
         SourceOptions { dump: None, at: None } => run_code(options, code, arguments)?,
         _ => run_code_on_dump(options, source, code, arguments)?,
     };
+
     if let Ok(outcome) = &result
         && outcome.exit_code.is_none()
     {
@@ -245,6 +250,7 @@ pub(super) fn eval(
             return Ok(printed);
         }
     }
+
     Ok(exit_code(options, &result, of_outcome))
 }
 
@@ -326,6 +332,7 @@ fn files_to_check(paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
                 .map(|file| file.strip_prefix(".").unwrap_or(file).to_owned()),
         );
     }
+
     Ok(files)
 }
 
@@ -336,6 +343,7 @@ pub(super) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult
     let reporter = options.reporter();
     let mut code = ExitCode::OK;
     let mut rows = Vec::new();
+
     // files may import the same modules
     let (mut checked, mut reported) = (HashSet::new(), HashSet::new());
     for file in &files {
@@ -360,6 +368,7 @@ pub(super) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult
             }
         }
     }
+
     if options.format != OutputFormat::Text {
         options.print(&from_json(rows.into()));
     }

@@ -47,11 +47,13 @@ pub(super) fn selected_command(matches: &ArgMatches) -> Option<(&str, &ArgMatche
 /// The command line that the script's function `command` declares.
 fn declaration(name: &str) -> CommandLine {
     const VALID: &str = "the commands of the standard library declare their options";
+
     let text = stdlib::command_source(name).unwrap_or_default();
     let mut engine = Engine::new_raw();
     // the host's engine accepts deeper expressions than a new one
     engine.set_max_expr_depths(0, 0);
     let ast = engine.compile(text).expect(VALID);
+
     let options = CallFnOptions::new().eval_ast(false);
     let declaration = engine.call_fn_with_options::<Map>(options, &mut Scope::new(), &ast, "command", ());
     CommandLine::from_declaration(&declaration.expect(VALID)).expect(VALID)
@@ -79,6 +81,7 @@ pub(super) fn run_in_host(
         Ok(host) => (host, None),
         Err(missing) => (options.offline_host()?, Some(missing)),
     };
+
     match (command(&host), missing) {
         (Err(error), Some(missing)) if error.kind() == "agency.no_target" => Err(missing),
         (result, _) => Ok(result.unwrap_or_else(|error| report(&options.reporter(), &error))),
@@ -152,6 +155,7 @@ mod tests {
             assert!(help.contains("Examples:"), "{name}: {help}");
             command.debug_assert();
         }
+
         crate::cli::full_command().debug_assert();
     }
 }

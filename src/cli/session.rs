@@ -63,6 +63,7 @@ pub(super) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>
     let root = Command::new("").no_binary_name(true).subcommand_required(true);
     let root = SessionCommand::augment_subcommands(root).mut_subcommands(help::add_repl_page);
     let matches = root.try_get_matches_from(words);
+
     match matches.and_then(|matches| SessionCommand::from_arg_matches(&matches)) {
         Ok(command) => {
             let result = host.run_native(|run| {
@@ -174,6 +175,7 @@ pub(super) fn wrap(text: &str, indent: usize, columns: usize) -> Vec<String> {
         line.push_str(word);
         has_word = true;
     }
+
     lines.push(line);
     lines
 }

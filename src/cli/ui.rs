@@ -127,6 +127,7 @@ fn open_browser(url: &str) {
     if !std::io::stdout().is_terminal() || !(has_display || cfg!(target_os = "macos")) {
         return;
     }
+
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
     let mut command = Command::new(program);
     command

@@ -73,6 +73,7 @@ impl FileWatch {
                 output::eprintln(&format!("waiting for changes of {}", name_list(&watched)));
                 is_announced = true;
             }
+
             let new = files.find_changes(&scripts);
             if new.is_empty() && !changed.is_empty() {
                 let affected = files.take_affected(&changed);
@@ -83,10 +84,12 @@ impl FileWatch {
                 }
                 changed.clear();
             }
+
             drop(files);
             changed.extend(new);
             std::thread::sleep((begin.elapsed() * 10).clamp(POLL_INTERVAL, MAX_POLL_INTERVAL));
         }
+
         None
     }
 }
@@ -97,6 +100,7 @@ impl WatchedFiles {
         for script in scripts {
             self.versions.entry(script.clone()).or_default();
         }
+
         let changed = self.versions.iter_mut().filter_map(|(file, known)| {
             let version = version_of(file);
             (std::mem::replace(known, version) != version).then(|| file.clone())
@@ -121,6 +125,7 @@ impl WatchedFiles {
             }
             affected.extend(importers);
         }
+
         self.imports.retain(|(importer, _)| !affected.contains(importer));
         affected
     }

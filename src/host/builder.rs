@@ -325,6 +325,7 @@ impl HostBuilder {
         if let Some(hook) = self.while_waiting {
             deadline.set_wait_hook(hook);
         }
+
         let permissions = self.context.permissions.unwrap_or_else(Permissions::none);
         let adapt_message: Option<fn(&str, &mut String)> = if self.uses_cli_option_names {
             None
@@ -347,6 +348,7 @@ impl HostBuilder {
         if let Some(folder) = self.temp_dir {
             context = context.extension(Arc::new(TempDirectory::persistent(folder)));
         }
+
         let settings = SharedTargetSettings {
             hosts: permissions.hosts(),
             server_log,
@@ -366,6 +368,7 @@ impl HostBuilder {
             #[cfg(not(feature = "cli"))]
             translator: None,
         };
+
         let mut interpreter = Interpreter::new(Arc::clone(&context), search);
         agencysh_natives::register(&mut interpreter.engine, Arc::clone(&context));
         for (name, module) in self.modules {
@@ -404,6 +407,7 @@ impl HostBuilder {
             .module_sources
             .keys()
             .find(|name| stdlib::module_source(name).is_some());
+
         match natives.or(scripts) {
             Some(name) => Err(HostError::NameTaken { name: name.clone() }),
             None => Ok(()),

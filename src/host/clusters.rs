@@ -72,6 +72,7 @@ impl ClusterLauncher for SharedTargetSettings {
         for log in attachment.servers.iter().filter_map(|server| server.log_file.as_ref()) {
             run.permitted_path(log, FinalSymlink::Follow)?;
         }
+
         Ok(attachment
             .attach(run.deadline.clone())?
             .with_operation_timeout(self.operation_timeout))
@@ -182,6 +183,7 @@ pub(super) fn register(
         ca_file: None,
     };
     let connector = Arc::new(move |_: &_| Ok(cluster.agency()?));
+
     context
         .extension(Arc::new(AgencyTarget::lazy(connector)))
         .extension(Arc::new(ArangoTarget::lazy(Arc::new(first), shared, tls)))

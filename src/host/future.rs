@@ -66,6 +66,7 @@ impl Host {
             // fails if the future has been dropped
             let _ = sender.send(result);
         };
+
         let thread = spawn_detached("agencysh-async", run).map_err(HostError::Thread)?;
         Ok(HostFuture {
             result,

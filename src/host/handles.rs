@@ -96,6 +96,7 @@ impl Host {
         if let Some(client) = self.client.get() {
             return Ok(client.clone());
         }
+
         let target = self.context.extension::<AgencyTarget>();
         let made = match target.existing_client() {
             Some(made) => made,

@@ -84,6 +84,7 @@ mod tests {
             let message = host.eval(code).unwrap_err().message();
             assert!(message.ends_with(advice), "{message}");
         }
+
         let limited = Host::builder().deadline(Duration::from_millis(1)).build().unwrap();
         let error = limited.eval("sleep(60)").unwrap_err();
         let hint = "give it more time with the `deadline` of the host, or find what it waits for";

@@ -193,6 +193,7 @@ impl Host {
         if !is_new(path) {
             return Ok(Vec::new());
         }
+
         let mut findings = self.check_with_translation(path, &text)?;
         for (name, text) in self.linter().imported_files(&path.to_string_lossy(), &text) {
             if !is_new(Path::new(&name)) {
@@ -208,6 +209,7 @@ impl Host {
                 }
             }
         }
+
         Ok(findings)
     }
 
@@ -366,6 +368,7 @@ impl Host {
             arguments: Vec::new(),
         });
         self.start_run(Some(path), self.timeout);
+
         let ast = self
             .compile(&name, text)?
             .map_err(|error| self.explain_error(&error, &name))?;
@@ -386,6 +389,7 @@ impl Host {
                 function: function.to_owned(),
             });
         };
+
         self.start_run(None, timeout);
         let (ast, function) = (Arc::clone(script), function.to_owned());
         let result = self.run_on_script_stack(move |Interpreter { engine, .. }| {
@@ -408,6 +412,7 @@ impl Host {
                 function: closure.fn_name().to_owned(),
             });
         };
+
         self.start_run(None, timeout);
         let ast = Arc::clone(script);
         let result = self.run_on_script_stack(move |Interpreter { engine, .. }| {
@@ -508,6 +513,7 @@ impl Host {
         {
             return Err(self.script_error(stop_error(stop)));
         }
+
         if let Some(mut error) = self.exit.error() {
             // the engine's error tells more of the place, unless it is that of a `catch` block that was refused
             let traced = result.err().map(|last| self.linter().explain_run(&last, name));
@@ -517,12 +523,14 @@ impl Host {
             }
             return Err(self.script_error(error));
         }
+
         if let Some(code) = self.exit.exit_code() {
             return Ok(ScriptOutcome {
                 value: Dynamic::UNIT,
                 exit_code: Some(code),
             });
         }
+
         match result {
             Ok(value) => Ok(ScriptOutcome {
                 value: value.flatten(),

@@ -48,6 +48,7 @@ impl ScriptStack {
             Some(stack) => stack,
             None => DefaultStack::new(STACK_BYTES).map_err(HostError::Stack)?,
         };
+
         let mut coroutine = Coroutine::with_stack(stack, |caller: &Caller, ()| {
             let _entered = StackSwitch::to(true);
             CALLER.set(caller, || catch_unwind(AssertUnwindSafe(work)))
@@ -55,6 +56,7 @@ impl ScriptStack {
         let objects = std::mem::take(&mut *lock(&self.objects));
         let (objects, result) = objects.register_during(|| coroutine.resume(()));
         lock(&self.objects).merge(objects);
+
         let result = match result {
             CoroutineResult::Return(result) => result,
             CoroutineResult::Yield(never) => match never {},

@@ -197,6 +197,7 @@ impl Session {
             let result = linked.and_then(|linked| engine.eval_ast_with_scope::<Dynamic>(scope, &linked));
             (Some((whole.clone_functions_only(), imports(&line))), result)
         })?;
+
         let outcome = self.host.to_outcome(name, result);
         if let Some((functions, imports)) = kept {
             self.functions = functions;
@@ -289,6 +290,7 @@ fn is_error_at_end(text: &str, error: &ParseError) -> bool {
         let unclosed = tokenize(text).into_iter().find(|token| !token.is_closed);
         return unclosed.is_some_and(|string| string.text(text).starts_with(['`', '}']));
     }
+
     let text = text.trim_end();
     let last_line = text.lines().last().unwrap_or_default().chars().count();
     let (lines, position) = (text.lines().count(), error.position());

@@ -22,6 +22,7 @@ fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
         fn tear_down_all() { print(\"all torn down\"); }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
     let reports = ["--no-dump", "--legacy-reports", "r", "--report", "tap=t.tap"];
     let result = with_enough_time(
         1.0,
@@ -29,6 +30,7 @@ fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
         |result| result.stdout.contains("before the end of test_a"),
     );
     assert_eq!(result.code, Some(124), "{}", result.stdout);
+
     let out = &result.stdout;
     let error = "error[test.deadline]: the deadline of all tests passed before the end of test_a";
     assert!(out.contains(error), "{out}");
@@ -39,9 +41,11 @@ fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
     );
     assert!(out.contains("tear_down_all did not run"), "{out}");
     assert_eq!(out.matches("error[").count(), 1, "{out}");
+
     let tree = std::fs::read(folder.path().join("r/UNITTEST_RESULT.json")).unwrap();
     let tree: serde_json::Value = serde_json::from_slice(&tree).unwrap();
     assert_eq!(tree["agencysh"]["a_test.rhai"]["test_a"]["timeout"], true, "{tree}");
+
     let tap = std::fs::read_to_string(folder.path().join("t.tap")).unwrap();
     assert!(tap.ends_with("1..1\nBail out! ended early\n"), "{tap}");
 }
@@ -51,6 +55,7 @@ fn a_hanging_cluster_function_fails_its_file_only() {
     let folder = Folder::new();
     folder.file("a_test.rhai", "fn cluster() { sleep(60000); }\nfn test_a() {}");
     folder.file("b_test.rhai", format!("{AGENT}fn test_b() {{}}"));
+
     let result = test(&folder, &["--test-timeout", "5"]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
     assert!(
@@ -82,6 +87,7 @@ fn start_tests(folder: &Folder) -> (Child, Vec<Pid>) {
         }
     ";
     folder.file("a_test.rhai", script);
+
     let child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .current_dir(folder.path())
         // a killed process cannot remove its folders
@@ -90,10 +96,12 @@ fn start_tests(folder: &Folder) -> (Child, Vec<Pid>) {
         .stdout(Stdio::null())
         .spawn()
         .unwrap();
+
     let file = folder.path().join("pids");
     wait_until("start of the test", || file.exists());
     let pids: Vec<i32> = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
     assert_eq!(pids.len(), 3);
+
     (child, pids.into_iter().map(Pid::from_raw).collect())
 }
 
@@ -162,6 +170,7 @@ fn m88_a_server_that_stays_suspended_is_a_leftover() {
     folder.file("a_test.rhai", script);
     let result = test(&folder, &["--strict", "--no-dump"]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
+
     let left = "left behind: the server dbserver1, which is suspended (since test_a)";
     assert!(result.stdout.contains(left), "{}", result.stdout);
     assert!(
@@ -184,6 +193,7 @@ fn tap_has_a_line_and_diagnostics_per_test() {
     folder.file("b_test.rhai", "fn test_d( {");
     let result = test(&folder, &["--no-dump", "--report", "tap"]);
     assert_eq!(result.code, Some(1));
+
     let lines: Vec<&str> = result.stdout.lines().collect();
     let starts = |line: &&&str| line.starts_with("ok") || line.starts_with("not ok");
     let points: Vec<&&str> = lines.iter().filter(starts).collect();
@@ -198,6 +208,7 @@ fn tap_has_a_line_and_diagnostics_per_test() {
         ]
     );
     assert_eq!(lines.last(), Some(&"1..4"), "{}", result.stdout);
+
     // diagnostics are YAML between --- and ...
     let at = lines.iter().position(|line| line.starts_with("not ok 2")).unwrap();
     assert_eq!(
@@ -218,6 +229,7 @@ fn m89_files_are_skipped_by_markers_in_their_names() {
     for name in ["a-cluster", "b-noncluster", "c-nightly", "d-grey", "e"] {
         folder.file(&format!("{name}_test.rhai"), format!("{AGENT}fn test_x() {{}}"));
     }
+
     let ran = |args: &[&str]| {
         let result = test(&folder, args);
         assert_eq!(result.code, Some(0), "{}", result.stdout);
@@ -229,6 +241,7 @@ fn m89_files_are_skipped_by_markers_in_their_names() {
             .collect();
         (ran, result.stdout)
     };
+
     let jobs = ["--jobs", "1"];
     let (all, out) = ran(&jobs);
     assert_eq!(all, ['a', 'd', 'e'], "{out}");
@@ -239,6 +252,7 @@ fn m89_files_are_skipped_by_markers_in_their_names() {
     assert!(out.contains("-nightly is skipped by default"), "{out}");
     assert_eq!(ran(&["--skip", "grey", "--skip=-cluster"]).0, ['e']);
     assert_eq!(ran(&["--only", "nightly"]).0, ['c']);
+
     // files named on the command line always run
     let named = [
         "--jobs",
@@ -291,8 +305,10 @@ fn servers_of_another_program_get_cluster_options() {
         }
     "#;
     folder.file("a_test.rhai", script);
+
     let result = test(&folder, &["--arangod", "./arangod", "--no-dump"]);
     assert_eq!(result.code, Some(0), "{}{}", result.stdout, result.stderr);
+
     let result = test(&folder, &["--arangod", "./none", "--no-dump"]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
     assert!(

@@ -147,6 +147,7 @@ fn without_a_quorum_the_tree_of_a_living_agent_is_shown() {
             cluster.kill(&agent.name).unwrap();
         }
     }
+
     let port = forward(&urls[1]);
     wait_until("the loss of the leader", || {
         run(&port.url, "doctor").stderr.contains("no leader")
@@ -208,6 +209,7 @@ fn following_continues_the_history_at_every_kind_of_server() {
         let options = AgencyClient::builder().endpoint(Endpoint::parse(&port.url).unwrap());
         let deadline = Deadline::after(Some(std::time::Duration::from_secs(60)));
         let source = Source::Live(options.build(deadline).unwrap());
+
         let mut last = Revision::default();
         let gap = source.history(&mut |revision| last = revision.clone()).unwrap();
         assert_eq!(gap.is_some(), has_gap, "{gap:?}");

@@ -32,6 +32,7 @@ fn s3_scripts_run_in_order_until_one_fails() {
         args.extend(["word", "--", "--x"]);
         agencysh(&args)
     };
+
     let result = run(&[&first, &last]);
     let output = "first [\"word\", \"--x\"]\nlast\n";
     assert_eq!(
@@ -40,6 +41,7 @@ fn s3_scripts_run_in_order_until_one_fails() {
         "{}",
         result.stderr
     );
+
     let result = run(&[&first, &failing, &last]);
     assert_eq!(result.code, Some(1));
     assert!(

@@ -38,6 +38,7 @@ impl Browser {
             mkfifo(&path, Mode::S_IRWXU).unwrap();
             path
         });
+
         // the browser reads file descriptor 3 and writes 4
         let process = Command::new("sh")
             .args(["-c", r#"exec "$0" "$@" 3<"$REQUESTS" 4>"$RESPONSES""#, program])
@@ -59,6 +60,7 @@ impl Browser {
             last_id: 0,
             _profile: profile,
         };
+
         let target = browser.call("Target.createTarget", &json!({ "url": "about:blank" }));
         let target = json!({ "targetId": target["targetId"], "flatten": true });
         browser.session = Some(browser.call("Target.attachToTarget", &target)["sessionId"].take());
@@ -71,6 +73,7 @@ impl Browser {
         if let Some(session) = &self.session {
             request["sessionId"] = session.clone();
         }
+
         write!(self.requests, "{request}\0").unwrap();
         loop {
             let mut response = Vec::new();

@@ -17,6 +17,7 @@ fn a_correct_script_has_no_findings_and_is_not_run() {
             marker.display().to_string()
         ),
     );
+
     let result = agencysh(&["check", &script]);
     assert_eq!(
         (result.code, result.stdout.as_str(), result.stderr.as_str()),
@@ -50,6 +51,7 @@ fn unknown_functions_and_modules_are_reported_with_their_lines() {
     );
     let result = agencysh(&["check", &script]);
     assert_eq!(result.code, Some(1));
+
     for (line, name) in [
         (2, "nowhere"),
         (3, "helper::hlep"),
@@ -105,6 +107,7 @@ fn the_scripts_of_the_project_pass_without_a_warning() {
     .filter(|path| path.extension().is_some_and(|extension| extension == "rhai"))
     .map(|path| path.to_string_lossy().into_owned())
     .collect();
+
     let mut args = vec!["check"];
     args.extend(scripts.iter().map(String::as_str));
     let result = agencysh(&args);
@@ -121,6 +124,7 @@ fn calls_with_a_wrong_number_of_arguments_and_of_private_functions_are_found() {
         "import \"m\" as m;\nfn two(a, b) { a + b }\ntwo(1);\nm::one(1, 2);\nm::own();\nagency::current().set(\"x\");\nfs::read();\n",
     );
     let stderr = agencysh(&["check", &script]).stderr;
+
     for (line, expected) in [
         (3, "'two' is called with 1 argument, but takes 2"),
         (4, "'m::one' is called with 2 arguments, but takes 1"),
@@ -176,6 +180,7 @@ fn correct_scripts_have_no_false_positives() {
             plus(1); plus(1, 2); eval("1 + 1"); timestamp().elapsed;
         "#,
     );
+
     let result = agencysh(&["check", &script]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
 }
@@ -197,6 +202,7 @@ fn check_knows_all_options_of_built_in_functions() {
     use agencysh::host::{Host, HostError, Permissions};
     use agencysh::natives::reference::reference;
     let host = Host::builder().permissions(Permissions::all()).build().unwrap();
+
     let mut tried = 0;
     let mut script = String::new();
     for doc in reference().iter().filter(|doc| !doc.is_method) {
@@ -222,11 +228,13 @@ fn check_knows_all_options_of_built_in_functions() {
         let Some((_, options)) = error.message.split_once("known options: ") else {
             continue;
         };
+
         let keys: Vec<String> = options.split(", ").map(|key| format!("{key:?}: 1")).collect();
         script.push_str(&call(&format!("#{{ {} }}", keys.join(", "))));
         script.push('\n');
         tried += 1;
     }
+
     assert!(tried >= 10, "only {tried} functions with options");
     let folder = Folder::new();
     let result = agencysh(&["check", &folder.file("a.rhai", &script)]);
@@ -254,6 +262,7 @@ fn import_cycles_are_found() {
     folder.file("second.rhai", "import \"third\" as t;");
     folder.file("third.rhai", "import \"second\" as s;");
     let own = folder.file("own.rhai", "\nimport \"own\" as o;");
+
     for (script, line) in [(&first, 1), (&own, 2)] {
         let result = agencysh(&["check", script]);
         assert_eq!(result.code, Some(1), "{}", result.stderr);
@@ -264,6 +273,7 @@ fn import_cycles_are_found() {
             result.stderr
         );
     }
+
     // imports in functions are loaded on call; importing a module twice is not a cycle
     let lazy = folder.file("lazy.rhai", "import \"a\" as a; import \"b\" as b; a::f();");
     folder.file("a.rhai", "import \"b\" as b; fn f() { import \"lazy\" as l; }");
@@ -279,6 +289,7 @@ fn all_errors_of_a_file_are_reported() {
         "a.rhai",
         "let x = y + 1;\nfn f(a) {\n    let b = a +;\n    b ? 1 : 2\n}\nfn g( { 1 }\nlet fun = |x| x;\nfun.call(f(x));\nfs::raed(\"x\");\ng();",
     );
+
     let result = agencysh(&["check", &script]);
     let lines: Vec<&str> = result
         .stderr

@@ -129,6 +129,7 @@ fn a_cluster_serves_an_empty_agency_and_cleans_up() {
     assert_eq!(cluster.eval("agency::current().read([\"/\"])"), "{ }\n");
     let agents = cluster.agents();
     assert_eq!(agents.len(), 3);
+
     for (index, agent) in agents.iter().enumerate() {
         assert_eq!(agent["name"], format!("agent{}", index + 1));
         assert_eq!(agent["role"], "agent");
@@ -144,6 +145,7 @@ fn a_cluster_serves_an_empty_agency_and_cleans_up() {
             "{log}"
         );
     }
+
     let status = cluster.control(&["status"]);
     assert_eq!(
         (status.code, status.stdout.lines().count()),
@@ -151,6 +153,7 @@ fn a_cluster_serves_an_empty_agency_and_cleans_up() {
         "{}",
         status.stdout
     );
+
     let pids = [cluster.pid(0), cluster.pid(1), cluster.pid(2)];
     let topology = cluster.topology.clone();
     assert_eq!(cluster.control(&["down"]).code, Some(0));
@@ -180,6 +183,7 @@ fn writes_survive_the_kill_of_all_agents() {
         cluster.eval("let a = agency::current(); a.set(\"x\", 41); a.increment(\"x\"); ()"),
         ""
     );
+
     let before: Vec<Value> = cluster.agents();
     assert_eq!(cluster.control(&["kill", "agent1", "agent2", "agent3"]).code, Some(0));
     assert_eq!(
@@ -187,6 +191,7 @@ fn writes_survive_the_kill_of_all_agents() {
         Some(0)
     );
     assert_eq!(cluster.eval("print(agency::current().get(\"x\"))"), "42\n");
+
     for (old, new) in before.iter().zip(cluster.agents()) {
         assert_eq!((&old["id"], &old["url"]), (&new["id"], &new["url"]));
         assert_ne!(old["pid"], new["pid"]);
@@ -200,6 +205,7 @@ fn a_leader_can_be_suspended_and_resumed() {
     let leader = cluster.eval("agency::current().leader()");
     let leader = leader.trim();
     assert_eq!(cluster.control(&["suspend", leader]).code, Some(0));
+
     // during a long election, repeated attempts at the suspended agent could use up the timeout below
     let mut others = cluster.agents();
     others.retain(|agent| agent["id"] != leader);
@@ -209,15 +215,18 @@ fn a_leader_can_be_suspended_and_resumed() {
             others.iter().any(|other| other["id"] == config["leaderId"])
         })
     });
+
     // a request to a suspended agent takes a third of the timeout
     let timeout = ["--timeout", "12"];
     cluster.eval_with(&timeout, "agency::current().increment(\"x\"); ()");
     let has_changed = format!("print(agency::current().leader() != \"{leader}\")");
     assert_eq!(cluster.eval_with(&timeout, &has_changed), "true\n");
+
     let rejected = cluster.control(&["suspend", leader]);
     assert_eq!(rejected.code, Some(1));
     assert!(rejected.stderr.contains("it is suspended"), "{}", rejected.stderr);
     assert_eq!(cluster.control(&["resume", leader]).code, Some(0));
+
     wait_until("all agents with a leader", || {
         cluster.eval("print(agency::current().health().healthy)") == "true\n"
     });
@@ -232,9 +241,11 @@ fn a_crashed_server_is_reported() {
     wait_until("the crash in the status", || {
         cluster.control(&["status"]).code == Some(5)
     });
+
     let status = cluster.control(&["status"]).stdout;
     assert!(status.contains("agent2       crashed"), "{status}");
     assert!(status.contains("signal 9 (SIGKILL)"), "{status}");
+
     cluster.control(&["restart", "agent2"]);
     assert_eq!(cluster.control(&["status"]).code, Some(0));
     cluster.control(&["down"]);
@@ -273,9 +284,11 @@ fn log_levels_can_be_changed_at_runtime() {
         let expected = format!(r#""agency":"{}""#, level.to_uppercase());
         assert!(status == 200 && text.contains(&expected), "{text}");
     };
+
     level("error");
     level("warning");
     level("debug");
+
     let log = std::fs::read_to_string(cluster.agents()[0]["log"].as_str().unwrap()).unwrap();
     let changes: Vec<&str> = log.lines().filter(|line| line.contains("levels changed")).collect();
     assert!(changes.len() == 1 && changes[0].contains("debug"), "{log}");
@@ -306,6 +319,7 @@ fn an_agent_stopped_by_sigterm_has_not_crashed() {
         request(&cluster, "DELETE", "/_admin/shutdown", ""),
         (200, "\"OK\"".to_owned())
     );
+
     wait_until("exit of the agent", || {
         cluster.control(&["status"]).stdout.contains("agent1       stopped")
     });
@@ -331,6 +345,7 @@ fn an_agent_persists_the_endpoints_of_the_others() {
     let (id, url) = (agents[1]["id"].as_str().unwrap(), agents[1]["url"].as_str().unwrap());
     let endpoint = url.replace("http://127.0.0.1", "tcp://localhost");
     let body = serde_json::json!({ id: endpoint }).to_string();
+
     wait_until("the new endpoint on all agents", || {
         // sent each time, as an agent that is no longer the leader ignores it
         let leader = cluster.eval("agency::current().leader()");
@@ -357,6 +372,7 @@ fn an_agency_can_start_with_the_tree_of_a_dump() {
         "Current": { "op": { "op": "delete" } },
     }});
     let plain = folder.file("tree.json", tree.to_string());
+
     let first = RunningCluster::start(&["--agents", "1", "--from", &plain]);
     let read = |cluster: &RunningCluster| -> Value {
         let (status, text) = request(cluster, "POST", "/_api/agency/read", r#"[["/"]]"#);
@@ -423,10 +439,12 @@ fn invalid_cluster_commands_are_rejected() {
     assert_eq!(unknown.code, Some(2));
     assert!(unknown.stderr.contains("agent9") && unknown.stderr.contains("agent1"));
     assert_eq!(cluster.control(&["resume", "agent1"]).code, Some(1));
+
     cluster.control(&["kill", "agent1"]);
     assert_eq!(cluster.control(&["kill", "agent1"]).code, Some(1));
     assert_eq!(agencysh(&["cluster", "status"]).code, Some(2));
     assert_eq!(agencysh(&["cluster", "status", "--topology", "/no/such"]).code, Some(2));
+
     let by_variable = output_of(
         program()
             .env("AGENCYSH_TOPOLOGY", "/no/such")
@@ -434,6 +452,7 @@ fn invalid_cluster_commands_are_rejected() {
     );
     assert!(by_variable.stderr.contains("'/no/such'"), "{}", by_variable.stderr);
     assert_eq!(agencysh(&["cluster", "up", "--agents", "2"]).code, Some(2));
+
     let result = agencysh(&["cluster", "up", "--topology", "/no/such/folder/t.json"]);
     assert_eq!(result.code, Some(2));
     assert!(
@@ -455,9 +474,11 @@ fn requests_need_the_jwt_secret() {
     let secret = folder.file("secret", "s3cret\n");
     let cluster = RunningCluster::start(&["--agents", "3", "--jwt-secret-file", &secret]);
     assert_eq!(cluster.eval("agency::current().set(\"x\", 1); ()"), "");
+
     let endpoint = cluster.agents()[0]["endpoint"].as_str().unwrap().to_owned();
     let result = agencysh(&["--endpoint", &endpoint, "eval", "agency::current().get(\"x\")"]);
     assert_eq!(result.code, Some(4), "{}", result.stderr);
+
     let log = std::fs::read_to_string(cluster.agents()[0]["log"].as_str().unwrap()).unwrap();
     assert!(!log.contains("s3cret"));
     if cfg!(target_os = "linux") {
@@ -474,6 +495,7 @@ fn agents_sign_with_a_private_key() {
     let secret = folder.file("key.pem", include_str!("../../crates/client/src/auth/tests/ec.pem"));
     let cluster = RunningCluster::start(&["--agents", "3", "--jwt-secret-file", &secret]);
     assert_eq!(cluster.eval("agency::current().set(\"x\", 1); ()"), "");
+
     let endpoint = cluster.agents()[0]["endpoint"].as_str().unwrap().to_owned();
     let public = folder.file(
         "public.pem",
@@ -488,6 +510,7 @@ fn agents_sign_with_a_private_key() {
         "agency::current().get(\"x\")",
     ];
     assert_ne!(agencysh(&args).code, Some(0), "a public key was accepted");
+
     let args = [
         "arangod",
         "--agency.activate",
@@ -536,6 +559,7 @@ fn arangod_rejects_unsupported_roles_and_unknown_options() {
         assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
         assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
     }
+
     let result = agencysh(&["arangod", "--help"]);
     assert_eq!(result.code, Some(0));
     assert!(result.stdout.contains("--agency.endpoint") && !result.stdout.contains("foxx"));
@@ -565,6 +589,7 @@ fn a_restarted_cluster_reuses_its_folder_and_ports() {
         assert_eq!(result.code, Some(2), "{}", result.stderr);
         assert!(result.stderr.contains("have persisted the ports"), "{}", result.stderr);
     }
+
     let cluster = RunningCluster::start_in(folder, &[]);
     assert_eq!(urls(&cluster), before);
     assert_eq!(cluster.eval("agency::current().get(\"/kept\")").trim(), "here");
@@ -621,6 +646,7 @@ fn a_cluster_can_be_stopped_during_startup() {
     std::fs::write(&program, script).unwrap();
     std::fs::set_permissions(&program, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
     let data = folder.path().join("data");
+
     let mut process = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(["cluster", "up", "--agents", "1", "--arangod"])
         .arg(&program)
@@ -629,6 +655,7 @@ fn a_cluster_can_be_stopped_during_startup() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
+
     wait_until("start of the agent", || data.join("agent1/log").exists());
     kill(Pid::from_raw(i32::try_from(process.id()).unwrap()), Signal::SIGTERM).unwrap();
     let mut text = String::new();
@@ -651,10 +678,12 @@ fn a_daemon_runs_in_the_background() {
     ];
     let result = agencysh(&[&agent[..], &daemon].concat());
     assert_eq!(result.code, Some(0), "{}", result.stderr);
+
     let pid = || Some(Pid::from_raw(std::fs::read_to_string(&file).ok()?.trim().parse().ok()?));
     wait_until("the process id", || pid().is_some());
     let pid = pid().unwrap();
     assert!(is_running(pid));
+
     kill(pid, Signal::SIGTERM).unwrap();
     wait_until("the end of the server", || !is_running(pid));
 }
@@ -680,6 +709,7 @@ fn a_cluster_with_closed_stdout_shuts_down_and_cleans_up() {
     let data = folder.path().join("data");
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
+
     let output = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(["cluster", "up", "--agents", "1", "--topology"])
         .arg(&topology)
@@ -688,8 +718,10 @@ fn a_cluster_with_closed_stdout_shuts_down_and_cleans_up() {
         .stdout(writer)
         .output()
         .unwrap();
+
     assert_eq!(output.status.code(), Some(141), "{output:?}");
     assert!(!topology.exists());
+
     let log = std::fs::read_to_string(data.join("agent1/log")).unwrap();
     assert!(log.contains("shuts down"), "{log}");
 }
@@ -709,6 +741,7 @@ fn a_cluster_exits_with_124_after_its_deadline() {
         "--topology",
         &topology,
     ];
+
     // during startup, and afterwards
     let soon = agencysh(&[&args[..], &["--deadline", "0.001"]].concat());
     assert_eq!((soon.code, &*soon.stdout), (Some(124), ""), "{}", soon.stderr);
@@ -731,12 +764,14 @@ fn an_agent_suspended_by_another_process_is_reported_as_suspended() {
         let result = cluster.control(&["status"]).stdout;
         result.split_whitespace().nth(1).unwrap_or_default().to_owned()
     };
+
     kill(cluster.pid(0), Signal::SIGSTOP).unwrap();
     wait_until("it is suspended", || state() == "suspended");
     assert_eq!(cluster.control(&["resume", "agent1"]).code, Some(0));
     assert_eq!(state(), "running");
     assert_eq!(cluster.control(&["suspend", "agent1"]).code, Some(0));
     assert_eq!(state(), "suspended");
+
     kill(cluster.pid(0), Signal::SIGCONT).unwrap();
     wait_until("the running state", || state() == "running");
 }
@@ -749,6 +784,7 @@ fn an_agent_that_cannot_write_its_log_exits() {
     std::fs::remove_dir_all(Path::new(&text("data")).join("raft-log")).unwrap();
     let url = text("url") + "/_api/agency/write";
     let body = format!("[[{{\"/large\":\"{}\"}}]]", "x".repeat(1 << 20));
+
     // fails when the log needs another file
     wait_until("the exit of the agent", || {
         let _ = ureq::post(&*url).send(&*body);
@@ -771,6 +807,7 @@ fn an_agent_that_has_moved_saves_the_new_endpoints() {
         "--daemon",
     ];
     let files = ["--database.directory", &data, "--pid-file", &pid_file];
+
     for _ in 0..2 {
         let previous = pool();
         // another port each time
@@ -790,8 +827,10 @@ fn an_occupied_port_is_reported_with_a_hint() {
     let folder = RunningCluster::start(&["--agents", "1", "--port-base", &port]).down();
     let data = folder.path().join("data").to_string_lossy().into_owned();
     let _taken = std::net::TcpListener::bind(format!("127.0.0.1:{port}")).unwrap();
+
     let result = agencysh(&["cluster", "up", "--agents", "1", "--data", &data]);
     assert_eq!(result.code, Some(1), "{}", result.stderr);
+
     let message = format!("agent1 cannot listen on 127.0.0.1:{port}");
     assert!(result.stderr.contains(&message), "{}", result.stderr);
     assert!(
@@ -813,9 +852,11 @@ fn no_agent_starts_if_another_agency_has_the_port_of_a_peer() {
         "--topology",
         topology.to_str().unwrap(),
     ];
+
     let up = ["cluster", "up", "--port-base", &base.to_string()];
     let result = agencysh(&[&up[..], &files].concat());
     assert_eq!(result.code, Some(1), "{}", result.stderr);
+
     let message = format!("agent3 cannot listen on 127.0.0.1:{taken}");
     assert!(result.stderr.contains(&message), "{}", result.stderr);
     assert!(!data.join("agent1").exists());
@@ -848,10 +889,12 @@ fn log_files_can_be_rotated_with_sighup() {
     let cluster = RunningCluster::start(&["--agents", "1"]);
     let agent = cluster.agents()[0].clone();
     let log = agent["log"].as_str().unwrap();
+
     std::fs::rename(log, format!("{log}.1")).unwrap();
     kill(cluster.pid(0), Signal::SIGHUP).unwrap();
     let url = format!("{}/_admin/log/level", agent["url"].as_str().unwrap());
     assert_eq!(ureq::put(url).send("{\"agency\": \"debug\"}").unwrap().status(), 200);
+
     let text = std::fs::read_to_string(log).unwrap();
     assert!(text.contains("log levels changed"), "{text}");
 }
@@ -865,6 +908,7 @@ fn a_data_folder_with_tls_endpoints_requires_tls() {
         let data = folder.path().join("data").to_string_lossy().into_owned();
         let args = ["cluster", "up", "--agents", "1", "--data", &data];
         let result = agencysh(&[&args[..], then].concat());
+
         let expected = if then.is_empty() {
             "start them with --tls"
         } else {
@@ -914,6 +958,7 @@ fn empty_secrets_are_rejected() {
         "--cluster.agency-endpoint",
         "tcp://127.0.0.1:9",
     ];
+
     for (args, more, part) in [
         (&agent[..], &["--server.jwt-secret-keyfile", &empty][..], &*empty),
         (&agent, &["--server.jwt-secret-folder", &secrets], &secrets),

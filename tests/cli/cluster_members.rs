@@ -63,9 +63,11 @@ fn s1_all_members_are_registered_and_good_when_the_cluster_is_ready() {
             assert_eq!((&health["Status"], &health["ShortName"]), (&json!("GOOD"), &short));
         }
     }
+
     assert_eq!(topology["dbservers"].as_array().unwrap().len(), 2);
     assert_eq!(topology["coordinators"].as_array().unwrap().len(), 1);
     assert_eq!(value(&cluster, "Supervision/State/Mode"), "Normal");
+
     let id = cluster.eval("arango::get(\"/_admin/server/id\").id");
     assert_eq!(id.trim(), topology["coordinators"][0]["id"]);
     let status = cluster.control(&["status"]).stdout;
@@ -115,6 +117,7 @@ fn s3_members_are_killed_suspended_and_restarted_by_name_or_id() {
     assert_eq!(cluster.control(&["suspend", &db]).code, Some(0));
     assert!(cluster.control(&["status"]).stdout.contains("dbserver1    suspended"));
     assert_eq!(cluster.control(&["resume", "dbserver1"]).code, Some(0));
+
     wait_until("a response of the server", || {
         get(&server(&cluster, "dbserver1"), "/_api/version").is_ok()
     });
@@ -183,6 +186,7 @@ fn a_crash_of_a_member_is_reported_and_a_clean_exit_is_not() {
         cluster.control(&["status"]).code == Some(5)
     });
     assert!(cluster.control(&["status"]).stdout.contains("dbserver1    crashed"));
+
     let other = id(&cluster, "dbserver2");
     kill(pid(&server(&cluster, "dbserver2")), Signal::SIGTERM).unwrap();
     wait_until("exit of the server", || {
@@ -195,6 +199,7 @@ fn a_crash_of_a_member_is_reported_and_a_clean_exit_is_not() {
     );
     assert_eq!(value(&cluster, &format!("Plan/DBServers/{other}")), "none");
     assert_eq!(value(&cluster, &format!("Current/ServersKnown/{other}/rebootId")), 1);
+
     cluster.control(&["down"]);
     let (code, report) = cluster.ended();
     assert_eq!(code, Some(0));
@@ -225,6 +230,7 @@ fn members_join_an_agency_from_a_dump_with_renamed_servers() {
         json!({ "PRMR-new": "none", &*own: "none" })
     );
     assert_eq!(value(&cluster, "Target/leader"), "PRMR-new");
+
     let short = value(&cluster, &format!("Target/MapUniqueToShortID/{own}/ShortName"));
     assert_eq!(short, "DBServer0005");
     for (more, part) in [
@@ -235,6 +241,7 @@ fn members_join_an_agency_from_a_dump_with_renamed_servers() {
         assert_eq!(result.code, Some(2), "{}", result.stderr);
         assert!(result.stderr.contains(part), "{}", result.stderr);
     }
+
     let result = agencysh(&["cluster", "up", "--rename", "a=b"]);
     assert!(
         result.code == Some(2) && result.stderr.contains("--from"),
@@ -289,6 +296,7 @@ fn start_from_dump(bootstrap: &str, collections: &Value) -> RunningCluster {
         // `cluster up` does not wait for the servers of the dump then
         "Supervision": { "Health": {}, "Maintenance": "2999-01-01T00:00:00Z" },
     }});
+
     let folder = Folder::new();
     let dump = folder.file("dump.json", dump.to_string());
     let args = [
@@ -390,6 +398,7 @@ fn an_agent_unknown_to_a_complete_agency_exits() {
     let agent = server(&cluster, "agent1")["endpoint"].as_str().unwrap().to_owned();
     let args = ["--agency.activate", "true", "--agency.size", "3", "--agency.endpoint"];
     let start = |endpoint| Member::start(&[&args[..], &[endpoint, "--server.authentication", "false"]].concat());
+
     let (code, text) = start(&agent).ended();
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("does not know this agent"), "{text}");
@@ -405,9 +414,11 @@ fn a_member_with_another_secret_is_rejected() {
     let agent = agent["endpoint"].as_str().unwrap();
     let args = ["--cluster.my-role", "COORDINATOR", "--cluster.agency-endpoint", agent];
     let with = |file| [&args[..], &["--server.jwt-secret-keyfile", file]].concat();
+
     let (code, text) = Member::start(&with(&other)).ended();
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("authentication in the agency failed"), "{text}");
+
     let mut member = Member::start(&with(&secret));
     member.logs("serves at");
     member.terminate();
@@ -424,6 +435,7 @@ fn all_servers_require_a_token() {
     let secret = folder.file("secret", "s3cret\n");
     let args = ["--agents", "1", "--dbservers", "1", "--coordinators", "1"];
     let cluster = RunningCluster::start(&[&args[..], &["--jwt-secret-file", &secret]].concat());
+
     for name in ["agent1", "dbserver1", "coordinator1"] {
         let url = server(&cluster, name)["url"].as_str().unwrap().to_owned();
         // written by hand, as clients normalize paths; the body never arrives
@@ -468,11 +480,13 @@ fn all_servers_require_a_token() {
                 assert_eq!(status(method, path), 401, "{name}: {method} {path}");
             }
         }
+
         for path in ["/", "/x", "/x/../_api/version", "/./_api/version", "/_admin/aardvark/x"] {
             for method in ["GET", "POST"] {
                 assert_eq!(status(method, path), 501, "{name}: {method} {path}");
             }
         }
+
         assert_eq!(status("GET", "/_admin/server/availability"), 200, "{name}");
         assert_eq!(status("OPTIONS", "/_api/version"), 200, "{name}");
     }
@@ -493,9 +507,11 @@ fn a_member_rejects_the_data_folder_of_another_one() {
         let more = ["--server.authentication", "false", "--database.directory", &data];
         Member::start(&[&args[..], &more].concat())
     };
+
     let (code, text) = start("DBSERVER").ended();
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("belongs to CRDN-1, which is not a DB-server"), "{text}");
+
     let mut first = start("COORDINATOR");
     first.logs("waiting for the agency");
     let (code, text) = start("COORDINATOR").ended();
@@ -517,17 +533,20 @@ fn a_dbserver_that_cannot_write_its_logs_exits() {
     let members = ["--agents", "1", "--dbservers", "1", "--coordinators", "1"];
     let cluster = RunningCluster::start(&[&members[..], &["--arangod", &arangod]].concat());
     let coordinator = server(&cluster, "coordinator1")["url"].as_str().unwrap().to_owned();
+
     let post = |path: &str, body: Value| {
         let request = ureq::post(format!("{coordinator}{path}"));
         // in the background, as the server may exit before it responds
         request.header("x-arango-async", "true").send(body.to_string()).unwrap();
     };
+
     post(
         "/_api/database",
         json!({"name": "d", "options": {"replicationVersion": "2"}}),
     );
     let databases = || get(&server(&cluster, "coordinator1"), "/_api/database").unwrap();
     wait_until("the database", || databases()["result"] == json!(["_system", "d"]));
+
     let mut number = 0;
     wait_until("the exit of the server", || {
         number += 1;
@@ -556,6 +575,7 @@ fn arangod_reports_invalid_member_options() {
         assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
         assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
     }
+
     let result = agencysh(&["arangod", "--cluster.my-role", "DBSERVER"]);
     assert!(result.code == Some(2) && result.stderr.contains("--cluster.agency-endpoint"));
 }
@@ -589,6 +609,7 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     .map(|agent| agent.unwrap().clone());
     let id = lost["id"].as_str().unwrap();
     assert_eq!(cluster.control(&["kill", id]).code, Some(0));
+
     let data = Folder::new();
     let args = [
         "--agency.activate",
@@ -604,6 +625,7 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     ];
     let mut agent = Member::start(&args);
     agent.logs("has caught up after the loss of its data");
+
     let endpoint = || {
         let config = get(&leader, "/_api/agency/config").unwrap_or_default();
         config["configuration"]["pool"][id].clone()
@@ -621,6 +643,7 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     for other in &others {
         assert_eq!(cluster.control(&["kill", other["id"].as_str().unwrap()]).code, Some(0));
     }
+
     let free = format!("127.0.0.1:{}", reserve_ports(1));
     let second = format!("tcp://{free}");
     let mut agent = Member::start_at(&second, &args);
@@ -636,6 +659,7 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
         }
         std::fs::read_to_string(&pool).unwrap().contains(&second)
     });
+
     drop(agent);
     let _agent = Member::start_at(&second, &args);
     for other in &others {

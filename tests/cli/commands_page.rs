@@ -109,6 +109,7 @@ fn examples_about_dumps_and_trouble_have_the_shown_output() {
     wait_until("a healthy cluster", || {
         agencysh(&["doctor", "--endpoint", endpoint]).code == Some(0)
     });
+
     agencysh(&["set", "Supervision/Shards/s417", "9001", "--endpoint", endpoint]);
     let dump = folder.path().join("dump.zip").to_str().unwrap().to_owned();
     agencysh(&["dump", "--output", &dump, "--endpoint", endpoint]);

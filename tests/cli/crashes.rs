@@ -257,6 +257,7 @@ fn undefined_behaviour_fails_its_test_while_the_server_runs() {
         fn test_add() { get("/overflow"); }
         fn test_after() {}
     "#;
+
     for flag in ["-fsanitize=undefined", "-fsanitize=address,undefined"] {
         let Some(project) = Project::new(&[flag]) else { return };
         let report = project.fail(tests, None, &[]);

@@ -14,6 +14,7 @@ fn functions_are_found_by_their_own_and_by_arangosh_names() {
         assert_eq!(result.code, Some(0));
         assert!(result.stdout.contains("fs::read("), "{name}: {}", result.stdout);
     }
+
     let result = agencysh(&["doc", "agency::cas"]);
     for part in ["agency.cas(", "Errors: ", "arangosh equivalent: ", "Example:"] {
         assert!(result.stdout.contains(part), "{part}: {}", result.stdout);
@@ -121,6 +122,7 @@ fn every_arangosh_global_has_an_equivalent_or_a_reason() {
             )),
         }
     }
+
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -133,6 +135,7 @@ fn an_arangosh_name_shows_the_page_of_its_equivalent() {
             assert!(by_own_name.iter().any(|one| std::ptr::eq(*one, *owner)), "{name}");
         }
     }
+
     for (name, own) in [
         ("SYS_RAND", "random::int32"),
         ("SYS_READ", "fs::read"),
@@ -141,6 +144,7 @@ fn an_arangosh_name_shows_the_page_of_its_equivalent() {
         let by_legacy = agencysh(&["doc", name]).stdout;
         assert_eq!(by_legacy, agencysh(&["doc", own]).stdout, "{name}");
     }
+
     let page = agencysh(&["doc", "SYS_DOWNLOAD"]).stdout;
     assert!(page.starts_with("http::request(method"), "{page}");
 }
@@ -176,6 +180,7 @@ fn definitions_cover_every_namespace() {
         "{}",
         result.stderr
     );
+
     for (namespace, line) in [
         ("fs", "fn read(path: string) -> string;"),
         ("agency", "fn current() -> Agency;"),
@@ -186,6 +191,7 @@ fn definitions_cover_every_namespace() {
         assert!(text.lines().any(|one| one == line), "{line}: {text}");
         assert!(!text.contains("EngineResult<"), "{text}");
     }
+
     let taken = agencysh(&["definitions", &folder.file("taken", "")]);
     assert_eq!(taken.code, Some(1));
     assert!(taken.stderr.contains("cannot write definitions"), "{}", taken.stderr);

@@ -33,6 +33,7 @@ fn a_coordinator_returns_the_contents_of_the_agency() {
     let folder = Folder::new();
     let output = folder.path().join("dump.zip").to_str().unwrap().to_owned();
     let endpoint = servers.find("coordinator1").unwrap().url;
+
     let result = agencysh(&["dump", "--endpoint", &endpoint, "--output", &output]);
     assert_eq!((result.code, &*result.stderr), (Some(0), ""), "{}", result.stderr);
     let version = agencysh(&["dump", "get", &output, "Plan/Version"]);
@@ -48,6 +49,7 @@ fn a_dump_is_complete_and_contains_no_secrets() {
         "let a = agency::current(); a.set(\"x\", 1); a.set(\"say\", \"{SECRET}\"); a.set(\"x\", 2); ()"
     ));
     let out = Folder::new();
+
     let mut dumps = 0;
     for (format, ending) in [("zip", ".zip"), ("gzip", ".json.gz"), ("folder", "")] {
         // a dump during an election has no leader, or two
@@ -61,9 +63,11 @@ fn a_dump_is_complete_and_contains_no_secrets() {
             let leaders = agents.iter().filter(|agent| agent["leader"] == true).count();
             (leaders == 1).then_some((archive, manifest))
         });
+
         let name = Path::new(&archive).file_name().unwrap().to_str().unwrap();
         assert!(name.starts_with("agencydump_") && name.ends_with(ending), "{name}");
         assert_eq!(manifest["reason"], "to see");
+
         let pids: Vec<Value> = cluster.agents().iter().map(|agent| agent["pid"].clone()).collect();
         let found: Vec<Value> = manifest["agents"]
             .as_array()
@@ -78,10 +82,12 @@ fn a_dump_is_complete_and_contains_no_secrets() {
             let expected = ["Config", "State", "Plan"].map(|value| format!("agency{value}_{}.json", agent["pid"]));
             assert_eq!(files, expected);
         }
+
         let get = |path: &str| agencysh(&["dump", "get", &archive, path]);
         assert_eq!((get("x").stdout.as_str(), get("x").code), ("2\n", Some(0)));
         assert_eq!(get("say").stdout, "***\n");
         assert_eq!((get("nothing").stdout.as_str(), get("nothing").code), ("", Some(1)));
+
         let log = agencysh(&["dump", "log", &archive, "x", "--format", "json"]);
         let log: Value = serde_json::from_str(&log.stdout).unwrap();
         let written: Vec<&Value> = log
@@ -92,12 +98,15 @@ fn a_dump_is_complete_and_contains_no_secrets() {
             .collect();
         assert_eq!(written, [&json!(1), &json!(2)]);
         assert!(log[0]["time"].is_string() && log[0]["client_id"].as_str().unwrap() != "");
+
         let at = log[0]["index"].to_string();
         let replay = agencysh(&["replay", &archive, "--at", &at, "--get", "x"]);
         assert_eq!((replay.code, &*replay.stdout), (Some(0), "1\n"), "{}", replay.stderr);
+
         let replay = agencysh(&["replay", &archive]);
         assert_eq!(replay.code, Some(0), "{}{}", replay.stdout, replay.stderr);
     }
+
     assert_eq!(file_names(out.path()).len(), dumps);
 }
 
@@ -107,6 +116,7 @@ fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
     let out = Folder::new();
     cluster.control(&["suspend", "agent2"]);
     cluster.control(&["kill", "agent3"]);
+
     let result = dump(&cluster, &out, &[]);
     cluster.control(&["resume", "agent2"]);
     assert_eq!(result.code, Some(0), "{}", result.stderr);
@@ -128,9 +138,11 @@ fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
     );
     assert_eq!(agents[0]["files"].as_array().unwrap().len(), 3);
     assert!(agents[1]["skipped"].is_string() && agents[2]["exit"].is_string());
+
     for agent in ["agent1", "agent2", "agent3"] {
         cluster.control(&["kill", agent]);
     }
+
     let result = dump(&cluster, &out, &[]);
     assert_eq!(result.code, Some(3), "{}", result.stderr);
     assert!(result.stderr.contains("no agent responded"), "{}", result.stderr);
@@ -145,11 +157,13 @@ fn unreachable_agents_are_recorded_in_the_dump() {
     let output = folder.path().join("mine.zip");
     let output = output.to_str().unwrap();
     let args = ["dump", "--endpoint", &endpoint, "--output", output];
+
     let result = agencysh(&args);
     assert_eq!((result.code, result.stdout), (Some(3), format!("{output}\n")));
     assert!(result.stderr.contains("no agent responded"), "{}", result.stderr);
     let agents = manifest(output);
     assert_eq!(agents["agents"][0]["errors"][0]["kind"], "http.unreachable");
+
     let result = agencysh(&args);
     assert_eq!(result.code, Some(2));
     assert!(result.stderr.contains("exists already"), "{}", result.stderr);
@@ -163,6 +177,7 @@ fn a_wrong_secret_is_exit_4() {
     let cluster = RunningCluster::start(&["--agents", "1", "--jwt-secret-file", &secret]);
     let wrong = folder.file("wrong", "not-the-secret");
     let out = Folder::new();
+
     let result = dump(&cluster, &out, &["--jwt-secret-file", &wrong]);
     assert_eq!(result.code, Some(4), "{}", result.stderr);
     assert!(result.stderr.contains("authentication failed"), "{}", result.stderr);
@@ -174,6 +189,7 @@ fn a_deadline_keeps_the_data_received_so_far() {
     let endpoint = format!("http://{}", silent.local_addr().unwrap());
     let folder = Folder::new();
     let output = format!("{}/", folder.path().display());
+
     let result = with_enough_time(
         0.5,
         |limit| {
@@ -225,12 +241,14 @@ changed  /arango/b/d: [1] -> [1,2]
 added    /arango/e: {}
 ";
     assert_eq!((result.code, &*result.stdout), (Some(5), expected));
+
     let result = agencysh(&["dump", "diff", &before, &after, "--format", "json"]);
     let rows: Value = serde_json::from_str(&result.stdout).unwrap();
     assert_eq!(
         rows[1],
         json!({ "path": "/arango/b/d", "before": [1], "after": [1, 2] })
     );
+
     let result = agencysh(&["dump", "diff", &before, &before]);
     assert_eq!((result.code, &*result.stdout), (Some(0), ""));
 }
@@ -248,6 +266,7 @@ fn the_log_is_shown_with_times_and_clients() {
     delete /arango/b/c
 ";
     assert_eq!((result.code, &*result.stdout), (Some(0), expected));
+
     let result = agencysh(&["dump", "log", &file, "b"]);
     assert_eq!(result.stdout, "2  2026-11-28 10:00:05.000  -\n    delete /arango/b/c\n");
     assert_eq!(agencysh(&["dump", "log", &file, "z"]).stdout, "");
@@ -265,6 +284,7 @@ fn the_tree_at_a_time_can_be_printed() {
     assert_eq!(get("2026-11-28T11:00:05+01:00"), ("2\n".to_owned(), Some(0)));
     assert_eq!(get("2026-11-29"), ("2\n".to_owned(), Some(0)));
     assert_eq!(get("2026-11-28 09:00"), (String::new(), Some(1)));
+
     let timeless = folder.file("timeless.json", BEFORE.replace("timestamp", "when"));
     let result = agencysh(&["replay", &timeless, "--at", "2026-11-28", "--get", "a"]);
     assert_eq!(result.code, Some(2));

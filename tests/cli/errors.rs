@@ -14,6 +14,7 @@ fn e5_an_uncaught_error_shows_number_message_file_and_line_with_a_caret() {
     let script = folder.file("a.rhai", "let x = 1;\n  fs::read(\"/no/such/file\");\n");
     let result = agencysh(&[&script]);
     assert_eq!(result.code, Some(1));
+
     let expected = [
         "error[fs.not_found]: ",
         "(error 14)",
@@ -34,6 +35,7 @@ fn errors_in_modules_show_their_location_and_the_call_stack() {
         "fn outer() { inner() }\nfn inner() {\n    throw \"broken\";\n}",
     );
     let script = folder.file("a.rhai", "import \"m\" as m;\nm::outer();");
+
     let stderr = agencysh(&[&script]).stderr;
     assert!(stderr.contains("error[script.thrown]: broken"), "{stderr}");
     assert!(stderr.contains("m.rhai:3:5\n"), "{stderr}");
@@ -167,6 +169,7 @@ fn many_layers_of_modules_are_loaded_once() {
             folder.file(&format!("{name}{layer}.rhai"), &text);
         }
     }
+
     let script = folder.file(
         "main.rhai",
         "import \"a0\" as a; import \"a17\" as last; print(a::depth(), a::b::c::depth(), last::a::b::LIMIT, 4.twice());",
@@ -189,6 +192,7 @@ fn import_cycles_are_reported_with_their_modules() {
         "{}",
         result.stderr
     );
+
     let own = folder.file("self.rhai", "import \"self\" as me;");
     assert!(agencysh(&[&own]).stderr.contains("import.cycle"));
 }
@@ -236,6 +240,7 @@ fn all_assertions_show_their_values_and_the_line_of_the_script() {
         );
         assert!(result.stderr.contains("<eval>:3:"), "{}", result.stderr);
     }
+
     let fine = "import \"assert\" as assert; fn f() { throw 1; }
         assert::equal(1, 1.0); assert::equal(#{ a: [1, ()] }, #{ a: [1.0, ()] }); assert::not_equal(1, \"1\");
         assert::is_true(true); assert::is_false(false); assert::throws(|| f()); assert::throws(Fn(\"f\"));
@@ -248,6 +253,7 @@ fn out_of_memory_is_a_script_error() {
     for code in ["blob(9223372036854775807)", "let a = []; a.pad(4611686018427387904, 1)"] {
         assert!(stderr(code).contains("error[argument.invalid]: the length must be at most"));
     }
+
     let grows = "let lines = []; let text = \"x\"; text.pad(10000, \"y\"); \
         for i in 0..1000000 { let line = `${text} ${i}`; lines.push(line); }";
     let args = ["--endpoint", "none", "--max-memory", "300000000", "-e", grows];
@@ -262,6 +268,7 @@ fn errors_in_predicates_have_the_location_in_the_script() {
         "a.rhai",
         "import \"wait\" as wait;\nlet x = #{};\ntry { wait::wait_for(|| x.a.b == 1); } catch (e) { print(errors::text(e)); }\n\nwait::wait_for(|| x.plan.version == 1);",
     );
+
     let result = agencysh(&["--endpoint", "none", "run", &script]);
     assert!(result.stdout.contains("a.rhai:3:29)"), "{}", result.stdout);
     assert!(result.stderr.contains("a.rhai:5:26"), "{}", result.stderr);

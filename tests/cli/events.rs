@@ -36,6 +36,7 @@ fn a_failover_reads_in_a_few_lines_and_can_be_filtered() {
     folder.file("incident.rhai", INCIDENT);
     let played = agencysh_in(&folder, &["run", "--simulated=3,3,1", "--seed", "1", "incident.rhai"]);
     assert_eq!(played.code, Some(0), "{played:?}");
+
     let events = |options: &[&str]| agencysh_in(&folder, &[&["events", played.stdout.trim()], options].concat());
     let kinds = |options: &[&str]| -> Vec<String> {
         let result = events(&[options, &["--format", "json"]].concat());
@@ -107,6 +108,7 @@ fn follow_prints_each_event_once_even_if_nothing_comes_after_it() {
     };
 
     set("Supervision/Shards/s1", r#""7""#);
+
     let mut child = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args([
             "events",

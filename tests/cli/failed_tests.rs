@@ -99,6 +99,7 @@ fn a_failure_has_its_own_events_and_leaves_no_faults() {
         has_failed_server(&results[0]) && !has_failed_server(&results[2]),
         "{results:?}"
     );
+
     let note = "after the failure, the runner resumed dbserver1, restarted dbserver2";
     assert!(
         results[0]["notes"][0].as_str().unwrap().contains(" is dbserver1"),

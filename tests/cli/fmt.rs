@@ -10,6 +10,7 @@ fn files_folders_and_stdin_are_formatted() {
     let broken = folder.file("broken.rhai", "f(");
     let path = folder.path().join("a");
     let path = path.to_str().unwrap();
+
     let checked = agencysh(&["fmt", "--check", path]);
     assert_eq!(checked.code, Some(1));
     assert!(
@@ -23,6 +24,7 @@ fn files_folders_and_stdin_are_formatted() {
 
     let result = output_of(program().arg("fmt").write_stdin("f( 1 )"));
     assert_eq!((result.code, &*result.stdout), (Some(0), "f(1)\n"));
+
     let result = agencysh(&["fmt", &broken]);
     assert_eq!(result.code, Some(1));
     assert!(

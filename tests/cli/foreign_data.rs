@@ -43,6 +43,7 @@ fn assert_escaped(output: &str, command: &str) {
 fn data_cannot_forge_a_line_in_any_command() {
     let folder = Folder::new();
     let (dump, empty) = (dump(&folder), folder.file("empty.json", r#"[{"arango": {}}]"#));
+
     for command in [
         "doctor DUMP",
         "can-restart nobody DUMP",
@@ -80,6 +81,7 @@ fn errors_and_notes_cannot_forge_a_line() {
     let folder = Folder::new();
     let dump = dump(&folder);
     let missing = format!("{EVIL}.json");
+
     for args in [
         &["get", &format!("Nothing/{EVIL}"), &dump][..],
         &["status", &missing],

@@ -19,6 +19,7 @@ fn large_dump(folder: &Folder) -> String {
     let (id, plan) = planned.iter().find(|(_, plan)| plan["name"] == "_users").unwrap();
     let (name, plan) = (plan["shards"].as_object().unwrap().keys().next().unwrap(), plan.clone());
     let report = tree["Current"]["Collections"]["_system"][id][name].clone();
+
     for number in 0..100 {
         let (id, shard) = ((200 + number).to_string(), format!("s{}", 400 + number));
         let servers = if number == 99 {
@@ -33,6 +34,7 @@ fn large_dump(folder: &Folder) -> String {
         entry["shards"] = json!({ &shard: servers });
         tree["Current"]["Collections"]["_system"][&id] = json!({ shard: report });
     }
+
     for id in 0..20_000 {
         tree["Target"]["Finished"][id.to_string()] =
             json!({"type": "addFollower", "jobId": id.to_string(), "creator": "supervision"});
@@ -64,17 +66,20 @@ fn long_lists_begin_with_the_worst_and_say_what_they_leave_out() {
         named.code == Some(0) && named.stdout.contains("DBServer000"),
         "{named:?}"
     );
+
     let by_server = agencysh(&["shards", &dump, "--by", "server", "--format", "json"]);
     let first = &serde_json::from_str::<Value>(&by_server.stdout).unwrap()[0];
     assert_eq!(
         (&first["server"], &first["unavailable"]),
         (&json!("PRMR-gone"), &json!(1))
     );
+
     let on_server = agencysh(&["shards", &dump, "--server", "DBServer0001", "--limit", "200"]);
     assert!(
         on_server.code == Some(0) && !on_server.stdout.contains("c99"),
         "{on_server:?}"
     );
+
     for option in ["--collection", "--server"] {
         let unknown = agencysh(&["shards", &dump, option, "none"]);
         assert!(

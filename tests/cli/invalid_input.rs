@@ -11,6 +11,7 @@ fn the_deadline_limits_compilation() {
     let folder = Folder::new();
     let text: String = (0..250_000).map(|at| format!("let v{at} = {at};\n")).collect();
     let script = folder.file("long.rhai", text);
+
     let begin = Instant::now();
     let result = agencysh(&["--deadline", "1", &script]);
     assert_eq!(result.code, Some(124), "{}", result.stderr);
@@ -70,6 +71,7 @@ fn an_interrupt_exits_while_the_script_is_read_from_stdin() {
             break status;
         }
     };
+
     // killed by the signal if it arrived before the handler was installed
     assert!(matches!(status.code(), Some(130) | None), "{status}");
 }
@@ -86,6 +88,7 @@ fn an_interrupt_exits_while_the_script_is_read_from_a_pipe() {
         .stderr(Stdio::null())
         .spawn()
         .unwrap();
+
     // returns when the program opens the pipe for reading
     let writer = std::fs::OpenOptions::new().write(true).open(&pipe).unwrap();
     kill(
@@ -161,9 +164,11 @@ fn invalid_script_files_are_reported_once() {
         (result.code, result.stderr.matches("Is a directory").count()),
         (Some(1), 1)
     );
+
     let binary = folder.file("b.rhai", b"\x7fELF\xff\xfe\x00");
     assert!(agencysh(&[&binary]).stderr.contains("not UTF-8"));
     assert_eq!(agencysh(&[&folder.file("empty.rhai", "")]).code, Some(0));
+
     let output = program()
         .args(["-"])
         .write_stdin(b"print(\"\xff\")".to_vec())
@@ -210,6 +215,7 @@ fn empty_environment_variables_are_ignored() {
     ] {
         command.env(format!("AGENCYSH_{name}"), "");
     }
+
     let output = command.args(["eval", "()"]).output().unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert_eq!((output.status.code(), stderr.as_str()), (Some(0), ""));
@@ -230,6 +236,7 @@ fn endless_files_are_rejected() {
     let folder = Folder::new();
     let importing = folder.file("a.rhai", "import \"endless.rhai\" as e;");
     let long = std::fs::File::create(folder.path().join("endless.rhai")).unwrap();
+
     // a sparse file uses no disk space
     long.set_len(1 << 40).unwrap();
     for script in ["/dev/zero", &importing] {
@@ -239,6 +246,7 @@ fn endless_files_are_rejected() {
             assert!(result.stderr.contains("error[script.too_long]"), "{}", result.stderr);
         }
     }
+
     let result = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(["--endpoint", "none", "-"])
         .stdin(std::fs::File::open("/dev/zero").unwrap())
@@ -260,6 +268,7 @@ fn misspelt_commands_have_a_suggestion() {
         assert_eq!(result.code, Some(code));
         assert!(result.stderr.contains(part), "{word}: {}", result.stderr);
     }
+
     // `check` has files only
     let result = agencysh(&["check", "some.rhai"]);
     assert!(!result.stderr.contains("help"), "{}", result.stderr);
@@ -279,6 +288,7 @@ fn lost_output_on_a_full_disk_is_reported() {
         "{}",
         result.stderr
     );
+
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let help = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .arg("--help")

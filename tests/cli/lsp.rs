@@ -30,6 +30,7 @@ impl Editor {
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
+
         let mut output = BufReader::new(program.stdout.take().unwrap());
         let (sender, messages) = channel();
         std::thread::spawn(move || {
@@ -39,6 +40,7 @@ impl Editor {
                 }
             }
         });
+
         Self {
             input: program.stdin.take().unwrap(),
             program,
@@ -57,6 +59,7 @@ impl Editor {
         self.next_id += 1;
         let request = Request::new(self.next_id.into(), method.to_owned(), params);
         Message::Request(request).write(&mut self.input).unwrap();
+
         loop {
             if let Message::Response(Response { id, response_result }) =
                 self.messages.recv_timeout(RESPONSE_TIMEOUT).unwrap()
@@ -116,8 +119,10 @@ fn an_editor_gets_responses_about_a_script() {
     let text = "import \"helper\" as helper;\nimport \"wait\" as wait;\nlet list = [1];\nprint(\"𝄞\" + fs::raed(\"é\"));\nhelper::twice(list.len());\n";
     let main = uri(folder.file("main.rhai", text));
     let mut editor = Editor::start(folder.path());
+
     let early = editor.request("textDocument/hover", json!({}));
     assert!(early.unwrap_err().contains("'initialize'"));
+
     let root = json!({ "capabilities": {}, "workspaceFolders": [{ "uri": uri(folder.path()), "name": "" }] });
     editor.request("initialize", root).unwrap();
     editor.notify("initialized", json!({}));
@@ -143,6 +148,7 @@ fn an_editor_gets_responses_about_a_script() {
     let version = json!({ "uri": main, "version": 2 });
     let change = json!({ "textDocument": version, "contentChanges": [{ "text": text }] });
     editor.notify("textDocument/didChange", change);
+
     let completion = editor
         .request("textDocument/completion", after(&main, &text, "\nlist."))
         .unwrap();
@@ -158,6 +164,7 @@ fn an_editor_gets_responses_about_a_script() {
     for name in ["list", "helper", "fs", "print", "while"] {
         assert!(labels(&completion).contains(&name), "{name}: {completion}");
     }
+
     let help = editor
         .request("textDocument/signatureHelp", after(&main, &text, "\"é\", "))
         .unwrap();
@@ -169,6 +176,7 @@ fn an_editor_gets_responses_about_a_script() {
         "{help}"
     );
     assert_eq!(help["activeParameter"], 1);
+
     for (part, expected) in [("helper::tw", "Doubles a number."), ("fs::re", "Reads"), ("len", "len")] {
         let hover = editor.request("textDocument/hover", after(&main, &text, part)).unwrap();
         assert!(
@@ -184,6 +192,7 @@ fn an_editor_gets_responses_about_a_script() {
         (&definition[0]["uri"], &definition[0]["range"]["start"]["line"]),
         (&json!(helper), &json!(1))
     );
+
     let library = editor
         .request("textDocument/definition", after(&main, &text, "import \"wait"))
         .unwrap();
@@ -194,6 +203,7 @@ fn an_editor_gets_responses_about_a_script() {
         .unwrap()
         .to_owned();
     assert!(std::fs::read_to_string(library).unwrap().contains("fn wait_for("));
+
     // the search for references must not wait for a pipe
     nix::unistd::mkfifo(&folder.path().join("pipe.rhai"), nix::sys::stat::Mode::S_IRWXU).unwrap();
     let mut rename = at.clone();
@@ -206,6 +216,7 @@ fn an_editor_gets_responses_about_a_script() {
         ),
         (1, 1)
     );
+
     rename["newName"] = json!("if");
     assert!(
         editor
@@ -213,6 +224,7 @@ fn an_editor_gets_responses_about_a_script() {
             .unwrap_err()
             .contains("not a valid name")
     );
+
     let mut references = after(&main, &text, "let li");
     references["context"] = json!({ "includeDeclaration": true });
     let references = editor.request("textDocument/references", references).unwrap();

@@ -335,6 +335,7 @@ fn the_write_concern_reaches_the_collections() {
     let cluster = Cluster::start(2);
     cluster.create_collection("a", 1, 2);
     cluster.done("collection set _system --collection a --write-concern 2 --wait-for-sync true --yes");
+
     let collections = cluster.get("Plan/Collections/_system");
     let changed = collections
         .as_object()

@@ -27,6 +27,7 @@ fn errors(script: &str) -> String {
     let file = format!("{script}.rhai");
     let run = output_of(program().current_dir(folder()).args(["--embedded=1", "run", &file]));
     assert_eq!(run.code, Some(1), "{script} has no error: {}", run.stdout);
+
     let check = output_of(program().current_dir(folder()).args(["check", &file]));
     // warnings are no errors
     let expected = i32::from(check.stderr.contains("error["));
@@ -54,6 +55,7 @@ fn errors_for_common_mistakes_have_the_expected_text() {
             wrong.push(format!("{script}: expected\n{expected}\nactual\n{actual}"));
         }
     }
+
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert!(scripts().len() >= 40);
 }

@@ -85,6 +85,7 @@ fn environment_variables_set_missing_options() {
         .env("AGENCYSH_DEADLINE", "0.3")
         .args(["eval", code]);
     assert_eq!(output_of(&mut from_environment).code, Some(124));
+
     let mut overruled = program();
     overruled
         .env("AGENCYSH_ENDPOINT", "tcp://127.0.0.1:1")
@@ -130,6 +131,7 @@ fn options_configure_the_arango_functions() {
     let database = ["--server.database", "_system", "--timeout", "7.5", "--force-json"];
     let embedded = agencysh(&[&["--embedded=1"], &database[..], &["eval", code]].concat());
     assert_eq!(embedded.stdout, "_system 7.5  AGENT string\n", "{}", embedded.stderr);
+
     let args = [
         "--endpoint",
         "tcp://127.0.0.1:1",
@@ -145,6 +147,7 @@ fn options_configure_the_arango_functions() {
         "{}",
         result.stderr
     );
+
     for bad in [["--database", ""], ["--connect-timeout", "0"]] {
         assert_eq!(agencysh(&[&bad[..], &["eval", "1"]].concat()).code, Some(2), "{bad:?}");
     }
@@ -177,6 +180,7 @@ fn topology_files_are_validated() {
         "agency::current().get(\"x\")",
     ]);
     assert_eq!(result.code, Some(124), "{}", result.stderr);
+
     for (name, text) in [
         ("a.json", "{"),
         ("b.json", "[]"),
@@ -206,6 +210,7 @@ fn secrets_are_never_shown() {
     ];
     let result = agencysh(&args);
     assert!(!format!("{result:?}").contains("hush-hush"));
+
     let token = [
         "--endpoint",
         "tcp://127.0.0.1:1",

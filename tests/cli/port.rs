@@ -10,6 +10,7 @@ fn ported(source: &str) -> String {
     let file = folder.file("script.js", source);
     let output = agencysh(&["port", &file]);
     assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
+
     let script = file.replace(".js", ".rhai");
     let output = agencysh(&["run", &script]);
     assert_eq!(
@@ -25,6 +26,7 @@ fn ported(source: &str) -> String {
 fn objects_are_shared_and_functions_change_their_arguments() {
     let source = "const info = { names: [] };\nfunction add (to, name) { to.names.push(name); }\nadd(info, 'a');\nconst same = info;\nadd(same, 'b');\nprint(info.names.join('+'), 7 / 2, 6 / 2);\n";
     assert_eq!(ported(source), "a+b 3.5 3\n");
+
     // also without any other function of `js`
     let source = "const _ = require('lodash');\nconst names = _.uniq(['b', 'a', 'b']);\nconst same = names;\nsame.push('c');\nprint(names, names.sort().join());\n";
     assert_eq!(ported(source), "[ \"a\", \"b\", \"c\" ] a,b,c\n");
@@ -147,8 +149,10 @@ fn folders_are_translated_to_another_folder_with_a_report_as_json() {
     folder.file("in/b/c.js", "const a = require('../a');\nprint(a.f());\n");
     let (from, to) = (folder.path().join("in"), folder.path().join("out"));
     let (from, to) = (from.display().to_string(), to.display().to_string());
+
     let output = agencysh(&["port", "--format", "json", "--output", &to, &from]);
     assert_eq!(output.code, Some(0), "{}", output.stderr);
+
     let report: serde_json::Value = serde_json::from_str(&output.stdout).expect("JSON");
     assert_eq!(report["summary"]["complete"], 2);
     assert_eq!(agencysh(&["run", &format!("{to}/b/c.rhai")]).stdout, "1\n");
@@ -166,6 +170,7 @@ fn nothing_is_written_outside_of_the_output_folder() {
     );
     folder.file("in/linked/b.js", "print(1);\n");
     folder.file("in/c.js", "print(1);\n");
+
     std::fs::create_dir_all(at("work/out")).unwrap();
     std::os::unix::fs::symlink(at("lib"), at("work/out/linked")).unwrap();
     std::os::unix::fs::symlink(at("lib/c.rhai"), at("work/out/c.rhai")).unwrap();

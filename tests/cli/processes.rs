@@ -55,6 +55,7 @@ impl Waiting {
         let (mut output, mut errors) = (String::new(), String::new());
         self.output.read_to_string(&mut output).unwrap();
         self.child.stderr.take().unwrap().read_to_string(&mut errors).unwrap();
+
         let status = self.child.wait().unwrap();
         (
             output,
@@ -78,6 +79,7 @@ fn d11_a_script_can_clean_up_after_an_interrupt_and_exit_with_0() {
            print(e.error_num, e.message, end.signal); exit(0); } exit(9)",
     );
     assert_eq!(line, "ready");
+
     kill(waiting.pid(), Signal::SIGINT).unwrap();
     assert_eq!(
         waiting.end(),
@@ -136,6 +138,7 @@ fn ctrl_c_reaches_children_of_the_same_group_only() {
          print(own.pid); try { sleep(50); sleep(0); } catch { time::clear_deadline(); \
          print(process::status(same.pid, #{ wait: true }).signal, process::status(own.pid).status); } exit(0)",
     );
+
     // as a terminal does
     killpg(waiting.pid(), Signal::SIGINT).unwrap();
     let (output, errors, code) = waiting.end();
@@ -155,6 +158,7 @@ fn p9_children_of_a_background_job_can_be_interrupted() {
         .args(["-c", line, env!("CARGO_BIN_EXE_agencysh")])
         .output()
         .unwrap();
+
     let result = String::from_utf8(output.stdout).unwrap();
     let set = result.split_whitespace().last().unwrap();
     let ignored = u64::from_str_radix(set, 16).unwrap();

@@ -92,6 +92,7 @@ fn test_files_without_a_cluster_of_their_own_get_that_of_their_folder() {
 fn mistakes_are_reported_with_file_line_and_remedy() {
     let folder = Folder::new();
     folder.file("t/a.rhai", "print(1);");
+
     for (text, parts) in [
         ("\nmodule_path = []", ["t/agencysh.toml:2", "`module-path`"]),
         (

@@ -114,6 +114,7 @@ fn the_session_keeps_definitions_after_an_error() {
     );
     assert!(repl.run("no_such_variable").contains("script.unknown_variable"));
     assert!(repl.run("count += 1000; half(count)").contains("510"));
+
     repl.press_control('d');
     assert_eq!(repl.ended().0, 0);
 }

@@ -52,6 +52,7 @@ fn commands_of_the_program_run_in_the_session() {
     let endpoint = &agency.agent_urls().unwrap()[0];
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run("let kept = 41");
+
     // the command does not wait long for a response
     crate::wait::wait_until("the leader", || {
         repl.run(&format!(":target {endpoint}")).contains("leader:")
@@ -61,6 +62,7 @@ fn commands_of_the_program_run_in_the_session() {
     assert!(repl.run(":set Test/y 'two words'").contains("Test/y is set"));
     assert!(repl.run(":status").contains("leader       AGNT-"));
     assert!(repl.run(":target ftp://x").contains("ftp"));
+
     leave(repl);
     agency.shutdown().unwrap();
 }
@@ -80,13 +82,16 @@ fn time_type_and_vars_show_values() {
     let mut repl = Repl::start();
     let shown = repl.run(":time time::sleep(0.2); 6 * 7");
     assert!(shown.contains("42\r\n"), "{shown}");
+
     let took: Vec<&str> = shown.split("took ").nth(1).unwrap().split_whitespace().collect();
     let least = if took[1] == "s" { 0.2 } else { 200.0 };
     assert!(took[0].parse::<f64>().unwrap() >= least, "{shown}");
     assert!(repl.run(":type [1].len() + 0.5").contains("f64\r\n"));
+
     repl.run("let number = 7; let list = [1, \"x\"]; let agency = agency::current;");
     repl.run("let a = 1; let a = \"shadowed\";");
     let shown = repl.run(":vars");
+
     for line in [
         "number: i64 = 7\r\n",
         "list: array = [ 1, \"x\" ]\r\n",
@@ -94,6 +99,7 @@ fn time_type_and_vars_show_values() {
     ] {
         assert!(shown.contains(line), "{line:?}: {shown}");
     }
+
     leave(repl);
 }
 
@@ -109,6 +115,7 @@ fn entries_can_be_saved_and_loaded() {
     repl.run("fn twice(x) { x * 2 } // a comment");
     repl.run("map.a = twice(21)");
     assert!(repl.run(&format!(":save {path}")).contains("saved 4 entries to"));
+
     repl.run("_ ?? 1");
     let shown = repl.run(&format!(":save {path}.2"));
     assert!(shown.contains("1 of them use `_`"), "{shown}");
@@ -116,6 +123,7 @@ fn entries_can_be_saved_and_loaded() {
     leave(repl);
     let script = std::fs::read_to_string(&file).unwrap();
     assert!(!script.contains("not kept"), "{script}");
+
     let mut other = Repl::start();
     other.run(&format!(":load {path}"));
     assert!(
@@ -147,10 +155,13 @@ fn long_values_are_truncated_and_can_be_paged() {
     let shown = repl.run("let list = []; list.pad(3000, 7); list");
     assert!(shown.contains("more lines; `:page` shows all"), "{shown}");
     assert!(shown.lines().count() < 200, "{shown}");
+
     let shown = repl.run(":page");
     assert_eq!(shown.matches("paged   7").count(), 3000);
     assert!(repl.run(":page [1]").contains("paged   1"));
+
     leave(repl);
+
     let mut repl = Repl::at_home(Folder::new(), |command| {
         command.env("PAGER", "/no/such/pager");
     });
@@ -169,6 +180,7 @@ fn the_history_file_is_private_and_contains_no_secrets() {
             .args(["--endpoint", "tcp://127.0.0.1:1", "--jwt-secret-file"])
             .arg(secret);
     });
+
     for line in [
         "11 * 11",
         "let x = \"my correct-horse\"",
@@ -177,13 +189,16 @@ fn the_history_file_is_private_and_contains_no_secrets() {
     ] {
         repl.run(line);
     }
+
     let home = leave(repl);
     let file = home.path().join(".agencysh_history");
     let history = std::fs::read_to_string(&file).unwrap();
     assert!(history.contains("11 * 11"), "{history}");
+
     for word in ["horse", "Token", "jwt"] {
         assert!(!history.contains(word), "{word}: {history}");
     }
+
     let mode = std::fs::metadata(&file).unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
 }
@@ -200,6 +215,7 @@ fn parallel_sessions_share_the_history_file() {
         first.run(&format!("1000 + {number}"));
         second.run(&format!("2000 + {number}"));
     }
+
     leave(second);
     let home = leave(first);
     let history = std::fs::read_to_string(home.path().join(".agencysh_history")).unwrap();
@@ -208,6 +224,7 @@ fn parallel_sessions_share_the_history_file() {
             assert_eq!(history.matches(&line).count(), 1, "{history}");
         }
     }
+
     // the next session loads them
     let mut third = Repl::at_home(home, |_| {});
     third.press("\u{1b}[A");
@@ -243,9 +260,11 @@ fn the_init_file_runs_first_and_its_errors_are_not_fatal() {
         "{shown}"
     );
     assert!(repl.run("twice(greeting)").contains("84"));
+
     repl.enter("exit");
     let (code, home) = repl.ended();
     assert_eq!(code, 0);
+
     let mut plain = Repl::at_home(home, |command| {
         command.arg("--no-init");
     });
@@ -259,11 +278,13 @@ fn s9_ctrl_c_aborts_a_hanging_request() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/", silent.local_addr().unwrap());
     let mut repl = Repl::start();
+
     repl.enter(&format!(
         "print(`begin ${{1}}`); http::get(\"{url}\", #{{ timeout: 600 }})"
     ));
     repl.expect("begin 1");
     let _connection = silent.accept().unwrap();
+
     let begin = Instant::now();
     repl.press_control('c');
     let shown = repl.expect(crate::repl::READY);

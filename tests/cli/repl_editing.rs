@@ -54,6 +54,7 @@ fn tab_completes_files_help_topics_constants_and_commands() {
     let mut repl = Repl::at_home(home, |_| {});
     repl.run(":load ~/two\t");
     assert!(repl.run("spaced").contains("52"));
+
     repl.run(&format!(":lo\t {begin}\t"));
     assert!(repl.run("loaded").contains("42"));
     assert!(repl.run(&format!("fs::si\t\"{begin}\t\")")).contains("20"));
@@ -70,6 +71,7 @@ fn tab_completes_methods_and_live_paths_of_the_agency() {
     wait_for_completion(&mut repl, "agency::current().exi\t\"/arango/Plan/Dee\tVa\t\")", "true");
     repl.run("a.set(\"Quotes/Quo\\\"ted/In\", 50 + 2); ()");
     wait_for_completion(&mut repl, "a.get(\"Quotes/Quo\tIn\t\")", "52\r\n");
+
     // a new key appears when the cache has expired
     repl.run("a.set(\"Plan/Deep/Velvet\", 1); ()");
     wait_for("the new path", || {
@@ -94,6 +96,7 @@ fn tab_connects_to_existing_targets() {
     let agency = agencysh::Cluster::embedded(1).unwrap();
     let url = agency.agent_urls().unwrap().remove(0);
     let mut repl = Repl::start_with(&["--endpoint", &url]);
+
     // the REPL has no connection yet
     repl.run("agency::connect(#{ endpoints: env::options().endpoint }).set(\"Plan/Sub/Leaf\", 40 + 2); ()");
     wait_for_completion(&mut repl, "agency::current().get(\"Plan/Su\tL\t\")", "42\r\n");
@@ -109,6 +112,7 @@ fn an_unresponsive_target_delays_tab_only_briefly() {
     // the system accepts connections, but nothing responds
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = format!("tcp://{}", silent.local_addr().unwrap());
+
     for endpoint in [endpoint.as_str(), "tcp://127.0.0.1:1"] {
         let mut repl = Repl::start_with(&["--endpoint", endpoint]);
         let begin = Instant::now();
@@ -131,9 +135,11 @@ fn parameters_are_shown_after_the_cursor() {
     repl.press("agency::current().cas(");
     repl.expect("path: string, old: any, new_value: any) -> boolean");
     repl.press_control('u');
+
     // strings and agencies have a function of the same name
     let shown = repl.run("let text = \"a\"; text.replace(\"a\", \"b\"); text");
     assert!(shown.contains("\"b\"") && !shown.contains("path: string"), "{shown}");
+
     repl.run("fn area(width, height) { width * height }");
     repl.press("area(4,");
     repl.expect(" height)");
@@ -151,6 +157,7 @@ fn input_and_output_are_coloured() {
     for colored in ["\u{1b}[1;33mlet", "\u{1b}[35m\"abc\"", "\u{1b}[36mtime", "\u{1b}[32m5"] {
         repl.expect(colored);
     }
+
     repl.press("#{ key: [-1, \"x\", true, ()] }\r");
     for colored in [
         "\u{1b}[1;34m\"key\"",
@@ -161,6 +168,7 @@ fn input_and_output_are_coloured() {
     ] {
         repl.expect(colored);
     }
+
     // green after success, red after an error
     repl.expect("\u{1b}[1;32magencysh embedded> ");
     repl.press("throw 1\r");
@@ -173,6 +181,7 @@ fn input_and_output_are_coloured() {
 fn t4_no_color_and_dumb_terminals_disable_colors() {
     let mut repl = Repl::start();
     let shown = repl.run("let a = #{ b: \"text\" }; a");
+
     // the editor moves the cursor; color sequences end in `m`
     let colors = shown.split("\u{1b}[").skip(1).filter(|rest| {
         rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';')
@@ -180,6 +189,7 @@ fn t4_no_color_and_dumb_terminals_disable_colors() {
     });
     assert_eq!(colors.count(), 0, "{shown:?}");
     leave(repl);
+
     let mut dumb = Repl::spawn(Folder::new(), |command| {
         command.env("TERM", "dumb").env_remove("NO_COLOR");
     });
@@ -187,6 +197,7 @@ fn t4_no_color_and_dumb_terminals_disable_colors() {
     dumb.enter("[6 * 7]");
     let shown = dumb.expect("agencysh embedded> ");
     assert!(shown.contains("42") && !shown.contains('\u{1b}'), "{shown:?}");
+
     dumb.enter("exit(3)");
     assert_eq!(dumb.ended().0, 3);
 }
@@ -201,6 +212,7 @@ fn the_prompt_shows_leader_and_term() {
         let term = args.iter().any(|word| word.starts_with('t') && word.ends_with('>'));
         prompt.contains("agencysh embedded agent") && term
     });
+
     repl.run("let leader = a.leader();");
     repl.run("for id in cluster::agents() { if id != leader { cluster::stop(id); } }");
     wait_until("no leader in the prompt", || {

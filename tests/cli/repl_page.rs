@@ -25,6 +25,7 @@ fn typed(repl: &mut Repl, entry: &str) -> String {
         repl.press_control('c');
         return listed(&repl.expect(READY), entry);
     }
+
     let shown = match keys.strip_suffix(CTRL_C) {
         Some(keys) => {
             repl.enter(keys);
@@ -34,6 +35,7 @@ fn typed(repl: &mut Repl, entry: &str) -> String {
         }
         None => repl.run(&keys),
     };
+
     let output = shown.rsplit_once(HAS_READ).map_or(shown.as_str(), |(_, output)| output);
     plain(output)
 }
@@ -52,6 +54,7 @@ fn listed(shown: &str, entry: &str) -> String {
     if !list.is_empty() {
         return list;
     }
+
     let (text, before) = (plain(shown), entry.split("<Tab>").next().unwrap());
     let start = text.rfind(before).unwrap_or_default();
     format!("{}\n", text[start..].lines().next().unwrap_or_default())
@@ -79,6 +82,7 @@ fn steady(text: &str) -> String {
             _ => line,
         }
     });
+
     let text = lines.collect::<Vec<_>>().join("\n");
     let args = text.split_inclusive([' ', '\n']).map(|word| {
         let bare = word.trim_end();
@@ -122,6 +126,7 @@ fn with_output(page: &str) -> (String, bool) {
         let Some(start) = after_prompt(line).filter(|_| in_session) else {
             continue;
         };
+
         let mut entry = line[start..].to_owned();
         while entry.matches('{').count() > entry.matches('}').count() {
             let more = lines.next().unwrap();
@@ -137,6 +142,7 @@ fn with_output(page: &str) -> (String, bool) {
         }
         was_slow |= needs_quick_response(&entry) && steady(output.trim_end()) != steady(old.join("\n").trim_end());
     }
+
     repl.enter("exit");
     repl.ended();
     (made, was_slow)
@@ -146,6 +152,7 @@ fn with_output(page: &str) -> (String, bool) {
 fn examples_in_the_repl_documentation_have_the_shown_output() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/repl.md");
     let page = std::fs::read_to_string(&path).unwrap();
+
     // a single entry cannot be repeated, as later ones count the entries
     let (mut made, mut was_slow) = with_output(&page);
     for _ in 0..4 {
@@ -153,6 +160,7 @@ fn examples_in_the_repl_documentation_have_the_shown_output() {
             (made, was_slow) = with_output(&page);
         }
     }
+
     if std::env::var("AGENCYSH_EXPECT").is_ok_and(|value| value == "write") {
         std::fs::write(&path, &made).unwrap();
         return;

@@ -33,6 +33,7 @@ fn differences_are_printed_and_exit_with_5() {
         .replace("\"c\": [1]", "");
     let result = agencysh(&["replay", &folder.file("dump.json", edited)]);
     assert_eq!(result.code, Some(5));
+
     let expected = "\
 different  /arango/a: recorded 3, replayed 2
 additional /arango/b/c: replayed [1]
@@ -57,6 +58,7 @@ fn the_tree_at_an_index_can_be_printed() {
         ("{\n  \"c\": [\n    1\n  ]\n}\n".to_owned(), Some(0))
     );
     assert_eq!(get(&["--get", "nothing"]), (String::new(), Some(1)));
+
     let applied = "2 entries applied, up to index 2\n".to_owned();
     assert_eq!(get(&["--at", "2"]), (applied, Some(0)));
     assert_eq!(get(&["--at", "2", "--verify"]).1, Some(5));
@@ -77,6 +79,7 @@ fn unusable_dumps_exit_with_2() {
         assert_eq!(result.code, Some(2), "{name}: {}", result.stderr);
         assert!(result.stderr.contains(name), "{}", result.stderr);
     }
+
     let dump = folder.file("dump.json", DUMP);
     assert_eq!(agencysh(&["replay", &dump, "--at", "9"]).code, Some(2));
     assert_eq!(agencysh(&["replay", "/no/such/dump"]).code, Some(2));
@@ -103,9 +106,11 @@ fn an_edited_dump_differs_only_at_the_edited_path() {
     };
     let result = agencysh(&["replay", dump.to_str().unwrap(), "--verify"]);
     assert_eq!(result.code, Some(5));
+
     let job = |line: &&str| line.starts_with("missing    /arango/Target/");
     let (jobs, others): (Vec<&str>, Vec<&str>) = result.stdout.lines().partition(job);
     assert_eq!(jobs.len(), 10, "{}", result.stdout);
+
     let factor = "/arango/Plan/Collections/_system/10011/replicationFactor";
     let expected = format!("different  {factor}: recorded \"satellite\", replayed 2");
     assert_eq!(others[0], expected);

@@ -129,8 +129,10 @@ fn modules_are_imported_from_the_script_folder_or_permitted_folders() {
     let far = folder.file("far.rhai", format!("import {outside:?} as o; print(o::X);"));
     let root = Folder::new();
     let root = root.path().to_str().unwrap();
+
     let run = |root: &str, script: &str| agencysh(&["--endpoint", "none", "--fs-root", root, script]);
     assert_eq!(run(root, &script).stdout, "1\n");
+
     let rejected = run(root, &far);
     assert!(
         rejected.stderr.contains("error[permission.files]"),

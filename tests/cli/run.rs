@@ -18,6 +18,7 @@ fn s4_all_arguments_after_the_script_belong_to_it() {
     let script = folder.file("a.rhai", "print(env::args());");
     let result = agencysh(&[&script, "-x", "--y", "3", "--endpoint", "z"]);
     assert_eq!(result.stdout, "[ \"-x\", \"--y\", \"3\", \"--endpoint\", \"z\" ]\n");
+
     let result = agencysh(&["run", "--color", "never", &script, "--endpoint", "z"]);
     assert_eq!(result.stdout, "[ \"--endpoint\", \"z\" ]\n");
 }
@@ -56,6 +57,7 @@ fn eval_prints_the_value_and_derives_the_exit_code() {
             assert_eq!(result.stderr, "", "{code}");
         }
     }
+
     let result = agencysh(&["--format", "json", "eval", "#{ a: 1.0, b: () }"]);
     assert_eq!(result.stdout, "{\n  \"a\": 1.0,\n  \"b\": null\n}\n");
 }
@@ -114,6 +116,7 @@ fn a_deadline_ends_a_script_that_catches_everything() {
 fn s6_recursion_of_200_levels_works_and_infinite_recursion_is_an_error() {
     let deep = "fn down(n) { if n == 0 { 0 } else { 1 + down(n - 1) } } print(down(200));";
     assert_eq!(agencysh(&["eval", deep]).stdout, "200\n");
+
     let result = agencysh(&["eval", "fn down(n) { 1 + down(n + 1) } down(0)"]);
     assert_eq!(result.code, Some(1));
     assert!(result.stderr.contains("script.stack_overflow"), "{}", result.stderr);
@@ -149,6 +152,7 @@ fn the_embedded_agency_is_the_target_by_default() {
         "let a = agency::current(); a.set(\"x\", 5); [a.get(\"x\"), a.agents().len(), a.get(\"Plan/Version\")]",
     ]);
     assert_eq!(result.stdout, "[ \n  5, \n  3, \n  1 \n]\n", "{}", result.stderr);
+
     let result = agencysh(&["--embedded=1", "eval", "cluster::agents().len()"]);
     assert_eq!(
         (result.stdout.as_str(), result.code),
@@ -165,6 +169,7 @@ fn l9_logs_go_to_stderr_by_topic_and_level() {
     assert_eq!(plain.stdout, "");
     assert!(plain.stderr.contains("INFO {general} one"), "{}", plain.stderr);
     assert_eq!(plain.stderr.lines().count(), 1, "{}", plain.stderr);
+
     let json = agencysh(&["--log-level", "agency=debug,general=error", "--log-json", "eval", code]);
     let line: serde_json::Value = serde_json::from_str(json.stderr.trim()).unwrap();
     assert_eq!((&line["topic"], &line["message"]), (&"agency".into(), &"two".into()));
@@ -178,11 +183,13 @@ fn l10_log_lines_are_written_only_to_the_given_outputs() {
     let code = "log::info(\"one\"); log::info(\"two\")";
     let filed = agencysh(&["--log-output", &file, "eval", code]);
     assert_eq!((filed.stdout.as_str(), filed.stderr.as_str()), ("", ""));
+
     let lines = || std::fs::read_to_string(&path).unwrap().lines().count();
     assert_eq!(lines(), 2);
     let both = agencysh(&["--log-output", "-", "--log.output", &file, "eval", code]);
     assert_eq!((both.stdout.lines().count(), both.stderr.as_str(), lines()), (2, "", 4));
     assert_eq!(agencysh(&["--log-output", "+", "eval", code]).stderr.lines().count(), 2);
+
     for bad in ["nowhere", "file:///no/such/folder/log"] {
         let result = agencysh(&["--log-output", bad, "eval", code]);
         assert_eq!(result.code, Some(2));
@@ -207,6 +214,7 @@ fn l13_log_lines_are_colored_on_a_terminal_only() {
         command.args(args).args(["eval", code]).env_remove("NO_COLOR");
         Terminal::spawn(command).wait().0
     };
+
     let shown = on_a_terminal(&["--log-output", "+", "--log-output", &file]);
     let lines: Vec<&str> = shown.lines().collect();
     assert!(
@@ -215,10 +223,12 @@ fn l13_log_lines_are_colored_on_a_terminal_only() {
     );
     assert!(lines[1].starts_with("\u{1b}[33m"), "{shown}");
     assert!(!lines[2].contains('\u{1b}') && lines[2].ends_with("well"), "{shown}");
+
     for plain in [["--color", "never"], ["--log-json", "--color=auto"]] {
         let shown = on_a_terminal(&plain);
         assert!(shown.contains("bad") && !shown.contains('\u{1b}'), "{shown}");
     }
+
     let filed = std::fs::read_to_string(folder.path().join("log")).unwrap();
     assert!(filed.contains("bad") && !filed.contains('\u{1b}'), "{filed}");
     assert!(!agencysh(&["eval", code]).stderr.contains('\u{1b}'));
@@ -238,6 +248,7 @@ fn a_closed_pipe_exits_silently() {
     BufReader::new(child.stdout.take().unwrap())
         .read_line(&mut line)
         .unwrap();
+
     let mut stderr = String::new();
     child.stderr.take().unwrap().read_to_string(&mut stderr).unwrap();
     assert_eq!((child.wait().unwrap().code(), stderr.as_str()), (Some(141), ""));
@@ -266,6 +277,7 @@ fn the_deadline_limits_reading_from_stdin() {
             .stdout(Stdio::null())
             .spawn()
             .unwrap();
+
         // the pipe stays open, so that the input does not end
         let _input = child.stdin.take();
         assert_eq!(child.wait().unwrap().code(), Some(exit), "{code}");
@@ -307,6 +319,7 @@ fn s10_the_target_gets_no_request_unless_the_script_sends_one() {
         "{}",
         result.stderr
     );
+
     let error = listener.accept().unwrap_err();
     assert_eq!(error.kind(), std::io::ErrorKind::WouldBlock, "a client connected");
 }
@@ -318,10 +331,12 @@ fn the_next_run_removes_the_empty_temporary_directory_of_a_killed_one() {
         let output = output_of(program().env("TMPDIR", folder.path()).args(["eval", script]));
         std::path::PathBuf::from(output.stdout.trim())
     };
+
     let kill = r#"print(fs::temp_dir()); process::run("sh", ["-c", "kill -9 $PPID"])"#;
     let with_file = eval(&format!("fs::temp_file(\"\", true); {kill}"));
     let empty = eval(kill);
     assert!(empty.is_dir());
+
     eval("fs::temp_dir()");
     assert!(with_file.is_dir() && !empty.exists());
 }

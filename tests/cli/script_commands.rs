@@ -64,6 +64,7 @@ fn commands_need_an_agency_and_list_the_options() {
             assert!(rejected.stderr.contains(option), "{rejected:?}");
         }
     }
+
     assert_output(&agencysh(&["get", "Plan/Version", "--embedded=1"]), 0, "1\n", "");
 }
 
@@ -71,6 +72,7 @@ fn commands_need_an_agency_and_list_the_options() {
 fn values_are_read_written_and_swapped() {
     let servers = Servers::start(1, 0, 0);
     assert_output(&servers.run(&["get", "Plan/Version"]), 0, "1\n", "");
+
     assert_eq!(servers.run(&["set", "Test/a", r#"{"x":[1,"word"]}"#]).code, Some(0));
     assert_output(&servers.run(&["get", "Test/a/x"]), 0, "[\n  1,\n  \"word\"\n]\n", "");
     assert_output(
@@ -79,6 +81,7 @@ fn values_are_read_written_and_swapped() {
         "x:\n- 1\n- word\n",
         "",
     );
+
     assert_eq!(servers.run(&["set", "Test/b", "plain words"]).code, Some(0));
     assert_output(&servers.run(&["get", "Test/b"]), 0, "plain words\n", "");
     assert_output(
@@ -87,11 +90,13 @@ fn values_are_read_written_and_swapped() {
         "\"plain words\"\n",
         "",
     );
+
     assert_eq!(servers.run(&["set", "Test/c", "--text", "7"]).code, Some(0));
     assert_eq!(
         servers.json(&["get", "Test/b", "Test/c"]),
         json!({"Test/b": "plain words", "Test/c": "7"})
     );
+
     assert_eq!(servers.run(&["set", "Test/d", "-3"]).code, Some(0));
     assert_eq!(servers.run(&["set", "Test/n", "null"]).code, Some(0));
     assert_output(&servers.run(&["get", "Test/n"]), 0, "null\n", "");
@@ -130,6 +135,7 @@ fn invalid_and_lossy_writes_need_an_option() {
     let folder = Folder::new();
     let undo = folder.path().join("undo.json").to_str().unwrap().to_owned();
     servers.run(&["set", "Test", r#"{"a": 1, "b": {"c": 2}}"#]);
+
     for (args, part) in [
         (&["set", "Test/a", "{x: 1}"][..], "--string"),
         (&["set", "Test/a", "\"open"], "--string"),
@@ -141,6 +147,7 @@ fn invalid_and_lossy_writes_need_an_option() {
     ] {
         assert_output(&servers.run(args), 2, "", part);
     }
+
     let dry = servers.run(&["set", "Test", "7", "--dry-run"]);
     assert_output(
         &dry,
@@ -148,14 +155,17 @@ fn invalid_and_lossy_writes_need_an_option() {
         "would change /arango/Test: {\"a\":1,\"b\":{\"c\":2}} -> 7\n",
         "",
     );
+
     // no key is lost
     assert_eq!(
         servers.run(&["set", "Test", r#"{"a": 1, "b": {"c": 2}, "d": 3}"#]).code,
         Some(0)
     );
+
     let removed = servers.run(&["rm", "--force", "Test/b", "Test/d", "--undo", &undo]);
     assert_output(&removed, 0, "removed Test/b, Test/d\n", "");
     assert_eq!(servers.json(&["ls", "Test"]), json!([{"name": "a", "value": "1"}]));
+
     let preview = servers.run(&["txn", "--dry-run", &undo]);
     assert_output(
         &preview,
@@ -261,6 +271,7 @@ fn paths_with_an_empty_segment_are_not_written_to() {
             assert_output(&servers.run(&[args, &["--force"]].concat()), 2, "", "usage.path");
         }
     }
+
     assert_output(&servers.run(&["get", "Plan/Version"]), 0, "1\n", "");
 }
 
@@ -372,6 +383,7 @@ fn dumps_are_read_from_files_and_pipes() {
         "/arango/Supervision/Health/PRMR-1/ShortName: \"DBServer0001\"\n",
         "",
     );
+
     for (args, code) in [
         (&["status", "-"][..], 5),
         (&["servers", "--dump", "-"], 5),
@@ -386,6 +398,7 @@ fn dumps_are_read_from_files_and_pipes() {
             "{args:?} {result:?}"
         );
     }
+
     assert_output(
         &agencysh(&["status", "none.json"]),
         2,
@@ -404,6 +417,7 @@ fn transactions_come_from_a_file_or_the_standard_input() {
     );
     let sent = servers.run(&["txn", &good]);
     assert_eq!(sent.code, Some(0), "{sent:?}");
+
     let rows = servers.json(&["txn", &good]);
     assert_eq!(
         (&rows[0]["applied"], &rows[1]["applied"]),
@@ -415,6 +429,7 @@ fn transactions_come_from_a_file_or_the_standard_input() {
         (&Value::Null, true),
         "{rows}"
     );
+
     for args in [&["txn"][..], &["txn", "-"]] {
         let mut command = program();
         let sent = output_of(
@@ -425,6 +440,7 @@ fn transactions_come_from_a_file_or_the_standard_input() {
         );
         assert_eq!(sent.code, Some(6), "{sent:?}");
     }
+
     assert_output(&servers.run(&["get", "Test/c"]), 1, "", "key not found");
     for (text, problem) in [
         ("{", "not JSON"),
@@ -434,6 +450,7 @@ fn transactions_come_from_a_file_or_the_standard_input() {
         let file = folder.file("bad.json", text);
         assert_output(&servers.run(&["txn", &file]), 2, "", problem);
     }
+
     assert_output(&servers.run(&["txn", "/no/such/file"]), 1, "", "fs.not_found");
 }
 
@@ -441,12 +458,14 @@ fn transactions_come_from_a_file_or_the_standard_input() {
 fn watch_prints_each_change() {
     let servers = Servers::start(1, 0, 0);
     servers.run(&["set", "Test/w", "0"]);
+
     let mut child = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(["watch", "Test/w", "--count", "2", "--deadline", "50"])
         .args(servers.endpoints())
         .stdout(std::process::Stdio::piped())
         .spawn()
         .unwrap();
+
     let mut lines = std::io::BufRead::lines(std::io::BufReader::new(child.stdout.take().unwrap()));
     assert_eq!(lines.next().unwrap().unwrap(), "0");
     servers.run(&["set", "Test/w", r#"{"a": [1]}"#]);
@@ -456,6 +475,7 @@ fn watch_prints_each_change() {
     let script = "cat; echo \"$AGENCYSH_PATH\"; exit 7";
     let result = run_with_program(&servers, &["watch", "Test/w"], &["sh", "-c", script]);
     assert_output(&result, 7, "{\"a\":[1]}\nTest/w\n", "");
+
     let limited = agencysh(&["watch", "Plan/Version", "--seconds", "600", "--simulated=1"]);
     assert_output(&limited, 0, "1\n", "");
     assert_output(
@@ -480,6 +500,7 @@ fn run_with_program(servers: &Servers, args: &[&str], server_program: &[&str]) -
 fn status_shows_leader_and_unreachable_agents() {
     let servers = Servers::start(3, 1, 1);
     let agency = servers.0.agency().unwrap();
+
     // the leader may change at any time, and a late heartbeat makes a server BAD for a moment
     let good = json!({"dbservers": {"GOOD": 1}, "coordinators": {"GOOD": 1}});
     let status = wait_for("a healthy status with the leader", || {
@@ -489,6 +510,7 @@ fn status_shows_leader_and_unreachable_agents() {
         (is_healthy && status["leader"] == leader.as_str()).then_some(status)
     });
     assert_eq!(status["agents"].as_array().unwrap().len(), 3);
+
     let (leader, text) = wait_for("the same as text", || {
         let text = servers.run(&["status"]);
         let leader = agency.leader().ok()?.id;
@@ -504,10 +526,12 @@ fn status_shows_leader_and_unreachable_agents() {
     let agents = servers.0.servers_with(Role::Agent).unwrap();
     let ids: Vec<String> = agents.into_iter().filter_map(|agent| agent.id).collect();
     let follower = ids.iter().find(|id| **id != leader).unwrap();
+
     servers.0.stop(follower).unwrap();
     let text = servers.run(&["status"]);
     assert_eq!(text.code, Some(5), "{text:?}");
     assert!(text.stdout.contains("agents       2 of 3 respond"), "{text:?}");
+
     let listed = servers.run(&["servers"]);
     assert_eq!(listed.code, Some(5), "{listed:?}");
     let line = listed.stdout.lines().find(|line| line.contains(follower)).unwrap();
@@ -560,6 +584,7 @@ fn servers_and_jobs_are_listed() {
             "{row}"
         );
     }
+
     let id = first["id"].as_str().unwrap();
     let until = json!({"Mode": "maintenance", "Until": "2999-01-01T00:00:00Z"}).to_string();
     servers.run(&["set", &format!("Target/MaintenanceDBServers/{id}"), &until]);
@@ -580,6 +605,7 @@ fn servers_and_jobs_are_listed() {
         (&json!("77"), &json!("PRMR-none")),
         "{failed}"
     );
+
     assert_eq!(
         servers
             .json(&["jobs", "--server", "PRMR-none"])
@@ -604,6 +630,7 @@ fn suggested_fixes_of_doctor_can_be_applied() {
     let servers = Servers::start(1, 1, 1);
     let healthy = servers.run(&["doctor"]);
     assert_output(&healthy, 0, "no problems found\n", "");
+
     servers.run(&["set", "Supervision/Shards/s417", "no-such-job"]);
     servers.run(&["set", "Plan/Lock", "LOCKED"]);
     let found = servers.json(&["doctor"]);
@@ -622,6 +649,7 @@ fn suggested_fixes_of_doctor_can_be_applied() {
             .len(),
         1
     );
+
     let folder = Folder::new();
     for finding in found.as_array().unwrap() {
         let file = folder.file("fix.json", finding["transaction"].to_string());
@@ -637,6 +665,7 @@ fn suggested_fixes_of_doctor_can_be_applied() {
     let changes = "would remove the lock of job no-such-job on s417\n\
         would remove Supervision/Shards/s417: \"no-such-job\"\n";
     assert_output(&asked, 5, changes, "nothing is changed");
+
     let undo = folder.path().join("undo.json");
     let fix = [
         "doctor",
@@ -737,16 +766,20 @@ fn commands_have_help_and_completions() {
             line.is_some_and(|line| line.trim().len() > name.len() + 20),
             "{name}: {all}"
         );
+
         let subcommand = format!("agencysh__subcmd__{}", name.replace('-', "__subcmd__"));
         assert!(completions.contains(&subcommand), "{name}");
         let help = agencysh(&[name, "--help"]);
         assert_eq!((help.code, help.stderr.as_str()), (Some(0), ""));
+
         for part in ["Examples:", "Exit codes:", "--endpoint <URL>"] {
             assert!(help.stdout.contains(part), "{name} {part}: {}", help.stdout);
         }
+
         let own = help.stdout.split("Shared options:").next().unwrap();
         assert!(!own.contains("--deadline") && own.contains("--help"), "{own}");
     }
+
     assert!(
         completions.contains("--severity"),
         "the completions lack options of commands"
@@ -767,6 +800,7 @@ fn invalid_use_is_reported() {
         assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""), "{args:?}");
         assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
     }
+
     let near = agencysh(&["stauts"]);
     assert!(
         near.stderr.contains("did you mean the command `status`?"),
@@ -780,6 +814,7 @@ fn invalid_use_is_reported() {
         "the text of the command does not matter: {}",
         unreachable.stderr
     );
+
     let read_only = agencysh(&["set", "--embedded=1", "--read-only", "a", "1"]);
     assert_output(&read_only, 1, "", "--read-only");
 }
@@ -788,15 +823,18 @@ fn invalid_use_is_reported() {
 fn the_source_of_a_command_runs_as_a_script() {
     let source = agencysh(&["doc", "get", "--source"]);
     assert!(source.stdout.contains("fn main(args)"), "{source:?}");
+
     let folder = Folder::new();
     let file = folder.file("mine.rhai", &source.stdout);
     let result = agencysh(&["run", "--embedded=1", &file, "Plan/Version"]);
     assert_output(&result, 0, "1\n", "");
     let result = agencysh(&["run", "--embedded=1", "--format", "json", &file, "Plan/Version", "None"]);
     assert_output(&result, 1, "{\n  \"Plan/Version\": 1\n}\n", "key not found: 'None'");
+
     let help = agencysh(&["run", &file, "--", "--help"]);
     assert!(help.stdout.contains("Usage: agencysh run mine.rhai"), "{help:?}");
     assert_output(&agencysh(&["run", &file]), 2, "", "<PATH>");
+
     assert!(agencysh(&["doc", "wait", "--source"]).stdout.contains("fn wait_for("));
     assert_output(&agencysh(&["doc", "gett", "--source"]), 1, "", "did you mean 'get'?");
 }

@@ -38,6 +38,7 @@ impl Terminal {
         let child = command.spawn().unwrap();
         // the command holds the slave side, which has to close for the output to end
         drop(command);
+
         let input = File::from(pty.master);
         let mut reader = input.try_clone().unwrap();
         let (sender, output) = channel();

@@ -28,8 +28,10 @@ fn tests_run_in_order_between_their_hooks() {
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     folder.file("other.rhai", "throw 1;");
+
     let result = test(&folder, &["--show-output"]);
     assert_eq!(result.code, Some(0), "{result:?}");
+
     let printed: Vec<&str> = lines(&result.stdout, "    ").into_iter().map(str::trim).collect();
     let expected = [
         "set_up test_b",
@@ -43,6 +45,7 @@ fn tests_run_in_order_between_their_hooks() {
         "tear_down_all",
     ];
     assert_eq!(printed, expected, "{}", result.stdout);
+
     // the output of passed tests is hidden by default
     assert!(!test(&folder, &[]).stdout.contains("set_up"));
     assert!(!folder.path().join("out").exists(), "nothing failed");
@@ -56,6 +59,7 @@ fn a_failure_shows_line_and_values_and_the_other_tests_run() {
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     let result = test(&folder, &["--no-dump"]);
     assert_eq!(result.code, Some(1), "{result:?}");
+
     for expected in [
         "FAILED  a_test.rhai::test_a",
         "error[assert.equal]: 1 is not the expected \"1\"",
@@ -81,6 +85,7 @@ fn test_a() {
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     let result = test(&folder, &["--no-dump", "--report", "jsonl=lines"]);
     assert_eq!(result.code, Some(1));
+
     let text = std::fs::read_to_string(folder.path().join("lines")).unwrap();
     let ended: Vec<serde_json::Value> = text
         .lines()
@@ -127,8 +132,10 @@ fn m86_a_failed_set_up_all_fails_all_tests_and_a_failed_set_up_one_and_both_tear
         fn tear_down(name) { print(\"torn down \" + name); if name == \"test_a\" { throw \"twice\"; } }
     ";
     folder.file("one_test.rhai", format!("{AGENT}{script}"));
+
     let result = test(&folder, &["--show-output", "--no-dump", "--jobs", "1"]);
     assert_eq!(result.code, Some(1));
+
     let out = &result.stdout;
     assert!(out.contains("4 tests: 1 passed, 3 failed in"), "{out}");
     assert!(out.contains("too early"), "{out}");
@@ -152,6 +159,7 @@ fn a_hanging_test_is_aborted_and_the_others_run_in_a_new_host() {
         fn tear_down(name) { print(\"torn down \" + name); }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
     // a script that hangs without a wait has as much real time
     let result = with_enough_time(
         1.0,
@@ -159,6 +167,7 @@ fn a_hanging_test_is_aborted_and_the_others_run_in_a_new_host() {
         |result| result.stdout.matches("error[test.timeout]").count() <= 2,
     );
     assert_eq!(result.code, Some(1));
+
     let out = &result.stdout;
     assert!(out.contains("4 tests: 2 passed, 2 failed"), "{out}");
     assert_eq!(out.matches("error[test.timeout]").count(), 2, "{out}");
@@ -180,6 +189,7 @@ fn the_deadline_stops_all_tests() {
         assert!(began.elapsed() < Duration::from_secs(40));
         result
     };
+
     let result = with_enough_time(1.0, run, |result| result.stdout.contains("before the end of test_a"));
     assert_eq!(result.code, Some(124), "{}", result.stdout);
     assert!(result.stdout.contains("1 failed, 3 skipped"), "{}", result.stdout);
@@ -199,8 +209,10 @@ fn a_broken_file_is_a_failure_and_the_others_run() {
     folder.file("b_test.rhai", format!("{AGENT}fn test_b() {{}}"));
     folder.file("c_test.rhai", "fn test_c(x) {}");
     folder.file("d_test.rhai", "fn cluster() { #{ agnts: 1 } }\nfn test_d() {}");
+
     let result = test(&folder, &["--report", "github"]);
     assert_eq!(result.code, Some(1));
+
     // readable text goes to stderr, the report to stdout
     assert!(
         result.stderr.contains("1 test: 1 passed, 3 failed outside of tests"),
@@ -235,6 +247,7 @@ fn failed_tests_can_be_rerun() {
     let script = "fn test_a() {} fn test_b() { if !fs::exists(\"good\") { throw 1; } } fn test_c() {}";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     assert_eq!(test(&folder, &["--no-dump"]).code, Some(1));
+
     let again = test(&folder, &["--failed", "--no-dump"]);
     assert_eq!(again.code, Some(1));
     assert!(again.stdout.contains("running 1 test in 1 file"), "{}", again.stdout);
@@ -251,6 +264,7 @@ fn a_test_that_passes_after_a_retry_is_flaky() {
         fn test_b() { throw \"always\"; }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
     let result = test(&folder, &["--retries", "1", "--no-dump"]);
     assert_eq!(result.code, Some(1));
     assert!(
@@ -277,6 +291,7 @@ fn files_can_be_repeated_and_sharded() {
     for name in ["a", "b", "c"] {
         folder.file(&format!("{name}_test.rhai"), format!("{AGENT}fn test_{name}() {{}}"));
     }
+
     let result = test(&folder, &["--repeat", "2", "--shard", "2/3"]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
     assert!(result.stdout.contains("2 tests: 2 passed"), "{}", result.stdout);
@@ -286,6 +301,7 @@ fn files_can_be_repeated_and_sharded() {
         "{}",
         result.stdout
     );
+
     let result = test(&folder, &["--buckets", "2/1"]);
     assert_eq!(lines(&result.stdout, "ok").len(), 1, "{}", result.stdout);
 }
@@ -299,6 +315,7 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
         fn test_c() { sleep(1000); }
     ";
     folder.file("a_test.rhai", script);
+
     let result = test(
         &folder,
         &[
@@ -311,6 +328,7 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
         ],
     );
     assert_eq!(result.code, Some(1));
+
     let mut names: Vec<String> = std::fs::read_dir(folder.path().join("out"))
         .unwrap()
         .map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned())
@@ -318,6 +336,7 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
         .collect();
     names.sort();
     assert_eq!(names, ["a_test-test_b.zip", "a_test-test_c.zip"], "{}", result.stdout);
+
     for (name, test) in [("a_test-test_b.zip", "test_b"), ("a_test-test_c.zip", "test_c")] {
         let file = std::fs::File::open(folder.path().join("out").join(name)).unwrap();
         let mut archive = zip::ZipArchive::new(file).unwrap();
@@ -326,12 +345,14 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
         assert_eq!(manifest["test"], test, "{manifest}");
         assert_eq!(manifest["agents"].as_array().unwrap().len(), 3, "{manifest}");
     }
+
     let tree = json(&folder, "legacy/UNITTEST_RESULT.json");
     let file = &tree["agencysh"]["a_test.rhai"];
     assert_eq!(file["test_c"]["timeout"], true, "{tree}");
     assert!(file["test_b"]["message"].as_str().unwrap().contains("no"));
     assert_eq!(json(&folder, "legacy/UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), false);
     assert_eq!(json(&folder, "legacy/UNITTEST_RESULT_CRASHED.json"), false);
+
     let xml = std::fs::read_to_string(folder.path().join("j.xml")).unwrap();
     assert!(
         xml.contains("tests=\"3\" skipped=\"0\" failures=\"2\" errors=\"0\""),
@@ -353,6 +374,7 @@ fn m87_the_summary_is_pessimistic_before_the_first_test() {
     folder.file("sub/a_test.rhai", format!("{AGENT}{script}"));
     let result = test(&folder, &["--show-output", "--legacy-reports", "r"]);
     assert_eq!(result.code, Some(0), "{result:?}");
+
     let printed: Vec<&str> = lines(&result.stdout, "    ")
         .into_iter()
         .map(str::trim)
@@ -362,9 +384,11 @@ fn m87_the_summary_is_pessimistic_before_the_first_test() {
     assert!(printed[2].starts_with("incomplete test run with: test"), "{printed:?}");
     assert_eq!(json(&folder, "r/UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), true);
     assert_eq!(json(&folder, "r/UNITTEST_RESULT_CRASHED.json"), false);
+
     let tree = json(&folder, "r/UNITTEST_RESULT.json");
     assert_eq!([&tree["status"], &tree["crashed"]], [true, false]);
     let suite = &tree["agencysh"];
+
     for key in [
         "status",
         "failed",
@@ -375,6 +399,7 @@ fn m87_the_summary_is_pessimistic_before_the_first_test() {
     ] {
         assert!(!suite[key].is_null(), "{key} in {tree}");
     }
+
     let file = &suite["sub/a_test.rhai"];
     for key in [
         "status",
@@ -387,6 +412,7 @@ fn m87_the_summary_is_pessimistic_before_the_first_test() {
     ] {
         assert!(!file[key].is_null(), "{key} in {tree}");
     }
+
     assert_eq!([&file["total"], &file["failed"]], [2, 0]);
     assert_eq!(file["test_b"]["skipped"], true);
     let xml = std::fs::read_to_string(folder.path().join("r/UNITTEST_RESULT_CE_agencysh__sub_a_test.rhai.xml"));
@@ -423,6 +449,7 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
         fn test_b() { agency::current().set(\"Target/ReplicatedLogs/shop/7\", #{ id: 7 }); agency::current().set(\"Plan/Databases/shop\", #{}); }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
     let result = test(&folder, &[]);
     assert_eq!(
         result.code,
@@ -437,6 +464,7 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
         "{}",
         result.stdout
     );
+
     let result = test(&folder, &["--strict", "--no-dump"]);
     assert_eq!(result.code, Some(1));
     assert!(
@@ -456,6 +484,7 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
         &["--strict", "--skip-check", "agency", "--skip-check", "databases"],
     );
     assert_eq!(result.code, Some(0), "{}", result.stdout);
+
     folder.file("b_test.rhai", "fn test_x() { process::start(\"sleep\", [\"1000\"]); }");
     let result = test(&folder, &["b_test.rhai", "--backend", "embedded"]);
     assert_eq!(result.code, Some(1));
@@ -480,6 +509,7 @@ fn ctrl_c_stops_all_tests_and_prints_a_summary() {
         .spawn()
         .unwrap();
     let mut out = child.stdout.take().unwrap();
+
     wait_until("start of the second test", || folder.path().join("begun").exists());
     let pid = nix::unistd::Pid::from_raw(i32::try_from(child.id()).unwrap());
     nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGINT).unwrap();
@@ -506,8 +536,10 @@ fn a_crashed_server_is_reported_with_the_end_of_its_log() {
         fn test_c() { if cluster::current().find(\"dbserver1\").state != \"running\" { throw \"the same cluster\"; } }
     ";
     folder.file("a_test.rhai", script);
+
     let result = test(&folder, &["--no-dump", "--legacy-reports", "r"]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
+
     let out = &result.stdout;
     assert!(out.contains("FAILED  a_test.rhai::test_b"), "{out}");
     assert!(out.contains("error[cluster.crashed]: dbserver1 (process"), "{out}");
@@ -533,6 +565,7 @@ fn existing_servers_are_shared_and_must_be_sufficient() {
         "c_test.rhai",
         "fn cluster() { #{ agents: 1, dbservers: 3 } }\nfn test_c() {}",
     );
+
     let result = test(&folder, &["--endpoint", &endpoint]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
     assert!(
@@ -577,9 +610,11 @@ fn failed_repeats_files_that_failed_outside_of_tests() {
     folder.file("c_test.rhai", "fn test_c() {}\nfn tear_down_all() { throw \"x\"; }");
     folder.file("d_test.rhai", "fn test_d() {}");
     assert_eq!(test(&folder, &["--no-dump"]).code, Some(1));
+
     folder.file("a_test.rhai", "fn test_a() {}");
     let broken = test(&folder, &["--no-dump", "--failed"]);
     assert_eq!(broken.code, Some(1), "{}", broken.stdout);
+
     for name in [
         "ok      a_test.rhai::test_a",
         "b_test.rhai (load)",
@@ -588,6 +623,7 @@ fn failed_repeats_files_that_failed_outside_of_tests() {
         assert!(broken.stdout.contains(name), "{name}: {}", broken.stdout);
     }
     assert!(!broken.stdout.contains("test_d"), "{}", broken.stdout);
+
     folder.file("b_test.rhai", "fn test_b() {}");
     folder.file("c_test.rhai", "fn test_c() {}");
     let repaired = test(&folder, &["--no-dump", "--failed"]);
@@ -617,6 +653,7 @@ fn functions_see_the_constants_of_their_file() {
         fn test_a() { check::equal(limit(), 5); }";
     folder.file("a_test.rhai", script);
     assert_eq!(test(&folder, &[]).code, Some(0));
+
     let file = folder.file("a.rhai", format!("{script}\ntest_a();"));
     for command in ["run", "check"] {
         let result = agencysh(&["--endpoint", "none", command, &file]);
@@ -634,14 +671,17 @@ fn every_added_test_runs_and_a_file_without_tests_fails() {
         test::add_suite(\"t\", [[\"test_import\", || check::equal(helper::one(), 1)]], #{});";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     folder.file("b_test.rhai", format!("{AGENT}fn testOther() {{ throw 1; }}"));
+
     // in another working folder, where the import has to work as well
     let path = folder.path().to_str().unwrap();
     let result = agencysh(&["test", "--no-dump", "--output-directory", &format!("{path}/out"), path]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
+
     let out = &result.stdout;
     assert!(out.contains("4 tests: 2 passed, 2 failed"), "{out}");
     assert!(out.contains("size -1") && out.contains("own"), "{out}");
     assert!(out.contains("error[test.no_tests]"), "{out}");
+
     let all = format!("{out}{}", result.stderr);
     assert!(
         all.contains("'testOther' is not called") && all.contains("fn test_other"),

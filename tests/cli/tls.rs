@@ -26,6 +26,7 @@ fn arangod_reports_an_invalid_key_file() {
     let no_key = folder.file("no-key.pem", &certificate);
     let no_certificate = folder.file("no-certificate.pem", &key);
     let mismatch = folder.file("mismatch.pem", self_signed().0 + key.as_str());
+
     for (file, part) in [
         ("/no/such.pem", "No such file"),
         (no_key.as_str(), "no private key"),
@@ -39,6 +40,7 @@ fn arangod_reports_an_invalid_key_file() {
             assert!(result.stderr.contains(expected), "{expected}: {}", result.stderr);
         }
     }
+
     let args = ["arangod", "--agency.activate", "--server.endpoint", "ssl://127.0.0.1:0"];
     let result = agencysh(&args);
     assert_eq!(result.code, Some(2), "{}", result.stderr);
@@ -62,6 +64,7 @@ fn arangod_warns_if_the_advertised_endpoint_differs_in_tls() {
     let (certificate, key) = self_signed();
     let key_file = folder.file("server.pem", certificate + key.as_str());
     let log = folder.path().join("log");
+
     let agent = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(["arangod", "--agency.activate", "--server.authentication", "false"])
         .args(["--server.endpoint", "ssl://127.0.0.1:0", "--ssl.keyfile", &key_file])
@@ -70,10 +73,12 @@ fn arangod_warns_if_the_advertised_endpoint_differs_in_tls() {
         .arg(&log)
         .spawn();
     let mut agent = Agent(agent.unwrap());
+
     let text = || std::fs::read_to_string(&log).unwrap_or_default();
     wait_until("the agent is ready", || text().contains(" serves at https://"));
     kill(Pid::from_raw(i32::try_from(agent.0.id()).unwrap()), Signal::SIGTERM).unwrap();
     assert!(agent.0.wait().unwrap().success());
+
     assert!(
         text().contains("the advertised endpoint tcp://127.0.0.1:1"),
         "{}",
@@ -137,17 +142,20 @@ fn the_topology_of_a_tls_cluster_is_sufficient_for_clients() {
     let cluster = RunningCluster::start(&["--tls", "--jwt-secret-file", &secret]);
     let topology: Value = serde_json::from_slice(&std::fs::read(cluster.file()).unwrap()).unwrap();
     assert_eq!(topology["ca_file"], cluster.data().join("ca.pem").to_str().unwrap());
+
     for agent in cluster.agents() {
         let (url, endpoint) = (agent["url"].as_str().unwrap(), agent["endpoint"].as_str().unwrap());
         assert!(url.starts_with("https://127.0.0.1:"), "{url}");
         assert_eq!(endpoint, url.replace("https://", "ssl://"));
     }
+
     assert_eq!(cluster.eval("agency::current().set(\"x\", 41); ()"), "");
     let leader = cluster.eval("agency::current().leader()");
     assert_eq!(cluster.control(&["kill", leader.trim()]).code, Some(0));
     assert_eq!(cluster.eval("agency::current().increment(\"x\"); ()"), "");
     assert_eq!(cluster.control(&["restart", leader.trim()]).code, Some(0));
     assert_eq!(cluster.eval(READ), "42\n");
+
     let status = cluster.control(&["status"]);
     assert_eq!((status.code, status.stdout.matches("https://").count()), (Some(0), 3));
     let log = std::fs::read_to_string(cluster.agents()[0]["log"].as_str().unwrap()).unwrap();
@@ -160,6 +168,7 @@ fn a_cluster_without_tls_has_no_ca_file() {
     let topology: Value = serde_json::from_slice(&std::fs::read(cluster.file()).unwrap()).unwrap();
     assert_eq!(topology.get("ca_file"), Some(&Value::Null));
     assert!(!cluster.data().join("ca.pem").exists() && !cluster.data().join("server.pem").exists());
+
     let url = cluster.agents()[0]["url"]
         .as_str()
         .unwrap()
@@ -183,12 +192,14 @@ fn another_program_is_started_with_the_same_options() {
     std::fs::set_permissions(&arangod, std::fs::Permissions::from_mode(0o755)).unwrap();
     let cluster = RunningCluster::start(&["--agents", "1", "--tls", "--arangod", &arangod]);
     assert_eq!(cluster.eval("agency::current().set(\"x\", 1); ()"), "");
+
     let args = std::fs::read_to_string(args).unwrap();
     let key_file = cluster.data().join("server.pem");
     assert!(
         args.contains(&format!("--ssl.keyfile {}", key_file.display())),
         "{args}"
     );
+
     for option in ["server.endpoint", "agency.endpoint", "agency.my-address"] {
         assert!(args.contains(&format!("--{option} ssl://127.0.0.1:")), "{args}");
     }
@@ -200,6 +211,7 @@ fn clients_trust_the_given_ca_or_any_certificate() {
     let ca_file = secure.ca_file();
     let written = secure.eval(&["--ca-file", &ca_file], "agency::current().set(\"x\", 1); ()");
     assert_eq!(written.code, Some(0), "{}", written.stderr);
+
     let request = |variable: (&str, &str)| {
         let endpoint = secure.endpoint().replace("ssl://", "https://");
         let mut program = program();
@@ -209,6 +221,7 @@ fn clients_trust_the_given_ca_or_any_certificate() {
                 .args(["--endpoint", &endpoint, "eval", READ]),
         )
     };
+
     for result in [
         secure.eval(&["--ca-file", &ca_file], READ),
         secure.eval(&["--insecure"], READ),
@@ -222,9 +235,11 @@ fn clients_trust_the_given_ca_or_any_certificate() {
             result.stderr
         );
     }
+
     let mut repl = Repl::start_with(&["--endpoint", &secure.endpoint(), "--ca-file", &ca_file]);
     let shown = repl.run("agency::current().get(\"x\") + 41");
     assert!(shown.contains("42"), "{shown}");
+
     repl.enter("exit");
     assert_eq!(repl.ended().0, 0);
 }
@@ -236,6 +251,7 @@ fn an_untrusted_certificate_is_rejected_with_a_hint() {
     let script = folder.file("read.rhai", READ);
     let endpoint = secure.endpoint();
     let other_ca = folder.file("other_ca.pem", self_signed().0);
+
     for result in [
         secure.eval(&[], READ),
         secure.eval(&["--ca-file", &other_ca], READ),
@@ -245,9 +261,11 @@ fn an_untrusted_certificate_is_rejected_with_a_hint() {
         fails(&result, "http.tls", "--ca-file");
         assert!(result.stderr.contains("--insecure") && result.stderr.contains("UnknownIssuer"));
     }
+
     let mut repl = Repl::start_with(&["--endpoint", &endpoint]);
     let shown = repl.run(READ);
     assert!(shown.contains("http.tls") && shown.contains("--ca-file"), "{shown}");
+
     repl.enter("exit");
     repl.ended();
 }
@@ -294,6 +312,7 @@ fn scripts_can_use_their_own_ca() {
         print(http::get(url, #{ verify_certificates: true }).transport_error);
         "#,
     );
+
     let result = agencysh(&[
         "--endpoint",
         "none",

@@ -7,6 +7,7 @@ fn the_tour_passes() {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/tour.rhai");
     let result = agencysh(&["run", script]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
+
     for part in [
         "Leader",
         "  1 + 10 - 3 = 8",

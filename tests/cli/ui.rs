@@ -450,6 +450,7 @@ fn the_server_responds_only_to_this_machine_and_allows_only_its_own_scripts() {
     let page = RunningPage::start(&[&dump(&folder)]);
     let document = page.get("/", "localhost:1");
     assert!(document.starts_with("HTTP/1.1 200"), "{document}");
+
     let (headers, _) = document.split_once("\r\n\r\n").unwrap();
     assert!(headers.contains("default-src 'none'; script-src 'sha256-"), "{headers}");
     assert!(!headers.contains("unsafe"), "{headers}");
@@ -457,6 +458,7 @@ fn the_server_responds_only_to_this_machine_and_allows_only_its_own_scripts() {
         page.get("/timeline", &page.address)
             .contains("\"source\":\"dump.json\"")
     );
+
     for target in ["/", "/timeline", "/overview", "/details", "/history", "/updates"] {
         let response = page.get(target, "evil.example");
         assert!(response.starts_with("HTTP/1.1 403"), "{target}: {response}");
@@ -483,6 +485,7 @@ fn other_machines_need_the_token_in_the_address() {
         stream.read_to_string(&mut response).unwrap();
         response
     };
+
     assert!(get("/history").starts_with("HTTP/1.1 403"));
     assert!(get("/history?token=wrong").starts_with("HTTP/1.1 403"));
     assert!(get(&format!("/history?{token}")).starts_with("HTTP/1.1 200"));
@@ -493,12 +496,15 @@ fn changes_of_a_running_agency_are_sent_to_the_page() {
     let agency = Cluster::embedded(1).unwrap();
     let endpoint = agency.agent_urls().unwrap().remove(0);
     let page = RunningPage::start(&["--endpoint", &endpoint]);
+
     let model = page.get("/timeline", "localhost");
     let (_, index) = model.split_once("\"index\":").unwrap();
     let index: u64 = index.split(',').next().unwrap().parse().unwrap();
     let events = page.send(&format!("/updates?after={index}"), "localhost");
+
     let set = agencysh(&["set", "Target/Note", "7", "--endpoint", &endpoint]);
     assert_eq!(set.code, Some(0), "{}", set.stderr);
+
     let mut lines = BufReader::new(events).lines().map(Result::unwrap);
     assert!(lines.any(|line| line.contains(r#""path":"/arango/Target/Note","after":7"#)));
 }
@@ -514,6 +520,7 @@ fn two_dumps_are_compared() {
         "after.json",
         json!({ "arango": { "Plan": { "Version": 2 } } }).to_string(),
     );
+
     let page = RunningPage::start(&[&before, &after]);
     let model = page.get("/history", "localhost");
     assert!(

@@ -69,12 +69,15 @@ fn a_script_runs_again_after_a_change_of_its_module() {
         errors.contains("changes of helper.rhai, inner.rhai, main.rhai\n"),
         "{errors}"
     );
+
     folder.file("inner.rhai", "fn text() {");
     let errors = watch.wait_for_run(2);
     assert!(errors.contains("changed: inner.rhai\nerror[script.syntax]"), "{errors}");
+
     folder.file("inner.rhai", "fn text() { \"three\" }");
     watch.wait_for_run(3);
     assert_eq!(watch.interrupt(), Some(130));
+
     // the agency has stayed up
     assert_eq!(watch.read("stdout"), "one 1 [ \"--watch\" ]\nthree 2 [ \"--watch\" ]\n");
 }
@@ -89,11 +92,14 @@ fn test_files_run_again_when_they_are_affected() {
     let cluster = "fn cluster() { #{ agents: 1, backend: \"embedded\" } }\n";
     folder.file("a_test.rhai", format!("{cluster}{test}"));
     folder.file("b_test.rhai", "fn test_b() {}");
+
     let mut watch = Watch::start(&folder, &["test", "--watch"]);
     watch.wait_for_run(1);
+
     folder.file("helper.rhai", "fn value() { 22 }");
     let errors = watch.wait_for_run(2);
     assert!(errors.contains("changed: helper.rhai\n"), "{errors}");
+
     // the cluster is used again, unless the agency responds too slowly to be compared
     let is_reused = |agents: String| agents.lines().rev().take(2).is_sorted_by(|a, b| a == b);
     let mut runs = 2;
@@ -103,9 +109,11 @@ fn test_files_run_again_when_they_are_affected() {
         folder.file("helper.rhai", format!("fn value() {{ {} }}", "2".repeat(runs)));
         watch.wait_for_run(runs);
     }
+
     folder.file("new/c_test.rhai", "fn test_c() {}");
     watch.wait_for_run(runs + 1);
     assert_eq!(watch.interrupt(), Some(130));
+
     let out = watch.read("stdout");
     let ended = ["a_test.rhai::test_a", "b_test.rhai::test_b", "new/c_test.rhai::test_c"]
         .map(|name| out.matches(&format!("ok      {name}")).count());

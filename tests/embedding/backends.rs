@@ -258,6 +258,7 @@ fn s1_every_member_of_a_fresh_cluster_is_registered() {
         "coordinator2",
     ];
     assert_eq!(names, expected);
+
     let mut short_names = Vec::new();
     for server in servers.iter().filter(|server| server.role != Role::Agent) {
         let id = server.id.as_ref().unwrap();
@@ -276,6 +277,7 @@ fn s1_every_member_of_a_fresh_cluster_is_registered() {
         short_names.push(short.as_str().unwrap().to_owned());
         assert_eq!(test.heartbeat(id)["status"], "SERVING");
     }
+
     short_names.sort();
     let all = [
         "Coordinator0001",
@@ -285,10 +287,12 @@ fn s1_every_member_of_a_fresh_cluster_is_registered() {
         "DBServer0003",
     ];
     assert_eq!(short_names, all);
+
     test.wait_until("mode", || test.get("Supervision/State/Mode") == "Normal");
     let bootstrap = test.get("Bootstrap");
     assert!(bootstrap.as_str().unwrap().ends_with(": done"), "{bootstrap}");
     assert_eq!(test.get("SystemCollectionsCreated"), json!(true));
+
     test.wait_until("Foxxmaster", || {
         let master = test.get("Current/Foxxmaster");
         servers
@@ -308,6 +312,7 @@ fn s3_a_restarted_member_keeps_its_id_and_has_a_new_reboot_id() {
         test.agency
             .set(&format!("{registered}/timestamp"), json!("2000-01-01T00:00:00Z"))
             .unwrap();
+
         test.cluster.restart(name).unwrap();
         assert_eq!((test.id(name), test.url(name)), (id.clone(), url.clone()));
         assert_eq!(test.reboot_id(&id), json!(2));
@@ -327,9 +332,11 @@ fn c2_3_a_running_member_adopts_a_larger_reboot_id_and_no_smaller_one() {
         test.agency.set(&path, json!(written)).unwrap();
         test.wait_until("adopted", || known() == json!(adopted));
     }
+
     for invalid in [json!("x"), json!({}), json!(-1), json!(null)] {
         test.agency.set(&path, invalid).unwrap();
     }
+
     test.agency.set("Plan/Version", json!("invalid")).unwrap();
     test.agency.set(&path, json!(9)).unwrap();
     test.wait_until("adopted", || known() == json!(9));
@@ -342,6 +349,7 @@ fn c2_2_a_clean_shutdown_logs_off_and_a_kill_does_not(backend: BackendKind) {
     let version = test.get("Current/Version");
     test.cluster.stop(&stopped).unwrap();
     test.cluster.kill(&killed).unwrap();
+
     let exists = |list: &str| {
         let list = test.get(list);
         [&stopped, &killed].map(|id| !list[id.as_str()].is_null())
@@ -353,6 +361,7 @@ fn c2_2_a_clean_shutdown_logs_off_and_a_kill_does_not(backend: BackendKind) {
     assert_eq!(exists("Target/MapUniqueToShortID"), [true, true]);
     assert!(test.get("Current/Version").as_u64() > version.as_u64());
     assert_eq!(test.heartbeat(&stopped)["status"], "SHUTDOWN");
+
     for name in ["dbserver1", "dbserver2"] {
         assert_eq!(test.state(name), State::Stopped);
         assert!(
@@ -361,6 +370,7 @@ fn c2_2_a_clean_shutdown_logs_off_and_a_kill_does_not(backend: BackendKind) {
         );
         test.cluster.restart(name).unwrap();
     }
+
     assert_eq!(exists("Current/DBServers"), [true, true]);
     assert_eq!(
         (test.reboot_id(&stopped), test.reboot_id(&killed)),
@@ -375,9 +385,11 @@ fn c2_2_a_member_that_leaves_the_cluster_is_forgotten() {
     let version = test.get("Plan/Version").as_u64();
     let path = "/_admin/shutdown?remove_from_cluster=1";
     assert_eq!(test.send("coordinator1", "DELETE", path, ""), (200, json!("OK")));
+
     test.wait_until("stopped", || test.state("coordinator1") == State::Stopped);
     assert_eq!(test.get("Plan/Coordinators"), json!({}));
     assert_eq!(test.get("Current/Coordinators"), json!({}));
+
     for list in ["Current/ServersKnown", "Current/ServersRegistered"] {
         assert!(test.get(list).get(&id).is_none(), "{list}");
     }
@@ -395,29 +407,36 @@ fn members_have_the_common_endpoints() {
         assert_eq!(value("/_db/_system/_admin/server/id")["id"], json!(id));
         assert_eq!(value("/_admin/server/role")["role"], role);
         assert_eq!(value("/_admin/server/availability")["mode"], "default");
+
         let status = value("/_admin/status");
         assert_eq!(status["serverInfo"]["state"], "SERVING");
         assert_eq!(status["serverInfo"]["serverId"], json!(id));
         assert_eq!(value("/_admin/log/level")["agency"], "INFO");
+
         let change = |body| test.send(name, "PUT", "/_admin/log/level", body);
         assert_eq!(change("{\"agency\":\"debug\"}").1["agency"], "DEBUG");
         let reset = test.send(name, "DELETE", "/_admin/log/level", "");
         assert_eq!(reset.1["agency"], "INFO");
+
         for (invalid, expected) in [("[]", 400), ("{\"nothing\":\"info\"}", 400), ("{", 400)] {
             assert_eq!(change(invalid).0, expected, "{invalid}");
         }
+
         let status = |method: &str, path: &str| test.send(name, method, path, "").0;
         assert_eq!(status("POST", "/_admin/server/id"), 405);
         assert_eq!(status("PUT", "/_admin/compact?changeLevel=true"), 200);
         assert_eq!(status("POST", "/_admin/routing/reload"), 200);
+
         // coordinators return the progress of their shutdown
         let expected = if role == "COORDINATOR" { 200 } else { 405 };
         assert_eq!(status("GET", "/_admin/shutdown"), expected);
         assert_eq!(status("GET", "/_api/nothing"), 501);
     }
+
     let dbserver = test.id("dbserver1");
     let forwarded = |path: &str| test.send("coordinator1", "GET", &format!("{path}?serverId={dbserver}"), "");
     assert_eq!(forwarded("/_admin/server/id").1["id"], json!(dbserver));
+
     // handled by the coordinator: DB-servers do not have this endpoint
     assert_eq!(forwarded("/_api/collection").0, 200);
 }
@@ -434,6 +453,7 @@ fn a_member_supports_async_jobs() {
         }
         http.send(request, test.cluster.deadline()).unwrap()
     };
+
     let accepted = send("GET", "/_admin/server/role", true);
     assert_eq!((accepted.status, accepted.body.len()), (202, 0));
     let id = accepted.header("x-arango-async-id").unwrap();
@@ -667,6 +687,7 @@ fn killed_agents_keep_their_own_and_received_snapshots(backend: BackendKind) {
     test.wait_until("a compaction", || {
         test.fetch(&leader, "/_api/agency/config")["lastCompactionAt"].as_u64() > Some(first + 20)
     });
+
     let expected = Value::from_iter(0..64);
     test.cluster.restart(follower).unwrap();
     test.wait_until("it has caught up", || test.stored_by(follower) == expected);

@@ -29,6 +29,7 @@ fn functions_and_callbacks_run_on_the_thread_of_the_caller() {
         .output(move |_| sink.lock().unwrap().push(NUMBER.get()))
         .build()
         .unwrap();
+
     thread::scope(|scope| {
         for number in 1..4 {
             let host = &host;
@@ -38,6 +39,7 @@ fn functions_and_callbacks_run_on_the_thread_of_the_caller() {
             });
         }
     });
+
     let mut printed = printed.lock().unwrap().clone();
     printed.sort_unstable();
     assert_eq!(printed, [1, 2, 3]);
@@ -57,11 +59,13 @@ fn a_host_is_busy_inside_of_its_own_functions() {
         |host| host.agency().map(drop),
         |host| host.tests(&[], Default::default(), &Default::default(), &()).map(drop),
     ];
+
     let slot = Arc::clone(&own);
     module.set_native_fn("again", move |index: i64| -> Result<String, Box<EvalAltResult>> {
         let result = uses[usize::try_from(index).unwrap()](slot.get().unwrap());
         Ok(result.map_or_else(|error| error.kind().to_owned(), |()| "ran".to_owned()))
     });
+
     let target = Target::embedded(1);
     let host = Host::builder()
         .deadline(TIMEOUT)
@@ -91,6 +95,7 @@ fn errors_name_settings_instead_of_options() {
             "{error}"
         );
     }
+
     let caught = eval_json(&host, "try { fs::read(\"x\"); } catch (e) { return e.message; }").to_string();
     assert!(caught.contains("the `permissions` of the host"), "{caught}");
     let error = host.cluster().unwrap_err().message();

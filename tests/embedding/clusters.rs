@@ -45,12 +45,15 @@ fn an_agent_can_be_suspended_killed_and_restarted() {
     agency.set("Test/Number", json!(1)).unwrap();
     cluster.suspend("agent1").unwrap();
     assert_eq!(state_of(&cluster, "agent1"), State::Suspended);
+
     agency.increment("Test/Number", 1).unwrap();
     let twice = cluster.suspend("agent1").unwrap_err();
     assert_eq!(twice.kind(), "cluster.wrong_state");
+
     cluster.resume("agent1").unwrap();
     cluster.stop("agent2").unwrap();
     assert_eq!(state_of(&cluster, "agent2"), State::Stopped);
+
     cluster.restart("agent2").unwrap();
     cluster.kill("agent3").unwrap();
     agency.increment("Test/Number", 1).unwrap();
@@ -62,6 +65,7 @@ fn an_agent_can_be_suspended_killed_and_restarted() {
     let unknown = cluster.kill("agent9").unwrap_err();
     assert_eq!(unknown.kind(), "cluster.unknown_server");
     assert!(unknown.to_string().contains("agent1"), "{unknown}");
+
     cluster.shutdown().unwrap();
     assert!(cluster.servers().unwrap().iter().all(|one| one.state == State::Stopped));
     cluster.shutdown().unwrap();
@@ -76,6 +80,7 @@ fn a_partitioned_leader_is_replaced_and_catches_up() {
     cluster.partition(&[[&old]]).unwrap();
     agency.set("Test/Number", json!(1)).unwrap();
     assert_ne!(agency.leader().unwrap().id, old);
+
     cluster.heal().unwrap();
     cluster.deadline().sleep(CATCH_UP).unwrap();
     assert!(agency.health().unwrap().healthy);
@@ -84,6 +89,7 @@ fn a_partitioned_leader_is_replaced_and_catches_up() {
         cluster.partition(&[["agent9"]]).unwrap_err().kind(),
         "cluster.unknown_server"
     );
+
     let twice = cluster
         .partition(&[vec!["agent1", "agent2"], vec!["agent1"]])
         .unwrap_err();
@@ -113,12 +119,14 @@ fn agents_in_processes_are_killed_restarted_and_stopped() {
     let cluster = Cluster::launch(processes(folder.path(), 3)).unwrap();
     assert_eq!(cluster.backend().kind(), BackendKind::Processes);
     assert_eq!(cluster.backend().root(), Some(folder.path().join("cluster")));
+
     let agency = cluster.agency().unwrap();
     agency.set("Test/Number", json!(1)).unwrap();
     let leader = agency.leader().unwrap().id;
     cluster.kill(&leader).unwrap();
     agency.increment("Test/Number", 1).unwrap();
     assert_ne!(agency.leader().unwrap().id, leader);
+
     cluster.restart(&leader).unwrap();
     wait_until("healthy agents", || agency.health().is_ok_and(|health| health.healthy));
     let host = Host::builder().target(Target::Shared(cluster.clone())).build().unwrap();
@@ -131,6 +139,7 @@ fn agents_in_processes_are_killed_restarted_and_stopped() {
     let pids: Vec<i64> = cluster.servers().unwrap().iter().filter_map(|one| one.pid).collect();
     assert_eq!(pids.len(), 3);
     assert!(pids.iter().all(|pid| *pid != i64::from(std::process::id())));
+
     cluster.shutdown().unwrap();
     assert!(cluster.servers().unwrap().iter().all(|one| one.state == State::Stopped));
 }
@@ -142,11 +151,14 @@ fn an_attached_cluster_outlives_its_handle() {
     let topology = folder.path().join("cluster/topology.json");
     let adopted = Cluster::adopt(&topology).unwrap();
     assert_eq!(adopted.backend().kind(), BackendKind::Attached);
+
     adopted.agency().unwrap().set("Test/By", json!("guest")).unwrap();
     assert_eq!(owner.agency().unwrap().get("Test/By").unwrap(), Some(json!("guest")));
+
     // an attached handle controls the processes as well
     adopted.suspend("agent1").unwrap();
     assert_eq!(state_of(&owner, "agent1"), State::Suspended);
+
     adopted.resume("agent1").unwrap();
     drop(adopted);
     assert_eq!(state_of(&owner, "agent1"), State::Running);
@@ -163,6 +175,7 @@ fn invalid_clusters_are_rejected() {
         "{}",
         missing.report()
     );
+
     let folder = tempfile::tempdir().unwrap();
     let program = Some("/no/such/program".into());
     let options = LaunchOptions {

@@ -59,9 +59,11 @@ fn an_error_as_json_has_all_members() {
         (&json!("main.rhai"), &json!(2), &json!(9))
     );
     assert_eq!(object["source_line"], "    fs::read(name)");
+
     let frame = json!({"function": "load", "file": "main.rhai", "line": 4, "column": 1});
     assert_eq!(object["trace"], json!([frame]));
     assert_eq!((&object["stop"], &object["causes"]), (&json!(null), &json!([])));
+
     let members = object.as_object().unwrap();
     assert!(members.contains_key("hint") && members.len() == 14, "{object}");
 }

@@ -39,6 +39,7 @@ fn each_function_is_a_test_with_a_result() {
     let (code, output) = scripts.run(&[]);
     assert_eq!(code, 101, "{output}");
     assert!(output.starts_with("\nrunning 3 tests\n"), "{output}");
+
     for line in [
         "test a_test.rhai::test_one ... ok\n",
         "test a_test.rhai::test_two ... FAILED\n",
@@ -48,6 +49,7 @@ fn each_function_is_a_test_with_a_result() {
     ] {
         assert!(output.contains(line), "{line}: {output}");
     }
+
     assert!(!output.contains("hello"), "passed tests have no output: {output}");
     assert!(scripts.run(&["--nocapture"]).1.contains("    hello\n"));
 }
@@ -59,12 +61,14 @@ fn tests_can_be_listed_and_filtered() {
     let expected = "a_test.rhai::test_one: test\na_test.rhai::test_two: test\n\
                     a_test.rhai::test_three: test\nsub/b_test.rhai::test_one: test\n";
     assert_eq!((code, listed.as_str()), (0, expected));
+
     let (code, output) = scripts.run(&["test_one"]);
     assert_eq!(code, 0, "{output}");
     assert!(
         output.contains("2 passed; 0 failed; 0 ignored; 0 measured; 2 filtered out"),
         "{output}"
     );
+
     let (code, output) = scripts.run(&["--exact", "sub/b_test.rhai::test_one"]);
     assert_eq!(code, 0);
     assert!(
@@ -81,10 +85,12 @@ fn a_file_with_a_syntax_error_is_a_failed_test() {
         scripts.run(&["--list", "--format=terse"]).1,
         "a_test.rhai::test_one: test\nb_test.rhai: test\n"
     );
+
     let (code, output) = scripts.run(&[]);
     assert_eq!(code, 101, "{output}");
     assert!(output.contains("test b_test.rhai ... FAILED\n"), "{output}");
     assert!(output.contains("1 passed; 1 failed;"), "{output}");
+
     let (code, output) = scripts.run(&["b_test.rhai", "--exact"]);
     assert_eq!(code, 101, "{output}");
     assert!(output.contains("0 passed; 1 failed;"), "{output}");

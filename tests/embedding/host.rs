@@ -51,6 +51,7 @@ fn functions_of_the_last_script_can_be_called() {
         host.call("f", json!([])),
         Err(HostError::NothingToCall { .. })
     ));
+
     let script = "
         import \"assert\" as assert;
         fn leader(options) { assert::equal(options.db, \"shop\"); `leader of ${options.db}` }
@@ -67,6 +68,7 @@ fn functions_of_the_last_script_can_be_called() {
     );
     assert_eq!(host.call("sum", json!([1, 2])).unwrap(), json!(3));
     assert_eq!(host.call("leave", json!([])).unwrap(), json!(null));
+
     let Err(HostError::Script(error)) = host.call("fail", json!([])) else {
         panic!("no error")
     };
@@ -101,6 +103,7 @@ fn an_error_has_kind_location_number_and_trace() {
     let error = script_error(host.run_str("main.rhai", script, NO_ARGUMENTS));
     assert_eq!((error.kind.as_str(), error.error_num), ("fs.not_found", Some(14)));
     assert_eq!(error.context["path"], "/no/such");
+
     let location = error.location.unwrap();
     assert_eq!((location.source.as_str(), location.line), ("main.rhai", 2));
     assert_eq!(location.text.as_deref(), Some("    fs::read(name)"));
@@ -131,6 +134,7 @@ fn the_library_grants_no_permissions_by_default() {
         assert_eq!(error.error_num, Some(11), "{code}: {error:?}");
         assert!(error.kind.starts_with("permission."), "{code}: {error:?}");
     }
+
     assert_eq!(script_error(host.eval("agency::current()")).kind, "agency.no_target");
 }
 
@@ -167,6 +171,7 @@ fn a_deadline_applies_to_each_run() {
         );
         assert!(begin.elapsed() < Duration::from_secs(20));
     }
+
     // on a busy machine even this run can reach its own deadline
     let outcome = wait_for("a run within its deadline", || host.eval("1 + 1").ok());
     assert_eq!(outcome.to_json().unwrap(), json!(2));
@@ -185,6 +190,7 @@ fn an_interrupt_from_another_thread_ends_loops_and_sleeps() {
             handle.interrupt();
         }
     });
+
     for code in [
         "print(1); loop {}",
         "fn f() { loop {} } print(1); loop { try { f(); } catch {} }",
@@ -196,11 +202,13 @@ fn an_interrupt_from_another_thread_ends_loops_and_sleeps() {
             ("run.interrupted", Some(Stop::Interrupted))
         );
     }
+
     assert_eq!(
         host.eval("2").unwrap().to_json().unwrap(),
         json!(2),
         "the next run is not affected"
     );
+
     drop(host);
     interrupter.join().unwrap();
 }
@@ -225,6 +233,7 @@ fn s8_hosts_in_one_process_are_isolated() {
     });
     assert_eq!(*first_printed.lock().unwrap(), "first\n".repeat(100));
     assert_eq!(*second_printed.lock().unwrap(), "second\n".repeat(100));
+
     first.eval("time::set_deadline(1000)").unwrap();
     let left = second
         .eval("time::deadline_remaining()")
@@ -249,6 +258,7 @@ fn the_log_sink_gets_lines_by_level() {
         })
         .build()
         .unwrap();
+
     host.eval("log::trace(\"agency\", \"one\"); log::trace(\"two\"); log::warn(\"three\")")
         .unwrap();
     assert_eq!(*lines.lock().unwrap(), ["agency: one", "general: three"]);
@@ -263,6 +273,7 @@ fn a_changed_module_file_is_reloaded() {
     let value = || host.eval("import \"m\" as m; m::n()").unwrap().value.as_int().unwrap();
     std::fs::write(&module, "fn n() { 1 }").unwrap();
     assert_eq!((value(), value()), (1, 1));
+
     std::fs::write(&module, "fn n() { 2 }").unwrap();
     let later = std::time::SystemTime::now() + Duration::from_secs(5);
     std::fs::File::options()
@@ -289,6 +300,7 @@ fn closures_of_modules_can_be_called_anywhere() {
     for (name, text) in modules {
         std::fs::write(folder.path().join(format!("{name}.rhai")), text).unwrap();
     }
+
     let host = Host::builder().module_folder(folder.path()).build().unwrap();
     for code in [
         "outer::adder(1).call()",
@@ -309,6 +321,7 @@ fn the_embedded_agency_ends_with_its_host() {
     let outcome = host.eval("let a = agency::current(); [a.get(\"x\"), a.agents()[0].endpoint]");
     let values = outcome.unwrap().to_json().unwrap();
     assert_eq!(values[0], 1);
+
     let address = values[1].as_str().unwrap().trim_start_matches("tcp://").to_owned();
     let connection = std::net::TcpStream::connect(address).unwrap();
     drop(host);
@@ -362,6 +375,7 @@ fn s1_process_exit_ends_a_run_like_exit() {
             "{script}"
         );
     }
+
     let error = script_error(host.eval("process::exit(\"x\")"));
     assert_eq!(error.error_num, Some(10));
     assert_eq!(host.eval("1").unwrap().exit_code, None, "the next run is not affected");
@@ -374,6 +388,7 @@ fn p18_starting_programs_needs_a_permission() {
         (error.kind.as_str(), error.error_num),
         ("permission.processes", Some(11))
     );
+
     let allowed = Permissions::none().allow(Permission::Processes);
     let host = Host::builder().permissions(allowed).build().unwrap();
     assert_eq!(
@@ -388,6 +403,7 @@ fn the_effect_of_an_interrupt_is_set_per_run() {
     host.eval("time::interrupt_sets_deadline(true)").unwrap();
     let handle = host.interrupt_handle();
     let script = "try { sleep(60); } catch { } loop { }";
+
     let error = std::thread::scope(|scope| {
         let run = scope.spawn(|| script_error(host.eval(script)));
         // an interrupt before the run is ignored

@@ -24,6 +24,7 @@ fn a_function_shares_state_with_the_program_and_has_the_context_of_the_run() {
         let script = run.invocation().script.unwrap_or_default();
         Ok(script.to_string_lossy().into_owned())
     });
+
     let printed = CapturedLines::default();
     let sink = printed.clone();
     let host = Host::builder()
@@ -31,8 +32,10 @@ fn a_function_shares_state_with_the_program_and_has_the_context_of_the_run() {
         .output(move |text| sink.take(text))
         .build()
         .unwrap();
+
     assert_eq!(eval_json(&host, "own::add(2); own::add(3)"), 2);
     assert_eq!(total.load(Ordering::SeqCst), 5);
+
     let outcome = host.run_script("a/b.rhai", "own::script()", &[] as &[&str]).unwrap();
     assert_eq!(outcome.to_json().unwrap(), "a/b.rhai");
     assert_eq!(printed.all(), ["seen\n"]);
@@ -47,6 +50,7 @@ fn errors_of_own_functions_have_the_same_members() {
             Err(error.with_context("name", name.to_owned()))
         })
     });
+
     let host = Host::builder().module("own", module).build().unwrap();
     let error = host.eval("fn f() {\n  own::open(\"x\")\n}\nf()").unwrap_err().to_json();
     assert_eq!(error["kind"], "own.locked");
@@ -54,6 +58,7 @@ fn errors_of_own_functions_have_the_same_members() {
     assert_eq!(error["error_num"], 11);
     assert_eq!(error["context"], json!({"func": "own::open", "name": "x"}));
     assert_eq!((&error["line"], &error["trace"][0]["line"]), (&json!(2), &json!(4)));
+
     // scripts can catch them
     let kind = "let kind = (); try { own::open(\"x\") } catch (e) { kind = e.kind; } kind";
     assert_eq!(eval_json(&host, kind), "own.locked");
@@ -86,8 +91,10 @@ fn an_interrupt_ends_a_blocking_function() {
             Ok(run.deadline.sleep(TIMEOUT * 10)?)
         })
     });
+
     let host = Host::builder().module("own", module).build().unwrap();
     let handle = host.interrupt_handle();
+
     let mut delays = (0..20).map(|_| {
         std::thread::scope(|scope| {
             let run = scope.spawn(|| host.eval("loop { try { own::wait() } catch { } }"));
@@ -140,6 +147,7 @@ fn a_module_source_takes_precedence_over_a_file() {
     let builder = || Host::builder().module_folder(folder.path());
     let code = "import \"m\" as m; m::where_from()";
     assert_eq!(eval_json(&builder().build().unwrap(), code), "file");
+
     let host = builder()
         .module_source("m", "fn where_from() { \"source\" }")
         .build()

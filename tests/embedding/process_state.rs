@@ -30,6 +30,7 @@ fn a_run_changes_no_signals_logger_folder_or_environment_of_the_process() {
     ";
     host.eval(script).unwrap();
     assert_eq!(state(), before);
+
     drop(host);
     assert_eq!(state(), before);
     assert!(!tracing::dispatcher::has_been_set());

@@ -36,6 +36,7 @@ fn a_file_gets_arguments_and_its_functions_can_be_called() {
         host.call("twice", json!([])).unwrap_err().kind(),
         "script.unknown_function"
     );
+
     let missing = host.run_file(folder.path().join("b.rhai"), &[] as &[&str]).unwrap_err();
     assert!(missing.message().contains("b.rhai"), "{missing}");
 }
@@ -52,6 +53,7 @@ fn hosts_with_the_same_seed_have_the_same_random_numbers() {
         eval_json(&one, NUMBERS),
         "the sequence continues in the next run"
     );
+
     let unseeded = || Host::builder().build().unwrap();
     assert_ne!(eval_json(&unseeded(), NUMBERS), eval_json(&unseeded(), NUMBERS));
 }
@@ -89,6 +91,7 @@ fn output_notes_and_log_lines_go_to_their_sinks() {
         })
         .build()
         .unwrap();
+
     host.eval("print(1, [2]); log::warn(\"agency\", \"careful\")").unwrap();
     assert_eq!(printed.all(), ["1 [ 2 ]\n"]);
     assert_eq!(logged.all(), ["agency careful"]);
@@ -103,6 +106,7 @@ fn a_deadline_has_its_own_error_and_applies_to_each_run() {
         assert!(error.is_deadline() && !error.is_interrupted(), "{code}: {error}");
         assert_eq!(error.to_json()["stop"], "deadline");
     }
+
     let own = Host::builder().build().unwrap();
     let error = own.eval("time::set_deadline(0.01); loop { sleep(0.01) }").unwrap_err();
     assert!(

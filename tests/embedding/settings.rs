@@ -79,6 +79,7 @@ fn only_correct_secrets_are_accepted() {
     let agents = owner.agency().unwrap().endpoints();
     let read = "agency::current().get(\"Plan/Version\")";
     let token = eval_json(&owner, "jwt::server_token(\"sesame\")");
+
     for access in [
         json!({"jwt_secret": "sesame"}),
         json!({"jwt_secret_file": file}),
@@ -90,6 +91,7 @@ fn only_correct_secrets_are_accepted() {
             .eval(read)
             .unwrap_or_else(|error| panic!("{access}: {}", error.report()));
     }
+
     for access in [
         json!({}),
         json!({"jwt_secret": "wrong"}),
@@ -106,12 +108,14 @@ fn only_correct_secrets_are_accepted() {
 fn durations_are_seconds() {
     let error = host(json!({"deadline": 0.05})).eval("sleep(600)").unwrap_err();
     assert!(error.is_deadline(), "{error}");
+
     let began = Instant::now();
     let settings = json!({
         "endpoints": ["tcp://127.0.0.1:1"], "timeout": 0.2, "connect_timeout": 0.1,
     });
     assert!(host(settings).eval("agency::current().get(\"x\")").is_err());
     assert!(began.elapsed() < Duration::from_secs(25), "30 s would be the default");
+
     for name in ["deadline", "timeout"] {
         for value in [0.0, -1.0, 1e300] {
             let (kind, report) = rejected(json!({name: value}));
@@ -119,6 +123,7 @@ fn durations_are_seconds() {
             assert!(report.contains(name), "{report}");
         }
     }
+
     let (_, report) = rejected(json!({"endpoints": ["tcp://h:1"], "connect_timeout": -1}));
     assert!(report.contains("connect_timeout"), "{report}");
 }
@@ -136,6 +141,7 @@ fn arguments_seeds_modules_and_folders_are_applied() {
         "temp_dir": temporary,
         "permissions": {"files": true},
     });
+
     let host = host(settings.clone());
     assert_eq!(eval_json(&host, "env::args()"), json!(["a", "b"]));
     let sum = "import \"mine\" as mine; import \"filed\" as filed; mine::n() + filed::n()";
@@ -145,6 +151,7 @@ fn arguments_seeds_modules_and_folders_are_applied() {
         made.as_str().unwrap().starts_with(temporary.to_str().unwrap()),
         "{made}"
     );
+
     let seeded = || self::host(json!({"seed": 7}));
     let number = "random::digits(12)";
     assert_eq!(eval_json(&seeded(), number), eval_json(&seeded(), number));
@@ -161,10 +168,12 @@ fn output_and_log_settings_are_applied() {
         .log_sink(move |record| log.take(&record.message))
         .build()
         .unwrap();
+
     host.eval("print(#{ a: 1 }); log::trace(\"agency\", \"x\"); log::trace(\"y\")")
         .unwrap();
     assert!(printed.all().concat().trim().lines().count() > 1, "{:?}", printed.all());
     assert_eq!(logged.all(), ["x"]);
+
     let (kind, report) = rejected(json!({"log_levels": ["agency=loud"]}));
     assert_eq!(kind, "host.settings");
     assert!(report.contains("log_levels") && report.contains("loud"), "{report}");
@@ -178,6 +187,7 @@ fn permissions_can_be_all_none_or_selected() {
             .map_err(|error| error.kind().to_owned())
     };
     let denied = |permission: &str| format!("permission.{permission}");
+
     let exists = "fs::exists(\"/etc\")";
     assert!(may(json!("all"), exists).is_ok());
     assert_eq!(may(json!("none"), exists).unwrap_err(), denied("files"));
@@ -189,9 +199,11 @@ fn permissions_can_be_all_none_or_selected() {
             .unwrap_err()
             .starts_with("permission.")
     );
+
     let ports = "net::port_free(1)";
     assert_eq!(may(json!({"files": true}), ports).unwrap_err(), denied("ports"));
     assert!(may(json!({"ports": true}), ports).is_ok());
+
     let get = "http::get(\"http://127.0.0.1:1/\")";
     assert_eq!(may(json!({}), get).unwrap_err(), denied("network"));
     assert!(
@@ -199,9 +211,11 @@ fn permissions_can_be_all_none_or_selected() {
         "a refused connection is a response"
     );
     assert!(may(json!({"network": ["example.org"]}), get).is_err());
+
     let variable = "env::get(\"PATH\")";
     assert!(may(json!({"environment": ["HOME"]}), variable).is_err());
     assert!(may(json!({"environment": ["PATH"]}), variable).is_ok());
+
     let run = "process::run(\"true\", []).exit";
     assert_eq!(may(json!({}), run).unwrap_err(), denied("processes"));
     assert!(may(json!({"processes": true}), run).is_ok());
@@ -244,6 +258,7 @@ fn limits_are_enforced() {
         assert_eq!(error.kind(), kind, "{code}: {error}");
         assert!(host(json!({})).eval("1").is_ok());
     }
+
     let (kind, report) = rejected(json!({"limits": {"depth": 1}}));
     assert!(kind == "host.settings" && report.contains("depth"), "{report}");
 }
@@ -307,6 +322,7 @@ fn invalid_settings_are_reported_by_name() {
             assert!(report.contains(part), "{settings}: {report}");
         }
     }
+
     assert_eq!(rejected(json!({"embedded": 2})).0, "cluster.pool_size");
     assert_eq!(rejected(json!({"endpoints": []})).0, "agency.no_endpoints");
     assert_eq!(rejected(json!({"modules": {"assert": ""}})).0, "host.name_taken");

@@ -33,6 +33,7 @@ fn a_deadline_of_one_host_does_not_affect_the_others() {
         .build()
         .unwrap();
     let patient = host(&cluster);
+
     std::thread::scope(|scope| {
         let waiting = scope.spawn(|| {
             let code =
@@ -45,6 +46,7 @@ fn a_deadline_of_one_host_does_not_affect_the_others() {
         cluster.agency().unwrap().set("Test/Ready", json!(true)).unwrap();
         assert_eq!(waiting.join().unwrap(), true);
     });
+
     // on a busy machine even this run can reach its own deadline
     let read = "agency::current().get(\"Test/Ready\")";
     let outcome = wait_for("a run within its deadline", || limited.eval(read).ok());
@@ -57,6 +59,7 @@ fn a_shared_cluster_ends_with_its_last_user() {
     let host = host(&cluster);
     let url = cluster.servers().unwrap()[0].url.clone();
     let connection = std::net::TcpStream::connect(url.trim_start_matches("http://")).unwrap();
+
     drop(cluster);
     assert_eq!(eval_json(&host, "agency::current().agents().len()"), 1);
     drop(host);
@@ -71,6 +74,7 @@ fn scripts_and_the_program_control_the_same_servers() {
         .permissions(Permissions::none().allow(Permission::Processes))
         .build()
         .unwrap();
+
     let leader = cluster.agency().unwrap().leader().unwrap().id;
     cluster.kill(&leader).unwrap();
     let states = "cluster::current().instances().map(|one| one.state)";
@@ -82,6 +86,7 @@ fn scripts_and_the_program_control_the_same_servers() {
         .filter(|state| *state == "stopped")
         .count();
     assert_eq!(stopped, 1, "{states}");
+
     host.eval(&format!("cluster::current().find(\"{leader}\").restart()"))
         .unwrap();
     let facts = host.cluster().unwrap().servers().unwrap();
@@ -96,6 +101,7 @@ fn tests_can_use_a_shared_cluster() {
     let script = "fn test_number() { if agency::current().get(\"Test/Number\") != 7 { throw \"no\" } }";
     std::fs::write(folder.path().join("a_test.rhai"), script).unwrap();
     let paths = [folder.path().to_owned()];
+
     let run = host(&cluster)
         .tests(&paths, Default::default(), &Default::default(), &())
         .unwrap();

@@ -57,9 +57,11 @@ fn tests_run_on_new_servers_and_on_existing_ones() {
     for target in [Target::None, Target::embedded(1)] {
         expect_all_three(&run(&Host::builder().target(target).build().unwrap(), folder.path()));
     }
+
     let cluster = agencysh::Cluster::embedded(1).unwrap();
     let shared = Host::builder().target(Target::Shared(cluster.clone())).build().unwrap();
     expect_all_three(&run(&shared, folder.path()));
+
     let agents = cluster.agency().unwrap().endpoints();
     let endpoints = agents.iter().map(|text| Endpoint::parse(text).unwrap()).collect();
     let existing = Target::agency(endpoints, Default::default());
@@ -76,6 +78,7 @@ fn results_have_failures_with_location_and_output() {
         (&json["passed"], &json["failed"], &json["skipped"]),
         (&1.into(), &1.into(), &1.into())
     );
+
     let tests = &json["files"][0]["tests"];
     assert_eq!(tests[0]["output"], "hello\n");
     assert_eq!(tests[1]["failures"][0]["line"], 6);
@@ -125,12 +128,14 @@ impl Observer for Begun {
 fn an_interrupt_from_another_thread_ends_all_tests() {
     let script = "fn test_a() { sleep(600) }\nfn test_b() {}";
     let folder = folder(&[("a_test.rhai", script), ("b_test.rhai", script)]);
+
     // in real time, because a simulated test would reach its timeout at once
     let host = Host::builder().target(Target::embedded(1)).build().unwrap();
     let handle = host.interrupt_handle();
     let (sender, begun) = mpsc::sync_channel(8);
     let paths = [folder.path().to_owned()];
     let began = Instant::now();
+
     let run = std::thread::scope(|scope| {
         let run = scope.spawn(|| {
             let observer = Begun(sender);
@@ -140,11 +145,13 @@ fn an_interrupt_from_another_thread_ends_all_tests() {
         handle.interrupt();
         run.join().unwrap().unwrap()
     });
+
     assert!(began.elapsed() < Duration::from_secs(600));
     assert_eq!(run.stopped, Some(StopReason::Interrupted));
     assert!(!run.succeeded());
     assert!(run.count(Verdict::Failed) >= 1, "{}", run.to_json());
     assert_eq!(run.count(Verdict::Passed), 0, "{}", run.to_json());
+
     // the host is still usable
     assert_eq!(host.eval("1").unwrap().value.as_int(), Ok(1));
     let other = folder_of_one_that_passes();

@@ -22,6 +22,7 @@ fn hosts_on_several_threads_use_their_own_agencies() {
                 })
             })
             .collect();
+
         let mut endpoints: Vec<_> = runs.into_iter().map(|run| run.join().unwrap()).collect();
         endpoints.sort();
         endpoints.dedup();
@@ -39,6 +40,7 @@ fn interrupts_and_deadlines_affect_one_host() {
         })
         .map(|builder| builder.build().unwrap())
         .collect();
+
     std::thread::scope(|scope| {
         let runs: Vec<_> = hosts
             .iter()
@@ -49,11 +51,13 @@ fn interrupts_and_deadlines_affect_one_host() {
             hosts[0].interrupt_handle().interrupt();
             std::thread::sleep(Duration::from_millis(1));
         }
+
         assert!(!runs[2].is_finished(), "this run was not stopped");
         while !runs[2].is_finished() {
             hosts[2].interrupt_handle().interrupt();
             std::thread::sleep(Duration::from_millis(1));
         }
+
         let mut errors = runs.into_iter().map(|run| run.join().unwrap().unwrap_err());
         assert!(errors.next().unwrap().is_interrupted());
         assert!(errors.next().unwrap().is_deadline());
@@ -85,6 +89,7 @@ fn a_client_is_usable_after_the_deadline_of_a_run() {
     host.eval("agency::current().set(\"Test/Number\", 1)").unwrap();
     let limited = host.eval("time::set_deadline(0.001); loop { sleep(1) }").unwrap_err();
     assert!(limited.is_deadline());
+
     let agency = host.agency().unwrap();
     assert_eq!(agency.get("Test/Number").unwrap(), Some(json!(1)));
     assert_eq!(
@@ -105,12 +110,15 @@ fn a_client_created_after_a_deadline_is_usable() {
         .deadline(Duration::from_millis(30))
         .build()
         .unwrap();
+
     assert!(host.eval("loop { }").unwrap_err().is_deadline());
+
     let agency = host.agency().unwrap();
     std::thread::sleep(Duration::from_millis(40));
     agency.set("Test/Number", json!(2)).unwrap();
     assert!(host.eval("loop { }").unwrap_err().is_deadline());
     assert_eq!(agency.get("Test/Number").unwrap(), Some(json!(2)));
+
     let none = Host::builder().build().unwrap();
     assert_eq!(none.agency().unwrap_err().kind(), "agency.no_target");
     assert_eq!(none.cluster().unwrap_err().kind(), "cluster.not_ours");

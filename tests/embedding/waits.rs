@@ -26,6 +26,7 @@ fn a_hook_can_end_a_waiting_run() {
         .build()
         .unwrap();
     handle.set(host.interrupt_handle()).unwrap();
+
     for code in ["sleep(600)", "loop { }"] {
         calls.store(0, Ordering::SeqCst);
         threads.lock().unwrap().clear();
@@ -47,6 +48,7 @@ fn a_hook_can_end_a_waiting_client() {
         .while_waiting(move || shared.get().into_iter().for_each(Deadline::interrupt))
         .build()
         .unwrap();
+
     let agency = host.agency().unwrap();
     let index = agency.poll(0, Duration::ZERO).unwrap().commit_index;
     deadline.set(agency.deadline().clone()).unwrap();
@@ -62,6 +64,7 @@ fn a_hook_is_called_during_tests() {
         "fn test_pause() { for i in 0..3 { sleep(0.1) } }",
     )
     .unwrap();
+
     let calls = Arc::new(AtomicUsize::new(0));
     let count = Arc::clone(&calls);
     let host = Host::builder()
@@ -70,6 +73,7 @@ fn a_hook_is_called_during_tests() {
         })
         .build()
         .unwrap();
+
     let paths = [folder.path().to_owned()];
     let run = host
         .tests(&paths, Default::default(), &Default::default(), &())

@@ -16,6 +16,7 @@ fn run(folders: &[&str], backend: Option<BackendKind>) {
     let folders: Vec<PathBuf> = folders.iter().map(|folder| root.join(folder)).collect();
     let folders: Vec<PathBuf> = folders.into_iter().filter(|folder| folder.is_dir()).collect();
     let files = find_files(&folders).unwrap();
+
     let program = Some(env!("CARGO_BIN_EXE_agencysh").into());
     let launched = LaunchOverrides {
         backend,
@@ -29,9 +30,11 @@ fn run(folders: &[&str], backend: Option<BackendKind>) {
     let mut options = serde_json::Map::new();
     // scripts that start scripts need the program, as this test has other arguments
     options.insert("program".to_owned(), env!("CARGO_BIN_EXE_agencysh").into());
+
     let builder = Host::builder().permissions(Permissions::all()).options(options).seed(1);
     let runner = TestRunner::new(builder, TestTarget::Launched(launched), settings);
     let outcome = runner.run(&files, &Selection::default(), &());
+
     let mut failures = String::new();
     for file in &outcome.files {
         for test in file.tests.iter().filter(|test| test.verdict == Verdict::Failed) {
@@ -43,6 +46,7 @@ fn run(folders: &[&str], backend: Option<BackendKind>) {
             failures += &text(failure);
         }
     }
+
     assert!(outcome.succeeded(), "{} failures:\n{failures}", outcome.failures());
     assert_eq!(outcome.files.len(), files.len(), "a file without a test");
     assert!(

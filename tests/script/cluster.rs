@@ -22,6 +22,7 @@ fn run_on(target: Target, folder: &Path, script: &str) -> Host {
         folder.to_string_lossy(),
         env!("CARGO_BIN_EXE_agencysh"),
     );
+
     if let Err(error) = host.run_str("test", &script, &[] as &[&str]) {
         panic!("{error}");
     }
@@ -135,9 +136,11 @@ fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
         folder = folder.path().display(),
         program = env!("CARGO_BIN_EXE_agencysh"),
     );
+
     std::fs::write(&wrapper, text).unwrap();
     let executable = std::os::unix::fs::PermissionsExt::from_mode(0o755);
     std::fs::set_permissions(&wrapper, executable).unwrap();
+
     run_in(
         folder.path(),
         r#"
@@ -190,6 +193,7 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
         assert::is_true(error.message.contains(`agent1 (process ${agent.pid}) crashed: signal 9`));
         "#,
     );
+
     let crashes = host.crashes();
     assert_eq!(crashes.len(), 1);
     assert_eq!((&*crashes[0].server, crashes[0].exit.signal), ("agent1", Some(9)));

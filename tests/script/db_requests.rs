@@ -35,6 +35,7 @@ fn run(network: &MockNetwork, server: &VirtualServer, script: &str) -> Value {
          js::stringify(result) ?? \"null\"",
         server.url
     );
+
     let outcome = network.host().build().unwrap().eval(&script);
     let outcome = outcome.unwrap_or_else(|error| panic!("{script}: {error}"));
     serde_json::from_str(&outcome.value.into_string().unwrap()).unwrap()
@@ -166,6 +167,7 @@ fn views() {
         (r#"db._dropView("search")"#, "DELETE /_api/view/search", NONE, NONE),
         (r#"plain::drop_view("search")"#, "DELETE /_api/view/search", NONE, NONE),
     ]);
+
     check(&value!({"result": [{"name": "B"}, {"name": "a"}]}), &[
         ("db._views().map(|view| view.name())", "GET /_api/view", NONE, value!(["a", "B"])),
         ("plain::views()", "GET /_api/view", NONE, value!(["a", "B"])),
@@ -188,6 +190,7 @@ fn analyzers() {
         (r#"analyzers.remove("words", true)"#, "DELETE /_api/analyzer/words?force=true", NONE, NONE),
         (r#"plain::drop_analyzer("words")"#, "DELETE /_api/analyzer/words", NONE, NONE),
     ]);
+
     check(&value!({"result": [words]}), &[
         ("analyzers.toArray()[0].name()", "GET /_api/analyzer", NONE, value!("words")),
         ("plain::analyzers()", "GET /_api/analyzer", NONE, value!([words])),
@@ -209,6 +212,7 @@ fn tasks() {
         (r#"tasks.unregister(#{ id: "tick" })"#, "DELETE /_api/tasks/tick", NONE, task.clone()),
         (r#"plain::drop_task("tick")"#, "DELETE /_api/tasks/tick", NONE, NONE),
     ]);
+
     check(&value!([task]), &[("plain::tasks()", "GET /_api/tasks", NONE, value!([task]))]);
 }
 
@@ -236,6 +240,7 @@ fn explaining_and_tracking_queries() {
         ("queries.properties()", "GET /_api/query/properties", NONE, kept.clone()),
         ("queries.properties(#{ enabled: true })", "PUT /_api/query/properties", kept.clone(), kept.clone()),
     ]);
+
     check(&value!([]), &[
         ("queries.current(true)", "GET /_api/query/current?all=true", NONE, value!([])),
         ("plain::running_queries()", "GET /_api/query/current", NONE, value!([])),

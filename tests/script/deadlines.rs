@@ -22,6 +22,7 @@ const MAX_ATTEMPTS: usize = 10;
 fn silent(reads: bool) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
+
     std::thread::spawn(move || {
         let mut connections: Vec<TcpStream> = Vec::new();
         for stream in listener.incoming().map_while(Result::ok) {
@@ -68,6 +69,7 @@ fn assert_stops(what: &str, script: &str) {
         begin.elapsed().saturating_sub(DEADLINE)
     });
     assert!(delay <= TOLERANCE, "{what}: {delay:?} after the deadline");
+
     let delay = shortest_delay(|| {
         let started = Arc::new(AtomicBool::new(false));
         let sink = Arc::clone(&started);
@@ -78,6 +80,7 @@ fn assert_stops(what: &str, script: &str) {
             .unwrap();
         let announced = format!("log::info(`started`); {guarded}");
         let handle = host.interrupt_handle();
+
         std::thread::scope(|scope| {
             let interrupted = scope.spawn(move || {
                 // the start of a run clears earlier interrupts
@@ -177,6 +180,7 @@ fn a_pipe_without_another_end() {
     let pipe = folder.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
     let pipe = pipe.to_str().unwrap();
+
     assert_stops("read", &format!("fs::read(\"{pipe}\")"));
     assert_stops("write", &format!("fs::write(\"{pipe}\", \"x\")"));
 }
@@ -192,6 +196,7 @@ fn infinite_loops() {
     ] {
         assert_stops("a loop", &format!("let y = true; let m = #{{ a: true }}; {empty}"));
     }
+
     assert_stops("pbkdf2", "crypto::pbkdf2(\"s\", \"p\", 1000000000, 20)");
     assert_stops(
         "a callback",
@@ -231,12 +236,14 @@ fn p10_children_that_do_not_exit() {
     // the child exits when the host ends and closes the pipe
     let start = "let child = process::start(\"sh\", [\"-c\", \"trap '' TERM; echo; read x\"], \
                  #{ stdin: \"pipe\", stdout: \"pipe\" }); process::read_pipe(child.pid, 1);";
+
     for wait in [
         "process::status(child.pid, #{ wait: true })",
         "process::kill(child.pid, 15, #{ grace: 60 })",
     ] {
         assert_stops(wait, &format!("{start} try {{ {wait} }} catch {{}}"));
     }
+
     let programs = BlockedPrograms::new();
     let program = programs.command();
     assert_stops("run", &format!("process::run({program})"));

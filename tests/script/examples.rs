@@ -18,6 +18,7 @@ fn start_fixture_server() -> String {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
+
     std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -160,6 +161,7 @@ fn every_function_has_all_parts_of_its_documentation() {
             ));
         }
     }
+
     assert!(missing.is_empty(), "incomplete documentation:\n{}", missing.join("\n"));
 }
 
@@ -246,8 +248,10 @@ fn every_example_runs() {
             .filter(|name| is_thin_module(name))
             .map(|name| head_of(name)),
     );
+
     // those that wait in real time first
     docs.sort_by_key(|doc| !needs_real_time(doc));
+
     let failures = Mutex::new(Vec::new());
     let next = AtomicUsize::new(0);
     std::thread::scope(|scope| {
@@ -259,6 +263,7 @@ fn every_example_runs() {
             });
         }
     });
+
     let failures = failures.into_inner().unwrap();
     assert!(failures.is_empty(), "examples that fail:\n{}", failures.join("\n"));
     assert!(docs.len() > 100, "only {} functions are documented", docs.len());

@@ -19,6 +19,7 @@ fn run(main: &str, lib: &str) -> (RunResult, String) {
         .build()
         .unwrap();
     let result = host.run_file(folder.path().join("main.rhai"), &[] as &[&str]);
+
     (result, output.lock().unwrap().clone())
 }
 

@@ -144,6 +144,7 @@ fn every_example_of_the_pages_prints_the_stated_output() {
             .filter_map(|line| line.rsplit_once(" // "))
             .map(|(_, value)| format!("{value}\n"))
             .collect();
+
         let builder = Host::builder().target(Target::simulated(1, 2, 1));
         let found = printed_by(builder, example).unwrap_or_else(|error| panic!("{example}{error}"));
         assert_eq!(found, expected, "{example}");

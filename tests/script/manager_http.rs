@@ -29,6 +29,7 @@ fn m20_a_redirect_keeps_method_body_and_token_and_the_leader_is_remembered() {
         options.auth = ClientAuth::secret(secret.clone());
         options.learn_leaders = false;
     });
+
     client.set("x", value!(1)).unwrap();
     client.set("x", value!(2)).unwrap();
     let (first, at_the_leader) = (follower.requests(), leader.requests());
@@ -55,6 +56,7 @@ fn m21_a_port_with_a_known_port_as_prefix_is_another_server() {
     let client = client_with(&[&redirecting.url, &leader.url], |options| {
         options.learn_leaders = false
     });
+
     assert_eq!(client.get("x").unwrap_err().kind(), "agency.redirect_unknown");
     assert!(leader.requests().is_empty(), "no request was sent to it");
 }
@@ -139,6 +141,7 @@ fn m25_an_election_is_awaited_up_to_the_timeout() {
             leader_response(request)
         }
     });
+
     assert_eq!(
         network.client(&[&electing.url], TIMEOUT).set("x", value!(1)).unwrap(),
         7
@@ -165,6 +168,7 @@ fn m27_a_request_to_one_agent_returns_its_redirect() {
     let response = client.send_to_agent(&follower.url, &request).unwrap();
     assert_eq!(response.status, 307);
     assert_eq!(response.endpoint.url(), follower.url);
+
     let location = response.headers.iter().find(|(name, _)| name == "location").unwrap();
     assert_eq!(location.1, format!("{}/_api/agency/state", leader.url));
     assert!(leader.requests().is_empty());
@@ -181,6 +185,7 @@ fn m27_a_request_to_one_agent_is_not_retried() {
     };
     let response = client(&[&busy.url]).send_to_agent(&busy.url, &request).unwrap();
     assert_eq!((response.status, busy.requests().len()), (503, 1));
+
     for (url, kind) in [
         (closed_port(), "agency.unreachable"),
         (MockServer::start(|_| MockResponse::Hang).url, "agency.timeout"),
@@ -207,10 +212,12 @@ fn m28_post_needs_a_body_and_get_has_none() {
             })
             .map(|respond| respond.status)
     };
+
     assert_eq!(send("POST", None).unwrap_err().kind(), "argument.invalid");
     assert_eq!(send("GET", Some(b"[]")).unwrap_err().kind(), "argument.invalid");
     assert_eq!(send("BREW", None).unwrap_err().kind(), "argument.invalid");
     assert!(server.requests().is_empty());
+
     assert_eq!(send("POST", Some(br#"[["/"]]"#)).unwrap(), 200);
     assert_eq!(send("GET", None).unwrap(), 200);
     assert_eq!(server.requests()[1].body, "");
@@ -278,6 +285,7 @@ impl Counter {
                 if !holds {
                     return json(412, r#"{"results":[0]}"#);
                 }
+
                 *value = Some(envelope[0]["/arango/Test/counter"]["new"].clone());
                 applied.push(envelope[2].as_str().unwrap().to_owned());
                 if self.loses_one.swap(false, Ordering::SeqCst) {
@@ -302,6 +310,7 @@ fn m36_cas_add_starts_at_0_and_needs_an_integer() {
     let (counter, server) = Counter::start(None, false);
     assert_eq!(client(&[&server.url]).cas_add("Test/counter", 5).unwrap(), 0);
     assert_eq!(*counter.value.lock().unwrap(), Some(value!(5)));
+
     let sent = server
         .requests()
         .into_iter()
@@ -351,6 +360,7 @@ fn m38_a_write_with_a_lost_response_is_applied_once() {
     assert_eq!(client.cas_add("Test/counter", 1).unwrap(), 3);
     assert_eq!(*counter.value.lock().unwrap(), Some(value!(4)));
     assert_eq!(counter.applied.lock().unwrap().len(), 1);
+
     let targets: Vec<String> = server.requests().into_iter().map(|request| request.target).collect();
     assert_eq!(
         targets,

@@ -45,6 +45,7 @@ fn every_example_runs() {
         .unwrap();
     let database = r#"arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } }); ()"#;
     assert!(host.eval(database).is_ok());
+
     let examples = examples();
     assert!(examples.len() > 8, "only {} examples", examples.len());
     for (line, text) in examples {
@@ -78,6 +79,7 @@ fn named(separator: &str) -> BTreeSet<String> {
             }
         }
     }
+
     names
 }
 
@@ -90,6 +92,7 @@ fn all_functions_in_the_tables_exist() {
     assert!(named_functions.len() > 70, "only {}", named_functions.len());
     let unknown: Vec<_> = named_functions.difference(&functions).collect();
     assert!(unknown.is_empty(), "unknown functions {unknown:?}");
+
     let methods: BTreeSet<String> = docs
         .iter()
         .filter(|doc| doc.is_method)

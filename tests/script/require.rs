@@ -148,6 +148,7 @@ fn thrown_values_arrive_unchanged() {
         "shapes::raise(value)",
         "shapes::run(|| js::list([1]).forEach(|| SHAPES.raise(value)))",
     ];
+
     for value in [
         "7",
         r#""text""#,
@@ -193,6 +194,7 @@ fn errors_keep_their_file_and_line() {
             "fn fail() { [1][7] }",
         ),
     ];
+
     for (script, file, line) in cases {
         let Err(HostError::Script(error)) = run(&folder, script) else {
             panic!("{script}")
@@ -222,6 +224,7 @@ fn a_cycle_gets_the_object_that_is_filled_later() {
         ("d.rhai", r#"import "e" as e;"#),
         ("e.rhai", r#"import "d" as d;"#),
     ];
+
     assert_results(
         &files,
         &[
@@ -250,6 +253,7 @@ fn exports_of_the_module_object_take_the_place_of_the_declared_ones() {
         ),
         ("b.rhai", r#"export const a = js::require("./a");"#),
     ];
+
     assert_results(
         &files,
         &[
@@ -290,6 +294,7 @@ fn require_reads_only_what_import_may_read() {
         .permissions(agencysh::natives::Permissions::none())
         .build()
         .unwrap();
+
     let result = host.run_file(folder.path().join("inner/main.rhai"), &[] as &[&str]);
     let Err(HostError::Script(error)) = result else {
         panic!("{result:?}")
@@ -319,6 +324,7 @@ fn the_script_is_not_run_again_when_its_functions_are_called() {
         ),
         ("other.rhai", r#"js::require("./main");"#),
     ]);
+
     let host = Host::builder().build().unwrap();
     host.run_file(folder.path().join("main.rhai"), &[] as &[&str]).unwrap();
     assert_eq!(host.call_as::<i64>("runs", ()).unwrap(), 1);
@@ -332,6 +338,7 @@ fn constants_that_closures_have_captured_are_not_locked_for_importers() {
         const state = js::object(#{ x: 0 });
         export const step = || { global::state.x = 1; global::state.x += 1; global::state.x };",
     )];
+
     assert_results(
         &files,
         &[

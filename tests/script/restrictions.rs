@@ -83,8 +83,10 @@ fn a_read_only_run_rejects_all_writes() {
         200,
         "a transaction that only reads is one"
     );
+
     let read = "arango::post(\"/_api/agency/read\", [[\"/arango/Plan/Version\"]])[0].arango.Plan.Version";
     assert_eq!(eval_json(builder(), read), 1);
+
     for script in [
         "agency::current().set(\"Test/x\", 1)",
         "agency::current().remove(\"Plan\")",
@@ -134,6 +136,7 @@ fn only_permitted_servers_can_be_reached() {
     let other = MockServer::start_on("127.0.0.2", |_| json(200, "2"));
     let permissions = || Permissions::all().host("127.0.0.1").unwrap();
     let get = |url: &str| format!("http::get(\"{url}/\").code");
+
     assert_eq!(eval_json(host(permissions()), &get(&server.url)), 200);
     assert_denied(host(permissions()), &get(&other.url), "permission.network");
     let address = other.url.trim_start_matches("http://");
@@ -156,6 +159,7 @@ fn redirects_to_other_servers_are_not_followed() {
     let location = format!("{}/", other.url);
     let server = MockServer::start(move |_| redirect(307, &location));
     let permissions = || Permissions::all().host("127.0.0.1").unwrap();
+
     assert_denied(
         host(permissions()),
         &format!("http::get(\"{}/\")", server.url),
@@ -175,12 +179,14 @@ fn without_network_the_target_redirects_only_to_its_own_endpoints() {
     let read = "agency::current().read(\"/\")";
     let target = |endpoints| Target::agency(endpoints, ClientAuth::None);
     let no_net = || host(Permissions::all().deny(Permission::Network));
+
     assert_denied(
         no_net().target(target(vec![endpoint(&server)])),
         read,
         "permission.network",
     );
     assert!(other.requests().is_empty(), "a request was sent");
+
     let both = vec![endpoint(&server), endpoint(&other)];
     assert_eq!(eval_json(no_net().target(target(both)), read), serde_json::json!({}));
 }
@@ -195,6 +201,7 @@ fn a_unix_socket_needs_its_own_permission() {
         let seconds = timeout.as_secs_f64();
         format!("agency::connect(#{{ endpoints: \"unix://{path}\", timeout: {seconds} }}).read(\"/\")")
     };
+
     assert_denied(
         host(Permissions::all().host("127.0.0.1").unwrap()),
         &script(std::time::Duration::from_secs(30)),
@@ -260,6 +267,7 @@ fn the_environment_cannot_be_read_from_proc() {
             }
         }
     }
+
     assert!(eval_json(host(Permissions::all()), "fs::read(\"/proc/self/environ\")").is_string());
 }
 
@@ -271,6 +279,7 @@ fn adopted_clusters_have_the_restrictions_of_the_run() {
     std::fs::create_dir(&root).unwrap();
     std::fs::write(&secret, "hidden").unwrap();
     let adopt = |options: &str| format!("cluster::adopt(#{{ agents: [\"http://127.0.0.1:1\"]{options} }}).agency()");
+
     let hosts = Permissions::all().host("allowed.test").unwrap();
     assert_denied(host(hosts), &adopt(""), "permission.network");
     for option in ["jwt_secret_file", "ca_file"] {
@@ -289,6 +298,7 @@ fn launched_servers_get_only_the_permitted_variables() {
     std::fs::write(&program, script).unwrap();
     let executable = std::os::unix::fs::PermissionsExt::from_mode(0o700);
     std::fs::set_permissions(&program, executable).unwrap();
+
     let script = format!("cluster::launch(#{{ agents: 1, backend: \"processes\", arangod: {program:?} }})");
     failure(host(Permissions::all().variable("HOME")), &script);
     let seen = std::fs::read_to_string(seen).unwrap();
@@ -319,6 +329,7 @@ impl RestrictedFolder {
         std::fs::create_dir(folder.path("outside")).unwrap();
         std::fs::write(folder.path("outside/secret"), "secret").unwrap();
         std::fs::write(folder.path("root/sub/file"), "file").unwrap();
+
         for (target, link) in [
             (folder.path("outside/secret"), "root/to-secret"),
             (folder.path("outside"), "root/to-outside"),
@@ -327,6 +338,7 @@ impl RestrictedFolder {
         ] {
             std::os::unix::fs::symlink(target, folder.path(link)).unwrap();
         }
+
         folder
     }
 
@@ -417,6 +429,7 @@ fn links_and_dots_do_not_leave_a_permitted_folder() {
     ] {
         assert_denied(folder.host(), &folder.script(code), "permission.files");
     }
+
     let left: Vec<_> = std::fs::read_dir(folder.path("outside")).unwrap().flatten().collect();
     assert_eq!(left.len(), 1, "{left:?}");
     assert_eq!(std::fs::read(folder.path("outside/secret")).unwrap(), b"secret");
@@ -434,6 +447,7 @@ fn a_link_that_replaces_the_temporary_folder_is_not_followed_outside() {
     let folder = RestrictedFolder::new();
     let builder = || folder.host().temp_dir(folder.path("root/temporary"));
     let moved = "fs::symlink(o, r + \"/temporary\");";
+
     for code in [
         "fs::read(o + \"/secret\")",
         "fs::temp_dir()",
@@ -446,6 +460,7 @@ fn a_link_that_replaces_the_temporary_folder_is_not_followed_outside() {
         );
         std::fs::remove_file(folder.path("root/temporary")).unwrap();
     }
+
     let script = folder.script(
         "fs::write(fs::temp_file(), \"x\"); fs::remove_dir_all(fs::temp_dir(), true); \
          fs::exists(fs::temp_file(\"sub\", true))",
@@ -479,6 +494,7 @@ fn spelling_and_redirects_do_not_hide_a_write() {
     });
     let url = &server.url;
     let builder = || host(Permissions::all().read_only());
+
     for path in [
         "/x/../_api/agency/write?a b",
         "/_api/agency\\\\write?a b",
@@ -487,10 +503,12 @@ fn spelling_and_redirects_do_not_hide_a_write() {
         let script = format!("http::post(\"{url}{path}\", \"[]\")");
         assert_denied(builder(), &script, "permission.agency_writes");
     }
+
     let script = format!("http::post(\"{url}/redirects\", \"[]\").code");
     for builder in [builder(), host(Permissions::all().deny(Permission::Processes))] {
         assert_eq!(eval_json(builder, &script), 307, "the redirect is returned");
     }
+
     let seen: Vec<String> = server.requests().iter().map(|request| request.target.clone()).collect();
     assert_eq!(seen, ["/redirects", "/redirects"]);
 }
@@ -587,6 +605,7 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
         .deadline(std::time::Duration::from_secs(5))
         .build()
         .unwrap();
+
     let mut mismatches = Vec::new();
     for doc in reference() {
         let name = doc.full_name();
@@ -594,6 +613,7 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
             mismatches.push(format!("{name} is not in the table of permissions"));
             continue;
         };
+
         let script = format!(
             "let f = {:?}; let s = \"{permission:?}\"; {}",
             folder.path(),
@@ -615,12 +635,14 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
             }
             None => !needs.always.iter().any(|permission| denied.contains(permission)),
         };
+
         if !fits {
             mismatches.push(format!(
                 "{permission:?} denied, {script}: {assert_denied:?}, but {needs:?}"
             ));
         }
     }
+
     if permission == Permission::Files {
         let left = std::fs::read_dir(folder.path()).unwrap().count();
         assert_eq!(left, 0, "functions without the permission write files");
@@ -640,6 +662,7 @@ fn all_functions_match_the_table_of_permissions() {
     };
     let cluster = Cluster::launch(options).unwrap();
     let before = cluster.servers().unwrap();
+
     let mismatches: Vec<String> = std::thread::scope(|scope| {
         let threads = PERMISSIONS.map(|(permission, _)| {
             let cluster = &cluster;
@@ -647,12 +670,14 @@ fn all_functions_match_the_table_of_permissions() {
         });
         threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
     });
+
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
     assert_eq!(
         cluster.servers().unwrap(),
         before,
         "a function without the permission controls servers"
     );
+
     let written = cluster
         .agency()
         .unwrap()
@@ -664,6 +689,7 @@ fn all_functions_match_the_table_of_permissions() {
 fn limited(change: impl FnOnce(&mut Limits)) -> HostBuilder {
     let mut limits = Limits::default();
     change(&mut limits);
+
     // so that a failing test does not hang
     Host::builder()
         .limits(limits)
@@ -675,6 +701,7 @@ fn an_infinite_loop_ends_at_the_limit_of_operations() {
     let builder = limited(|limits| limits.operations = Some(10_000));
     let error = failure(builder, "loop { try { loop {} } catch {} }");
     assert_eq!(error.kind, "limit.operations", "{error}");
+
     let builder = limited(|limits| limits.operations = Some(10_000));
     let error = failure(
         builder,

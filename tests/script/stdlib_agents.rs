@@ -22,6 +22,7 @@ fn run(network: &MockNetwork, code: &str) -> (Value, Vec<LogRecord>) {
         .log_sink(move |record| sink.lock().unwrap().push(record.clone()))
         .build()
         .unwrap();
+
     let outcome = host.eval(&format!("{IMPORTS}{code}"));
     let value = outcome.unwrap_or_else(|error| panic!("{error}")).to_json().unwrap();
     let records = records.lock().unwrap().clone();
@@ -56,6 +57,7 @@ fn d35_each_redirect_is_logged_at_debug_level() {
 fn d41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
     let network = MockNetwork::new();
     let agent = network.serve(|_| json(200, r#"{"results":[0]}"#));
+
     for action in [
         "am::set_at(m, \"x\", 1)",
         "am::remove_at(m, \"x\")",
@@ -118,6 +120,7 @@ fn agency(
             })
         })
         .collect();
+
     let urls: Vec<&str> = servers.iter().map(|server| server.url.as_str()).collect();
     pool.set(value!({ "AGNT-0": urls[0], "AGNT-1": urls[1], "AGNT-2": urls[2] }))
         .unwrap();
@@ -144,6 +147,7 @@ fn d85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
         assert!(error["message"].as_str().unwrap().contains(&server.url), "{error}");
         assert_eq!(failures[&server.url], "status 403");
     }
+
     let before = value!({ "delayAddFollower": 2, "delayFailedFollower": 3 });
     assert_eq!(error["previous"], value!({ servers[2].url.clone(): before }));
 }
@@ -166,6 +170,7 @@ fn d61_edits_back_off_on_conflicts_and_end() {
     let plan = r#"[{"arango":{
         "Plan":{"ReplicatedLogs":{"shop":{"7":{"id":7,"currentTerm":{"term":1}}}}},
         "Current":{"ServersKnown":{"PRMR-a":{"rebootId":1}}}}}]"#;
+
     for action in [
         "log_edits::update_plan_participants(m, \"shop\", 7, #{ A: #{} })",
         "log_edits::trigger_election(m, \"shop\", 7)",
@@ -183,6 +188,7 @@ fn d61_edits_back_off_on_conflicts_and_end() {
         );
         let writes = writes.load(Ordering::SeqCst);
         assert_eq!(error["tries"], writes, "{action}");
+
         // from 10 ms, doubled up to 2 s, with 20 % jitter: 30 s allow about 22 writes
         assert!((15..=35).contains(&writes), "{action}: {writes}");
         assert!(

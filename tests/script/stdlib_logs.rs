@@ -37,6 +37,7 @@ fn m48_parallel_edits_of_a_plan_have_distinct_generations_and_lose_nothing() {
     let manager = of_endpoints(&agency.agent_urls().unwrap());
     let plan = "m.set(\"Plan/ReplicatedLogs/shop/7\", #{ id: 7 }); ()";
     drop(run(&host(), &manager, plan).unwrap());
+
     let generations: Vec<i64> = std::thread::scope(|scope| {
         let edit = |one: i64| {
             let manager = &manager;
@@ -52,8 +53,10 @@ fn m48_parallel_edits_of_a_plan_have_distinct_generations_and_lose_nothing() {
         let threads: Vec<_> = (0..HOSTS).map(|one| scope.spawn(edit(one))).collect();
         threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
     });
+
     let distinct: BTreeSet<i64> = generations.iter().copied().collect();
     assert_eq!(distinct, (1..=HOSTS * EDITS).collect());
+
     let script = "let config = m.get(\"Plan/ReplicatedLogs/shop/7/participantsConfig\"); \
                 [config.generation, config.participants.len()]";
     let found = run(&host(), &manager, script).unwrap().into_array().unwrap();
@@ -70,6 +73,7 @@ fn m50_a_log_is_read_with_one_request() {
     let log = log.cast::<rhai::Map>();
     assert!(log["target"].is_unit() && log["current"].is_unit());
     assert_eq!(log["plan"].clone().cast::<rhai::Map>()["id"].as_int(), Ok(7));
+
     let requests = agent.requests();
     assert_eq!(requests.len(), 1, "{requests:?}");
     assert_eq!(requests[0].target, "/_api/agency/read");
@@ -89,9 +93,11 @@ fn removal(
         REMOVAL => handler(request_count.fetch_add(1, Ordering::Relaxed)),
         _ => json(200, "{}"),
     });
+
     let url = &coordinator.url;
     let cluster = format!("cluster::adopt(#{{ agents: [\"{url}\"], coordinators: [\"{url}\"] }})");
     let manager = format!("#{{ agency: agency::connect(#{{ endpoints: [\"{url}\"] }}), cluster: {cluster} }}");
+
     let result = run(&network.host().build().unwrap(), &manager, code);
     let removals = coordinator.requests().into_iter().filter(|one| one.target == REMOVAL);
     (removals.collect(), result)

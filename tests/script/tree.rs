@@ -13,6 +13,7 @@ fn result(parse: &str, code: &str) -> Result<String, HostError> {
     let host = Host::builder()
         .output(move |text| printed.lock().unwrap().push_str(text))
         .build()?;
+
     host.eval(&format!("let t = json::{parse}({JSON}); print({{ {code} }});"))?;
     Ok(output.lock().unwrap().clone())
 }

@@ -47,11 +47,13 @@ fn m1_m2_retry_delays_follow_the_schedule_and_none_follows_the_last_attempt() {
         .collect();
     assert_eq!(times.len(), 240);
     assert_eq!(times[0], 0.0, "the first attempt is immediate");
+
     let delays: Vec<f64> = times.windows(2).map(|pair| pair[1] - pair[0]).collect();
     for (index, delay) in delays.iter().enumerate() {
         let expected = [0.1, 0.1, 0.2, 0.2, 0.2, 0.3].get(index).copied().unwrap_or(0.5);
         assert!((delay - expected).abs() < 1e-6, "delay {index} is {delay} s");
     }
+
     let end = value["end"].as_f64().unwrap();
     assert!((end - 117.6).abs() < 1e-6, "{end}");
     assert!((end - times[239]).abs() < 1e-9, "no delay follows the last attempt");
@@ -73,6 +75,7 @@ fn m5_attempts_10_20_and_30_are_logged() {
     let (host, lines) = host();
     let code = "try { wait::wait_for(|| \"no luck\", #{ max_tries: 35, label: \"luck\" }); } catch (e) {}";
     host.eval(&format!("{IMPORTS}{code}")).unwrap();
+
     let lines = lines.lock().unwrap();
     assert_eq!(lines.len(), 3, "{lines:?}");
     for (line, tries) in lines.iter().zip([10, 20, 30]) {
@@ -141,6 +144,7 @@ fn d24_retry_delays_increase_and_end_at_the_timeout() {
         (times[1] - times[0]) <= 0.012 && (times[2] - times[1]) <= 0.024,
         "{times:?}"
     );
+
     let longest = times.windows(2).map(|pair| pair[1] - pair[0]).fold(0.0, f64::max);
     assert!((1.6..=2.4).contains(&longest), "{longest}");
     assert!(
@@ -168,6 +172,7 @@ fn m74_unresponsive_agents_are_not_ready_after_the_timeout() {
 
         let outcome = wait_ready(&network, &agents, "#{ timeout: 30 }");
         assert_eq!(outcome["kind"], "agency.not_ready");
+
         // an attempt that begins just before the timeout gives each agent 50 ms
         let latest = 30.0 + 0.05 * size as f64;
         let elapsed = network.elapsed().as_secs_f64();
@@ -201,6 +206,7 @@ fn m74_agents_with_different_leaders_or_invalid_responses_are_not_ready() {
         wait_ready(&network, &ready, "#{ timeout: 60 }")["kind"],
         serde_json::Value::Null
     );
+
     let cases = [
         vec![agent("A", "A", true), agent("B", "B", false), agent("C", "A", false)],
         vec![agent("A", "", false), agent("B", "", false), agent("C", "", false)],
@@ -217,6 +223,7 @@ fn m74_agents_with_different_leaders_or_invalid_responses_are_not_ready() {
             network.serve(|_| json(503, "{}")),
         ],
     ];
+
     for (index, case) in cases.iter().enumerate() {
         assert_eq!(
             wait_ready(&network, case, "#{ timeout: 10 }")["kind"],

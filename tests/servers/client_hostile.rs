@@ -97,6 +97,7 @@ fn a_deadline_ends_a_read_with_a_slow_response() {
         endpoints: vec![Endpoint::parse(&server.url).unwrap()],
         ..ClientOptions::default()
     };
+
     let limit = Duration::from_millis(300);
     let error = returns_after(limit, || {
         let deadline = Deadline::after(Some(limit));
@@ -109,6 +110,7 @@ fn a_deadline_ends_a_read_with_a_slow_response() {
 fn an_agent_with_a_full_backlog_does_not_delay_the_others() {
     let full = FullBacklog::new();
     let healthy = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
+
     // only the limit for connecting to one agent is short
     let client = client_with(&[&full.address, &healthy.url], |options| {
         options.timeout = 3 * TIMEOUT;
@@ -117,6 +119,7 @@ fn an_agent_with_a_full_backlog_does_not_delay_the_others() {
     let begin = Instant::now();
     assert_eq!(client.get("x").unwrap(), Some(value!(1)));
     assert!(begin.elapsed() < Duration::from_secs(20), "{:?}", begin.elapsed());
+
     let client = client_with(&[&full.address], |options| {
         options.connect_timeout = Duration::from_millis(300);
     });
@@ -192,6 +195,7 @@ fn redirects_keep_method_and_body() {
         let path = request.target.split('?').next().unwrap();
         redirect(307, &format!("{to}{path}"))
     });
+
     let calls: [fn(&AgencyClient); 6] = [
         |one| drop(one.read(&["x"]).unwrap()),
         |one| drop(one.write(&[Transaction::single("/x", value!(1))]).unwrap()),
@@ -203,6 +207,7 @@ fn redirects_keep_method_and_body() {
     for call in calls {
         call(&client(&follower));
     }
+
     let sent = follower.requests();
     for (first, second) in sent.iter().zip(leader.requests()) {
         assert_eq!((&first.method, &first.body), (&second.method, &second.body));
@@ -230,6 +235,7 @@ fn a_write_with_an_invalid_response_is_inquired() {
             }
         });
         assert_eq!(client(&server).set("x", value!(1)).unwrap(), 5, "{invalid}");
+
         let server = MockServer::start(move |_| respond(200, &[], invalid));
         let error = client(&server).set("x", value!(1)).unwrap_err();
         assert!(matches!(error, ClientError::UnknownOutcome { .. }), "{error:?}");
@@ -271,6 +277,7 @@ fn an_inquiry_follows_redirects_and_waits_for_a_leader() {
         3 => broken(),
         _ => redirect(307, &format!("{to}{}", request.target)),
     });
+
     assert_eq!(client(&old).set("x", value!(1)).unwrap(), 42);
     assert_eq!(targets(&old), ["write", "inquire", "inquire", "inquire", "inquire"]);
     assert_eq!(targets(&leader), ["inquire"]);
@@ -333,6 +340,7 @@ fn empty_client_ids_are_replaced() {
             json(200, r#"{"results":[7]}"#)
         }
     });
+
     let client = client(&server);
     let transaction = Transaction {
         client_id: Some(String::new()),
@@ -342,6 +350,7 @@ fn empty_client_ids_are_replaced() {
     client
         .transact(&[value!([{"/a": 1}, {}, ""]), value!([{"/a": 1}, {}, 7])])
         .unwrap();
+
     for request in server.requests() {
         for element in body(&request).as_array().unwrap() {
             assert!(element[2].as_str().is_some_and(|id| id.len() > 30), "{element}");
@@ -377,6 +386,7 @@ fn an_error_object_is_not_a_result() {
                 r#"{"error":true,"code":412,"errorNum":21004,"errorMessage":"too late"}"#,
             )
         });
+
         let calls: [fn(&AgencyClient) -> ClientError; 5] = [
             |one| one.set("x", value!(1)).unwrap_err(),
             |one| one.cas("x", None, value!(1)).unwrap_err(),
@@ -384,6 +394,7 @@ fn an_error_object_is_not_a_result() {
             |one| one.transient(&[value!([{"/x": 1}])]).unwrap_err(),
             |one| one.get("x").unwrap_err(),
         ];
+
         for call in calls {
             let error = call(&client(&server));
             let rejected = matches!(
@@ -450,6 +461,7 @@ fn deeply_nested_values_are_read_up_to_a_limit() {
         }
         assert_eq!(value, value!(1));
     }
+
     let body = format!(r#"[{{"arango":{{"x":{}"#, "[".repeat(5_000_000));
     let server = MockServer::start(move |_| json(200, &body));
     let error = client(&server).get("x").unwrap_err();
@@ -523,8 +535,10 @@ fn watched(mocks: &Mocks, polls: Vec<&'static str>) -> MockAgent {
 fn waits_for(timeout: Duration, polls: Vec<&'static str>) -> (bool, Vec<u64>) {
     let mocks = Mocks::new();
     let server = watched(&mocks, polls);
+
     let is_one = |value: Option<&Value>| Ok::<_, ClientError>(value == Some(&value!(1)));
     let succeeded = mocks.client(&[&server.url]).wait_until("x", timeout, is_one);
+
     let indices = server.requests().into_iter().filter_map(|request| {
         let (_, rest) = request.target.split_once("poll?index=")?;
         rest.split('&').next()?.parse::<u64>().ok()
@@ -580,6 +594,7 @@ fn l4_an_empty_poll_response_skips_no_entries() {
     );
     assert!(succeeded);
     assert_eq!(indices, [11, 11]);
+
     let polls = vec![
         r#"{"commitIndex":11,"firstIndex":11,"log":[{"index":11,"query":{"/y":1}}]}"#,
         r#"{"commitIndex":11,"log":[]}"#,
@@ -629,6 +644,7 @@ fn a_wait_without_timeout_checks_once() {
             .wait_until("x", Duration::ZERO, is(0))
             .is_ok()
     );
+
     let error = mocks
         .client(&[&server.url])
         .wait_until("x", Duration::ZERO, is(7))

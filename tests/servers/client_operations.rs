@@ -38,6 +38,7 @@ impl Leader {
         if !holds {
             return 0;
         }
+
         for (path, operation) in transaction[0].as_object().unwrap() {
             let old = self.values.get(path).and_then(Value::as_i64).unwrap_or(0);
             match operation["op"].as_str().unwrap() {
@@ -50,6 +51,7 @@ impl Leader {
                 other => panic!("unexpected operator {other}"),
             };
         }
+
         self.log.push(transaction[0].clone());
         self.log.len() as u64
     }
@@ -77,6 +79,7 @@ impl Agency {
         let body: Value = serde_json::from_str(&request.body).unwrap_or_default();
         let mut leader = self.leader.lock().unwrap();
         let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
+
         match path {
             "/_api/agency/read" => respond_json(200, &json!([leader.read(body[0][0].as_str().unwrap())]).to_string()),
             "/_api/agency/write" => {
@@ -182,6 +185,7 @@ fn concurrent_updates_lose_nothing() {
             })
         })
         .collect();
+
     for adder in adders {
         adder.join().unwrap();
     }
@@ -251,6 +255,7 @@ fn wait_until_fails_after_its_timeout() {
 fn watch_returns_the_current_value_and_each_change() {
     let (_, client) = start_mocked(&[]);
     client.set("x", json!(0)).unwrap();
+
     let writer = client.clone();
     let mut values = Vec::new();
     let stopped = client
@@ -263,6 +268,7 @@ fn watch_returns_the_current_value_and_each_change() {
             Ok::<_, ClientError>(ControlFlow::Continue(()))
         })
         .unwrap();
+
     assert!(stopped);
     assert_eq!(values, [Some(json!(0)), Some(json!(1)), Some(json!(2))]);
 }
@@ -276,6 +282,7 @@ fn scripts_access_the_agency_with_methods() {
         &mut engine,
         NativeContext::builder().extension(Arc::new(target)).build(),
     );
+
     let script = r#"
         let a = agency::current();
         a.set("x", #{ "new": 1 });

@@ -23,6 +23,7 @@ fn a_redirect_is_followed_and_the_leader_is_remembered() {
     let leader = MockServer::start(leader_response);
     let follower = follower_of(&leader);
     let client = client(&[&follower.url]);
+
     assert_eq!(client.set("x", value!(1)).unwrap(), 7);
     assert_eq!(client.get("x").unwrap(), Some(value!(1)));
     assert_eq!(
@@ -30,6 +31,7 @@ fn a_redirect_is_followed_and_the_leader_is_remembered() {
         1,
         "the second request goes directly to the leader"
     );
+
     let requests = leader.requests();
     assert_eq!(
         (requests[0].method.as_str(), requests[0].target.as_str()),
@@ -218,6 +220,7 @@ fn a_412_with_an_error_object_is_not_a_failed_precondition() {
             r#"{"error":true,"code":412,"errorNum":21004,"errorMessage":"queue time violated"}"#,
         )
     });
+
     let error = client(&[&server.url]).cas("x", None, value!(1)).unwrap_err();
     assert!(
         matches!(
@@ -326,6 +329,7 @@ fn an_interrupt_ends_the_wait_for_a_leader() {
     let server = MockServer::start(|_| json(503, NO_LEADER));
     let client = client(&[&server.url]);
     let deadline = client.deadline().clone();
+
     let begin = Instant::now();
     let error = std::thread::scope(|scope| {
         scope.spawn(|| {

@@ -60,6 +60,7 @@ impl Agent {
                 r#"{"result":{"commitIndex":45,"firstIndex":40,"log":[{"index":40,"query":{}}]}}"#,
             ),
         });
+
         let client = mocks.client_with(&[&server.url], ClientOptions::default());
         (server, client)
     }

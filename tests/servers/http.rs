@@ -73,6 +73,7 @@ fn h5_a_server_that_never_responds_is_a_timeout() {
         );
         error
     };
+
     let error = with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, is_read_timeout);
     assert!(is_read_timeout(&error), "{error:?}");
     assert!(error.may_have_arrived());
@@ -137,12 +138,14 @@ fn h9_301_302_and_307_keep_method_and_body() {
             .body("data")
             .max_redirects(5);
         assert_eq!(send(request).unwrap().url, format!("{}/b", server.url));
+
         let requests = server.requests();
         assert_eq!(
             (requests[1].method.as_str(), requests[1].body.as_str()),
             ("POST", "data")
         );
     }
+
     for status in [303, 308] {
         let server = MockServer::start(move |_| redirect(status, "/b"));
         assert_eq!(
@@ -174,6 +177,7 @@ fn h11_redirects_drop_headers_but_not_credentials() {
         .body("data")
         .auth(Some(Auth::Bearer("T".to_owned())))
         .max_redirects(5);
+
     send(request).unwrap();
     let requests = server.requests();
     assert_eq!(requests[0].header("x-own"), Some("1"));
@@ -230,6 +234,7 @@ fn h17_gzip_and_deflate_are_decoded() {
     gzip.write_all(b"packed").unwrap();
     let mut zlib = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
     zlib.write_all(b"packed").unwrap();
+
     for (encoding, packed) in [("gzip", gzip.finish().unwrap()), ("deflate", zlib.finish().unwrap())] {
         let server = MockServer::start(move |_| {
             let head = format!(
@@ -270,6 +275,7 @@ fn h24_the_deadline_applies_to_every_request() {
         assert!(begin.elapsed() < timeout + Duration::from_secs(10));
         error
     };
+
     let is_timeout = |error: &HttpError| matches!(error, HttpError::Timeout { .. });
     let error = with_doubled_timeout(200, attempt, is_timeout);
     assert!(is_timeout(&error), "{error:?}");
@@ -294,6 +300,7 @@ fn h25_chunked_close_delimited_and_head_responses_are_read() {
         let server = MockServer::start(move |_| MockResponse::RawClose(response.as_bytes().to_vec()));
         assert_eq!(send(Request::new(method, &server.url)).unwrap().body, body.as_bytes());
     }
+
     let server = MockServer::start(|_| respond(200, &[], "0123456789"));
     let error = send(Request::new("GET", &server.url).max_body_bytes(5)).unwrap_err();
     assert!(matches!(error, HttpError::TooLarge { limit: 5, .. }), "{error:?}");
@@ -311,6 +318,7 @@ fn an_interrupt_ends_a_pending_request() {
     let server = MockServer::start(|_| MockResponse::Hang);
     let deadline = Deadline::default();
     let begin = Instant::now();
+
     let error = std::thread::scope(|scope| {
         scope.spawn(|| {
             while server.requests().is_empty() {
@@ -338,6 +346,7 @@ fn connections_are_reused_until_the_server_closes_them() {
     for path in ["/", "/", "/last"] {
         get(path);
     }
+
     wait_until("the server closes the connection", || {
         server.has_closed_last_connection()
     });
@@ -357,9 +366,11 @@ fn a_large_body_is_sent_and_received_completely() {
 #[test]
 fn unix_sockets_are_supported() {
     use std::io::{Read as _, Write as _};
+
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("agent.sock");
     let listener = std::os::unix::net::UnixListener::bind(&path).unwrap();
+
     std::thread::spawn(move || {
         let (mut stream, _) = listener.accept().unwrap();
         let mut buffer = [0; 4096];
@@ -369,6 +380,7 @@ fn unix_sockets_are_supported() {
             .write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi")
             .unwrap();
     });
+
     let endpoint = agencysh::http::Endpoint::parse(&format!("unix://{}", path.display())).unwrap();
     let response = send(Request::new("GET", format!("{}/x", endpoint.url()))).unwrap();
     assert_eq!(response.body, b"hi");

@@ -96,6 +96,7 @@ pub(crate) fn wait_for<T>(condition: &str, poll: impl FnMut() -> Option<T>) -> T
     if current().is_none() {
         return crate::wait::wait_for(condition, poll);
     }
+
     let Some(value) = try_wait_for(POLL_INTERVAL, poll) else {
         panic!("timeout after {TIMEOUT:?}: {condition}")
     };

@@ -26,6 +26,7 @@ impl TestEngine {
             output: Some(sink),
             ..NativeContextBuilder::default()
         };
+
         let mut rhai = Engine::new();
         rhai.set_optimization_level(rhai::OptimizationLevel::None);
         register(&mut rhai, configure(builder).build());

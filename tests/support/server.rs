@@ -93,6 +93,7 @@ impl MockServer {
         let handler = Arc::new(handler);
         let closed = Arc::new(Mutex::new(Vec::new()));
         let (log, ended) = (Arc::clone(&requests), Arc::clone(&closed));
+
         std::thread::spawn(move || {
             // joined, because detaching a thread while it ends can crash: see `spawn_detached`
             let mut threads: Vec<JoinHandle<()>> = Vec::new();
@@ -146,6 +147,7 @@ pub fn reserve_ports(count: u16) -> u16 {
 fn reserve_port(port: u16) -> nix::Result<u16> {
     use nix::fcntl::{FcntlArg, FdFlag, fcntl};
     use nix::sys::socket::{self, AddressFamily, SockFlag, SockType, SockaddrIn, sockopt};
+
     let socket = socket::socket(AddressFamily::Inet, SockType::Stream, SockFlag::empty(), None)?;
     fcntl(&socket, FcntlArg::F_SETFD(FdFlag::FD_CLOEXEC))?;
     socket::bind(socket.as_raw_fd(), &SockaddrIn::new(127, 0, 0, 1, port))?;
@@ -166,11 +168,13 @@ impl FullBacklog {
         let address = listener.local_addr().unwrap();
         let backlog = nix::sys::socket::Backlog::new(0).unwrap();
         nix::sys::socket::listen(&listener, backlog).unwrap();
+
         let mut pending = Vec::new();
         while let Ok(stream) = TcpStream::connect_timeout(&address, Duration::from_millis(100)) {
             pending.push(stream);
             assert!(pending.len() < 100, "the backlog is unlimited");
         }
+
         Self {
             address: address.to_string(),
             _sockets: (listener, pending),
@@ -186,6 +190,7 @@ fn serve(
 ) {
     let mut reader = BufReader::new(stream.try_clone().unwrap());
     let mut writer = stream;
+
     while let Some(request) = read_request(&mut reader, connection) {
         log.lock().unwrap().push(request.clone());
         match handler(&request) {
@@ -236,8 +241,10 @@ pub fn read_request(reader: &mut impl BufRead, connection: usize) -> Option<Rece
     if reader.read_line(&mut line).ok()? == 0 {
         return None;
     }
+
     let mut parts = line.split_whitespace();
     let (method, target) = (parts.next()?.to_owned(), parts.next()?.to_owned());
+
     let mut headers = Vec::new();
     let mut length = 0;
     loop {
@@ -254,6 +261,7 @@ pub fn read_request(reader: &mut impl BufRead, connection: usize) -> Option<Rece
         }
         headers.push((name, value));
     }
+
     let mut body = vec![0; length];
     reader.read_exact(&mut body).ok()?;
     Some(ReceivedRequest {

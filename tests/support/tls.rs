@@ -20,6 +20,7 @@ pub(crate) fn start_tls(handler: impl Fn(&ReceivedRequest) -> MockResponse + Sen
         .with_single_cert(vec![made.cert.der().clone()], key)
         .unwrap();
     let config = Arc::new(config);
+
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("https://{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {

@@ -26,6 +26,7 @@ fn the_header_matches_the_sources() {
     if std::env::var_os("AGENCYSH_EXPECT").is_some_and(|value| value == "write") {
         std::fs::write(&path, generated()).unwrap();
     }
+
     let header = std::fs::read_to_string(&path).unwrap();
     assert!(
         header == generated(),

@@ -33,6 +33,7 @@ fn library() -> &'static Library {
             "debug" => "dev",
             other => other,
         };
+
         let mut cargo = Command::new(env!("CARGO"));
         cargo
             .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(".."))
@@ -40,6 +41,7 @@ fn library() -> &'static Library {
             .args(["--lib", "--test", "programs"])
             .arg("--target-dir")
             .arg(folder.parent().unwrap());
+
         // variables that cargo sets for tests would make build scripts run again
         let prefixes = ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_BIN_", "CARGO_CRATE_NAME"];
         for (name, _) in std::env::vars_os() {
@@ -47,9 +49,11 @@ fn library() -> &'static Library {
                 cargo.env_remove(name);
             }
         }
+
         let built = cargo.output().unwrap();
         let errors = String::from_utf8_lossy(&built.stderr);
         assert!(built.status.success(), "{cargo:?}: {errors}");
+
         let files = files(&String::from_utf8(built.stdout).unwrap());
         let file = |extension: &str| {
             let found = files
@@ -113,6 +117,7 @@ impl Program {
         let file = folder.path().join("program");
         let package = Path::new(env!("CARGO_MANIFEST_DIR"));
         let library = library();
+
         let mut compiler = Command::new("cc");
         compiler
             .args(["-std=c11", "-Wall", "-Wextra", "-Werror", "-pedantic", "-g", "-pthread"])
@@ -125,6 +130,7 @@ impl Program {
             .arg(source)
             .arg("-o")
             .arg(&file);
+
         match link {
             Link::Shared => {
                 let folder = library.shared.parent().unwrap();
@@ -135,6 +141,7 @@ impl Program {
                 compiler.arg(&library.archive).args(SYSTEM_LIBRARIES.split(' '));
             }
         }
+
         let compiled = compiler.output().unwrap();
         let errors = String::from_utf8_lossy(&compiled.stderr);
         assert!(compiled.status.success(), "{compiler:?}: {errors}");

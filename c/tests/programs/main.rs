@@ -82,6 +82,7 @@ fn the_programs_of_the_readme_run_and_the_first_one_with_both_libraries() {
         readme.contains(SYSTEM_LIBRARIES),
         "what a static program is linked with"
     );
+
     let texts = blocks(&readme);
     assert_eq!(texts.len(), 2);
     assert_prints(texts[0], Link::Shared, "x is 42\n");

@@ -26,9 +26,11 @@ fn error_of(body: impl FnOnce()) -> (String, String) {
         body();
         Ok(1)
     };
+
     // SAFETY: the error pointer is valid
     assert_eq!(unsafe { guarded(&raw mut handle, 0, result) }, 0);
     assert!(!handle.is_null());
+
     // SAFETY: the handle is valid and has NUL-terminated strings
     let texts = unsafe {
         [
@@ -58,6 +60,7 @@ fn an_error_from_before_is_overwritten_by_success() {
     // SAFETY: the error pointer is valid
     assert_eq!(unsafe { guarded(&raw mut handle, 0, || Ok(1)) }, 1);
     assert!(handle.is_null());
+
     // SAFETY: NULL is allowed
     assert_eq!(
         unsafe { guarded(null_mut(), 0, || Err(error::invalid("x".to_owned()))) },

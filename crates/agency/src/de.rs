@@ -128,6 +128,7 @@ mod tests {
             read(json!({"Box": {"sides": [1, 2]}})),
             Some(Shape::Box { sides: vec![1, 2] })
         );
+
         for wrong in [
             json!({}),
             json!({"Circle": "x"}),

@@ -46,6 +46,7 @@ pub fn deserialize<'de, S: DeserializeSeed<'de>>(text: &'de [u8], seed: S) -> se
     let text = text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text);
     let mut deserializer = serde_json::Deserializer::from_slice(text);
     deserializer.disable_recursion_limit();
+
     let value = seed.deserialize(&mut deserializer)?;
     deserializer.end()?;
     Ok(value)
@@ -81,6 +82,7 @@ pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, Leni
         cancel: Some(cancel),
         recent: Some(&recent),
     };
+
     let value = deserialize(text, visitor);
     if cancel().is_break() {
         return Err(LenientParseError::Cancelled);
@@ -95,6 +97,7 @@ pub fn utf16_to_utf8(text: Vec<u8>) -> Vec<u8> {
         Some([0xfe, 0xff]) => u16::from_be_bytes,
         _ => return text,
     };
+
     let (pairs, _) = text[2..].as_chunks();
     let units: Vec<u16> = pairs.iter().map(|pair| decode(*pair)).collect();
     String::from_utf16_lossy(&units).into_bytes()
@@ -130,6 +133,7 @@ impl JsonComplexity {
                 _ => {}
             }
         }
+
         size
     }
 }
@@ -264,8 +268,10 @@ mod tests {
         let numbers = |count: usize| format!("[{}0]", "0,".repeat(count - 1));
         assert!(!has_too_many_values(numbers(MAX_VALUES - 2).as_bytes()));
         assert!(has_too_many_values(numbers(MAX_VALUES).as_bytes()));
+
         let text = format!("\"{}\"", ",".repeat(MAX_VALUES + 1));
         assert!(!has_too_many_values(text.as_bytes()));
+
         let size = JsonComplexity::measure(br#"{"a":[1,"]\"[,"],"b":{}}"#);
         assert_eq!(size, JsonComplexity { depth: 2, values: 6 });
     }
@@ -274,6 +280,7 @@ mod tests {
     fn nesting_ends_at_200_levels() {
         let nested = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
         assert!(parse(nested(200).as_bytes()).is_ok());
+
         let error = parse(nested(201).as_bytes()).unwrap_err().to_string();
         assert!(error.contains("Too deep nesting in Array"), "{error}");
         assert!(parse("{\"a\":".repeat(100_000).as_bytes()).is_err());
@@ -284,6 +291,7 @@ mod tests {
         assert_eq!(parse(b"\xef\xbb\xbf[]").unwrap(), Value::from(vec![]));
         assert_eq!(utf16_to_utf8(b"\xff\xfe[\0\xfc\0]\0".to_vec()), "[ü]".as_bytes());
         assert_eq!(utf16_to_utf8(b"\xfe\xff\0[\0]".to_vec()), b"[]");
+
         for text in [
             &b""[..],
             b" ",

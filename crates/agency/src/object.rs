@@ -101,6 +101,7 @@ impl Object {
         {
             self.0 = ObjectStorage::Tree(Arc::new(children.iter().cloned().collect()));
         }
+
         match &mut self.0 {
             ObjectStorage::Vector(children) => match find(children, &key) {
                 Ok(position) => Some(std::mem::replace(&mut Arc::make_mut(children)[position].1, value)),
@@ -192,6 +193,7 @@ fn merge<'a>(
             (None, Some(_)) => Ordering::Greater,
             (None, None) => return None,
         };
+
         let old = if order.is_le() { old.next() } else { None };
         let new = if order.is_ge() { new.next() } else { None };
         let (key, _) = old.or(new)?;
@@ -253,12 +255,14 @@ mod tests {
             let mut object = wide(size);
             let before = object.clone();
             assert_eq!(object.len(), size);
+
             assert_eq!(object.insert("a".into(), Value::Null), None);
             assert_eq!(object.insert("a".into(), Value::Bool(true)), Some(Value::Null));
             assert_eq!(object.get("a"), Some(&Value::Bool(true)));
             *object.get_mut("a").unwrap() = Value::Int(7);
             assert!(object.get_mut("b").is_none());
             assert_eq!(object.keys().next().map(|k| &**k), Some("a"));
+
             assert_eq!(object.remove("a"), Some(Value::Int(7)));
             assert_eq!(object.remove("a"), None);
             assert_eq!(object, before);
@@ -297,6 +301,7 @@ mod tests {
                         _ => drop(new.insert(format!("k{i:04}x").into(), Value::Null)),
                     }
                 }
+
                 for (old, new) in [(&old, &new), (&new, &old)] {
                     let owned = old.diff(new).map(|(k, a, b)| (k.clone(), a.cloned(), b.cloned()));
                     assert_eq!(owned.collect::<Vec<_>>(), differing(old, new), "{size} {step}");

@@ -29,6 +29,7 @@ pub fn with_single_slashes(path: &str) -> Cow<'_, str> {
     if path.starts_with('/') && !path.contains("//") {
         return Cow::Borrowed(path);
     }
+
     let mut key = format!("/{path}");
     while key.contains("//") {
         key = key.replace("//", "/");

@@ -273,9 +273,11 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
         while let Some(Key(key)) = members.next_key()? {
             children.push((intern(&key), members.next_value_seed(nested)?));
         }
+
         if !self.unique_keys {
             return Ok(self.shared(Value::Object(children.into_iter().collect())));
         }
+
         Object::from_unique(children)
             .map(Value::Object)
             .map_err(|key| A::Error::custom(format_args!("Duplicate attribute name \"{key}\"")))
@@ -310,6 +312,7 @@ impl RecentContainers {
             }
             _ => return container,
         }
+
         let mut recent = self.0.borrow_mut();
         let slot = &mut recent[hasher.finish() as usize % CACHE_SLOTS];
         if *slot != container {
@@ -333,6 +336,7 @@ pub(crate) fn intern(text: &str) -> Arc<str> {
     if text.len() > MAX_INTERNED_BYTES {
         return text.into();
     }
+
     let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(text);
     let shared = CACHE.try_with(|cache| {
         let mut cache = cache.borrow_mut();

@@ -116,6 +116,7 @@ impl Evaluator {
                 _ => append_text(&value, &mut text),
             }
         }
+
         Ok(Value::String(text.into()))
     }
 

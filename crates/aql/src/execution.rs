@@ -81,6 +81,7 @@ impl PendingWrite {
             execution.rows.push(row);
             execution.statistics.writes_executed += 1;
         }
+
         execution.run()
     }
 }
@@ -223,6 +224,7 @@ impl Execution {
             self.evaluator.budget.charge(&value)?;
             values.push(value);
         }
+
         Ok(if projection.is_distinct {
             distinct(values)
         } else {

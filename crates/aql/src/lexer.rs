@@ -59,6 +59,7 @@ pub(crate) fn tokenize(query: &str) -> Result<Vec<(Token, usize)>> {
         rest: query,
         token_offset: 0,
     };
+
     let mut tokens = Vec::new();
     while let Some(token) = lexer.next_token()? {
         if tokens.len() == MAX_TOKENS {
@@ -67,6 +68,7 @@ pub(crate) fn tokenize(query: &str) -> Result<Vec<(Token, usize)>> {
         }
         tokens.push((token, lexer.token_offset));
     }
+
     Ok(tokens)
 }
 
@@ -181,6 +183,7 @@ impl<'a> Lexer<'a> {
 
     fn quoted(&mut self, quote: char) -> Result<String> {
         self.quoted_character()?;
+
         let mut text = String::new();
         loop {
             match self.quoted_character()? {

@@ -97,6 +97,7 @@ impl DeadlineState {
         if is_overdue || self.run_end.is_some_and(|end| end <= now) {
             self.stopped.get_or_insert(Stop::Deadline);
         }
+
         if let Some(stop) = &self.stopped {
             return Err(stop.clone());
         }
@@ -250,10 +251,12 @@ impl Deadline {
             .simulation()
             .and_then(|_| Instant::now().checked_add(timeout?));
         let real_end = earlier(real_end, self.inner.real_limit.get().copied());
+
         self.inner.operations.store(0, Ordering::Relaxed);
         if let Some(memory) = self.inner.memory.get() {
             memory.start_run();
         }
+
         self.update(|state| {
             *state = DeadlineState {
                 run_end,
@@ -289,7 +292,9 @@ impl Deadline {
             state.script_end = earlier(state.script_end, self.deadline_after(Some(timeout)));
             outer
         });
+
         let result = work();
+
         self.update(|state| {
             // a deadline that was expired early meanwhile stays expired
             if state.reason.is_none() || state.reason == reason {
@@ -395,6 +400,7 @@ impl Deadline {
         let wake = self.now().checked_add(duration);
         let has_hook = self.inner.wait_hook.get().is_some();
         let max_wait = if has_hook { WAIT_HOOK_INTERVAL } else { MAX_WAIT };
+
         let mut state = lock(&self.inner.state);
         loop {
             let now = self.now();
@@ -403,10 +409,12 @@ impl Deadline {
                 Err(_) => return Ok(()),
                 Ok(()) => {}
             }
+
             let left = wake.map_or(Duration::MAX, |wake| wake.saturating_duration_since(now));
             if left.is_zero() {
                 return Ok(());
             }
+
             let wait = state.remaining(now).map_or(left, |remaining| remaining.min(left));
             if let Some(simulation) = self.environment().simulation() {
                 drop(state);
@@ -414,6 +422,7 @@ impl Deadline {
                 state = lock(&self.inner.state);
                 continue;
             }
+
             let woken = self.inner.changed.wait_timeout(state, wait.min(max_wait));
             state = woken.unwrap_or_else(PoisonError::into_inner).0;
             if has_hook {
@@ -438,6 +447,7 @@ impl Deadline {
             deadline.count_memory();
             result
         };
+
         // the panicking thread has reported the panic
         run_detached("agencysh-detached", work, remaining, |_| Stop::Interrupted)
     }
@@ -521,6 +531,7 @@ mod tests {
                 reason: reason.to_owned(),
             })
         };
+
         for outer in [None, Some(Duration::from_secs(600))] {
             let deadline = Deadline::in_environment(Environment::virtual_time());
             deadline.set_script_timeout(outer);
@@ -537,6 +548,7 @@ mod tests {
                     deadline.expire_script("agent2 ended".to_owned());
                 });
             });
+
             assert_eq!(deadline.check(), passed("agent2 ended"));
             assert!(deadline.set_script_timeout(None));
             assert_eq!(deadline.check(), Ok(()));
@@ -582,6 +594,7 @@ mod tests {
         let other = deadline.clone();
         let sleeper = std::thread::spawn(move || other.sleep(Duration::from_secs(60)));
         deadline.expire_script("process crashed - 7".to_owned());
+
         // the sleep may begin after the deadline has expired, and ends in either case
         drop(sleeper.join().expect("sleeper does not panic"));
         assert_eq!(
@@ -590,6 +603,7 @@ mod tests {
                 reason: "process crashed - 7".to_owned()
             })
         );
+
         deadline.set_script_timeout(None);
         assert_eq!(deadline.reason(), TIMEOUT_REASON);
     }

@@ -27,6 +27,7 @@ pub fn spawn_detached_with(thread: Builder, work: impl FnOnce() + Send + 'static
         let _ = detached.recv();
         work();
     })?;
+
     let id = handle.thread().id();
     drop(handle);
     drop(detaching);
@@ -46,12 +47,14 @@ pub fn run_detached<T: Send + 'static, E>(
     let work = std::sync::Arc::new(std::sync::Mutex::new(Some(work)));
     let shared = std::sync::Arc::clone(&work);
     let (sender, receiver) = sync_channel(1);
+
     let run = move || {
         let work = crate::lock(&shared).take();
         if let Some(work) = work {
             let _ = sender.send(work());
         }
     };
+
     if spawn_detached(name, run).is_err() {
         // without a new thread the work runs on this one
         let unsent = crate::lock(&work).take();
@@ -59,6 +62,7 @@ pub fn run_detached<T: Send + 'static, E>(
             return Ok(work());
         }
     }
+
     loop {
         match receiver.recv_timeout(remaining()?.min(POLL_INTERVAL)) {
             Ok(result) => return Ok(result),
@@ -78,6 +82,7 @@ mod tests {
     fn the_result_arrives_unless_there_is_no_time_left() {
         let hour = || Ok::<_, io::Error>(Duration::from_secs(3600));
         assert_eq!(run_detached("test", || 7, hour, |error| error).unwrap(), 7);
+
         let late = || Err(io::Error::from(io::ErrorKind::TimedOut));
         let error = run_detached("test", std::thread::park, late, |error| error).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::TimedOut);

@@ -111,6 +111,7 @@ impl TopicLevels {
             self.topics.values_mut().for_each(|current| *current = level);
             return Ok(());
         }
+
         match self.topics.get_mut(topic.as_str()) {
             Some(current) => *current = level,
             None => return Err(LogLevelError::Topic { topic }),
@@ -127,6 +128,7 @@ impl TopicLevels {
         if let Some((topic, level)) = setting.split_once('=') {
             return self.set(topic, level.parse()?);
         }
+
         let level = setting.parse()?;
         self.set_global(level);
         self.set("general", level)
@@ -175,10 +177,12 @@ mod tests {
         assert_eq!(levels.level_of("general"), LogLevel::Debug);
         assert_eq!(levels.level_of("crash"), LogLevel::Debug, "it has no level of its own");
         assert_eq!(levels.level_of("agency"), LogLevel::Info);
+
         levels.apply_setting(" Agency = WARN ").unwrap();
         assert_eq!(levels.level_of("agency"), LogLevel::Warning);
         levels.apply_setting("all=error").unwrap();
         assert!(levels.iter().all(|(_, level)| level == LogLevel::Error));
+
         levels.apply_setting("agency=default").unwrap();
         assert_eq!(levels.level_of("agency"), LogLevel::Error);
     }

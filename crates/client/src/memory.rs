@@ -37,6 +37,7 @@ pub(crate) struct MemoryMeter {
 impl MemoryMeter {
     pub(crate) fn new(limit: u64) -> Self {
         take_thread_faults();
+
         let page_bytes = sysconf(SysconfVar::PAGE_SIZE).ok().flatten();
         let page_bytes = page_bytes.map_or(4096, |bytes| bytes as u64);
         let last = Reading::now(page_bytes).unwrap_or_default();
@@ -46,6 +47,7 @@ impl MemoryMeter {
             last,
             ..MemoryAccount::default()
         };
+
         Self {
             account: Mutex::new(account),
         }

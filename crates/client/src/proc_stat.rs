@@ -42,6 +42,7 @@ impl ProcessStat {
         // the second field is the name in parentheses, which may contain any byte
         let after_name = str::from_utf8(line.rsplit(|byte| *byte == b')').next()?).ok()?;
         let fields: Vec<&str> = after_name.split_whitespace().collect();
+
         // numbered as in the manual page
         let field = |number: usize| fields.get(number - 3)?.parse::<u64>().ok();
         let setting = |name| u64::try_from(sysconf(name).ok()??).ok();

@@ -65,6 +65,7 @@ impl ServerDescription {
                 pid,
             } => (endpoint, id, name, pid),
         };
+
         let name = name.unwrap_or_else(|| format!("{role}{number}"));
         let known = Server::new(name, role, Endpoint::parse(&endpoint)?.url());
         Ok(Server {

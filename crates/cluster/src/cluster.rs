@@ -265,6 +265,7 @@ impl Cluster {
         if *action == Action::PowerOff && !self.backend.capabilities().faults {
             return Err(no_faults());
         }
+
         // otherwise the state is not known, and the backend says what is missing
         if self.backend.capabilities().control {
             action.check(&server.name, server.state)?;
@@ -364,6 +365,7 @@ impl Cluster {
             }
             named.push(server.clone());
         }
+
         self.backend.inject(&fault, &self.deadline)
     }
 

@@ -135,6 +135,7 @@ impl Slot {
             (false, _) if self.server.is_suspended() => (State::Suspended, None),
             (false, _) => (State::Running, None),
         };
+
         let known = Server::new(format!("{role}{number}"), role, to_url(self.address.endpoint()));
         Server {
             id: Some(self.server.id().to_owned()),
@@ -324,6 +325,7 @@ impl InProcess {
         if let Some(on_start) = &self.settings.on_start {
             on_start();
         }
+
         let driver = match &self.simulation {
             Some(simulation) => Environment::simulated(Arc::clone(simulation)),
             None => Environment::embedded().map_err(ClusterError::Resources)?,
@@ -350,6 +352,7 @@ impl InProcess {
         // only now, so that its first round finds the heartbeats of all members
         running.agents().iter().for_each(InProcessServer::supervise);
         self.wait_good(&running, &members, deadline)?;
+
         if dbservers > 0 && coordinators > 0 {
             running.wait_ready(deadline, |agency| match agency.read(&BOOTSTRAP_PATHS) {
                 Ok(tree) => (!is_bootstrapped(&tree.into())).then(|| "the system collections do not exist".to_owned()),
@@ -366,6 +369,7 @@ impl InProcess {
             async move { (0..count).map(|_| new_agent_id()).collect::<Vec<_>>() },
             deadline,
         )?;
+
         let addresses = (0..count)
             .map(|_| running.reserve_address())
             .collect::<Result<Vec<_>>>()?;
@@ -399,6 +403,7 @@ impl InProcess {
                 names: names.clone(),
                 ..AgentConfig::new(id, endpoint, ordered_pool.clone())
             };
+
             (self.settings.configure_agent)(&mut config);
             let agent = (
                 (Role::Agent, index + 1),
@@ -440,6 +445,7 @@ impl InProcess {
             };
             servers.push(((role, number), address, ServerConfig::Member(config.into())));
         }
+
         running.start(servers, deadline)
     }
 
@@ -519,6 +525,7 @@ impl Backend for InProcess {
             Action::PowerOff => Some(9),
             _ => None,
         };
+
         lock(&running.slots)
             .entry(key)
             .and_modify(|slot| slot.signal = signal.or(slot.signal));

@@ -199,6 +199,7 @@ impl LaunchOptions {
             };
             return Err(LaunchError::Invalid(format!("unknown option '{key}': {hint}")));
         }
+
         // an option with the value `()` counts as omitted
         let mut given = map.clone();
         given.retain(|_, value| !value.is_null());
@@ -216,11 +217,13 @@ impl LaunchOptions {
         if self.agents.is_multiple_of(2) || self.agents > MAX_AGENTS {
             return Err(LaunchError::AgencySize { agents: self.agents });
         }
+
         for (key, number) in [("dbservers", self.dbservers), ("coordinators", self.coordinators)] {
             if number > MAX_MEMBERS_PER_ROLE {
                 return wrong(key, &format!("must be at most {MAX_MEMBERS_PER_ROLE}, not {number}"));
             }
         }
+
         for (key, seconds) in [
             ("supervision_grace_period", self.supervision_grace_period),
             ("supervision_ok_threshold", self.supervision_ok_threshold),
@@ -231,10 +234,12 @@ impl LaunchOptions {
                 return wrong(key, "must be a number of seconds above 0");
             }
         }
+
         let supervision = self.supervision_config();
         if supervision.ok_threshold >= supervision.grace_period {
             return wrong("supervision_ok_threshold", "must be less than supervision_grace_period");
         }
+
         if let Some((from, to)) = self.ports {
             let needed = self.agents + self.dbservers + self.coordinators;
             if from == 0 || usize::from(to.saturating_sub(from)) < needed {
@@ -242,11 +247,13 @@ impl LaunchOptions {
                 return wrong("ports", &problem);
             }
         }
+
         let roles = ["agent", "dbserver", "coordinator"];
         if let Some(role) = self.arguments.keys().find(|role| !roles.contains(&role.as_str())) {
             let problem = format!("has keys {}, not '{role}'", roles.join(", "));
             return wrong("arguments", &problem);
         }
+
         if self.backend == BackendKind::Attached {
             return wrong("backend", "must be simulated, embedded or processes");
         }
@@ -295,6 +302,7 @@ impl LaunchOptions {
             std::fs::create_dir_all(root).map_err(file_error(root))?;
             return Ok((std::path::absolute(root).unwrap_or_else(|_| root.clone()), None));
         }
+
         let name = self.name.as_deref().map(folder_name).unwrap_or_default();
         let folder = temporary_folder::create(&name).map_err(file_error(&std::env::temp_dir()))?;
         Ok((folder.path().to_owned(), Some(folder)))
@@ -306,6 +314,7 @@ impl LaunchOptions {
     /// The path of this program cannot be determined.
     pub fn cluster_options(&self, root: &Path) -> Result<ClusterOptions, ProcessClusterError> {
         let program = self.server_program().map_err(file_error("agencysh".as_ref()))?;
+
         // without members nobody initializes the agency, but scripts expect the initial tree with every backend
         let has_no_members = self.dbservers + self.coordinators == 0;
         let has_data = has_files(&root.join("agent1").join("data"));

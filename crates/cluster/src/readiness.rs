@@ -22,10 +22,12 @@ fn registration_problem(tree: &Value, [current, registered, health]: [&str; 3], 
     if tree.pointer(registered).is_none() || tree.pointer(current).is_none() {
         return Some("is not registered".to_owned());
     }
+
     // during maintenance the supervision does not check the health of servers
     if !supervised || tree.pointer(MAINTENANCE).is_some() {
         return None;
     }
+
     let field = |key: &str| tree.pointer(health)?.get(key)?.as_str();
     match (field("SyncStatus"), field("Status")) {
         (Some("SERVING"), Some("GOOD")) => None,
@@ -53,10 +55,12 @@ mod tests {
         ];
         let problem = |tree: &Value| registration_problem(tree, paths, true).unwrap_or_default();
         assert_eq!(problem(&tree), "");
+
         tree["arango"]["Supervision"]["Health"]["x"]["Status"] = json!("BAD");
         assert_eq!(problem(&tree), "is SERVING and BAD");
         tree["arango"]["Supervision"]["Health"]["x"] = json!(7);
         assert_eq!(problem(&tree), "is not supervised");
+
         tree["arango"]["Supervision"]["Maintenance"] = json!("on");
         assert_eq!(problem(&tree), "", "nobody will supervise it");
         tree["arango"]["Current"]["DBServers"] = json!({});

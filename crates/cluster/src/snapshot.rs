@@ -104,6 +104,7 @@ impl Cluster {
                 ca_file: None,
             },
         };
+
         let number = snapshot.instance_count;
         Ok(Self::numbered(
             Arc::new(SnapshotCluster { snapshot, access }),
@@ -181,8 +182,10 @@ impl Backend for SnapshotCluster {
                 return Err(not_ours("only the process that started a server can restart it"));
             }
         };
+
         let process = ForeignProcess::find(pid);
         kill(pid, signal).map_err(|error| not_ours(&format!("{instance} cannot get a signal: {error}")))?;
+
         let begin = Instant::now();
         while ends_process && process.is_some_and(|process| process.status().is_some()) {
             deadline.check()?;
@@ -195,6 +198,7 @@ impl Backend for SnapshotCluster {
                 seconds: STOP_TIMEOUT.as_secs(),
             });
         }
+
         Ok(())
     }
 

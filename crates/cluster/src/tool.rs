@@ -160,6 +160,7 @@ impl ToolCall {
         if self.has_argument("--server.jwt-secret-keyfile") || self.has_argument("--server.jwt-token") {
             return options;
         }
+
         let has_user = self.username.is_some()
             || self.password.is_some()
             || self.has_argument("--server.username")

@@ -189,6 +189,7 @@ impl Change {
                 "this needs the whole tree, and the dump has only a part".into(),
             ));
         }
+
         let after = self.after.tree.after(&step.edits);
         self.after.tree = after.map_err(|error| Refusal::WrongState(error.to_string()))?;
 
@@ -296,6 +297,7 @@ impl Change {
             Some(Read::Presence) => !tree.has(parent),
             None => false,
         };
+
         for (path, read) in paths.iter().filter(|(path, _)| !ancestors(path).any(is_fixed)) {
             transaction = match (tree.get(path), read) {
                 (None, _) => transaction.when_missing(path),
@@ -307,6 +309,7 @@ impl Change {
                 (Some(value), _) => transaction.when_equal(path, value),
             };
         }
+
         transaction
     }
 }

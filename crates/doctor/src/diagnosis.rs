@@ -83,6 +83,7 @@ pub fn fix(snapshot: &Snapshot, ids: &[&str]) -> Change {
             break;
         }
     }
+
     change
 }
 

@@ -196,6 +196,7 @@ impl Problem {
         let total = shards
             .and_then(|shards| shards.as_object())
             .map_or(0, |shards| shards.len());
+
         let mut problem = self.of_collection(collection);
         if let Some(subject) = &mut problem.subject {
             subject.shard = Some((shard.to_owned(), total));

@@ -71,6 +71,7 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
             Verdict::No(obstacles)
         };
     }
+
     if members
         .iter()
         .any(|id| tree.server(id).role() == Some(Role::Coordinator))
@@ -123,6 +124,7 @@ fn lack_of_data(snapshot: &Snapshot, members: &[&str]) -> Option<String> {
         .iter()
         .filter(|part| !part.starts_with("Sync"))
         .collect();
+
     if members.is_empty() {
         None
     } else if !missing.is_empty() {
@@ -189,6 +191,7 @@ impl Outage<'_> {
         if agents.is_supervision_disabled() {
             return Some("the supervision is disabled".to_owned());
         }
+
         let is_stopped = tree
             .node("Supervision/State/Mode")
             .string()
@@ -235,6 +238,7 @@ impl Outage<'_> {
                 shard.name
             ));
         }
+
         for shard in group.visible_shards() {
             if shard.complete_copies().is_empty() {
                 return Some(format!("Current does not say who has the data of {}", shard.name));
@@ -257,6 +261,7 @@ impl Outage<'_> {
                 other.name
             ));
         }
+
         if !self.is_up(leader) {
             let successors = group.successors();
             let is_ready = |id: &str| {
@@ -276,6 +281,7 @@ impl Outage<'_> {
                 return Some(format!("there would be no failover, as {obstacle}"));
             }
         }
+
         group
             .visible_shards()
             .find_map(|shard| self.write_concern_obstacle(shard, self.is_up(leader)))

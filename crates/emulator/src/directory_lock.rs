@@ -57,6 +57,7 @@ impl DirectoryLock {
                 });
             }
         };
+
         match file.try_lock() {
             Ok(()) => Ok(Self {
                 file,

@@ -237,6 +237,7 @@ impl InProcessServer {
         let Some(handle) = lock(&self.handle).take() else {
             return self.node.ended().await;
         };
+
         let stopping = self.node.spawn(async move {
             match handle {
                 Handle::Agent(agent) => agent.shutdown().await,

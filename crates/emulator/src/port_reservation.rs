@@ -38,6 +38,7 @@ impl PortReservation {
         socket.set_reuseaddr(reuse_address)?;
         socket.bind(loopback(port))?;
         socket.set_reuseaddr(true)?;
+
         let port = socket.local_addr()?.port();
         Ok(Self {
             port,
@@ -81,6 +82,7 @@ mod tests {
         };
         assert_eq!(PortReservation::unused(port).unwrap_err().kind(), ErrorKind::AddrInUse);
         assert_eq!(connect(), Err(ErrorKind::ConnectionRefused));
+
         let _listener = reservation.listen().unwrap();
         assert_eq!(connect(), Ok(()));
         assert_eq!(PortReservation::fixed(port).unwrap_err().kind(), ErrorKind::AddrInUse);

@@ -20,6 +20,7 @@ const OWNER_FILE: &str = ".owner";
 pub fn create(name: &str) -> io::Result<TempDir> {
     static REMOVE_ABANDONED: Once = Once::new();
     REMOVE_ABANDONED.call_once(|| remove_abandoned(&std::env::temp_dir()));
+
     let folder = tempfile::Builder::new()
         .prefix(&format!("{FOLDER_PREFIX}{name}"))
         .tempdir()?;
@@ -65,6 +66,7 @@ mod tests {
             ("agencysh-kept", None, true),
             ("another", Some(earlier_process.as_str()), true),
         ];
+
         for (name, owner, _) in folders {
             let folder = parent.path().join(name);
             fs::create_dir(&folder).unwrap();
@@ -72,6 +74,7 @@ mod tests {
                 fs::write(folder.join(OWNER_FILE), owner).unwrap();
             }
         }
+
         remove_abandoned(parent.path());
         for (name, _, remains) in folders {
             assert_eq!(parent.path().join(name).exists(), remains, "{name}");

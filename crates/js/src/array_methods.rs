@@ -156,6 +156,7 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
     if depth.is_finite() && depth > MAX_FLAT_DEPTH {
         return Err(error::range_error(ctx, "the maximum depth is 250"));
     }
+
     let depth = depth.min(MAX_FLAT_DEPTH);
     let mut flat = Vec::new();
     for element in array.elements().unwrap_or_default() {
@@ -165,6 +166,7 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
             None => flat.push(element),
         }
     }
+
     Ok(flat)
 }
 
@@ -245,6 +247,7 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
 /// Sorts stably by a comparison function, or as strings; `()` comes last.
 fn sort(ctx: &Call, elements: Vec<Dynamic>, order: &Dynamic) -> Result<Vec<Dynamic>> {
     let (missing, elements): (Vec<_>, Vec<_>) = elements.into_iter().partition(Dynamic::is_unit);
+
     let mut sorted: Vec<Dynamic> = if order.is_unit() {
         let keyed = elements
             .into_iter()
@@ -259,6 +262,7 @@ fn sort(ctx: &Call, elements: Vec<Dynamic>, order: &Dynamic) -> Result<Vec<Dynam
             Ok(to_number(ctx, &result)? < 0.0)
         })?
     };
+
     sorted.extend(missing);
     Ok(sorted)
 }

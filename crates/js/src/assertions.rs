@@ -47,6 +47,7 @@ impl FlatText {
             }
             return Ok(());
         };
+
         if let Some((number, _)) = self.visited.get(&object.id()) {
             self.text.push_str(&format!("&{number}"));
             return Ok(());
@@ -66,6 +67,7 @@ impl FlatText {
             self.text.push('#');
             self.add(ctx, member, depth + 1)?;
         }
+
         Ok(())
     }
 }
@@ -134,6 +136,7 @@ fn check(
     if holds(&actual)? {
         return Ok(());
     }
+
     let problem = format!("{} {problem}", shown(&actual));
     Err(failure(ctx, name, message, &problem, &[("actual", &actual)]))
 }
@@ -159,6 +162,7 @@ fn compare(
         "identical" => with_differences(&headline, [&actual, &expected], is_equal),
         _ => headline,
     };
+
     Err(failure(
         ctx,
         name,

@@ -108,6 +108,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
             fields.insert(key, value);
         }
     }
+
     // static properties are inherited, too
     let parent_object = JsObject::of(&parent);
     let hidden = methods.iter().map(|(name, _)| name.clone()).collect();
@@ -117,6 +118,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
         hidden,
         ..Content::default()
     };
+
     let class = Class {
         name: to_string(ctx, name)?,
         constructor,
@@ -133,6 +135,7 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     let args = args.into_iter().map(to_js).collect();
     let instance = JsObject::new(Kind::Plain);
     let class = &by_name(class);
+
     let Some(class) = class_of(class) else {
         if !class.is_string() {
             return Err(error::type_error(ctx, "only classes can be constructed"));
@@ -140,10 +143,12 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
         initialize_built_in(ctx, &to_string(ctx, class)?, &instance, args)?;
         return Ok(instance.into());
     };
+
     if let Some(parent) = class.built_in_parent() {
         // an error has its class also when the constructor does not call `super`
         initialize_built_in(ctx, &parent, &instance, Vec::new())?;
     }
+
     instance.with(|content| content.prototype = Some(class.prototype()));
     for class in class.ancestors().collect::<Vec<_>>().iter().rev() {
         for (name, value) in class.fields.iter() {
@@ -190,6 +195,7 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
         _ if name.ends_with("Error") => Kind::Error,
         _ => return Err(error::type_error(ctx, &format!("{name} cannot be used as a class"))),
     };
+
     let is_error = matches!(kind, Kind::Error);
     this.with(|content| content.kind = kind);
     if name == "ArangoError" {
@@ -202,6 +208,7 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
         };
         error::initialize(ctx, this, name, &message);
     }
+
     Ok(())
 }
 
@@ -253,6 +260,7 @@ pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Resul
     if class.is_string() {
         return Ok(is_built_in_instance(value, &to_string(ctx, class)?));
     }
+
     let Some(class) = class_of(class) else {
         // only classes can be constructed, so other functions have no instances
         if is_function(class) {
@@ -263,6 +271,7 @@ pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Resul
             "the right-hand side of instanceof must be a class",
         ));
     };
+
     let prototype = class.prototype();
     let object = JsObject::of(value);
     Ok(object.is_some_and(|object| object.prototype_chain().any(|one| one == prototype)))
@@ -430,6 +439,7 @@ pub mod natives {
         let args: Vec<Dynamic> = args.0.into_iter().map(to_js).collect();
         let parent = by_name(&parent);
         let class = class_of(&parent);
+
         if name == "constructor" {
             match (class, JsObject::of(&this)) {
                 (Some(class), _) => return run_constructor(ctx, &class, &this, args),
@@ -440,6 +450,7 @@ pub mod natives {
             }
             return Ok(Dynamic::UNIT);
         }
+
         let property = class.and_then(|class| class.prototype().property(&name));
         let property = property.unwrap_or_default();
         let method = match property.read_lock::<Accessor>() {
@@ -449,6 +460,7 @@ pub mod natives {
         if is_function(&method) {
             return call(ctx, &method, Some(&this), args);
         }
+
         let result = call_built_in(ctx, &this, &name, &args)?;
         result.ok_or_else(|| error::type_error(ctx, &format!("super.{name} is not a function")))
     }

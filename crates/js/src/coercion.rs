@@ -58,6 +58,7 @@ pub(crate) fn to_number(ctx: &Call, value: &Dynamic) -> Result<f64> {
     if is_null(value) {
         return Ok(0.0);
     }
+
     match value.read_lock::<ImmutableString>() {
         Some(text) => Ok(parse_number(&text)),
         None if to_object(value).is_some() => to_number(ctx, &to_primitive(ctx, value)?),
@@ -80,6 +81,7 @@ pub(crate) fn relative_index(ctx: &Call, position: &Dynamic, length: usize, defa
     if position.is_unit() {
         return Ok(default);
     }
+
     let position = to_integer(ctx, position)?;
     let distance = usize::try_from(position.unsigned_abs()).unwrap_or(usize::MAX);
     Ok(if position < 0 {
@@ -112,6 +114,7 @@ pub(crate) fn to_primitive(ctx: &Call, value: &Dynamic) -> Result {
     if let Some(time) = date::time_of(&object) {
         return Ok(from_number(time));
     }
+
     match invoke(ctx, &object, "valueOf", &[])? {
         Some(value) if to_object(&value).is_none() => Ok(value),
         _ => to_string(ctx, value).map(Into::into),
@@ -127,12 +130,14 @@ fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) 
     let Some(object) = to_object(value) else {
         return Ok(primitive_to_string(value));
     };
+
     if let Some(text) = invoke(ctx, &object, "toString", &[])? {
         if JsObject::of(&text).is_some() {
             return Err(error::type_error(ctx, "an object cannot be converted to a string"));
         }
         return Ok(primitive_to_string(&text));
     }
+
     if object.is_array() {
         return join_within(ctx, &object, ",", enclosing);
     }
@@ -153,6 +158,7 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
     if let Some(number) = as_number(value).filter(|_| value.is_float()) {
         return number_to_string(number).into();
     }
+
     match value.read_lock::<FnPtr>() {
         Some(function) => format!("function {}() {{ … }}", function_name(&function)).into(),
         None => value.to_string().into(),
@@ -202,6 +208,7 @@ fn join_within(
     if enclosing.len() > MAX_JOIN_DEPTH {
         return Err(error::range_error(ctx, "arrays are nested too deeply"));
     }
+
     enclosing.push(array.clone());
     let mut text = String::new();
     for (index, element) in array.elements().unwrap_or_default().iter().enumerate() {
@@ -212,6 +219,7 @@ fn join_within(
             text.push_str(&to_string_within(ctx, element, enclosing)?);
         }
     }
+
     enclosing.pop();
     Ok(text.into())
 }

@@ -55,10 +55,12 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
     if let Some(text) = value.read_lock::<ImmutableString>() {
         return Ok(text.chars().map(|letter| letter.to_string().into()).collect());
     }
+
     let object = JsObject::of(value);
     if let Some(elements) = object.as_ref().and_then(iterable_elements) {
         return Ok(elements);
     }
+
     let length = match &object {
         Some(object) => properties::to_index(&get_property(ctx, object, "length")?),
         None => None,
@@ -67,6 +69,7 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
     let (Some(object), Some(length)) = (object, length) else {
         return Err(not_iterable(ctx, value));
     };
+
     (0..length)
         .map(|index| get_property(ctx, &object, &index.to_string()))
         .collect()
@@ -76,6 +79,7 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
 fn live_elements(object: JsObject) -> impl Iterator<Item = Dynamic> {
     let mut visited = Entries::default();
     let mut pending = Vec::new().into_iter();
+
     std::iter::from_fn(move || {
         loop {
             let Some((key, element)) = pending.next() else {
@@ -100,12 +104,14 @@ fn live_elements(object: JsObject) -> impl Iterator<Item = Dynamic> {
 pub(crate) fn elements(value: &Dynamic) -> Box<dyn Iterator<Item = Result>> {
     let iterated = JsObject::of(value).and_then(|array| array.own_property(ITERATED));
     let object = JsObject::of(iterated.as_ref().unwrap_or(value));
+
     if let Some(array) = object.clone().filter(JsObject::is_array) {
         return Box::new((0..).map_while(move |index| array.element(index).map(Ok)));
     }
     if let Some(object) = object.filter(|object| matches!(object.class_name(), "Set" | "Map")) {
         return Box::new(live_elements(object).map(Ok));
     }
+
     let message = if is_null(value) {
         "null is not iterable"
     } else {
@@ -127,6 +133,7 @@ pub(crate) fn entries_of<'a>(
         let entries = letters.map(|(at, letter)| Ok((from_len(at), letter.to_string().into())));
         return Box::new(entries.collect::<Vec<Result<_>>>().into_iter());
     }
+
     let collection = to_js(collection.clone());
     let Some(object) = JsObject::of(&collection) else {
         return Box::new(std::iter::empty());
@@ -135,6 +142,7 @@ pub(crate) fn entries_of<'a>(
         let entry = move |index: usize| Some(Ok((from_len(index), object.element(index)?)));
         return Box::new((0..length).map_while(entry));
     }
+
     Box::new(object.own_keys().into_iter().map(move |key| {
         let value = get_property(ctx, &object, &key)?;
         Ok((key.into(), value))
@@ -326,5 +334,6 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
         let name = to_string(ctx, key)?;
         return Ok(to_js(map.get(name.as_str()).cloned().unwrap_or_default()));
     }
+
     to_object(value).map_or(Ok(Dynamic::UNIT), |object| properties::get(ctx, &object, key))
 }

@@ -58,6 +58,7 @@ fn format(ctx: &Call, values: &[Dynamic]) -> Result<String> {
             line.push('%');
         }
     }
+
     Ok([vec![line], words(ctx, values)?].concat().join(" "))
 }
 

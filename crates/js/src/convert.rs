@@ -96,6 +96,7 @@ fn in_shape(value: Dynamic, shape: &Shape) -> Dynamic {
                     define(&mut properties, key.clone(), in_shape(value, shape));
                 }
             }
+
             for (key, value) in map {
                 define(&mut properties, key.into(), to_js(value));
             }

@@ -121,10 +121,12 @@ fn format(time: f64, method: &str) -> String {
     let Some(date_time) = to_date_time(time) else {
         return "Invalid Date".to_owned();
     };
+
     let (weekday, month) = (date_time.weekday().to_string(), date_time.month().to_string());
     let (weekday, month) = (&weekday[..3], &month[..3]);
     let (year, number, day) = date_time.to_calendar_date();
     let (hour, minute, second) = date_time.to_hms();
+
     match method {
         "toDateString" => format!("{weekday} {month} {day:02} {year:04}"),
         "toTimeString" => {
@@ -211,6 +213,7 @@ fn parse(text: &str) -> f64 {
 fn parse_iso(text: &str) -> Option<OffsetDateTime> {
     let (date, time) = text.split_once(['T', 't', ' ']).unwrap_or((text, "00:00"));
     let rest_of_date = "0000-01-01".get(date.len()..).filter(|_| date.len() >= 4)?;
+
     let (time, offset) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));
     let seconds = if time.len() == 5 { ":00" } else { "" };
     let offset = match offset {
@@ -218,6 +221,7 @@ fn parse_iso(text: &str) -> Option<OffsetDateTime> {
         _ if offset.len() == 5 => format!("{}:{}", offset.get(..3)?, offset.get(3..)?),
         _ => offset.to_owned(),
     };
+
     OffsetDateTime::parse(&format!("{date}{rest_of_date}T{time}{seconds}{offset}"), &Rfc3339).ok()
 }
 
@@ -250,6 +254,7 @@ fn parse_words(text: &str) -> Option<OffsetDateTime> {
             return None;
         }
     }
+
     let (year, month, day) = match (month, numbers.as_slice()) {
         (Some(month), [day, year]) => (*year, month, *day),
         (None, [year, month, day]) if *year > 31 => (*year, *month, *day),

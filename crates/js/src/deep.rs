@@ -19,6 +19,7 @@ pub(crate) fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
     let mut pending = vec![(to_js(a.clone()), to_js(b.clone()))];
     // pairs of objects that contain each other are compared once
     let mut compared = HashSet::new();
+
     while let Some((a, b)) = pending.pop() {
         if same_value_zero(&a, &b) {
             continue;
@@ -30,6 +31,7 @@ pub(crate) fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
             return false;
         }
     }
+
     true
 }
 
@@ -129,6 +131,7 @@ impl Copies {
 pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
     let mut copies = Copies::default();
     let copy = copies.copy_of(&to_js(value.clone()));
+
     while let Some((source, target)) = copies.pending.pop() {
         let mut content = Content {
             is_frozen: false,
@@ -146,5 +149,6 @@ pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
         }
         target.with(|target| *target = content);
     }
+
     copy
 }

@@ -26,6 +26,7 @@ pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
     if let (Some(a), Some(b)) = (a.read_lock::<FnPtr>(), b.read_lock::<FnPtr>()) {
         return is_same_function(&a, &b);
     }
+
     match (a.as_bool(), b.as_bool()) {
         (Ok(a), Ok(b)) => a == b,
         _ if is_text(a) && is_text(b) => a.to_string() == b.to_string(),
@@ -82,6 +83,7 @@ pub(crate) fn compare(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<Option<Ord
     if let (Some(a), Some(b)) = (as_number(a), as_number(b)) {
         return Ok(a.partial_cmp(&b));
     }
+
     let (a, b) = (to_primitive(ctx, a)?, to_primitive(ctx, b)?);
     if let (Some(a), Some(b)) = (a.read_lock::<ImmutableString>(), b.read_lock::<ImmutableString>()) {
         return Ok(Some(a.as_str().cmp(b.as_str())));

@@ -27,6 +27,7 @@ pub(crate) fn initialize(ctx: &Call, error: &JsObject, name: &str, message: &str
         .map(|line| format!(":{line}"))
         .unwrap_or_default();
     let stack = format!("{name}: {message}\n    at {file}{line}");
+
     for (property, text) in [("name", name), ("message", message), ("stack", &stack)] {
         error.insert(property, text.into());
     }
@@ -112,6 +113,7 @@ pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
     if name_of(&object).is_none() {
         return Some(properties);
     }
+
     let mut map = Map::new();
     let kind = properties.remove("kind").filter(Dynamic::is_string);
     map.insert("kind".into(), kind.unwrap_or_else(|| "script.thrown".into()));
@@ -119,6 +121,7 @@ pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
     for key in ["name", "message", "code"] {
         map.insert(key.into(), properties.remove(key).unwrap_or_default());
     }
+
     for redundant in ["errorMessage", "stack", "error"] {
         properties.remove(redundant);
     }
@@ -202,6 +205,7 @@ pub mod natives {
             text("name")
         };
         let converted = create(ctx, name.as_deref().unwrap_or("Error"), &message);
+
         let present = |key: &str| map.get(key).filter(|value| !value.is_unit()).cloned().map(from_data);
         if let Some(number) = present("error_num") {
             converted.insert("errorNum", number);

@@ -129,6 +129,7 @@ const MAX_PARAMETERS: usize = 24;
 fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> {
     let (name, captured) = (function.fn_name(), function.curry().len());
     let wanted = given + captured;
+
     let mut candidates = (wanted..=wanted.max(MAX_PARAMETERS)).chain((0..wanted).rev());
     let count = candidates.find(|count| {
         ctx.iter_namespaces()
@@ -150,6 +151,7 @@ pub(crate) fn invoke(ctx: &Call, object: &JsObject, name: &str, arguments: &[Dyn
     let Some(property) = object.property(name) else {
         return Ok(None);
     };
+
     let this = object.clone().into();
     let function = value_of(ctx, &this, property)?;
     if is_function(&function) {
@@ -189,12 +191,14 @@ pub(crate) fn set_property(ctx: &Call, object: &JsObject, name: ImmutableString,
         object.insert(name, modules::assigned_value(ctx, object, value)?);
         return Ok(());
     };
+
     match accessor.setter {
         Some(setter) => drop(call(ctx, &setter, Some(&object.clone().into()), vec![value])?),
         // what such a module computes is a plain property in arangosh
         None if ArangoshModule::of(object).is_some() => object.insert(name, value),
         None => {}
     }
+
     Ok(())
 }
 
@@ -291,6 +295,7 @@ pub mod natives {
     fn variadic(ctx: &Call, fixed: Dynamic, function: Dynamic) -> Result {
         /// More parameters than any function has.
         const MAX_FIXED: usize = 32;
+
         let fixed = usize::try_from(to_integer(ctx, &fixed)?).ok();
         let Some(fixed) = fixed.filter(|fixed| *fixed <= MAX_FIXED) else {
             return Err(error::range_error(ctx, "a function has 0 to 32 fixed arguments"));

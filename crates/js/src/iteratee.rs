@@ -32,6 +32,7 @@ impl Iteratee {
         if is_function(given) {
             return Self::Function(given.clone());
         }
+
         let given = to_js(given.clone());
         match JsObject::of(&given).map(|object| object.elements()) {
             None => Self::Property(given),
@@ -73,6 +74,7 @@ fn matches(ctx: &Call, value: &Dynamic, wanted: &Dynamic) -> Result<bool> {
     if JsObject::of(wanted).is_none() || is_function(wanted) {
         return Ok(is_equal(value, wanted));
     }
+
     for entry in collection::entries_of(ctx, wanted) {
         let (key, wanted) = entry?;
         if !matches(ctx, &collection::member(ctx, value, &key)?, &wanted)? {

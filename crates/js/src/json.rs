@@ -72,6 +72,7 @@ impl Writer<'_> {
                 value = replaced;
             }
         }
+
         if is_function(&self.replacer) {
             call(self.ctx, &self.replacer, Some(holder), vec![key, value])
         } else {
@@ -105,13 +106,16 @@ impl Writer<'_> {
         if self.enclosing.len() > MAX_DEPTH {
             return Err(error::range_error(self.ctx, "the value is nested too deeply for JSON"));
         }
+
         let [open, close] = if object.is_array() { ['[', ']'] } else { ['{', '}'] };
         self.text.push(open);
         self.enclosing.push(object.clone());
+
         let is_empty = match object.elements() {
             Some(elements) => self.write_elements(value, &elements)?,
             None => self.write_properties(value, &object)?,
         };
+
         self.enclosing.pop();
         if !is_empty {
             self.new_line();
@@ -146,12 +150,14 @@ impl Writer<'_> {
             if is_function(&replaced) || replaced.is_unit() {
                 continue;
             }
+
             self.separate(is_empty);
             is_empty = false;
             self.text.push_str(&quote(&key));
             self.text.push_str(if self.indent.is_empty() { ":" } else { ": " });
             self.write(&replaced)?;
         }
+
         Ok(is_empty)
     }
 }
@@ -186,10 +192,12 @@ pub(crate) fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer:
         enclosing,
         text,
     };
+
     let value = writer.replace(&holder_of(value), "".into(), value)?;
     if is_function(&value) || value.is_unit() {
         return Ok(Dynamic::UNIT);
     }
+
     writer.write(&value)?;
     Ok(writer.text.into())
 }

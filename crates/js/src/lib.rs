@@ -147,6 +147,7 @@ fn check_size(ctx: &Call, object: &JsObject) -> Result<()> {
     let Some(limit) = limit.filter(|limit| size > *limit) else {
         return Ok(());
     };
+
     let message = format!("{kind} would be larger than the limit of {limit}");
     let problem = NativeError::without_number("limit.size", ErrorName::Error, message);
     Err(problem.into_engine_error(ctx.call_position()))

@@ -47,6 +47,7 @@ pub(crate) struct CollationOptions {
 impl CollationOptions {
     pub(crate) fn read(ctx: &Call, locale: &Dynamic, given: &Dynamic) -> Result<Self> {
         check_locale(ctx, locale)?;
+
         let mut options = Self::default();
         for entry in entries_of(ctx, given) {
             let (name, value) = entry?;
@@ -62,6 +63,7 @@ impl CollationOptions {
                 }
             }
         }
+
         Ok(options)
     }
 
@@ -79,6 +81,7 @@ impl CollationOptions {
                 true => 0,
                 false => usize::MAX,
             };
+
             is_upper.extend(part.iter().map(|letter| letter.is_uppercase() && !self.ignores_case));
             for letter in part.iter().flat_map(|letter| letter.to_lowercase()) {
                 let base = without_diacritic(letter);
@@ -86,6 +89,7 @@ impl CollationOptions {
                 lower.push(if self.ignores_diacritics { base } else { letter });
             }
         }
+
         (weights, lower, is_upper)
     }
 }

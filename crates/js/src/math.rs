@@ -33,12 +33,14 @@ fn extreme(ctx: &Call, numbers: &[Dynamic], wanted: Ordering) -> Result {
     } else {
         f64::INFINITY
     };
+
     for number in numbers {
         let number = to_number(ctx, number)?;
         if number.is_nan() || number.partial_cmp(&best) == Some(wanted) {
             best = number;
         }
     }
+
     Ok(from_number(best))
 }
 

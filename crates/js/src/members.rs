@@ -219,6 +219,7 @@ pub mod natives {
             }
             return Err(no_properties(ctx, "search for", &object, &name));
         };
+
         Ok(properties::has_own(&object, &name)
             || !properties::built_in(ctx, &object, &name)?.is_unit()
             || has_property(ctx, &object, &name)?)
@@ -315,6 +316,7 @@ pub mod natives {
         if matches!(class_name(&value), "Array" | "String") {
             names.push("length".into());
         }
+
         if let Some(object) = JsObject::of(&value) {
             let enumerable: HashSet<ImmutableString> = names.iter().cloned().collect();
             let all = object.content().properties.into_entries().map(|(name, _)| name);

@@ -204,6 +204,7 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
             Kind::Plain | Kind::Error => |_, _, _, _| Ok(None),
         }
     });
+
     if array_methods::is_mutating(name) {
         properties::check_not_frozen(ctx, object)?;
     }

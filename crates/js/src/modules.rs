@@ -80,6 +80,7 @@ impl ArangoshModule {
                 &format!("{}.{name} is not a function", self.name),
             ));
         }
+
         // arangosh may well have it, so no `catch` may take this for an error of the script
         let message = format!("{0}.{name} has no translation: the module {0} lacks it", self.name);
         Err(error::unsupported(ctx, &message))
@@ -255,6 +256,7 @@ pub mod natives {
         if !path.is_string() {
             return Err(error::type_error(ctx, "the path of a module must be a string"));
         }
+
         let file = resolver::require(ctx, &to_string(ctx, &path)?)?;
         let objects = objects_of(ctx, Some(&file))?;
         if let Some(module) = objects.module.get() {

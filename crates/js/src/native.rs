@@ -28,6 +28,7 @@ impl Native {
             optional: 0,
             has_rest: false,
         };
+
         entry.with_param_types(&mut |types| {
             let count = |wanted: TypeId| types.iter().filter(|id| **id == wanted).count();
             native.required = count(TypeId::of::<Dynamic>());

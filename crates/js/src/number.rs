@@ -35,6 +35,7 @@ pub(crate) fn parse_number(text: &str) -> f64 {
         Some("0b" | "0B") => 2,
         _ => 10,
     };
+
     match text {
         "" => 0.0,
         "Infinity" | "+Infinity" => f64::INFINITY,
@@ -58,6 +59,7 @@ pub(crate) fn parse_int(text: &str, radix: f64) -> f64 {
     let Some(radix) = (2..=36).find(|valid| f64::from(*valid) == radix) else {
         return f64::NAN;
     };
+
     let end = digits
         .find(|digit: char| !digit.is_digit(radix))
         .unwrap_or(digits.len());
@@ -79,6 +81,7 @@ pub(crate) fn parse_float(text: &str) -> f64 {
         .find(|letter| !is_part(letter))
         .unwrap_or(text.len())
         .min(MAX_FLOAT_LENGTH);
+
     // the longest prefix that is a number, such as "1" of "1-2"
     (1..=end)
         .rev()
@@ -162,6 +165,7 @@ fn precise(number: f64, digits: usize) -> String {
         .split_once('e')
         .and_then(|(_, exponent)| exponent.parse::<i32>().ok());
     let exponent = exponent.unwrap_or_default();
+
     match usize::try_from(i32::try_from(digits).unwrap_or(i32::MAX) - 1 - exponent) {
         Ok(places) if exponent >= -6 => fixed(number, places),
         _ => text,
@@ -178,6 +182,7 @@ fn with_separators(text: &str) -> String {
         }
         grouped.push(digit);
     }
+
     let fraction = fraction.trim_end_matches('0');
     if fraction.is_empty() {
         grouped
@@ -191,6 +196,7 @@ fn in_radix(number: f64, radix: u32) -> String {
     if radix == 10 {
         return number_to_string(number);
     }
+
     let base = f64::from(radix);
     let digit = |value: f64| char::from_digit(value as u32, radix).unwrap_or('0');
     let (mut integer, mut fraction) = (number.abs().trunc(), number.abs().fract());
@@ -211,6 +217,7 @@ fn in_radix(number: f64, radix: u32) -> String {
             break;
         }
     }
+
     let mut digits = Vec::new();
     while integer >= 1.0 || digits.is_empty() {
         digits.push(digit(integer % base));

@@ -94,6 +94,7 @@ pub(crate) fn define(properties: &mut Properties, key: ImmutableString, value: D
         properties.insert(key, value);
         return;
     }
+
     let known = properties
         .get(name)
         .and_then(|known| known.clone().try_cast::<Accessor>());

@@ -12,11 +12,13 @@ fn keys(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<Vec<Dynamic>> {
     if to_object(path).is_some_and(|keys| keys.is_array()) {
         return Ok(elements_of(path));
     }
+
     let text = to_string(ctx, path)?;
     let is_name = || to_object(value).is_some_and(|object| object.property(&text).is_some());
     if !text.contains(['.', '[']) || is_name() {
         return Ok(vec![path.clone()]);
     }
+
     let keys = text.split(['.', '[', ']']).filter(|key| !key.is_empty());
     Ok(keys.map(|key| key.trim_matches(['"', '\'']).into()).collect())
 }
@@ -40,6 +42,7 @@ pub(crate) fn has(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<bool> {
         }
         value = properties::get(ctx, &object, &key)?;
     }
+
     Ok(true)
 }
 
@@ -61,6 +64,7 @@ pub(crate) fn set(ctx: &Call, target: &JsObject, path: &Dynamic, value: Dynamic)
             }
         };
     }
+
     Ok(())
 }
 
@@ -69,6 +73,7 @@ pub(crate) fn omit(ctx: &Call, copy: &JsObject, path: &Dynamic) -> Result<()> {
     let mut object = copy.clone();
     let mut keys = keys(ctx, &copy.clone().into(), path)?;
     let Some(last) = keys.pop() else { return Ok(()) };
+
     for key in keys {
         let inner = deep::clone(&properties::get(ctx, &object, &key)?);
         let Some(inner) = JsObject::of(&inner) else {
@@ -77,5 +82,6 @@ pub(crate) fn omit(ctx: &Call, copy: &JsObject, path: &Dynamic) -> Result<()> {
         properties::set(ctx, &object, &key, inner.clone().into())?;
         object = inner;
     }
+
     properties::delete(ctx, &object, &to_string(ctx, &last)?)
 }

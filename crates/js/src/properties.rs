@@ -83,6 +83,7 @@ pub(crate) fn check_not_frozen(ctx: &Call, object: &JsObject) -> Result<()> {
 fn module() -> Shared<Module> {
     let (object, any) = (TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>());
     let mut module = Module::new();
+
     for (name, count, action) in IMPLICIT {
         let types = [vec![object], vec![any; count]].concat();
         let registration = FuncRegistration::new(name).in_global_namespace();
@@ -93,6 +94,7 @@ fn module() -> Shared<Module> {
             }
         });
     }
+
     for (name, operator) in OPERATORS {
         for types in [[object, any], [any, object], [object, object]] {
             let registration = FuncRegistration::new(name).in_global_namespace();
@@ -110,6 +112,7 @@ fn module() -> Shared<Module> {
             move |_, args| Ok((same_value_zero(&args[0], &args[1]) == (name == "==")).into()),
         );
     }
+
     // Rhai's arrays and maps have no identity: their contents are compared
     let (array, map) = (TypeId::of::<Array>(), TypeId::of::<Map>());
     for types in [[object, array], [array, object], [object, map], [map, object]] {
@@ -169,6 +172,7 @@ fn assign(ctx: &Call, object: &JsObject, key: &Dynamic, value: &Dynamic) -> Resu
             return Ok(());
         }
     }
+
     set(ctx, object, key, value.clone())
 }
 
@@ -190,6 +194,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
         });
         return check_size(ctx, object);
     }
+
     let name = to_string(ctx, key)?;
     if is_array && matches!(name.as_str(), "len" | "length") {
         let Some(length) = to_index(&value).filter(|length| *length <= MAX_ARRAY_LENGTH) else {
@@ -198,6 +203,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
         object.with_elements(|elements| elements.resize(length, Dynamic::UNIT));
         return check_size(ctx, object);
     }
+
     if name == "prototype"
         && let Some(Function::Class(class)) = object.function().as_deref()
         && let Some(prototype) = JsObject::of(&value)
@@ -205,6 +211,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
         class.set_prototype(prototype);
         return Ok(());
     }
+
     set_property(ctx, object, name, value)?;
     check_size(ctx, object)
 }
@@ -276,6 +283,7 @@ fn contains(ctx: &Call, object: &JsObject, value: &Dynamic) -> Result {
     if let Some(result) = invoke(ctx, object, "contains", std::slice::from_ref(value))? {
         return Ok(result);
     }
+
     let value = to_js(value.clone());
     if !object.is_array() {
         return has_property(ctx, object, &to_string(ctx, &value)?).map(Into::into);

@@ -76,6 +76,7 @@ impl Method {
         if (self.class, self.name) == ("Object", "toString") {
             return Ok(class_text(&this).into());
         }
+
         // the methods of arrays also read strings and objects with a `length`
         if self.class == "Array" && !JsObject::of(&this).is_some_and(|this| this.is_array()) {
             if crate::array_methods::is_mutating(self.name) {

@@ -95,6 +95,7 @@ impl RegExp {
         if start > text.len() {
             return None;
         }
+
         let found = self.regex.find_from(text, start).next()?;
         let named_groups = found.named_groups().map(|(name, range)| (name.to_owned(), range));
         Some(Match {

@@ -28,6 +28,7 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     if !matches!(name, "test" | "exec") {
         return Ok(None);
     }
+
     let text = to_string(ctx, arg(args, 0))?;
     let found = execute(ctx, object, &text)?;
     Ok(Some(match name {
@@ -41,10 +42,12 @@ fn execute(ctx: &Call, object: &JsObject, text: &str) -> Result<Option<Match>> {
     let Some(regex) = RegExp::of(&object.clone().into()) else {
         return Ok(None);
     };
+
     let is_sticky = regex.has_flag('y');
     if !regex.has_flag('g') && !is_sticky {
         return regex.find(ctx, text, 0);
     }
+
     let last = object
         .own_property("lastIndex")
         .as_ref()
@@ -56,8 +59,10 @@ fn execute(ctx: &Call, object: &JsObject, text: &str) -> Result<Option<Match>> {
     } else {
         byte_offset(text, last)
     };
+
     let found = regex.find(ctx, text, start)?;
     let found = found.filter(|found| !is_sticky || found.whole.start == start);
+
     let end = found.as_ref().map_or(0, |found| char_count(&text[..found.whole.end]));
     object.insert_hidden("lastIndex", from_len(end));
     Ok(found)
@@ -108,6 +113,7 @@ fn find_all(ctx: &Call, text: &str, regex: &Arc<RegExp>, max: usize) -> Result<V
         }
         matches.push(found);
     }
+
     Ok(matches)
 }
 
@@ -118,6 +124,7 @@ pub(crate) fn match_pattern(ctx: &Call, text: &str, pattern: &Dynamic) -> Result
         let found = regex.find(ctx, text, 0)?;
         return Ok(found.map_or_else(null, |found| match_array(text, &found)));
     }
+
     reset_last_index(pattern);
     let matches = find_all(ctx, text, &regex, usize::MAX)?;
     let texts: Vec<Dynamic> = matches.into_iter().map(|found| text[found.whole].into()).collect();
@@ -156,6 +163,7 @@ pub(crate) fn split(ctx: &Call, text: &str, separator: &Dynamic, limit: &Dynamic
             separator => text.split(separator.as_str()).map(Into::into).collect(),
         }
     };
+
     if !limit.is_unit() {
         parts.truncate(usize::try_from(to_integer(ctx, limit)?).unwrap_or(usize::MAX));
     }
@@ -167,6 +175,7 @@ fn split_by_regex(ctx: &Call, text: &str, regex: &Arc<RegExp>) -> Result<Vec<Dyn
         let is_separator = regex.find(ctx, text, 0)?.is_some();
         return Ok(if is_separator { Vec::new() } else { vec![text.into()] });
     }
+
     let (mut parts, mut end) = (Vec::new(), 0);
     for found in find_all(ctx, text, regex, usize::MAX)? {
         // an empty match at the end of the text or of the last match separates nothing
@@ -177,6 +186,7 @@ fn split_by_regex(ctx: &Call, text: &str, regex: &Arc<RegExp>) -> Result<Vec<Dyn
         parts.extend(found.groups.iter().map(|group| group_text(text, group.as_ref())));
         end = found.whole.end;
     }
+
     parts.push(text[end..].into());
     Ok(parts)
 }
@@ -218,6 +228,7 @@ pub(crate) fn replace(ctx: &Call, text: &str, pattern: &Dynamic, replacement: &D
         }
         end = found.whole.end;
     }
+
     replaced.push_str(&text[end..]);
     Ok(replaced.into())
 }

@@ -438,6 +438,7 @@ fn expressions_have_the_results_of_javascript() {
             wrong.push(format!("{expression}\n  is       {found}\n  expected [{expected}]"));
         }
     }
+
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -658,6 +659,7 @@ fn lists_and_objects_obey_the_limits_of_the_run() {
         limits,
         ..NativeContextBuilder::default()
     });
+
     for script in [
         "let l = js::list(); loop { l.push(1); }",
         "let l = js::list(); l[1000] = 1;",

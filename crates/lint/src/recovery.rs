@@ -49,6 +49,7 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
             }
             Err(error) => error,
         };
+
         let offset = names.source.offset(error.position());
         let is_before_omitted = omitted.last().is_some_and(|last| offset < last.end);
 
@@ -74,6 +75,7 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
         }
         omitted.push(statement);
     }
+
     RecoveredScript {
         ast: None,
         is_complete: false,

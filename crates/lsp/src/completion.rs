@@ -45,6 +45,7 @@ impl Workspace {
         let Some((context, start)) = cursor::context(&index.text[..offset]) else {
             return Vec::new();
         };
+
         let mut items = match &context {
             CursorContext::ModuleItem { module } => self.module_items(document, module),
             CursorContext::Member { receiver } => members(index, receiver, start),
@@ -52,8 +53,10 @@ impl Workspace {
             CursorContext::StringArgument { .. } => Vec::new(),
             CursorContext::Name => names(index, start),
         };
+
         let mut seen = BTreeSet::new();
         items.retain(|item| seen.insert(item.label.clone()));
+
         let range = index.lsp_range(&(start..offset));
         let has_parenthesis = index.text[offset..].starts_with('(');
         let to_json = |CompletionItem {
@@ -94,6 +97,7 @@ impl Workspace {
             let constants = document.index.declarations.iter().filter(is_constant);
             return constants.map(|one| declared(one, "")).collect();
         }
+
         let functions = REFERENCE
             .namespace(module)
             .map(|doc| native(doc, CompletionItemKind::Function));
@@ -142,6 +146,7 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Co
         Receiver::Variable { name, keys } if keys.is_empty() => index.visible_at(start).find(|one| one.name == *name),
         _ => None,
     };
+
     let mut keys: BTreeSet<&str> = BTreeSet::new();
     if of.as_deref().is_none_or(|of| of == "map") {
         let own = variable.map(|one| declared_keys(index, one)).unwrap_or_default();

@@ -82,6 +82,7 @@ impl Workspace {
             DeclarationKind::Variable => "let ",
             DeclarationKind::Parameter | DeclarationKind::Function { .. } => "",
         };
+
         match declared_type(&document.index, declaration) {
             Some(of) => format!("`{keyword}{name}: {of}`"),
             None => format!("`{keyword}{name}`"),

@@ -150,6 +150,7 @@ impl Workspace {
         if !begins || !new_name.chars().all(is_part) || KEYWORDS.contains(&new_name) {
             return Err(format!("'{new_name}' is not a valid name"));
         }
+
         let mut edits = Vec::new();
         for (uri, index, ranges) in self.script_references(document, offset) {
             if let Some(line) = conflict(&index, &ranges, new_name) {
@@ -161,6 +162,7 @@ impl Workspace {
             };
             edits.push((uri, ranges.iter().map(edit).collect()));
         }
+
         Ok(workspace_edit(edits))
     }
 }
@@ -188,6 +190,7 @@ fn conflict(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Opt
     }
     text.push_str(&index.text[end..]);
     let renamed = ScriptIndex::new(text);
+
     let mut targets: Vec<&Target> = Vec::new();
     for start in &starts {
         let target = &renamed.name_at(*start)?.target;

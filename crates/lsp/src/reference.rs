@@ -88,6 +88,7 @@ pub(crate) fn function_doc(function: &Declaration, module: &str) -> NativeDoc {
         };
         doc.signature = format!("{prefix}{}({})", function.name, parameters.join(", "));
     }
+
     doc
 }
 

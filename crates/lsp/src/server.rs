@@ -56,6 +56,7 @@ pub fn serve(
     std::thread::spawn(move || check_documents(&*checker, &jobs, &published));
     // reading the reference takes longer than the first request may
     std::thread::spawn(|| LazyLock::force(&REFERENCE));
+
     let mut server = Server {
         workspace: Workspace::new(host),
         output,
@@ -63,6 +64,7 @@ pub fn serve(
         phase: Phase::Started,
         has_snippets: false,
     };
+
     let mut queue = VecDeque::new();
     while let Some(message) = next(&messages, &mut queue, &server.output) {
         match message {
@@ -84,6 +86,7 @@ pub fn serve(
             Message::Response(_) => {}
         }
     }
+
     server.phase == Phase::ShutDown
 }
 
@@ -92,6 +95,7 @@ fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &Ou
     if queue.is_empty() {
         queue.push_back(messages.recv().ok()?);
     }
+
     for message in messages.try_iter() {
         if let Message::Notification(one) = &message
             && one.method == "$/cancelRequest"
@@ -107,6 +111,7 @@ fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &Ou
             queue.push_back(message);
         }
     }
+
     // all may have been cancelled
     match queue.pop_front() {
         Some(message) => Some(message),
@@ -146,6 +151,7 @@ fn check_documents(host: &dyn ScriptHost, jobs: &Receiver<CheckJob>, output: &Ou
             .chain(jobs.try_iter())
             .map(|job| (job.uri.clone(), job))
             .collect();
+
         for CheckJob { uri, document } in newest.into_values() {
             let check = || match &document {
                 Some(document) => diagnostics(host, &document.path, &document.index),
@@ -321,6 +327,7 @@ impl Server {
 
     fn initialize(&mut self, params: &Value) -> RequestResult {
         let capabilities: Value = parameter(params, "/capabilities")?;
+
         let folders = params["workspaceFolders"].as_array().into_iter().flatten();
         self.workspace.folders = folders
             .filter_map(|folder| folder["uri"].as_str())
@@ -330,6 +337,7 @@ impl Server {
         if self.workspace.folders.is_empty() {
             self.workspace.folders.extend(params["rootUri"].as_str().map(path_of));
         }
+
         self.has_snippets = capabilities["textDocument"]["completion"]["completionItem"]["snippetSupport"] == true;
         self.phase = Phase::Initialized;
         Ok(json!({

@@ -24,19 +24,23 @@ pub(crate) fn next_message(input: &mut impl BufRead) -> Option<Result<Message, S
             .read_until(b'\n', &mut line)
             .ok()?;
         let line = String::from_utf8_lossy(&line).to_ascii_lowercase();
+
         // after a message with a wrong length, its rest precedes the next header
         if let Some(header) = line.rfind(LENGTH_HEADER) {
             length = line[header + LENGTH_HEADER.len()..].trim().parse().ok();
         }
+
         match line.trim() {
             "" if count == 0 => return None,
             "" => break,
             _ => {}
         }
     }
+
     let Some(length) = length.filter(|length| *length <= MAX_MESSAGE_BYTES) else {
         return Some(Err("the header has no valid Content-Length".to_owned()));
     };
+
     let mut body = vec![0; length];
     input.read_exact(&mut body).ok()?;
     Some(serde_json::from_slice(&body).map_err(|error| error.to_string()))
@@ -63,6 +67,7 @@ mod tests {
             "Content-Length: -1\r\n\r\n".to_owned(),
             valid(5),
         ];
+
         let mut input = std::io::Cursor::new(input.concat());
         let messages = std::iter::from_fn(|| next_message(&mut input));
         let ids: Vec<String> = messages
@@ -71,6 +76,7 @@ mod tests {
                 _ => None,
             })
             .collect();
+
         assert_eq!(ids, ["1", "2", "3", "4", "5"]);
     }
 }

@@ -33,6 +33,7 @@ fn operand_start(index: &ScriptIndex, last: usize) -> usize {
                 continue;
             }
         }
+
         match at.checked_sub(2) {
             Some(before) if [".", "?.", "::"].contains(&index.token(at - 1)) => at = before,
             _ => return at,
@@ -43,6 +44,7 @@ fn operand_start(index: &ScriptIndex, last: usize) -> usize {
 fn value_type(index: &ScriptIndex, declaration: &Declaration, steps: usize) -> Option<String> {
     let value = declaration.value.clone();
     let last = value.end.checked_sub(1).filter(|last| *last >= value.start)?;
+
     // an operator may change the type
     (operand_start(index, last) == value.start).then(|| operand_type(index, last, steps))?
 }
@@ -82,6 +84,7 @@ fn operand_type(index: &ScriptIndex, last: usize, steps: usize) -> Option<String
 fn call_type(index: &ScriptIndex, open: usize, steps: usize) -> Option<String> {
     let callee = open.checked_sub(1)?;
     let name = index.name_at(index.code[callee].start)?;
+
     let signature = match &name.target {
         Target::Function(function) => function_doc(index.functions_named(function).next()?, "").signature,
         Target::ModuleItem { module, name } => {
@@ -113,6 +116,7 @@ pub(crate) fn declared_keys<'a>(index: &'a ScriptIndex, declaration: &Declaratio
     let (Some(close), "#{") = (close, index.token(start)) else {
         return Vec::new();
     };
+
     let mut depth = 0_usize;
     let mut keys = Vec::new();
     for at in start + 1..close {
@@ -123,6 +127,7 @@ pub(crate) fn declared_keys<'a>(index: &'a ScriptIndex, declaration: &Declaratio
             _ => {}
         }
     }
+
     keys
 }
 

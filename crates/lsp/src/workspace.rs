@@ -91,6 +91,7 @@ impl Workspace {
             let index = self.module_index(&name, text);
             return Some(Module { name, index });
         }
+
         let file = canonical(Path::new(&name));
         let name = file.to_string_lossy().into_owned();
         let open = self.documents().find(|document| document.path == file);
@@ -107,6 +108,7 @@ impl Workspace {
         if let Some(known) = modules.get(name).filter(|known| known.text == text) {
             return Arc::clone(known);
         }
+
         let index = Arc::new(ScriptIndex::new(text));
         modules.insert(name.to_owned(), Arc::clone(&index));
         index
@@ -122,6 +124,7 @@ impl Workspace {
         let Some(name) = module.name.strip_prefix(stdlib::SOURCE_PREFIX) else {
             return uri_of(Path::new(&module.name));
         };
+
         let cache = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
         let cache = cache.or_else(|| Some(std::env::home_dir()?.join(".cache")))?;
         let file = cache.join("agencysh/stdlib").join(name);
@@ -192,6 +195,7 @@ fn collect_scripts(folder: &Path, files: &mut Vec<PathBuf>) {
         if is_skipped || files.len() >= MAX_SCRIPTS {
             continue;
         }
+
         let path = entry.path();
         // links to folders may form a cycle
         if entry.file_type().is_ok_and(|of| of.is_dir()) {

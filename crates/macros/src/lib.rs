@@ -74,6 +74,7 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
             item => items.push(item),
         }
     }
+
     quote! {
         #(#attrs)*
         #[doc(hidden)]
@@ -104,6 +105,7 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
     {
         return None;
     }
+
     let name = &function.sig.ident;
     let (mut parameters, mut arguments) = (Vec::<FnArg>::new(), Vec::new());
     let mut is_method = false;
@@ -142,12 +144,14 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
     if is_method {
         flags.extend([quote!(global), quote!(pure)]);
     }
+
     let declared_output = &function.sig.output;
     let returned = match declared_output {
         ReturnType::Type(_, returned) => last_segment(returned),
         ReturnType::Default => None,
     };
     let returned_type = returned.map(|returned| returned.ident.to_string()).unwrap_or_default();
+
     let mut output = quote!(#declared_output);
     let mut body = quote!(super::#name(#(#arguments),*));
     let mut context = None;
@@ -155,6 +159,7 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
         flags.push(quote!(return_raw));
         context = Some(quote!(call_context: ::rhai::NativeCallContext,));
     }
+
     // errors of the engine only get a position; they are those of `Result` in `js`
     if returned_type == "NativeResult" || returned_type == "Result" && namespace != "js" {
         let value = returned.map(|returned| &returned.arguments);
@@ -164,6 +169,7 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
     } else if context.is_some() {
         body = quote!(#body.map_err(|error| ::agencysh_runtime::error::at_call(error, &call_context)));
     }
+
     let mut export: ItemFn = parse_quote!(pub fn #exported_name(#context #(#parameters),*) #output { #body });
     export.attrs.clone_from(&function.attrs);
     export.attrs.push(parse_quote!(#[rhai_fn(#(#flags),*)]));

@@ -291,9 +291,11 @@ mod group_tests {
         });
         let good = json!({"id": 1, "leader": "", "attributes": attributes});
         assert!(target(good.clone()).is_ok());
+
         let mut surplus = good.clone();
         surplus["shardSheaves"] = json!([]);
         assert!(target(surplus).unwrap_err().to_string().contains("shardSheaves"));
+
         let mut missing = good;
         missing["attributes"]["mutable"]
             .as_object_mut()

@@ -148,6 +148,7 @@ impl Job {
             job.shift_remove("abort");
         }
         job.extend(added.as_object().cloned().unwrap_or_default());
+
         let path = paths::job(self.state, &self.id);
         let abort = format!("{path}/abort");
         let moved = Transaction::new()

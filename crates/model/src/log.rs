@@ -385,9 +385,11 @@ mod tests {
         let read = target(good.clone()).unwrap();
         assert_eq!(read.participants["PRMR-a"], ParticipantFlags::default());
         assert!(read.participants["PRMR-b"].forced && read.participants["PRMR-b"].allowed_in_quorum);
+
         let mut surplus = good.clone();
         surplus["config"]["replicationFactor"] = json!(3);
         assert!(target(surplus).unwrap_err().to_string().contains("replicationFactor"));
+
         let mut missing = good;
         missing["config"].as_object_mut().unwrap().remove("waitForSync");
         assert!(target(missing).unwrap_err().to_string().contains("waitForSync"));

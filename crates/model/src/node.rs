@@ -38,6 +38,7 @@ impl<'a> Node<'a> {
             tree.root().get("arango")
         };
         let value = start.and_then(|start| segments(&path).try_fold(start, Value::get));
+
         Self {
             tree,
             value,
@@ -80,6 +81,7 @@ impl<'a> Node<'a> {
             // Otherwise a write to this node would go to its parent, or to a sibling's descendant.
             return self.step(format!("%{}", key.replace('/', "%2F")).into(), None);
         }
+
         let value = self.value.and_then(|value| value.get(&key));
         self.step(key, value)
     }

@@ -90,6 +90,7 @@ impl Tree {
             ids.dedup();
             servers.extend(ids.into_iter().map(|id| self.server(id)));
         }
+
         servers
     }
 
@@ -263,12 +264,14 @@ pub fn is_creator_running(tree: &Tree, entry: &Value) -> bool {
     let Some(id) = child_str(entry, "coordinator") else {
         return false;
     };
+
     let creator = tree.server(id);
     let reboot_id = entry.get("coordinatorRebootId").and_then(|id| from_value(id).ok());
     let has_restarted = creator
         .reboot_id()
         .zip(reboot_id)
         .is_some_and(|(now, then): (u64, u64)| now != then);
+
     creator.plan_entry(Role::Coordinator).exists() && !creator.is_failed() && !has_restarted
 }
 

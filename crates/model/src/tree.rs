@@ -150,6 +150,7 @@ impl Tree {
         } else {
             Arc::default()
         };
+
         Ok(Self {
             root: store.root().clone(),
             missing: Arc::clone(&self.missing),
@@ -208,6 +209,7 @@ impl Tree {
         if pending.unrecorded().exists() {
             pending.value();
         }
+
         let jobs = self.index.running_jobs.get_or_init(|| {
             let jobs = pending.unrecorded().children();
             jobs.filter_map(|(id, job)| Some((job.at("shard").string()?.into(), id.into())))
@@ -269,6 +271,7 @@ impl Tree {
         if !self.uses_replication2(database) {
             return Vec::new();
         }
+
         let planned = paths::plan_collection(database, collection);
         let Some(group) = self.number(&format!("{planned}/groupId")) else {
             // versions without groups: the log has the number of the shard
@@ -386,6 +389,7 @@ mod tests {
                 .insert(inner.into(), json!({"v": 1}).into());
         };
         assert!(changed_database_entries(&before, &now, "/a").is_empty());
+
         set(&mut now, "x", "2");
         set(&mut now, "z", "9");
         set(&mut before, "y", "4");
@@ -410,6 +414,7 @@ mod tests {
         logs.insert("7".into(), json!({}).into());
         logs.insert("x".into(), json!({}).into());
         logs.remove("9999");
+
         let changed = changed_database_entries(&before, &now, "/logs");
         let changed: Vec<_> = changed.iter().map(|(_, id)| &**id).collect();
         assert_eq!(changed, ["7", "9999", "x"]);

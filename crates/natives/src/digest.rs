@@ -45,6 +45,7 @@ impl HashAlgorithm {
                 pbkdf2: pbkdf2::<D>,
             }
         }
+
         match name.to_ascii_lowercase().as_str() {
             "md5" => Ok(algorithm::<Md5>()),
             "sha1" => Ok(algorithm::<Sha1>()),
@@ -79,6 +80,7 @@ fn hmac<D: Digest + EagerHash>(key: &[u8], message: &[u8], check: Check<'_>) -> 
     } else {
         new_hmac::<D>(key)
     };
+
     for chunk in message.chunks(CHUNK_BYTES) {
         check()?;
         mac.update(chunk);
@@ -102,9 +104,11 @@ fn pbkdf2<D: EagerHash>(password: &[u8], salt: &[u8], rounds: u32, length: usize
             round = keyed.clone().chain_update(&round).finalize().into_bytes();
             block.iter_mut().zip(&round).for_each(|(sum, byte)| *sum ^= byte);
         }
+
         check()?;
         derived.extend_from_slice(&block);
     }
+
     derived.truncate(length);
     Ok(derived)
 }

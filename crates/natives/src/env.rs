@@ -94,6 +94,7 @@ pub(super) mod natives {
             !name.is_empty() && !name.contains(['=', '\0']),
             "{name:?} cannot name an environment variable"
         );
+
         let text = match &value {
             value if value.is_unit() => None,
             value if value.is_string() || value.is_int() || value.is_float() || value.is_bool() => {
@@ -105,6 +106,7 @@ pub(super) mod natives {
             text.as_ref().is_none_or(|text| !text.contains('\0')),
             "an environment variable cannot hold a NUL character"
         );
+
         run.extension::<Environment>().set(name, text);
         Ok(())
     }

@@ -46,6 +46,7 @@ pub(super) mod natives {
         if let Some(text) = error.read_lock::<ImmutableString>() {
             return plain("script.error", text.as_str()).to_map();
         }
+
         let Some(map) = error.read_lock::<Map>().map(|map| map.clone()) else {
             return plain("script.error", error.to_string())
                 .with_context("value", error.clone())
@@ -54,6 +55,7 @@ pub(super) mod natives {
         if is_error_map(&map) {
             return map;
         }
+
         let message = map.get("message").and_then(|text| text.clone().into_string().ok());
         if map.contains_key("error") && map.contains_key("message") {
             let message = EngineError::from_caught(&error).map(|error| error.message).or(message);
@@ -61,6 +63,7 @@ pub(super) mod natives {
                 .with_context("engine", map)
                 .to_map();
         }
+
         let kind = map.get("kind").and_then(|kind| kind.clone().into_string().ok());
         let kind = kind.unwrap_or_else(|| "script.error".to_owned());
         let name = map.get("name").filter(|name| name.is_string()).cloned();
@@ -84,6 +87,7 @@ pub(super) mod natives {
         let Some(map) = error.read_lock::<Map>() else {
             return Ok(false);
         };
+
         let name = map.get("name").and_then(|name| name.clone().into_string().ok());
         let own = map.get("error_num").and_then(|number| number.as_int().ok());
         let is_arango_error = name.as_deref() == Some("ArangoError") && own.is_some();
@@ -154,6 +158,7 @@ pub(super) mod natives {
             let sources = run.extension::<Sources>();
             Some(sources.original_location(sources.location(&error.source?, position)?))
         });
+
         let text = format_error(&normalize(error));
         Ok(location.map_or_else(|| text.clone(), |location| format!("{text} ({location})")))
     }

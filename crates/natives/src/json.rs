@@ -96,6 +96,7 @@ fn replace_part(value: Dynamic, segments: &[ImmutableString], part: Dynamic) -> 
     let Some((segment, rest)) = segments.split_first() else {
         return Ok(part);
     };
+
     let value = open_tree(value);
     if value.is_array() {
         let mut items = value.cast::<Array>();
@@ -105,6 +106,7 @@ fn replace_part(value: Dynamic, segments: &[ImmutableString], part: Dynamic) -> 
             let message = format!("'{segment}' is not an index of an array with {length} elements");
             NativeError::bad_parameter(message)
         })?;
+
         let old = items.get_mut(index).map(Dynamic::take).unwrap_or_default();
         let new = replace_part(old, rest, part)?;
         match items.get_mut(index) {
@@ -113,6 +115,7 @@ fn replace_part(value: Dynamic, segments: &[ImmutableString], part: Dynamic) -> 
         }
         return Ok(items.into());
     }
+
     let mut map = value.try_cast::<Map>().unwrap_or_default();
     let old = map.remove(segment.as_str()).unwrap_or_default();
     map.insert(segment.as_str().into(), replace_part(old, rest, part)?);

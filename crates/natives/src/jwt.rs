@@ -52,6 +52,7 @@ impl Key {
                 .map(Self::Pem)
                 .map_err(|problem| error("bad_key", problem.to_string()));
         }
+
         if is_der_public_key(key) {
             let message = "the key is a public key in DER; convert it with `openssl pkey -pubin -inform DER`";
             return Err(error("bad_key", message));
@@ -153,6 +154,7 @@ fn split(token: &str) -> Result<DecodedToken<'_>> {
     let [header, claims, signature] = segments[..] else {
         return Err(malformed());
     };
+
     let content = &token[..header.len() + 1 + claims.len()];
     Ok(DecodedToken {
         header: segment(header)?,

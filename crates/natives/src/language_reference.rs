@@ -193,6 +193,7 @@ mod tests {
             assert!(doc.signature.contains(&format!("{name}(")), "{doc:?}");
             assert!(!doc.summary.is_empty() && !doc.summary.contains("```"), "{doc:?}");
         }
+
         // signatures must not contain Rust types
         let unusual = docs.iter().find(|doc| doc.signature.contains("Result"));
         assert!(unusual.is_none(), "{unusual:?}");

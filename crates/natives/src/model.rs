@@ -122,6 +122,7 @@ fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
                 group.shards().iter().any(|member| !member.lock().holders().is_empty()),
             )
         });
+
         rows.push(from_json(json!({
             "name": shard.name, "database": collection.database, "collection": collection.name(),
             "collection_id": collection.id, "prototype": prototype, "log": shard.log().map(|log| log.id),
@@ -131,6 +132,7 @@ fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
             "building": collection.is_building(), "resigned": shard.is_resigned(),
         })));
     }
+
     Ok(rows)
 }
 

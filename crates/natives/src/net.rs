@@ -25,6 +25,7 @@ fn host_and_port(address: &Dynamic) -> Result<String> {
             integer_in_range::<u16>(port, 1, 65_535, "the port")?
         ));
     }
+
     let address = string(address, "address")?;
     let bad = || {
         let message = format!("invalid address '{address}': expected host:port");
@@ -66,6 +67,7 @@ fn resolve(run: &Run, address: &Dynamic) -> Result<SocketAddr> {
     if let Ok(address) = name.parse() {
         return Ok(address);
     }
+
     run.deadline.check()?;
     // a DNS lookup sends the name to servers
     let (host, port) = name.rsplit_once(':').unwrap_or((&name, ""));
@@ -108,10 +110,12 @@ pub(super) mod natives {
     fn port_free(run: &Run, address: Dynamic) -> Result<bool> {
         run.require(Permission::Ports)?;
         run.require_real_time("the ports of the system")?;
+
         let text = address.clone().into_immutable_string().unwrap_or_default();
         let Some(path) = text.strip_prefix("http+").unwrap_or(&text).strip_prefix("unix://") else {
             return Ok(can_bind(resolve(run, &address)?));
         };
+
         let path = run.permitted_path(path.as_ref(), FinalSymlink::Keep)?;
         // fails if the file exists, which may belong to a running server
         Ok(UnixListener::bind(&path).is_ok() && path.remove_file().is_ok())
@@ -162,6 +166,7 @@ pub(super) mod natives {
                 return Ok(port);
             }
         }
+
         let message = format!("no free port between {min} and {max} in {MAX_PORT_ATTEMPTS} tries");
         Err(NativeError::internal("net.no_free_port", message))
     }
@@ -182,9 +187,11 @@ pub(super) mod natives {
         run.require(Permission::Network)?;
         run.require_real_time("the ports of the system")?;
         run.deadline.check()?;
+
         let name = host_and_port(&address)?;
         let (host, port) = name.rsplit_once(':').unwrap_or((&name, ""));
         run.check_connect(host, port.parse().unwrap_or_default())?;
+
         let timeout = run.deadline.clamp(timeout.unwrap_or(CONNECT_TIMEOUT));
         if timeout.is_zero() {
             return Ok(false);

@@ -213,6 +213,7 @@ pub(super) mod natives {
         if seen.iter().any(|known| known == nonce) {
             return Ok(false);
         }
+
         if seen.len() == MAX_NONCES {
             seen.pop_front();
         }

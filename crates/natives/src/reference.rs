@@ -197,6 +197,7 @@ pub fn register_metadata(engine: &mut Engine) {
         for (_, manifest) in parts {
             module.combine_manifest(manifest);
         }
+
         if let Some((name, _)) = parts.first() {
             if *name == "errors" {
                 errors::define_constants(&mut module);
@@ -230,6 +231,7 @@ pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
     if !owners.is_empty() || arangosh_names::find_unmapped_name(text).is_some() {
         return owners;
     }
+
     // a method written as a call
     let called = query.replacen('.', "::", 1);
     if let Some(method) = docs.iter().find(|doc| doc.is_method && doc.full_name() == called) {
@@ -245,6 +247,7 @@ pub fn stdlib_reference() -> Vec<NativeDoc> {
     let mut engine = Engine::new_raw();
     // a raw engine has a lower expression depth than the host's
     engine.set_max_expr_depths(0, 0);
+
     let mut docs = Vec::new();
     for name in stdlib::module_names() {
         let Some(ast) = stdlib::module_source(&name).and_then(|text| engine.compile(text).ok()) else {

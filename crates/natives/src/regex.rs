@@ -23,6 +23,7 @@ fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
     if let Some(regex) = compiled.get(pattern) {
         return Ok(Arc::clone(regex));
     }
+
     let regex = with_ascii_classes(pattern)
         .map_err(|error| error.kind().to_string())
         .and_then(|pattern| Regex::new(&pattern).map_err(|error| error.to_string()));
@@ -30,9 +31,11 @@ fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
         let message = format!("invalid regular expression '{pattern}': {error}");
         NativeError::without_number("regex.syntax", ErrorName::SyntaxError, message)
     })?;
+
     if compiled.len() >= MAX_CACHED {
         compiled.clear();
     }
+
     let regex = Arc::new(regex);
     compiled.insert(pattern.to_owned(), Arc::clone(&regex));
     Ok(regex)
@@ -42,6 +45,7 @@ fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
 fn with_ascii_classes(pattern: &str) -> Result<String, ast::Error> {
     let tree = ast::parse::Parser::new().parse(pattern)?;
     let Ok(classes) = ast::visit(&tree, AsciiClasses::default());
+
     let mut ascii = pattern.to_owned();
     for (span, class) in classes.into_iter().rev() {
         ascii.replace_range(span.start.offset..span.end.offset, class);
@@ -115,6 +119,7 @@ fn to_map(regex: &Regex, captures: &Captures<'_>, index: usize) -> Map {
 fn to_template(replacement: &str, regex: &Regex) -> String {
     let groups = regex.capture_names().count();
     let has_names = regex.capture_names().flatten().next().is_some();
+
     let mut template = String::new();
     let mut rest = replacement;
     while let Some((before, after)) = rest.split_once('$') {
@@ -147,6 +152,7 @@ fn to_template(replacement: &str, regex: &Regex) -> String {
             after
         };
     }
+
     template + rest
 }
 
@@ -158,6 +164,7 @@ fn for_each_match(
     mut take: impl FnMut(&Captures<'_>, Map, &str) -> Result<()>,
 ) -> Result<usize> {
     let regex = cached_regex(run, pattern)?;
+
     let (mut end, mut counted, mut characters) = (0, 0, 0);
     for captures in regex.captures_iter(text) {
         run.deadline.check_run()?;
@@ -172,6 +179,7 @@ fn for_each_match(
         )?;
         end = found.end();
     }
+
     Ok(end)
 }
 
@@ -262,6 +270,7 @@ pub(super) mod natives {
         let template = template.map(|text| to_template(&text, &regex));
         let function = replacement.read_lock::<FnPtr>().map(|function| function.clone());
         let max_bytes = ctx.engine().max_string_size();
+
         let mut replaced = String::new();
         let end = for_each_match(run, text, pattern, |captures, found, before| {
             replaced.push_str(before);
@@ -283,6 +292,7 @@ pub(super) mod natives {
             }
             Ok(())
         })?;
+
         replaced.push_str(&text[end..]);
         Ok(replaced)
     }

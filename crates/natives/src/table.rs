@@ -15,10 +15,12 @@ pub fn table(rows: &Array, columns: Option<Vec<String>>) -> Result<String> {
         let map = open_tree(row.flatten_clone()).try_cast::<Map>();
         maps.push(map.ok_or_else(|| NativeError::wrong_type("each row must be a map"))?);
     }
+
     let columns = columns.unwrap_or_else(|| {
         maps.first()
             .map_or_else(Vec::new, |row| row.keys().map(ToString::to_string).collect())
     });
+
     let mut table = Table::new();
     table
         .load_preset(presets::NOTHING)
@@ -32,6 +34,7 @@ pub fn table(rows: &Array, columns: Option<Vec<String>>) -> Result<String> {
                 .map(|key| row.get(key.as_str()).map_or_else(String::new, cell)),
         );
     }
+
     for (index, key) in columns.iter().enumerate() {
         let values = maps.iter().filter_map(|row| row.get(key.as_str()));
         let mut values = values.filter(|value| !value.is_unit()).peekable();
@@ -43,6 +46,7 @@ pub fn table(rows: &Array, columns: Option<Vec<String>>) -> Result<String> {
             }
         }
     }
+
     Ok(table.trim_fmt())
 }
 

@@ -51,6 +51,7 @@ pub fn next_line(run: &Run) -> Result<Option<String>> {
             Err(errno) => return Err(unreadable(errno)),
         }
     }
+
     if bytes.last() == Some(&b'\r') {
         bytes.pop();
     }
@@ -68,6 +69,7 @@ impl EchoOff {
         if !input.is_terminal() {
             return None;
         }
+
         let before = tcgetattr(&input).ok()?;
         let mut silent = before.clone();
         silent.local_flags.remove(LocalFlags::ECHO);
@@ -199,6 +201,7 @@ pub(super) mod natives {
                 _ => bail!("unknown colour '{name}'"),
             },
         };
+
         let enabled = lock(&run.extension::<OutputStyle>().color).unwrap_or(run.color);
         Ok(if enabled {
             format!("\x1b[{code}m")
@@ -292,6 +295,7 @@ pub(super) mod natives {
         if !is_ready(&input, Duration::ZERO)? {
             return Ok(String::new());
         }
+
         let mut bytes = [0; MAX_POLLED_BYTES];
         let count = nix::unistd::read(&input, &mut bytes).map_err(unreadable)?;
         Ok(String::from_utf8_lossy(&bytes[..count]).into_owned())
@@ -344,6 +348,7 @@ pub(super) mod natives {
         let before = run.replace_output(Arc::new(move |part: &str| lock(&collect).push_str(part)));
         let outcome = f.call_within_context::<Dynamic>(ctx, ());
         run.replace_output(before);
+
         drop(outcome?);
         let text = lock(&text).clone();
         Ok(text)

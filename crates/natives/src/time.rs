@@ -38,6 +38,7 @@ fn date_time(run: &Run, timestamp: Option<Dynamic>) -> Result<OffsetDateTime> {
     let Some(timestamp) = timestamp else {
         return Ok(run.deadline.environment().system_now().into());
     };
+
     let seconds = number(&timestamp, "timestamp")?;
     let outside = || {
         NativeError::bad_parameter(format!(
@@ -47,6 +48,7 @@ fn date_time(run: &Run, timestamp: Option<Dynamic>) -> Result<OffsetDateTime> {
     if !seconds.is_finite() {
         return Err(outside());
     }
+
     // whole microseconds: the precision of a float for current timestamps
     let micros = (seconds * 1e6).round() as i128;
     OffsetDateTime::from_unix_timestamp_nanos(micros.saturating_mul(1000)).map_err(|_| outside())
@@ -147,6 +149,7 @@ pub(super) mod natives {
                 format!("invalid ISO 8601 timestamp '{text}': {error}"),
             )
         })?;
+
         #[allow(
             clippy::cast_precision_loss,
             reason = "microseconds of current timestamps fit a float"
@@ -170,6 +173,7 @@ pub(super) mod natives {
         let format = format_description!(
             "[weekday repr:short] [month repr:short] [day] [year] [hour]:[minute]:[second] GMT[offset_hour sign:mandatory][offset_minute]"
         );
+
         let offset = UtcOffset::local_offset_at(moment).unwrap_or(UtcOffset::UTC);
         let local = moment.checked_to_offset(offset).unwrap_or(moment);
         map_format_error(local.format(&format))

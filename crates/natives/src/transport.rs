@@ -95,6 +95,7 @@ impl TransportError {
             HttpError::TooManyValues { .. } => (2000, "too_large", unexpected(&format!(": {error}"))),
             other => (2000, "protocol", unexpected(&format!(": {other}"))),
         };
+
         Ok(Self {
             code,
             error_num,

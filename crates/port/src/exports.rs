@@ -158,6 +158,7 @@ impl<'a> Rewriter<'a> {
             if is_in_cycle && !members.iter().all(|(_, value)| value.is_inert()) {
                 return None;
             }
+
             let declared_functions = members
                 .iter()
                 .filter(|(_, value)| self.scopes.function_in(value).is_some());
@@ -219,6 +220,7 @@ impl<'a> Rewriter<'a> {
             .into_iter()
             .filter_map(|name| self.scopes.globals.get(name))
             .flatten();
+
         for reference in uses.filter(|reference| !self.seen.contains(&reference.at)) {
             let read = self.scopes.member_of(reference.expr?)?;
             let read = if self.is_exports(read) {
@@ -238,6 +240,7 @@ impl<'a> Rewriter<'a> {
             }
             self.edits.push((read.span, local));
         }
+
         Some(())
     }
 
@@ -265,6 +268,7 @@ impl<'a> Rewriter<'a> {
         {
             name.push('_');
         }
+
         name
     }
 
@@ -302,6 +306,7 @@ fn members(literal: &Expr) -> Option<Vec<(&str, &Expr)>> {
     let ExprKind::Object(properties) = &literal.kind else {
         return None;
     };
+
     let members = properties.iter().map(|property| match property {
         Property::Value {
             key: Key::Name(name),

@@ -62,6 +62,7 @@ fn registered_tasks(scopes: &Scopes<'_>) -> HashSet<Span> {
             }
         }
     }
+
     tasks
 }
 

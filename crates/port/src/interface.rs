@@ -170,6 +170,7 @@ impl Interface {
                 }
             }
         }
+
         Self {
             members,
             is_library,

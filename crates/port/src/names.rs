@@ -134,6 +134,7 @@ pub(crate) fn singular(list: &Expr) -> Option<String> {
         },
         _ => return None,
     };
+
     let stem = match name.as_str() {
         name if name.ends_with("ies") => format!("{}y", &name[..name.len() - 3]),
         name if name.ends_with("sses") => name[..name.len() - 2].to_owned(),

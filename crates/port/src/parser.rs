@@ -25,10 +25,12 @@ pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
     if parser.set_language(&tree_sitter_javascript::LANGUAGE.into()).is_err() {
         return Err(SyntaxError { offset: 0 });
     }
+
     let tree = parser.parse(source, None).ok_or(SyntaxError { offset: 0 })?;
     let root = tree.root_node();
     let mut comments = Vec::new();
     check(root, source, &mut comments)?;
+
     let reader = Reader { source };
     Ok(Program {
         body: reader.statements(root),
@@ -51,10 +53,12 @@ fn check(root: Node<'_>, source: &str, comments: &mut Vec<Comment>) -> Result<()
             let text = source[node.byte_range()].to_owned();
             comments.push(Comment { span: span(node), text });
         }
+
         if cursor.goto_first_child() {
             depth += 1;
             continue;
         }
+
         while !cursor.goto_next_sibling() {
             if !cursor.goto_parent() {
                 return Ok(());
@@ -209,6 +213,7 @@ impl Reader<'_> {
             span: block_of(clause).map(span).unwrap_or_default(),
         });
         let finalizer = node.child_by_field_name("finalizer").and_then(block_of);
+
         StmtKind::Try {
             body: body.map(|body| self.statements(body)).unwrap_or_default(),
             handler,
@@ -344,6 +349,7 @@ impl Reader<'_> {
         if let Some(single) = node.child_by_field_name("parameter") {
             params.push(self.pattern(single));
         }
+
         for param in node.child_by_field_name("parameters").map(named).unwrap_or_default() {
             if param.kind() == "rest_pattern" {
                 rest = named(param).first().map(|inner| Box::new(self.pattern(*inner)));
@@ -351,6 +357,7 @@ impl Reader<'_> {
                 params.push(self.pattern(param));
             }
         }
+
         let body = match node.child_by_field_name("body") {
             Some(body) if body.kind() == "statement_block" => Body::Block(self.statements(body), span(body)),
             body => Body::Expr(Box::new(self.optional(body))),
@@ -364,6 +371,7 @@ impl Reader<'_> {
         let name = node
             .child_by_field_name("name")
             .filter(|name| name.kind() == "identifier");
+
         Function {
             name: name.map(|name| self.name(name)),
             params,
@@ -415,6 +423,7 @@ impl Reader<'_> {
                         initializer(value)
                     }
                 });
+
                 Some(Member {
                     key,
                     kind: MemberKind::Field,
@@ -454,6 +463,7 @@ fn initializer(value: Expr) -> Expr {
         unsupported: None,
         span,
     };
+
     Expr {
         kind: ExprKind::Function(Box::new(function)),
         span,
@@ -479,6 +489,7 @@ fn method_kind(node: Node<'_>) -> (MemberKind, bool) {
         .take_while(|child| !child.is_named())
         .map(|child| child.kind())
         .collect();
+
     let kind = if words.contains(&"get") {
         MemberKind::Getter
     } else if words.contains(&"set") {

@@ -172,6 +172,7 @@ impl Scopes<'_> {
         if let Some((object, name)) = expr.member() {
             return self.member_path(&self.path_within(object, aliases)?, name);
         }
+
         match &expr.kind {
             ExprKind::Name(name) => match self.binding_of(expr) {
                 Some(id) => self.alias_within(id, aliases.checked_sub(1)?),

@@ -114,6 +114,7 @@ impl Graph {
             self.needs.push(needs);
             sources.push(source);
         }
+
         sources
     }
 
@@ -174,6 +175,7 @@ impl Unit {
             .interface(&scopes, &exports)
             .map(Arc::new);
         let methods = scopes.methods;
+
         Ok(Self {
             source,
             exports,

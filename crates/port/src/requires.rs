@@ -181,6 +181,7 @@ impl<'a> Request<'a> {
         else {
             return vec![self.call];
         };
+
         let references = scopes
             .binding_at(name.span.start)
             .map(|id| &scopes.bindings[id].references);

@@ -46,6 +46,7 @@ impl Source {
             text.push_str(&replacement);
             copied = span.end;
         }
+
         text.push_str(self.between(copied, self.text.len()));
         Self::parse(&text)
     }

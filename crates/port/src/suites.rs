@@ -56,6 +56,7 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
     // the statements of the suite now run where it is declared, and not where it is called
     let is_movable = suite_at <= run_at
         && (body.iter().take(run_at).skip(suite_at + 1).all(Stmt::is_inert) || moved.iter().all(Stmt::is_inert));
+
     let declared = top_level_names(&moved);
     let mut functions = BTreeMap::new();
     for member in members {
@@ -170,6 +171,7 @@ fn run_tests(stmt: &Stmt) -> Stmt {
             "run_tests".clone_into(name);
         }
     }
+
     stmt
 }
 
@@ -184,17 +186,20 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
     else {
         return None;
     };
+
     let mut function = match value.kind {
         ExprKind::Function(function) => *function,
         // `setUp` or `setUp: helper.setUp`
         ExprKind::Name(_) | ExprKind::Member { .. } => call_of(value, &key, span),
         _ => return None,
     };
+
     let hook = HOOKS
         .iter()
         .find(|(name, _)| *name == key)
         .map(|(_, hook)| (*hook).to_owned());
     let max_params = usize::from(matches!(key.as_str(), "setUp" | "tearDown"));
+
     if function.params.len() > max_params
         || function.unsupported.is_some()
         || function.name.as_ref().is_some_and(|own| own.text != key)
@@ -204,6 +209,7 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
     {
         return None;
     }
+
     let name = hook.clone().unwrap_or_else(|| function_name(&key));
     let title = (hook.is_none() && camel_case(&name) != key).then_some(key);
     // a variable may have the same offset
@@ -233,6 +239,7 @@ fn call_of(callee: Expr, key: &str, span: Span) -> Function {
     };
     let name = "name".to_owned();
     let takes_name = matches!(key, "setUp" | "tearDown");
+
     let args = takes_name.then(|| Expr {
         kind: ExprKind::Name(name.clone()),
         span: at,
@@ -246,6 +253,7 @@ fn call_of(callee: Expr, key: &str, span: Span) -> Function {
         kind: StmtKind::Expr(Expr { kind: call, span }),
         span,
     };
+
     Function {
         name: None,
         params: takes_name
@@ -280,6 +288,7 @@ fn function_name(test: &str) -> String {
             false => {}
         }
     }
+
     match name.trim_end_matches('_') {
         "test" => "test_suite".to_owned(),
         name => name.to_owned(),

@@ -134,6 +134,7 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
             .iter()
             .map(|found| (found.line, found.construct.as_str()))
             .collect();
+
         assert_eq!(findings, [(2, construct)], "{source}");
         assert!(
             translation.text.contains(&format!("// PORT: {construct}: ")),

@@ -179,6 +179,7 @@ pub(crate) fn expr(node: &mut Expr, visitor: &mut impl Visitor) {
         ExprKind::Sequence(items) => items.iter_mut().for_each(|item| expr(item, visitor)),
         _ => {}
     }
+
     visitor.expr(node);
 }
 

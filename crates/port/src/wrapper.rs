@@ -58,6 +58,7 @@ fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
     let Body::Block(body, _) = &function.body else {
         return None;
     };
+
     let is_plain = function.params.is_empty() && function.rest.is_none() && function.unsupported.is_none();
     let inner = Identifiers::of(body);
     let calls_itself = function

@@ -20,9 +20,11 @@ pub fn number(value: &Dynamic, subject: &str) -> Result<FLOAT> {
 pub fn as_integer(value: &Dynamic) -> Option<INT> {
     /// 2^63, the first float that is too large.
     const INTEGER_LIMIT: FLOAT = 9_223_372_036_854_775_808.0;
+
     if let Ok(number) = value.as_int() {
         return Some(number);
     }
+
     let number = value.as_float().ok()?;
     let is_whole = number.fract() == 0.0 && (-INTEGER_LIMIT..INTEGER_LIMIT).contains(&number);
     #[allow(clippy::cast_possible_truncation, reason = "whole and within the bounds")]

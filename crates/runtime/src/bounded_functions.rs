@@ -82,6 +82,7 @@ pub(super) fn register(module: &mut Module) {
     module.set_native_fn("blob", |ctx: Call, length: INT, value: INT| blob(&ctx, length, value));
     changing("pad").set_into_module(module, pad_array);
     changing("pad").set_into_module(module, pad_blob);
+
     register_text_functions::<Text>(module);
     register_text_functions::<char>(module);
     module.set_native_fn("to_chars", |ctx: Call, text: &str| {
@@ -92,11 +93,13 @@ pub(super) fn register(module: &mut Module) {
         let empty = text.is_empty().then_some("");
         collect(&ctx, "split", empty.into_iter().chain(text.split_whitespace()))
     });
+
     for (name, descending) in [("sort", false), ("sort_desc", true)] {
         changing(name).set_into_module(module, move |ctx: Call, array: &mut Array| {
             call(&ctx, name, |run| sort(run, array, descending))
         });
     }
+
     for (name, descending) in [("order", false), ("order_desc", true)] {
         module.set_native_fn(name, move |ctx: Call, array: &mut Array| {
             call(&ctx, name, |run| {
@@ -118,6 +121,7 @@ fn register_text_functions<T: Variant + Clone + Display>(module: &mut Module) {
     changing("replace").set_into_module(module, |ctx: Call, text: &mut Text, old: T, new: char| {
         replace(&ctx, text, &old.to_string(), &new.to_string())
     });
+
     for (name, backwards) in [("split", false), ("split_rev", true)] {
         module.set_native_fn(name, move |ctx: Call, text: &mut Text, by: T| {
             split(&ctx, text, &by.to_string(), INT::MAX, backwards)
@@ -190,6 +194,7 @@ pub(super) fn replace(ctx: &Call, text: &mut Text, old: &str, new: &str) -> Engi
     if text.is_empty() {
         return Ok(());
     }
+
     call(ctx, "replace", |run| {
         let (mut replaced, mut end) = (String::new(), 0);
         for (number, (start, found)) in text.match_indices(old).enumerate() {
@@ -201,6 +206,7 @@ pub(super) fn replace(ctx: &Call, text: &mut Text, old: &str, new: &str) -> Engi
             replaced.push_str(new);
             end = start + found.len();
         }
+
         replaced.push_str(&text[end..]);
         *text = replaced.into();
         Ok(())
@@ -246,6 +252,7 @@ fn sort(run: &Run, array: &mut Array, descending: bool) -> Result<()> {
     if !has_one_type && !array.iter().all(|item| item.is_int() || item.is_float()) {
         return not_sortable("elements of different types");
     }
+
     let compare: fn(&Dynamic, &Dynamic) -> Ordering = match first.type_id() {
         id if !has_one_type || id == TypeId::of::<FLOAT>() => |a, b| {
             as_float(a)
@@ -302,6 +309,7 @@ mod tests {
                 calls.extend((part != parts[0]).then(|| format!("pad({count}, {part})")));
             }
         }
+
         let on_texts = texts
             .iter()
             .flat_map(|text| calls.iter().map(move |call| (*text, &**call)));
@@ -323,6 +331,7 @@ mod tests {
             "pad(-1, 0)",
         ];
         let on_arrays = arrays.iter().flat_map(|array| calls.map(|call| (*array, call)));
+
         let on_blobs = [("blob(3, 0x142)", "pad(5, 7)"), ("blob(-1)", "pad(-1, 7)")];
 
         let (mut ours, bare) = (rhai::Engine::new(), rhai::Engine::new());

@@ -21,6 +21,7 @@ impl From<ClientError> for NativeError {
             }
             _ => {}
         }
+
         let mut native = Self::arango(error.kind(), error_num(&error), with_causes(&error));
         let causes: Array = causes(&error).map(Dynamic::from).collect();
         if !causes.is_empty() {
@@ -29,6 +30,7 @@ impl From<ClientError> for NativeError {
         if let Some(status) = error.status() {
             native = native.with_code(status.into());
         }
+
         match &error {
             ClientError::OperationFailed { path }
             | ClientError::Forbidden { path }

@@ -196,6 +196,7 @@ impl NativeContextBuilder {
         if let Some(seed) = simulated.or(self.seed) {
             random.seed(seed);
         }
+
         Arc::new(NativeContext {
             deadline: self.deadline,
             color: self.color,

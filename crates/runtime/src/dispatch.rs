@@ -23,6 +23,7 @@ fn optional_type(id: TypeId) -> Option<(TypeId, ToOption)> {
         let convert = |value: Option<Dynamic>| Dynamic::from(value.map(Dynamic::cast::<T>));
         (TypeId::of::<Option<T>>(), TypeId::of::<T>(), convert)
     }
+
     let types = [
         of::<Array>(),
         of::<Dynamic>(),
@@ -66,6 +67,7 @@ pub fn build_module(namespace: &'static str, manifests: impl Iterator<Item = &'s
             });
         }
     }
+
     module.build_index();
     module
 }
@@ -116,6 +118,7 @@ impl Fallback {
         if self.optional.is_empty() && types.is_empty() {
             return;
         }
+
         let registration = registration(self.native);
         let call = move |call: Option<Call>, arguments: &mut [&mut Dynamic]| {
             // Rhai gives a pure function copies, also of the first argument
@@ -153,6 +156,7 @@ impl Fallback {
                 *value = number.into();
             }
         }
+
         let mut optional = values.split_off(self.required).into_iter();
         values.extend(self.optional.iter().map(|convert| convert(optional.next())));
         let mut arguments: Vec<&mut Dynamic> = values.iter_mut().collect();

@@ -23,6 +23,7 @@ impl EngineError {
         if value.is::<DataHandle>() {
             return Self::from_caught(&to_plain(value).try_cast::<rhai::Map>()?.into());
         }
+
         let map = value.read_lock::<rhai::Map>()?;
         if let Some(inner) = map.get("context").and_then(|context| {
             context
@@ -88,11 +89,14 @@ mod tests {
         let error = caught("", "\n().a.b");
         assert_eq!((error.line, error.column), (2, 4));
         assert!(error.message.starts_with("Unknown property 'a'"), "{error:?}");
+
         let error = caught("fn f() {\n  [1][7]\n}", "f()");
         assert_eq!(error.line, 2, "{error:?}");
         assert!(!error.message.contains("line"), "{error:?}");
+
         let error = caught("let f = || {\n  ().a };", "f.call()");
         assert_eq!(error.line, 2, "{error:?}");
+
         assert_eq!(EngineError::from_caught(&"text".into()), None);
     }
 }

@@ -238,6 +238,7 @@ fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAlt
         let ErrorFields { kind, message, .. } = &mut *error.0;
         adapt(kind, message);
     }
+
     if let Some(stop) = &error.0.stop
         && let Ok(run) = NativeContext::of(call)
         && let trace = run.extension::<TimeoutTrace>()
@@ -246,6 +247,7 @@ fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAlt
         trace.record(&run, call, func);
         return TimeoutTrace::error(call.call_position());
     }
+
     error.with_context("func", func).into_engine_error(call.call_position())
 }
 

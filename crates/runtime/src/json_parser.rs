@@ -87,10 +87,12 @@ impl ValueVisitor<'_> {
         if self.depth >= *max_depth {
             return Err(E::custom(format_args!("nested deeper than {max_depth} levels")));
         }
+
         containers.set(containers.get().wrapping_add(1));
         if containers.get().is_multiple_of(CONTAINERS_BETWEEN_CHECKS) {
             deadline.check_run().map_err(E::custom)?;
         }
+
         Ok(Self {
             depth: self.depth + 1,
             ..self

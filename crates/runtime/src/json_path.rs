@@ -12,6 +12,7 @@ pub fn path_segments(path: &Dynamic) -> Result<Vec<ImmutableString>> {
             .map(Into::into)
             .collect());
     }
+
     let Some(items) = path.read_lock::<Array>() else {
         return Err(wrong_type("path", "a string or an array", path));
     };

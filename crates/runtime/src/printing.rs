@@ -239,6 +239,7 @@ fn escape_except(text: &str, kept: &[char]) -> String {
             _ => escaped.push_str(&format!("\\u{:04x}", u32::from(letter))),
         }
     }
+
     escaped
 }
 

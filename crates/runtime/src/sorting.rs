@@ -48,6 +48,7 @@ fn dedup(ctx: Call, array: &mut Array, equal: FnPtr) -> EngineResult<()> {
         }
         kept.push(item.clone());
     }
+
     *array = kept;
     Ok(())
 }
@@ -106,6 +107,7 @@ fn compare_keys(a: &Dynamic, b: &Dynamic) -> std::result::Result<Ordering, Strin
     if let (Ok(a), Ok(b)) = (a.as_immutable_string_ref(), b.as_immutable_string_ref()) {
         return Ok(a.as_str().cmp(b.as_str()));
     }
+
     if let (Ok(a), Ok(b)) = (a.as_array_ref(), b.as_array_ref()) {
         for (a, b) in a.iter().zip(b.iter()) {
             match compare_keys(a, b)? {
@@ -115,9 +117,11 @@ fn compare_keys(a: &Dynamic, b: &Dynamic) -> std::result::Result<Ordering, Strin
         }
         return Ok(a.len().cmp(&b.len()));
     }
+
     if let (Ok(a), Ok(b)) = (a.as_bool(), b.as_bool()) {
         return Ok(a.cmp(&b));
     }
+
     let numbers = as_float(a).zip(as_float(b));
     numbers
         .and_then(|(a, b)| a.partial_cmp(&b))
@@ -129,6 +133,7 @@ pub fn merge_sort<T>(mut left: Vec<T>, is_after: &mut dyn FnMut(&T, &T) -> Engin
     if left.len() < 2 {
         return Ok(left);
     }
+
     let right = left.split_off(left.len() / 2);
     let mut left = merge_sort(left, is_after)?.into_iter().peekable();
     let mut right = merge_sort(right, is_after)?.into_iter().peekable();
@@ -136,6 +141,7 @@ pub fn merge_sort<T>(mut left: Vec<T>, is_after: &mut dyn FnMut(&T, &T) -> Engin
     while let (Some(a), Some(b)) = (left.peek(), right.peek()) {
         merged.extend(if is_after(a, b)? { right.next() } else { left.next() });
     }
+
     merged.extend(left);
     merged.extend(right);
     Ok(merged)
@@ -180,6 +186,7 @@ mod tests {
         ] {
             assert_eq!(run(script).as_deref(), Ok(expected), "{script}");
         }
+
         for (script, expected) in [
             ("let l = [2, 1]; l.sort(|a, b| a > b)", "not a boolean"),
             ("let l = [2, 1]; l.sort(|a, b| throw \"broken\")", "broken"),

@@ -112,6 +112,7 @@ mod functions {
             }
             call(&ctx, "join", |run| check_string(run, joined.len()))?;
         }
+
         Ok(joined.into())
     }
 
@@ -308,5 +309,6 @@ fn flattened(ctx: &Call, array: &Array, levels: INT) -> EngineResult<Array> {
         }
         call(ctx, "flat", |run| check_array(run, flat.len()))?;
     }
+
     Ok(flat)
 }

@@ -313,6 +313,7 @@ fn add_common_functions(module: &mut Module, tree: TypeId, copy: &'static str) {
                 for other in others.iter_mut().filter(|_| matches!(name, "+" | "zip")) {
                     **other = open_tree(other.take());
                 }
+
                 let mut level = top_level(&value);
                 let mut arguments = vec![&mut level];
                 arguments.extend(others.iter_mut().map(|other| &mut **other));

@@ -73,6 +73,7 @@ pub fn unfinished_call(line: &str) -> Option<(CursorContext<'_>, &str, usize)> {
     if tokens[bracket].text(line) != "(" || tokens.last().is_some_and(|last| !last.is_closed) {
         return None;
     }
+
     let (context, function) = callee(line, &tokens[..bracket])?;
     Some((context, function, commas))
 }
@@ -89,6 +90,7 @@ fn open_bracket(line: &str, tokens: &[Token]) -> Option<(usize, usize)> {
             _ => {}
         }
     }
+
     None
 }
 
@@ -103,6 +105,7 @@ fn string_context<'a>(line: &'a str, mut before: &[Token]) -> Option<CursorConte
     if before.last().is_some_and(|last| last.text(line) == "import") {
         return Some(CursorContext::Import);
     }
+
     loop {
         let (bracket, _) = open_bracket(line, before)?;
         let kind = before[bracket].text(line);
@@ -113,6 +116,7 @@ fn string_context<'a>(line: &'a str, mut before: &[Token]) -> Option<CursorConte
             _ => return None,
         }
     }
+
     let (context, function) = callee(line, before)?;
     let (module, receiver) = match context {
         CursorContext::ModuleItem { module } => (Some(module), None),
@@ -207,6 +211,7 @@ mod tests {
             let (found, start) = context(line).unwrap_or_else(|| panic!("{line}"));
             assert_eq!((found, &line[start..]), (expected, typed), "{line}");
         }
+
         assert_eq!(context("// wor"), None);
         assert_eq!(context("let x = \"abc"), None);
     }
@@ -233,6 +238,7 @@ mod tests {
             };
             assert_eq!((found, &line[start..]), (expected, typed), "{line}");
         }
+
         assert_eq!(context("a.f(#{ x: \"y"), None);
     }
 

@@ -38,6 +38,7 @@ pub fn format(text: &str) -> Result<String, FormatError> {
         after_prefix: None,
         in_parameters: false,
     };
+
     let mut index = 0;
     while let Some(token) = tokens.get(index) {
         if !token.is_closed {
@@ -54,6 +55,7 @@ pub fn format(text: &str) -> Result<String, FormatError> {
             index += formatter.interpolation(&tokens[index..])?;
         }
     }
+
     if let Some(open) = formatter.brackets.last() {
         return Err(unmatched(text, open.token));
     }
@@ -171,6 +173,7 @@ impl Formatter<'_> {
             "-" | "+" if is_prefix => Some(Space::None),
             _ => None,
         };
+
         let begins_statement = is_after_block && token.kind == TokenKind::Word && !["else", "catch"].contains(&text);
         if let Some(statement) = self.statements.last_mut() {
             match text {
@@ -179,6 +182,7 @@ impl Formatter<'_> {
                 _ => *statement = statement.or(Some(token)),
             }
         }
+
         self.previous_code = Some(token);
         if token.kind == TokenKind::Open {
             self.brackets.push(Bracket {
@@ -206,6 +210,7 @@ impl Formatter<'_> {
                 return Ok(index + 1);
             }
         }
+
         let start = self.previous.map_or(0, |previous| previous.start);
         Err(FormatError::UnclosedString {
             line: line_of(self.text, start),
@@ -259,10 +264,12 @@ impl Formatter<'_> {
         let Some(previous) = self.previous_code else {
             return false;
         };
+
         let (first_text, previous_text) = (first.text(self.text), previous.text(self.text));
         if matches!(first.kind, TokenKind::Close) || first_text == "{" {
             return false;
         }
+
         match previous_text {
             ";" | "," => false,
             _ if previous.kind == TokenKind::Open => false,
@@ -304,6 +311,7 @@ impl Formatter<'_> {
         if previous.kind == TokenKind::Comment {
             return Space::Unchanged;
         }
+
         let (left, right) = (previous.text(self.text), token.text(self.text));
         match (left, right) {
             // `- 1.abs()` and `-1.abs()` differ
@@ -332,6 +340,7 @@ impl Formatter<'_> {
         if blank.is_empty() || previous.kind == TokenKind::String {
             return false;
         }
+
         let joined = format!("{}{}", previous.text(self.text), token.text(self.text));
         tokenize(&joined).first().map(|first| first.end) != Some(previous.end - previous.start)
     }

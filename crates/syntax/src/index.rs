@@ -130,6 +130,7 @@ impl ScriptIndex {
                 _ => index.code.push(token),
             }
         }
+
         index.lines = std::iter::once(0)
             .chain(text.match_indices('\n').map(|(at, _)| at + 1))
             .collect();
@@ -314,6 +315,7 @@ impl ScriptIndex {
                 _ => {}
             }
         }
+
         None
     }
 

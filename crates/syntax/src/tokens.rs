@@ -87,21 +87,25 @@ pub fn tokenize(text: &str) -> Vec<Token> {
             }
             _ => next_token(rest),
         };
+
         let token = Token {
             kind,
             start,
             end: start + length,
             is_closed,
         };
+
         match (kind, interpolations.last_mut()) {
             (TokenKind::String, _) if token.opens_interpolation(text) => interpolations.push(0),
             (TokenKind::Open, Some(open)) if rest[..length].ends_with('{') => *open += 1,
             (TokenKind::Close, Some(open)) if rest.starts_with('}') => *open -= 1,
             _ => {}
         }
+
         tokens.push(token);
         start = token.end;
     }
+
     tokens
 }
 
@@ -109,6 +113,7 @@ pub fn tokenize(text: &str) -> Vec<Token> {
 fn next_token(rest: &str) -> (TokenKind, usize, bool) {
     let while_true = |is_part: fn(char) -> bool| rest.find(|c| !is_part(c)).unwrap_or(rest.len());
     let first = rest.chars().next().unwrap_or_default();
+
     let (kind, length) = match first {
         _ if rest.starts_with("//") => (TokenKind::Comment, line_length(rest)),
         _ if rest.starts_with("/*") => (TokenKind::Comment, block_comment(rest)),
@@ -167,6 +172,7 @@ fn block_comment(rest: &str) -> usize {
             return at;
         }
     }
+
     rest.len()
 }
 
@@ -238,6 +244,7 @@ fn number(rest: &[u8]) -> usize {
     {
         end = digits(end + 1, u8::is_ascii_digit);
     }
+
     match &rest[end..] {
         [b'e' | b'E', b'0'..=b'9', ..] => digits(end + 1, u8::is_ascii_digit),
         [b'e' | b'E', b'+' | b'-', ..] => digits(end + 2, u8::is_ascii_digit),
@@ -334,6 +341,7 @@ mod tests {
             }
             assert_eq!(end, text.len(), "{text}");
         }
+
         assert!(!tokenize("\"ab")[0].is_closed);
     }
 

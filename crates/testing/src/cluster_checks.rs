@@ -42,10 +42,12 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
     let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
         return Some(StateSnapshot::default());
     };
+
     let mut snapshot = StateSnapshot::of_agency(&agency).ok()?;
     let Some(cluster) = host.cluster() else {
         return Some(snapshot);
     };
+
     let cluster = cluster.with_deadline(cluster.deadline().independent_after(PROBE_TIMEOUT));
     for instance in cluster.servers().unwrap_or_default() {
         if instance.state == State::Suspended {
@@ -65,6 +67,7 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
         }
         snapshot.faults.failure_points.insert(instance.name, points);
     }
+
     Some(snapshot)
 }
 

@@ -65,6 +65,7 @@ impl LogPosition {
             Ok(Some(gap)) => Some(gap.reason),
             Ok(None) => (!has_begin).then(|| "the agency has compacted its log".to_owned()),
         };
+
         let events = recorder.events().into_iter().map(|event| {
             let after = event
                 .time

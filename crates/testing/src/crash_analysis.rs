@@ -47,6 +47,7 @@ pub(crate) fn hang_section(incident: Incident) -> Section {
             text += &format!("{detail}\n");
         }
     }
+
     Section {
         title: incident.message,
         text,

@@ -55,6 +55,7 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
             }
         }
     }
+
     let mut seen = std::collections::HashSet::new();
     files.retain(|file| seen.insert(file.canonicalize().unwrap_or_else(|_| file.clone())));
     Ok(files)
@@ -65,6 +66,7 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
         path: folder.to_owned(),
         source,
     };
+
     for entry in std::fs::read_dir(folder).map_err(unreadable)? {
         let entry = entry.map_err(unreadable)?;
         let name = entry.file_name().to_string_lossy().into_owned();
@@ -73,6 +75,7 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
         } else {
             entry.path()
         };
+
         // links to folders are not followed, because they may form a cycle
         if entry.file_type().map_err(unreadable)?.is_dir() {
             if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
@@ -82,6 +85,7 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
             files.push(path);
         }
     }
+
     Ok(())
 }
 
@@ -148,6 +152,7 @@ fn is_rhai_suite(text: String) -> bool {
     if !frameworks.iter().any(|path| text.contains(path)) {
         return false;
     }
+
     let index = ScriptIndex::new(text);
 
     let has_tests = index.functions().any(|function| function.name.starts_with(TEST_PREFIX));
@@ -181,8 +186,10 @@ mod tests {
             std::fs::create_dir_all(at(name).parent().unwrap()).unwrap();
             std::fs::write(at(name), "").unwrap();
         }
+
         let found = find_files(&[at("b/other.rhai"), folder.path().to_owned(), at("b/z_test.rhai")]).unwrap();
         assert_eq!(found, [at("b/other.rhai"), at("b/a_test.rhai"), at("b/z_test.rhai")]);
+
         let missing = find_files(&[at("c")]).unwrap_err();
         assert_eq!(
             (missing.path, missing.source.kind()),

@@ -36,6 +36,7 @@ pub(crate) fn dump(host: &TestHost, folder: &Path, file: &Path, test: &str, limi
         Ok(folder) => folder,
         Err(error) => return Some(format!("cannot dump the agency: {}", error.message())),
     };
+
     let cluster = host.cluster();
     let number = cluster
         .as_ref()
@@ -51,6 +52,7 @@ pub(crate) fn dump(host: &TestHost, folder: &Path, file: &Path, test: &str, limi
         test: Some(test.to_owned()),
         ..DumpOptions::new(destination)
     };
+
     let check = || {
         if host.is_cancelled() {
             Err(Stop::Interrupted)
@@ -58,6 +60,7 @@ pub(crate) fn dump(host: &TestHost, folder: &Path, file: &Path, test: &str, limi
             Ok(())
         }
     };
+
     let agents = cluster.and_then(|cluster| cluster.dump_targets().ok());
     let agents = agents.unwrap_or_else(|| discover_agents(&client, PROBE_TIMEOUT));
     let dump = dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {}).map_err(NativeError::from);

@@ -118,6 +118,7 @@ impl<'a> FileRun<'a> {
                 self.result.failures.push(failure);
             }
         }
+
         self.result.duration = begin.elapsed();
         self.result
     }
@@ -159,6 +160,7 @@ impl<'a> FileRun<'a> {
                 return Vec::new();
             }
         };
+
         if adds_tests {
             let added = host.suites.iter().flat_map(|suite| &suite.tests).map(|(name, _)| name);
             tests.extend(added.filter(|test| self.file.selects(test)).cloned());
@@ -178,6 +180,7 @@ impl<'a> FileRun<'a> {
             host.suite = host.suite_of(first);
             let end = remaining.iter().position(|test| host.suite_of(test) != host.suite);
             let tests = &remaining[..end.unwrap_or(remaining.len())];
+
             let mut suite = SuiteRun {
                 file: &mut *self,
                 host: &mut host,
@@ -190,6 +193,7 @@ impl<'a> FileRun<'a> {
         let left_behind = self.left_behind(&host);
         self.result.failures.extend(left_behind);
         self.result.output += &host.host.take_output();
+
         if !self.result.failures.is_empty() {
             self.keep_cluster(&host.host);
         }
@@ -243,6 +247,7 @@ impl<'a> FileRun<'a> {
         if !self.runner.settings.keep || self.is_kept || self.runner.interruption().is_some() {
             return;
         }
+
         self.is_kept = true;
         if self.runner.hosts.shares_servers() {
             self.runner.give_up_cluster(CLUSTER_KEPT.to_owned());
@@ -263,6 +268,7 @@ impl<'a> FileRun<'a> {
             seed: self.seed,
             needs_network: settings.keep,
         };
+
         let host = self.runner.hosts.create(&self.file.path, Some(request));
         let host = TestHost(host.map_err(failed(Phase::Cluster))?);
         self.result.seed = host.cluster().and_then(|cluster| cluster.seed());
@@ -273,6 +279,7 @@ impl<'a> FileRun<'a> {
         {
             return Err(skipped(reason));
         }
+
         let before = cluster_checks::take_snapshot(&host);
         let keeps_clusters = self.runner.hosts.reuses_clusters();
         let tree_before = keeps_clusters.then(|| cluster_checks::agency_tree(&host)).flatten();
@@ -374,13 +381,16 @@ impl<'a> FileRun<'a> {
         } else {
             StateSnapshot::default()
         };
+
         for child in kill_children(host.host.context()) {
             remaining.add("processes", format!("the child {child}"));
         }
+
         let mut remaining = remaining.without_checks(&skipped_checks);
         if is_failure {
             return remaining.failures(&host.first_seen);
         }
+
         // child processes are not stopped with the cluster
         let children = remaining.take_check("processes");
         self.result.notes.extend(remaining.note());
@@ -457,6 +467,7 @@ impl sequence::Suite for SuiteRun<'_, '_> {
         if self.file.is_kept {
             return;
         }
+
         self.file.result.notes.extend(self.host.omitted_hook("tear_down_all"));
         let (failure, duration) = self.host.call_hook(Phase::TearDownAll, None);
         self.file.result.tear_down_all += duration;

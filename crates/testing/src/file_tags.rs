@@ -28,6 +28,7 @@ impl FileTags {
         if named {
             return None;
         }
+
         if let Some(tag) = self.skipped.iter().find(|tag| has(tag)) {
             return Some(format!("-{tag} is skipped"));
         }
@@ -64,17 +65,21 @@ mod tests {
                 only: words(only),
             }
         };
+
         let usual = FileTags::default();
         assert!(runs(&usual, "a-nightly/b-cluster_test.rhai", false));
         assert!(!runs(&usual, "a-cluster-nightly_test.rhai", false));
         assert!(!runs(&usual, "a-nightly.js", false));
         assert!(runs(&usual, "nightly_test.rhai", false), "what comes first is the name");
+
         let skipping = tags(&["grey"], &[]);
         assert!(!runs(&skipping, "a-grey_test.rhai", false) && runs(&skipping, "a_test.rhai", false));
         assert!(runs(&skipping, "a-greyish_test.rhai", false));
+
         let only = tags(&["grey"], &["nightly"]);
         assert!(runs(&only, "a-nightly_test.rhai", false) && !runs(&only, "a_test.rhai", false));
         assert!(!runs(&only, "a-nightly-grey_test.rhai", false));
+
         for tags in [usual, skipping, only] {
             assert!(runs(&tags, "a-nightly-grey_test.rhai", true));
             assert!(!runs(&tags, "a-noncluster_test.rhai", true));

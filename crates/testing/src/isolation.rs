@@ -155,6 +155,7 @@ impl StateSnapshot {
         if self.is_empty() {
             return None;
         }
+
         let named: Vec<&str> = self.objects().take(MAX_LISTED_OBJECTS).map(String::as_str).collect();
         let more = self.objects.len() - named.len();
         let more = if more > 0 {
@@ -212,6 +213,7 @@ mod tests {
         let after = snapshot(&[("agency", "a"), ("agency", "b"), ("servers", "c")]);
         let new = after.added_since(&before);
         assert_eq!(new, snapshot(&[("agency", "b"), ("servers", "c")]));
+
         let skipped = ["servers".to_owned()];
         let left = new.without_checks(&[&skipped, &[]]);
         let first_seen = [("b".to_owned(), "test_x".to_owned())].into_iter().collect();

@@ -45,6 +45,7 @@ impl ClusterRequirements {
             let message = format!("cluster() must return a map, not {}", value.type_name());
             return Err(NativeError::wrong_type(message));
         }
+
         let options = to_json(value)?.as_object().cloned().unwrap_or_default();
         let requirements = Self { options };
         #[cfg(feature = "emulator")]

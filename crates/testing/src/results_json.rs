@@ -108,6 +108,7 @@ impl Event<'_> {
                 (json!({"event": "file_ended"}), json)
             }
         };
+
         if let (Some(event), Value::Object(result)) = (event.as_object_mut(), result) {
             event.extend(result);
         }

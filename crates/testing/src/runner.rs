@@ -107,6 +107,7 @@ impl<'a> Runner<'a> {
         let jobs: Vec<(u32, &TestFile)> = rounds
             .flat_map(|round| files.iter().map(move |file| (round, file)))
             .collect();
+
         let results: Vec<OnceLock<FileResult>> = jobs.iter().map(|_| OnceLock::new()).collect();
         let next = AtomicUsize::new(0);
         let work = || {
@@ -183,6 +184,7 @@ impl<'a> Runner<'a> {
     fn run_file(&self, file: &TestFile, round: u32, observer: &dyn Observer) -> FileResult {
         let name = file.path.to_string_lossy();
         observer.on_event(Event::FileBegan { file: &name });
+
         let result = match self.skip_reason().or_else(|| file.skip_reason.clone()) {
             Some(reason) => skipped_file(file, round, &reason),
             None => {
@@ -194,6 +196,7 @@ impl<'a> Runner<'a> {
         if !result.succeeded() {
             self.note_failure();
         }
+
         observer.on_event(Event::FileEnded { result: &result });
         result
     }

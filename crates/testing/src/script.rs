@@ -109,6 +109,7 @@ impl TestScript {
         } else {
             ClusterRequirements::by_default(hosts.default_cluster(path), is_ported)
         };
+
         let mut skipped_checks = Vec::new();
         let mut tests = Vec::new();
         for function in &functions {
@@ -127,6 +128,7 @@ impl TestScript {
                 _ => {}
             }
         }
+
         let index = ScriptIndex::new(text.clone());
         let adds_suites =
             tests.is_empty() || ADDING_CALLS.iter().any(|call| index.has_tokens(call)) || imports_own_module(&index);

@@ -194,6 +194,7 @@ mod tests {
             }
             .selects("tests/a_test.rhai", "test_m1_x")
         };
+
         for filter in [
             "test_m1_*",
             "tests/a_test.rhai::*",
@@ -202,9 +203,11 @@ mod tests {
         ] {
             assert!(selects(filter), "{filter}");
         }
+
         for word in ["m1", "test_m1", "a_test.rhai"] {
             assert!(selects(word), "{word}");
         }
+
         for filter in ["m2", "tests", "m1*", "a_test.rhai::test_m1", "est.rhai::test_m1_x"] {
             assert!(!selects(filter), "{filter}");
         }
@@ -220,6 +223,7 @@ mod tests {
             }
             .may_select_from(file)
         };
+
         for filter in [
             "a_test.rhai::*",
             "t/a_test.rhai::test_x",
@@ -228,12 +232,15 @@ mod tests {
         ] {
             assert!(may_pick(filter, "t/a_test.rhai"), "{filter}");
         }
+
         for filter in ["test_x", "*", "*_x", "test*", "word"] {
             assert!(may_pick(filter, "t/b_test.rhai"), "{filter}");
         }
+
         for filter in ["a_test.rhai::*", "t/a_test.rhai::test_x", "a_test*::*", "other*", "u/*"] {
             assert!(!may_pick(filter, "t/b_test.rhai"), "{filter}");
         }
+
         let only = Some(BTreeSet::from(["a".to_owned(), "b::test_x".to_owned()]));
         let failed = Selection {
             only,
@@ -257,6 +264,7 @@ mod tests {
             }
             assert!(shards[0].contains(0) && shards[1].contains(1) && shards[0].contains(3));
         }
+
         for wrong in ["3/3", "0/0", "3", "a/b", "-1/2"] {
             assert!(TestShard::parse_buckets(wrong).is_err(), "{wrong}");
         }

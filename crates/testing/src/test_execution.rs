@@ -81,6 +81,7 @@ impl FileHost<'_> {
                 Step::Test => (failure, result.duration) = self.call(name, Vec::new(), Phase::Test),
                 Step::TearDown => return self.tear_down(begin, &mut failures, result),
             }
+
             let has_passed = failure.is_none();
             skipped = failure.as_ref().and_then(skip_reason);
             failures.extend(failure.filter(|_| skipped.is_none()));
@@ -124,6 +125,7 @@ impl FileHost<'_> {
         result.notes.extend(self.omitted_hook("tear_down"));
         let (failure, duration) = self.call_hook(Phase::TearDown, Some(&result.name));
         result.tear_down = duration;
+
         let Some(failure) = failure else { return true };
         if !has_failed {
             self.record_cluster(begin, result);
@@ -155,6 +157,7 @@ impl FileHost<'_> {
         if !self.has_hook(name) || self.omitted_hook(name).is_some() {
             return (None, Duration::ZERO);
         }
+
         let takes_name = match self.current_suite() {
             Some(_) => true,
             None => self.script.function(name).is_some_and(|hook| hook.parameters == 1),

@@ -83,6 +83,7 @@ impl Feed {
                 if let Err(stop) = deadline.sleep(pause) {
                     return stop;
                 }
+
                 let start = Instant::now();
                 pause = match self.diagnose(source) {
                     Ok(()) => DIAGNOSIS_INTERVAL.max(start.elapsed() * MAX_DIAGNOSIS_SHARE),

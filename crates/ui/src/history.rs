@@ -58,6 +58,7 @@ impl History {
         if first.index != 1 {
             return Self::new(first.clone());
         }
+
         let empty = Revision {
             tree: Value::Object(Object::default()),
             ..Revision::default()

@@ -78,6 +78,7 @@ fn participant<'a>(log: &Log<'a>, id: &'a str) -> Participant<'a> {
     } else {
         "behind"
     };
+
     Participant {
         server: server.name(),
         state,

@@ -90,6 +90,7 @@ fn linked(module: &str) -> String {
         body.push_str(line);
         body.push('\n');
     }
+
     let exports = exports.join(", ");
     format!("const {{ {exports} }} = (() => {{\n{body}return {{ {exports} }};\n}})();\n")
 }

@@ -53,6 +53,7 @@ impl Server {
         let is_local = address.ip().is_loopback();
         let token = (!is_local).then(|| uuid::Uuid::new_v4().simple().to_string());
         let access = Access { address, token };
+
         let router = Router::new()
             .route("/", get(page))
             .route("/timeline", get(timeline))
@@ -65,6 +66,7 @@ impl Server {
                 page: Page::new(),
             }))
             .layer(from_fn_with_state(access.clone(), guard));
+
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .thread_name("agencysh-ui")
@@ -76,6 +78,7 @@ impl Server {
             tokio::net::TcpListener::from_std(listener)?
         };
         runtime.spawn(async move { axum::serve(listener, router).await });
+
         Ok(Self {
             _runtime: runtime,
             access,
@@ -102,12 +105,14 @@ async fn guard(State(access): State<Access>, request: Request, next: Next) -> Re
         }
         None => request.headers().get(HOST).is_some_and(is_this_machine),
     };
+
     let mut response = if is_allowed {
         next.run(request).await
     } else {
         let problem = "forbidden: open the address that agencysh ui has printed\n";
         (StatusCode::FORBIDDEN, problem).into_response()
     };
+
     let headers = response.headers_mut();
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     headers.insert(REFERRER_POLICY, HeaderValue::from_static("no-referrer"));

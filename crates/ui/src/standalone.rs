@@ -42,6 +42,7 @@ fn reports(model: &Model, max_moments_bytes: usize) -> io::Result<String> {
         if moments.contains(&index) {
             continue;
         }
+
         let report = document(&format!("details-{index}"), &model.report_at(Some(index)).details())?;
         if documents.len() + report.len() > max_moments_bytes {
             break;
@@ -109,6 +110,7 @@ mod tests {
             .iter()
             .zip(1_u64..)
             .map(|(request, index)| json!({ "_key": index, "epoch_millis": index * 60_000, "request": request }));
+
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("log.json");
         std::fs::write(&path, json!({ "log": log.collect::<Vec<_>>() }).to_string()).unwrap();

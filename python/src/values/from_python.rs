@@ -110,11 +110,13 @@ fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T,
     if let Ok(number) = object.cast::<PyFloat>() {
         return T::float(number.value());
     }
+
     let Some(below) = levels.checked_sub(1) else {
         return Err(ConversionError::unsupported(format!(
             "values nest at most {MAX_DEPTH} levels deep"
         )));
     };
+
     if let Ok(members) = object.cast::<PyDict>() {
         let mut object = Vec::with_capacity(members.len());
         for (key, value) in members {
@@ -140,6 +142,7 @@ fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T,
     if let Ok(bytes) = object.cast::<PyByteArray>() {
         return T::bytes(&bytes.to_vec());
     }
+
     Err(ConversionError::unsupported(format!(
         "{} is not None, bool, int, float, str, bytes, list, tuple or dict",
         type_name(object)

@@ -64,10 +64,12 @@ fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bou
     if let Ok(letter) = value.as_char() {
         return Ok(PyString::new(py, letter.encode_utf8(&mut [0; 4])).into_any());
     }
+
     let Some(below) = levels.checked_sub(1) else {
         let problem = format!("the script's value nests deeper than {MAX_DEPTH} levels");
         return Err(PyTypeError::new_err(problem));
     };
+
     if let Some(items) = value.read_lock::<Array>() {
         let list = PyList::empty(py);
         for item in items.iter() {
@@ -75,6 +77,7 @@ fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bou
         }
         return Ok(list.into_any());
     }
+
     if let Some(members) = value.read_lock::<Map>() {
         let dict = PyDict::new(py);
         for (key, value) in members.iter() {
@@ -82,12 +85,14 @@ fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bou
         }
         return Ok(dict.into_any());
     }
+
     if let Some(bytes) = value.read_lock::<Blob>() {
         return Ok(PyBytes::new(py, &bytes).into_any());
     }
     if value.is::<DataHandle>() || of_tree(value).is_some() {
         return convert(py, &to_plain(value), below);
     }
+
     let problem = format!(
         "a value of the script's type {} cannot be converted to Python",
         value.type_name()

@@ -108,6 +108,7 @@ impl Session<'_> {
         if !matches!(end, JobEnd::Finished) || !confirm(&client)? {
             return Ok(ExitCode::FAILED);
         }
+
         self.report_done(&change);
         Ok(ExitCode::OK)
     }
@@ -206,6 +207,7 @@ impl Session<'_> {
         if matches!(&*answer.trim().to_lowercase(), "y" | "yes") {
             return Ok(None);
         }
+
         self.note("nothing is changed; --yes applies the change without asking");
         Ok(Some(ChangeOutcome::Declined))
     }
@@ -217,6 +219,7 @@ impl Session<'_> {
             .undo
             .clone()
             .unwrap_or_else(|| format!("undo_{millis}.json").into());
+
         if !options.dry_run && path.symlink_metadata().is_ok() {
             return Err(usage_error(
                 "undo",
@@ -226,6 +229,7 @@ impl Session<'_> {
                 ),
             ));
         }
+
         Ok(path)
     }
 
@@ -245,6 +249,7 @@ impl Session<'_> {
                 )
             })?;
         }
+
         let result = send(client, transaction);
 
         let may_be_applied = matches!(
@@ -257,6 +262,7 @@ impl Session<'_> {
             Some((_, path)) => drop(std::fs::remove_file(path)),
             None => {}
         }
+
         if result.map_err(NativeError::from)? {
             return Ok(ChangeOutcome::Applied);
         }

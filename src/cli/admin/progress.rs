@@ -85,6 +85,7 @@ pub(super) fn follow(session: &Session<'_>, client: &AgencyClient, id: &str) -> 
         if let Some(end) = job_end(&jobs, id) {
             return Ok(end);
         }
+
         let line = describe(&jobs, id);
         if line != shown {
             session.note(&line);
@@ -100,6 +101,7 @@ fn describe(jobs: &Tree, id: &str) -> String {
     if Job::find(jobs, JobState::ToDo, id).is_some() {
         return format!("job {id} is queued");
     }
+
     let parts = JobState::ALL.map(|state| Job::all(jobs, state).filter(|job| job.parent() == Some(id)).count());
     match (parts, parts.iter().sum::<usize>()) {
         (_, 0) => format!("job {id} is running"),

@@ -153,6 +153,7 @@ fn has_none_left(session: &Session<'_>, client: &AgencyClient, name: &str, leade
             listed(&left)
         ));
     }
+
     Ok(left.is_empty())
 }
 
@@ -180,6 +181,7 @@ fn list(session: &Session<'_>, none: &str, is_listed: impl Fn(&Server<'_>) -> bo
         session.say(&format!("{} {}", server.id, server_with_state(&snapshot, server.id)));
         ids.push(server.id);
     }
+
     if ids.is_empty() {
         session.say(none);
     }

@@ -124,5 +124,6 @@ pub(super) fn wait_for_supervision(
         };
         changes.wait(left)?;
     }
+
     Ok(true)
 }

@@ -169,6 +169,7 @@ fn list(
             "complete_copies": shard.complete_copies(),
         }));
     }
+
     if rows.is_empty() {
         session.say(none);
     }
@@ -187,6 +188,7 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
             "the dump has only a part of the tree; `agencysh doctor` says which",
         ));
     }
+
     let Rebalancing {
         replicas,
         running,
@@ -257,6 +259,7 @@ impl MoveQueue<'_> {
                 .note("nothing is moved: the supervision of this agency is disabled");
             return Ok(ExitCode::FAILED);
         }
+
         let mut watch = JobWatch::new(self.client);
         while !self.waiting.is_empty() || !self.running.is_empty() {
             let free = parallel.saturating_sub(self.running.len()).min(self.waiting.len());
@@ -288,6 +291,7 @@ impl MoveQueue<'_> {
             if snapshot.tree.string("/arango/Cluster") != self.cluster_id.as_deref() {
                 break;
             }
+
             let mut change = Change::new(&snapshot);
             let refusals = batch.iter().filter_map(|Move { shard, from, to, .. }| {
                 let refusal = change
@@ -308,6 +312,7 @@ impl MoveQueue<'_> {
                 return Ok(());
             }
         }
+
         self.session.note(&format!(
             "{} left out: the cluster keeps changing",
             count(batch.len(), "move")

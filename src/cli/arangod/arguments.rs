@@ -25,6 +25,7 @@ pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result
     let mut rest = VecDeque::from(args);
     let (mut result, mut given) = (Vec::new(), BTreeSet::new());
     let mut config = ConfigFiles::default();
+
     while let Some(arg) = rest.pop_front() {
         let text = arg.to_string_lossy();
         let option = match &*text {
@@ -44,6 +45,7 @@ pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result
                 }
             },
         };
+
         let name = canonical_name(option.split('=').next().unwrap_or_default());
         let value = match (option.split_once('='), names.get(&name)) {
             (Some((_, value)), _) => Some(OsString::from(value)),
@@ -54,6 +56,7 @@ pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result
             }
             (None, Some(false)) => rest.pop_front(),
         };
+
         match (&*name, value) {
             ("configuration" | "config", Some(file)) => config.add(file.into()),
             ("define", Some(definition)) => config.define(&definition.to_string_lossy()),
@@ -61,6 +64,7 @@ pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result
             _ if name.starts_with("help") => result.push("--help".into()),
             (_, None) => result.push(format!("--{name}").into()),
         }
+
         given.insert(name);
     }
 
@@ -157,14 +161,17 @@ mod tests {
         file("local.conf", "log.level = debug\n");
         let main = "; old\n# new\n\n[server]\nendpoint = tcp://@HOST@:1\nendpoint=b\nauthentication = false\n[log]\n@include local\n";
         let main = file("main.conf", main);
+
         let from_file =
             "--server.endpoint=tcp://h:1 --server.endpoint=b --server.authentication=false --log.level=debug";
         assert_eq!(rewritten(&format!("-c {main} --define HOST=h")).unwrap(), from_file);
+
         let replaced = "--server.authentication=false --log.level=debug --server.endpoint=c";
         assert_eq!(
             rewritten(&format!("--configuration={main} --server.endpoint c")).unwrap(),
             replaced
         );
+
         for (text, part) in [
             ("[server]\nendpoints = x\n", "'server.endpoint'"),
             ("endpoint\n", "bad.conf:1: expected"),

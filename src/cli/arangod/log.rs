@@ -34,6 +34,7 @@ pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) ->
     if outputs.is_empty() {
         outputs.push(Output::unfiltered(LogDestination::Stderr));
     }
+
     // each output has its own filter, as a global one could not select topics
     let mut handles = Vec::new();
     let mut layers: Vec<BoxedLayer> = Vec::new();
@@ -42,11 +43,13 @@ pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) ->
         layers.push(output.layer()?.with_filter(filter).boxed());
         handles.push((handle, output));
     }
+
     let messages = LogMessages::default();
     let all = Output::unfiltered(LogDestination::Stderr);
     let (filter, handle) = reload::Layer::new(all.filter(&levels));
     layers.push(MessageLayer(messages.clone()).with_filter(filter).boxed());
     handles.push((handle, all));
+
     // fails only if there is a subscriber already; the process installs one
     let _ = set_global_default(Registry::default().with(layers));
     Ok(LogControl::new(levels, move |levels| {
@@ -76,6 +79,7 @@ impl<S: Subscriber> Layer<S> for MessageLayer {
             Level::DEBUG => LogLevel::Debug,
             Level::TRACE => LogLevel::Trace,
         };
+
         let mut text = MessageText::default();
         event.record(&mut text);
         self.0.add(level, topic, text.0);
@@ -245,12 +249,15 @@ mod tests {
         use tracing::Level;
         const AGENT: &str = "agencysh_emulator::agent";
         const OTHER: &str = "agencysh::cli";
+
         assert!(passes("-", AGENT, Level::INFO) && passes("-", OTHER, Level::INFO));
         assert!(!passes("-", AGENT, Level::DEBUG) && !passes("-", "openraft", Level::INFO));
         assert!(passes("-", "openraft", Level::WARN));
+
         assert!(!passes("-;all=error", AGENT, Level::WARN));
         assert!(passes("-;all=error", AGENT, Level::ERROR));
         assert!(!passes("-;all=trace", AGENT, Level::DEBUG), "not logged at all");
+
         assert!(passes("+;general=error,agency=info", AGENT, Level::INFO));
         assert!(!passes("+;general=error,agency=info", OTHER, Level::INFO));
         assert!(passes("agency=file:///tmp/x", AGENT, Level::INFO));

@@ -63,11 +63,13 @@ pub(super) fn run(args: Vec<OsString>) -> ExitCode {
         })
     });
     let Err(error) = result else { return ExitCode::OK };
+
     if let Some(error) = error.downcast_ref::<clap::Error>() {
         // a closed output is not an error
         let _ = error.print();
         return ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
     }
+
     let is_colored = output::is_colored(ColorChoice::Auto, &std::io::stderr());
     Reporter::new(is_colored).message(&with_causes(&*error), None);
     if error.is::<ServerProcessError>() || error.is::<ListenError>() {
@@ -114,12 +116,14 @@ impl ArangodRole {
                 }
                 Ok(Self::Agent)
             }
+
             (true, Some(_)) => usage_error("--agency.activate cannot be used with --cluster.my-role"),
             (false, Some(role)) if !role.eq_ignore_ascii_case("SINGLE") => {
                 let role = role.parse().map_err(context("--cluster.my-role is invalid"))?;
                 check_member_options(options)?;
                 Ok(Self::Member(role))
             }
+
             (false, _) => usage_error(
                 "a role is needed: --agency.activate true, or --cluster.my-role DBSERVER or COORDINATOR; there is no single server",
             ),
@@ -156,15 +160,18 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
         output::write(&format!("{}\n", serde_json::json!(details)));
         return Ok(());
     }
+
     let role = ArangodRole::from_options(options)?;
     if options.check_configuration {
         return Ok(());
     }
+
     let setup = setup(options, &role)?;
     if options.daemon {
         // before the first thread starts
         nix::unistd::daemon(true, false).map_err(context("--daemon: cannot fork"))?;
     }
+
     privileges::switch_user(options.uid.as_deref(), options.gid.as_deref())?;
     if let Some(path) = &options.pid_file {
         let written = std::fs::write(path, format!("{}\n", std::process::id()));
@@ -173,6 +180,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     if !ignored.is_empty() {
         tracing::info!("the emulator ignores these options: {}", ignored.join(", "));
     }
+
     if options.auto_upgrade || options.check_version {
         // the starter and the operator wait for this exit before they start the server again
         let option = if options.auto_upgrade {
@@ -183,6 +191,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
         tracing::info!("the data is up to date: restart the server without --database.{option}");
         return Ok(());
     }
+
     stop_with_parent();
     match role {
         ArangodRole::Agent => agent(options, setup).run()?,
@@ -201,15 +210,18 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetu
             "{option} is not supported: the emulator does not verify client certificates"
         ));
     }
+
     raise_open_files_limit();
     let log = log::init(&options.log_level, &options.log_output, options.log_file.as_deref())?;
     let authentication = authentication(options).map_err(context("the secret cannot be used"))?;
+
     let given = listen_endpoint(&options.server_endpoint);
     let Some((address, tls)) = parse_endpoint(given) else {
         return usage_error(format!(
             "--server.endpoint '{given}' is not an endpoint to listen on, such as tcp://127.0.0.1:8531 or ssl://127.0.0.1:8531"
         ));
     };
+
     let certificate = match &options.ssl_keyfile {
         _ if !tls => None,
         Some(file) => Some(ServerCertificate::from_file(file).map_err(context("--ssl.keyfile cannot be used"))?),
@@ -228,6 +240,7 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetu
     if certificate.is_none() && options.ssl_keyfile.is_some() {
         tracing::info!("--ssl.keyfile is ignored: {given} is not an ssl:// endpoint");
     }
+
     let advertised = role.address(options);
     if let Some(address) = advertised
         && parse_endpoint(address).is_some_and(|(_, its_tls)| its_tls != tls)
@@ -236,7 +249,9 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetu
             "the advertised endpoint {address} and {given} differ in TLS: other servers cannot connect without a proxy"
         );
     }
+
     let scheme = if tls { "ssl" } else { "tcp" };
+
     let endpoint = advertised.cloned().unwrap_or_else(|| format!("{scheme}://{bound}"));
     Ok(ServerSetup {
         listener,
@@ -289,6 +304,7 @@ fn authentication(options: &ArangodOptions) -> Result<Option<JwtSecrets>, JwtSec
     if !options.server_authentication {
         return Ok(None);
     }
+
     let secrets = if let Some(text) = &options.jwt_secret {
         vec![JwtSecret::new(text.as_bytes())?]
     } else if let Some(file) = &options.jwt_secret_keyfile {
@@ -301,6 +317,7 @@ fn authentication(options: &ArangodOptions) -> Result<Option<JwtSecrets>, JwtSec
         );
         Vec::new()
     };
+
     if secrets.first().is_some_and(|active| !active.can_sign()) {
         return Err(JwtSecretError::CannotSign);
     }
@@ -360,6 +377,7 @@ fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
     if options.cluster_agency_endpoint.is_empty() {
         return usage_error("a DB-server or coordinator needs --cluster.agency-endpoint, the endpoint of an agent");
     }
+
     let agents = options.cluster_agency_endpoint.iter();
     let addresses = agents
         .map(|given| ("--cluster.agency-endpoint", given))

@@ -208,6 +208,7 @@ fn with_boolean_value(arg: Arg) -> Arg {
     if !matches!(arg.get_action(), ArgAction::SetTrue) {
         return arg;
     }
+
     let arg = match arg.get_default_values() {
         [] => arg.default_value("false"),
         _ => arg,
@@ -250,6 +251,7 @@ pub(super) fn parse(args: Vec<OsString>) -> StartResult<(ArangodOptions, Vec<Str
             command = command.arg(argument.allow_hyphen_values(true));
         }
     }
+
     let matches = command.try_get_matches_from(normalize_args(args, &names)?)?;
     ignored.retain(|name| matches.value_source(name) == Some(ValueSource::CommandLine));
     let ignored = ignored.into_iter().map(str::to_owned).collect();
@@ -280,6 +282,7 @@ mod tests {
              --agency.election-timeout-min 0.5 --log.output - --log.output=+;all=error",
         )
         .unwrap();
+
         assert!(options.agency_activate && options.supervision && !options.server_authentication);
         assert_eq!(options.agency_size, 3);
         assert_eq!(options.agency_endpoint, ["tcp://a:1", "tcp://b:2"]);

@@ -245,6 +245,7 @@ fn entry_lines(entry: &DumpLogEntry) -> Vec<String> {
         &entry.client_id
     };
     let time = time(entry).unwrap_or_else(|| "-".to_owned());
+
     let mut lines = vec![format!("{}  {time}  {client}", entry.index)];
     for LoggedOperation { path, name, value } in &entry.operations {
         let value = value.as_ref().map(|value| format!(" {}", short_json(value)));

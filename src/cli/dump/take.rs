@@ -60,6 +60,7 @@ fn take(
     } else {
         known
     };
+
     let is_whole_agency = args.agent.is_empty() && is_discovered;
     let missing = if is_whole_agency {
         agents_out_of_reach(&client, &agents)
@@ -105,6 +106,7 @@ fn take(
         progress.show(state)
     });
     progress.clear();
+
     Ok((dump?, missing.iter().any(|agent| agent.is_leader)))
 }
 
@@ -134,6 +136,7 @@ fn dump_options(options: &GlobalOptions, args: &DumpArgs) -> DumpOptions {
             stem: timestamped_dump_stem(),
         },
     };
+
     let defaults = DumpOptions::new(destination);
     DumpOptions {
         format,
@@ -155,12 +158,14 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
             output::note(&format!("{}: no {}: {}", agent.name, error.file, error.message));
         }
     }
+
     let archive = dump.archive.display();
     output::write(&format!("{archive}\n"));
     let fail = |problem: &str, hint, code| {
         options.reporter().message(&format!("{problem}; see {archive}"), hint);
         code
     };
+
     let mut errors = agents.iter().flat_map(|agent| &agent.errors);
     let mut files = agents.iter().flat_map(|agent| &agent.files);
     if errors.any(|error| error.kind == "dump.timeout") {
@@ -170,6 +175,7 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
             ExitCode::DEADLINE,
         );
     }
+
     if files.any(|file| !file.name.ends_with(".error.json")) {
         return ExitCode::OK;
     }
@@ -177,6 +183,7 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
         let hint = "--jwt-secret-file names the agents' secret, --ca-file their CA";
         return fail("authentication failed", Some(hint), ExitCode::UNAUTHORIZED);
     }
+
     let problem = match dump.responding_agents {
         0 => "no agent responded",
         _ => "no agent returned data",

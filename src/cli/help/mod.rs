@@ -189,6 +189,7 @@ fn render(command: Command, footer: &str) -> StyledStr {
             let help = argument.get_long_help().or(argument.get_help()).cloned();
             argument.help(help.unwrap_or_default()).hide_env_values(true)
         });
+
     if !command.is_disable_help_flag_set() {
         // clap's own flag would promise more with `--help`
         let flag = Arg::new("help").short('h').long("help").action(ArgAction::Help);

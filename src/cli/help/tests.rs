@@ -36,6 +36,7 @@ fn command_lines(text: &str) -> Vec<Vec<String>> {
         assert!(!words.is_empty(), "no command: {line}");
         all.push(words);
     }
+
     all
 }
 
@@ -101,6 +102,7 @@ fn topics_and_related_words_hide_no_command() {
     for topic in TOPICS {
         assert!(program.find_subcommand(topic.name).is_none(), "{}", topic.name);
     }
+
     for (name, words) in RELATED_WORDS {
         assert!(program.find_subcommand(name).is_some(), "{name}");
         assert!(

@@ -44,6 +44,7 @@ pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<
     if given.is_empty() {
         return Err(usage_error("arguments", "name at least one server"));
     }
+
     let source = session.source(&source)?;
     let snapshot = source.snapshot()?;
 
@@ -130,6 +131,7 @@ fn live_verdict(
     if agents.is_indirect && !silent.is_empty() {
         return verdict_of_supervision(session, client, snapshot, ids);
     }
+
     for (id, reason) in &silent {
         session.note(&format!(
             "{} counts as GOOD, but does not respond: {reason}",
@@ -192,10 +194,12 @@ fn report(session: &Session<'_>, who: &str, ids: &[&str], verdict: &Verdict) -> 
             );
             result["losses"] = json!(obstacles);
         }
+
         Verdict::Unknown(reason) => {
             session.say_wrapped(&format!("no verdict about a restart of {who}: {reason}"), 4);
             result["unknown"] = json!(reason);
         }
     }
+
     session.emit(result)
 }

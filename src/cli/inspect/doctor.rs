@@ -127,6 +127,7 @@ fn show_finding(session: &Session<'_>, finding: &Finding) {
         0 => String::new(),
         others => format!(" and {others} more"),
     };
+
     // Continued lines are indented further than the details, or a long name could pose as one of them.
     let label = format!("{}: ", finding.severity.label());
     session.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
@@ -150,6 +151,7 @@ fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> Nati
         // A change needs the leading agent: wait for one, or fail as any read does.
         snapshot.tree = client.snapshot_of_tree()?.tree;
     }
+
     let change = fix(&snapshot, ids);
     let remaining = diagnose(change.result(), ids);
 
@@ -162,6 +164,7 @@ fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> Nati
     if change.steps().is_empty() && remaining.is_empty() {
         session.say("no problems found");
     }
+
     let outcome = if change.steps().is_empty() && session.is_text() {
         ChangeOutcome::Unneeded
     } else {

@@ -88,6 +88,7 @@ impl History {
             return "there is no log; these are the timestamps of jobs and of servers that are not GOOD, in UTC"
                 .to_owned();
         };
+
         let entries = format!("entries {} to {}", self.first_index, last.index);
         match self.first_time.zip(last.time) {
             Some((first, last)) => {
@@ -121,6 +122,7 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
     } else {
         session.note(&history.extent());
     }
+
     if args.follow {
         session.report_gaps(&gap, ExitCode::OK);
         return follow(&source, history, &filter, printer);
@@ -215,6 +217,7 @@ fn filter(session: &Session<'_>, args: &EventsArgs, source: &Source, history: &H
             "the entries of this log have no times; give an index",
         ));
     }
+
     match since {
         Some(LogPosition::Index(index)) => filter.indexes.0 = Bound::Included(index),
         Some(LogPosition::Time(time)) => filter.times.0 = Bound::Included(time),
@@ -307,6 +310,7 @@ impl Printer<'_> {
             }
             None => format!("#{}", event.index),
         };
+
         let severity = if event.severity == Severity::Notice {
             ""
         } else {

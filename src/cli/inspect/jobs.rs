@@ -183,9 +183,11 @@ fn show_details(
         for line in format!("{entry:#}").lines() {
             session.say(line);
         }
+
         let mut record = json!(job);
         record["job"] = entry;
         session.emit(record)?;
     }
+
     Ok(code)
 }

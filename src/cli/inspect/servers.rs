@@ -62,6 +62,7 @@ pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<Exi
     } else {
         session.say_table(&COLUMNS, rows)?;
     }
+
     // An agent that cannot be asked through a forwarded port may well be working.
     let is_healthy = records
         .iter()

@@ -104,6 +104,7 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
         unharmed,
         limit,
     };
+
     match grouping {
         _ if selected == 0 && session.is_text() => session.say("no shards"),
         Grouping::Collection => listing.by_collection()?,
@@ -152,6 +153,7 @@ fn select(session: &Session<'_>, snapshot: &Snapshot, overview: &mut Overview, a
         }
     }
     collections.retain(|collection| !collection.shards.is_empty());
+
     collections.sort_by_key(|collection| (collection.harm.is_none(), collection.harm));
     Ok(())
 }
@@ -267,6 +269,7 @@ impl Listing<'_> {
         if !self.session.is_text() {
             return self.session.emit(Json::Array(rows));
         }
+
         let columns = [
             "server",
             "status",
@@ -305,6 +308,7 @@ impl Listing<'_> {
         if !rows.is_empty() {
             self.session.say_table(columns, rows)?;
         }
+
         if !omitted.is_empty() {
             let (more, harmed) = (omitted.len(), omitted.iter().flatten().count());
             let harmed = if harmed > 0 {

@@ -76,6 +76,7 @@ impl Session<'_> {
                 reported.push(gap);
             }
         }
+
         if code == ExitCode::OK && !reported.is_empty() {
             ExitCode::UNREACHABLE
         } else {

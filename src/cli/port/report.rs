@@ -146,6 +146,7 @@ fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
                 .push((&file.source, *line));
         }
     }
+
     let mut groups: Vec<_> = groups.into_iter().collect();
     groups.iter_mut().for_each(|(_, places)| places.sort_unstable());
     groups.sort_by_key(|(_, places)| (Reverse(places.len()), places.first().copied()));
@@ -209,6 +210,7 @@ fn file_lines(files: &[PortedFile]) -> Vec<String> {
             Err(problem) => failed.push(format!("{source}: not translated: {problem}")),
         }
     }
+
     [shortened(outdated, "outdated script"), shortened(failed, "failed file")].concat()
 }
 

@@ -134,6 +134,7 @@ fn argument<'a>(before: &'a str, commands: &[&str]) -> Option<&'a str> {
 pub(super) fn save_entries(entries: &[String], path: &Path) -> io::Result<()> {
     File::create_new(path)?.write_all(script(entries).as_bytes())?;
     output::eprintln(&format!("saved {} entries to '{}'", entries.len(), path.display()));
+
     let count = entries.iter().filter(|entry| uses_last_value(entry)).count();
     if count > 0 {
         output::eprintln(&format!("{count} of them use `_`, which does not exist in scripts"));
@@ -154,6 +155,7 @@ fn script(entries: &[String]) -> String {
         }
         script.push('\n');
     }
+
     script
 }
 

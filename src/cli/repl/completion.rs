@@ -56,6 +56,7 @@ impl CompletionSources<'_> {
             CursorContext::Import => stdlib::public_module_names().into_iter().map(candidate).collect(),
             CursorContext::Name => self.names(is_first),
         };
+
         candidates.retain(|candidate| candidate.replacement.starts_with(prefix));
         candidates.sort_by(|one, other| one.replacement.cmp(&other.replacement));
         candidates.dedup_by(|one, other| one.replacement == other.replacement);
@@ -93,6 +94,7 @@ impl CompletionSources<'_> {
         };
         let methods = METHODS.get(of).into_iter().flatten();
         let mut members: Vec<Pair> = methods.map(|name| call(name)).collect();
+
         if let Some(map) = open_tree(value.clone()).try_cast::<Map>() {
             let names = map.keys().filter(|key| is_identifier(key));
             members.extend(names.map(|key| candidate(key.to_string())));
@@ -109,6 +111,7 @@ impl CompletionSources<'_> {
             None => None,
         };
         let Some(client) = client else { return Vec::new() };
+
         let parent = prefix.rfind('/').map_or("", |slash| &prefix[..=slash]);
         let children = self.paths.children(&client, &unescaped(parent));
         let candidate = |(name, has_children): (String, bool)| {
@@ -130,6 +133,7 @@ impl CompletionSources<'_> {
         let modules = doc::namespaces().iter().copied().chain(self.session.modules());
         let global_functions = ["print", "sleep", "exit", "type_of"].into_iter();
         let commands = ["clear", "exit", "help"].into_iter().filter(|_| is_first);
+
         variables
             .map(|(name, _)| candidate(name))
             .chain(Session::predefined_variables().map(candidate))
@@ -291,6 +295,7 @@ fn signature(context: &CursorContext<'_>, function: &str, session: &Session) -> 
     if let Some(own) = own {
         return Some((own.parameters, String::new()));
     }
+
     let candidates = match context {
         CursorContext::Member { receiver } => documented_methods(session, receiver),
         _ => {
@@ -298,6 +303,7 @@ fn signature(context: &CursorContext<'_>, function: &str, session: &Session) -> 
             functions.filter(|doc| Some(&*doc.namespace) == module).collect()
         }
     };
+
     let function = candidates.into_iter().find(|doc| doc.name == function)?;
     let (_, rest) = function.signature.split_once('(')?;
     let (parameters, result) = rest.rsplit_once(')')?;

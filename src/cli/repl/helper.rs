@@ -73,6 +73,7 @@ impl Completer for LineHelper {
             let start = before.rfind('\n').map_or(0, |end| end + 1);
             return Ok((start, vec![completion::candidate(replacement)]));
         }
+
         if let Some(typed) = command::file_argument(before) {
             return self
                 .files
@@ -86,12 +87,14 @@ impl Completer for LineHelper {
             let commands = command::matching(before).into_iter().map(completion::candidate);
             return Ok((0, commands.collect()));
         }
+
         let Some((cursor, start)) = cursor::context(before) else {
             return Ok((position, Vec::new()));
         };
         if let CursorContext::StringArgument { module: Some("fs"), .. } = cursor {
             return self.files.complete(line, position, context);
         }
+
         let session = self.session.borrow();
         let sources = CompletionSources {
             session: &session,

@@ -40,6 +40,7 @@ impl History {
             let _ = File::options().append(true).create(true).mode(0o600).open(file);
             let _ = editor.load_history(file);
         }
+
         let secrets = secrets
             .into_iter()
             .filter(|one| one.len() >= MIN_SECRET_LENGTH)
@@ -56,6 +57,7 @@ impl History {
         if is_secret || is_exit || entry.trim().is_empty() {
             return;
         }
+
         // an error in the editor's own history has no consequences
         let _ = editor.add_history_entry(entry.trim_end());
         let Some(file) = &self.file else { return };

@@ -43,6 +43,7 @@ impl ConditionalEventHandler for Indentation {
             *lock(&self.replacement) = Some(format!("{}{bracket}", INDENT.repeat(depth(text)? - 1)));
             return Some(Cmd::Complete);
         }
+
         if ends_with_empty_lines(text) {
             return None;
         }
@@ -68,6 +69,7 @@ fn depth(text: &str) -> Option<usize> {
             _ => {}
         }
     }
+
     lines.dedup();
     Some(lines.len()).filter(|depth| *depth > 0)
 }

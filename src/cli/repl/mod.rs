@@ -58,12 +58,14 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     interrupt::on_ctrl_c(session.interrupt_handle());
     let probe = session.agency_probe(target.exists);
     let session = Rc::new(RefCell::new(session));
+
     let reporter = options.reporter();
     let color = options.colors_stdout();
     let Ok(mut editor) = Editor::<LineHelper, FileHistory>::with_config(config(color)) else {
         reporter.message("this terminal is not supported", Some("run a script: agencysh FILE"));
         return Ok(ExitCode::FAILED);
     };
+
     let indentation = Indentation::default();
     for key in Indentation::keys() {
         editor.bind_sequence(key, EventHandler::Conditional(Box::new(indentation.clone())));
@@ -71,6 +73,7 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     editor.set_helper(Some(LineHelper::new(Rc::clone(&session), probe.clone(), indentation)));
     let secrets = options.connection.secrets();
     let mut history = History::open(&mut editor, in_home(".agencysh_history"), secrets);
+
     let new_prompt = |target| Prompt::new(args.prompt.clone(), target, probe.clone(), color);
     let mut prompt = new_prompt(target.clone());
     prompt.request_status();
@@ -79,12 +82,14 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
         env!("CARGO_PKG_VERSION"),
         ": `help` for help, `exit` to exit"
     ));
+
     let mut runner = EntryRunner::new(options, session, probe.clone(), target);
     if let Some(file) = in_home(".agencyshrc").filter(|file| !args.no_init && file.exists())
         && runner.run_init_file(&file).is_break()
     {
         return Ok(runner.code);
     }
+
     loop {
         prompt.request_status();
         let text = if has_typed_ahead() {
@@ -92,6 +97,7 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
         } else {
             prompt.text(runner.code != ExitCode::OK, runner.last)
         };
+
         match editor.readline(&text) {
             Ok(entry) => {
                 let entry = without_prompts(&entry);
@@ -115,6 +121,7 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
             }
         }
     }
+
     Ok(runner.code)
 }
 

@@ -52,6 +52,7 @@ impl Prompt {
             .name("agencysh-prompt".to_owned())
             .spawn(poll);
         let refresh = thread.is_ok().then_some(refresh);
+
         Self {
             template,
             target,
@@ -97,6 +98,7 @@ impl Prompt {
         if target.name.is_none() && !matches!(status, AgencyStatus::Leader { .. }) {
             words.extend(target.authority().map(str::to_owned));
         }
+
         match status {
             AgencyStatus::NotConnected => {}
             AgencyStatus::NoResponse => words.push("no response".to_owned()),
@@ -106,6 +108,7 @@ impl Prompt {
                 words.extend(term.map(|term| format!("t{term}")));
             }
         }
+
         format!("{}> ", words.join(" "))
     }
 
@@ -119,6 +122,7 @@ impl Prompt {
                 text.push(letter);
                 continue;
             };
+
             match (placeholder, self.status()) {
                 ('%', _) => text.push('%'),
                 ('t', _) => text.push_str(&time_of_day()),
@@ -136,6 +140,7 @@ impl Prompt {
                 (other, _) => text.extend(['%', other]),
             }
         }
+
         text
     }
 }

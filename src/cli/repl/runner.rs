@@ -237,6 +237,7 @@ impl<'o> EntryRunner<'o> {
             let shown = truncated(&natives::compact(&value), MAX_VALUE_CHARS);
             lines.push_str(&format!("{name}: {} = {shown}\n", session.type_name(&value)));
         }
+
         lines
     }
 
@@ -245,6 +246,7 @@ impl<'o> EntryRunner<'o> {
         let Target::Running { agency, .. } = self.options.connection.target_from_url(url)? else {
             return Err("`:target` needs the endpoint of an agent".to_owned());
         };
+
         let connected = self.session.borrow_mut().connect(*agency);
         connected.map_err(|error| natives::with_causes(&error))?;
         self.target = TargetSummary {
@@ -262,6 +264,7 @@ impl<'o> EntryRunner<'o> {
             self.reporter.message("a quote is not closed", None);
             return ExitCode::USAGE;
         };
+
         interrupt::reset();
         let session = self.session.borrow();
         if stdlib::command_source(name).is_some() {

@@ -37,6 +37,7 @@ pub(super) fn print_value(value: &Dynamic, color: bool) {
 pub(super) fn print_paged(value: &Dynamic, color: bool) {
     let text = natives::pretty(value);
     let text = format!("{}\n", if color { highlight_json(&text) } else { text });
+
     let pager = std::env::var("PAGER").ok().filter(|pager| !pager.trim().is_empty());
     let pager = pager.unwrap_or_else(|| "less -R".to_owned());
     let child = Command::new("sh").args(["-c", &pager]).stdin(Stdio::piped()).spawn();
@@ -122,6 +123,7 @@ mod tests {
         ] {
             assert!(shown.contains(part), "{part:?}: {shown:?}");
         }
+
         let mut plain = shown;
         for code in [KEY, STRING, NUMBER, LITERAL, RESET] {
             plain = plain.replace(code, "");

@@ -30,6 +30,7 @@ pub(super) fn highlight(text: &str, brackets: Option<(usize, usize)>, modules: &
         let word = token.text(text);
         let is_module = |index: usize| modules.contains(&tokens[index].text(text));
         let is_path = |index: usize| tokens.get(index).is_some_and(|next| next.text(text) == "::");
+
         match token.kind {
             TokenKind::Word if KEYWORDS.contains(&word) => Some(KEYWORD),
             TokenKind::Word if is_path(index + 1) && is_module(index) => Some(BUILT_IN),
@@ -89,6 +90,7 @@ mod tests {
         ] {
             assert!(colored.contains(part), "{part:?}: {colored:?}");
         }
+
         let mut plain = colored;
         for code in [KEYWORD, STRING, NUMBER, BUILT_IN, FAINT, BRACKET, RESET] {
             plain = plain.replace(code, "");

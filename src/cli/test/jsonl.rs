@@ -22,6 +22,7 @@ impl JsonLines {
         let Some(path) = &option.file else {
             return Ok(Self { file: None });
         };
+
         let file = checked_path(path, restrictions).and_then(|path| {
             path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
             File::create(path)

@@ -38,6 +38,7 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
     let last = load(folder);
     let existed = last.is_ok();
     let mut failed = last.unwrap_or_default();
+
     let mut passed_now = BTreeSet::new();
     let mut failed_now = BTreeSet::new();
     for file in &run.files {
@@ -54,6 +55,7 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
             failed_now.insert(file.name());
         }
     }
+
     // a test that failed in one of several rounds has failed
     failed.retain(|name| !passed_now.contains(name));
     failed.append(&mut failed_now);

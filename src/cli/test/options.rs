@@ -162,6 +162,7 @@ impl TestArgs {
         if arangod.is_some() && backend.is_some_and(BackendKind::is_in_process) {
             return Err("--arangod needs --backend processes".to_owned());
         }
+
         let backend = backend.or(arangod.is_some().then_some(BackendKind::Processes));
         let idle_clusters = self.watch.then(IdleClusters::default);
         let overrides = LaunchOverrides {

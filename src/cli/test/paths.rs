@@ -100,6 +100,7 @@ impl TestPaths {
                 messages.push(format!("there is no test '{name}' in '{}'; {remedy}", file.display()));
             }
         }
+
         messages
     }
 

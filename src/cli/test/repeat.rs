@@ -41,6 +41,7 @@ impl RepeatCommand {
         let mut arguments = std::env::args_os()
             .skip(1)
             .map(|argument| argument.to_string_lossy().into_owned());
+
         while let Some(argument) = arguments.next() {
             let option = argument.split('=').next().unwrap_or_default();
             let is_secret = SECRET_OPTIONS.contains(&option);
@@ -64,6 +65,7 @@ impl RepeatCommand {
                 words.push(without_credentials(argument));
             }
         }
+
         Self {
             words,
             names_tests,

@@ -118,11 +118,13 @@ impl TextReport {
             Some(reason) => text += &format!(": {reason}\n"),
             None => text += &format!(" ({:.2} s)\n", result.total_duration().as_secs_f64()),
         }
+
         text += &self.failures(&result.failures);
         text += &events(&result.events);
         if self.show_output || result.verdict == Verdict::Failed {
             text += &printed(&result.output);
         }
+
         for note in &result.notes {
             text += &format!("    note: {note}\n");
         }
@@ -161,6 +163,7 @@ impl TextReport {
         if self.show_output || !result.failures.is_empty() {
             text += &printed(&result.output);
         }
+
         for note in &result.notes {
             text += &format!("    note: {}: {note}\n", result.display_name());
         }

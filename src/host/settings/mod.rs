@@ -116,6 +116,7 @@ impl HostSettings {
                 .set(level)
                 .map_err(|error| SettingsError::Invalid(format!("log_levels: {}", error.message())))?;
         }
+
         let builder = HostBuilder {
             target: self.target()?,
             timeout: self.deadline.map(|limit| seconds("deadline", limit)).transpose()?,
@@ -138,6 +139,7 @@ impl HostSettings {
             arguments: self.arguments,
             ..HostBuilder::default()
         };
+
         let modules = self.modules.into_iter();
         Ok(modules.fold(builder, |builder, (name, text)| builder.module_source(name, text)))
     }
@@ -155,6 +157,7 @@ impl HostSettings {
         ];
         Self::at_most_one(given).map_err(SettingsError::Invalid)?;
         self.check_needs()?;
+
         #[cfg(not(feature = "emulator"))]
         for &(setting, is_given) in &given[..2] {
             if is_given {
@@ -162,6 +165,7 @@ impl HostSettings {
                 return Err(SettingsError::Invalid(message));
             }
         }
+
         #[cfg(feature = "emulator")]
         if let Some(agents) = self.embedded {
             return Ok(Target::embedded(agents));
@@ -170,6 +174,7 @@ impl HostSettings {
         if let Some(launch) = &self.launch {
             return Ok(Target::Launched(Box::new(LaunchOptions::from_map(launch)?)));
         }
+
         if let Some(endpoints) = &self.endpoints {
             let endpoints: Result<Vec<_>, _> = endpoints.iter().map(|text| endpoint("endpoints", text)).collect();
             let agency = Box::new(self.client(endpoints?, None, None)?);
@@ -181,6 +186,7 @@ impl HostSettings {
                 topology: None,
             });
         }
+
         let Some(file) = &self.topology else {
             return Ok(Target::None);
         };
@@ -207,6 +213,7 @@ impl HostSettings {
         if self.coordinator.is_some() && self.endpoints.is_none() {
             return missing("coordinator", "endpoints");
         }
+
         let mut for_agents = self.credentials().into_iter().chain([
             ("ca_file", self.ca_file.is_some()),
             ("insecure", self.insecure),
@@ -218,6 +225,7 @@ impl HostSettings {
         {
             return missing(setting, "endpoints or topology");
         }
+
         if self.password.is_some() && self.username.is_none() {
             missing("password", "username")
         } else {
@@ -257,6 +265,7 @@ impl HostSettings {
             ca_file,
         };
         tls.check().map_err(SettingsError::Authorities)?;
+
         let defaults = ClientOptions::default();
         let connect = self.connect_timeout.map(|limit| seconds("connect_timeout", limit));
         Ok(ClientOptions {
@@ -284,6 +293,7 @@ impl HostSettings {
         if let Some(secret) = &self.jwt_secret {
             return Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes())?));
         }
+
         match self.jwt_secret_file.clone().or(secret_file) {
             Some(file) => Ok(ClientAuth::secret(JwtSecret::from_file(&file)?)),
             None => Ok(ClientAuth::None),

@@ -89,6 +89,7 @@ impl PermissionSettings {
             Self::None => return Ok(Permissions::none()),
             Self::Some(granted) => granted,
         };
+
         let mut permissions = Permissions::none();
         for (is_granted, permission) in [
             (matches!(granted.files, AllowList::Any(true)), Permission::Files),
@@ -104,6 +105,7 @@ impl PermissionSettings {
                 permissions = permissions.allow(permission);
             }
         }
+
         for folder in granted.files.list() {
             permissions = permissions.files_below(folder.as_ref())?;
         }
@@ -114,6 +116,7 @@ impl PermissionSettings {
             check_variable(name)?;
             permissions = permissions.variable(name);
         }
+
         Ok(if granted.read_only {
             permissions.read_only()
         } else {

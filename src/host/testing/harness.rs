@@ -110,8 +110,10 @@ impl Harness {
             }
             return Ok(true);
         }
+
         writeln!(output, "\nrunning {} tests", selected.len())?;
         let filtered_out = total - selected.len();
+
         let mut settings = self.settings.clone();
         settings.jobs = options.threads.unwrap_or(settings.jobs);
         let key = |(file, test): &(PathBuf, String)| format!("{}::{test}", file.to_string_lossy());
@@ -130,6 +132,7 @@ impl Harness {
         };
         let host = self.builder.clone().build()?;
         let run = host.tests(&files, settings, &selection, &reporter)?;
+
         let mut output = lock(&reporter.output);
         let verdict = if run.succeeded() { "ok" } else { "FAILED" };
         let passed = run.count(Verdict::Passed) + run.count(Verdict::Flaky);
@@ -187,12 +190,14 @@ impl HarnessReporter<'_> {
             (Verdict::Skipped, Some(reason)) => format!("ignored, {reason}"),
             (Verdict::Skipped, None) => "ignored".to_owned(),
         };
+
         let mut text = format!("test {name} ... {verdict}\n");
         text.extend(result.failures.iter().map(failure_text));
         text.extend(result.events.iter().map(|event| format!("    event: {event}\n")));
         if self.show_output || result.verdict == Verdict::Failed {
             text += &indented(&result.output);
         }
+
         text.extend(result.notes.iter().map(|note| format!("    note: {note}\n")));
         text
     }

@@ -29,6 +29,7 @@ impl HarnessOptions {
                 let value = value.clone().or_else(|| arguments.next());
                 value.ok_or_else(|| format!("{name} needs a value"))
             };
+
             match name.as_str() {
                 "--exact" => options.exact = true,
                 "--list" => options.list = true,
@@ -48,6 +49,7 @@ impl HarnessOptions {
                 _ => options.filters.push(name),
             }
         }
+
         Ok(options)
     }
 

@@ -112,6 +112,7 @@ impl ScriptHost for RecordingHost {
             Code::Function(name, arguments) => host.call_with_timeout(name, arguments, timeout),
             Code::Closure(closure, arguments) => host.call_closure_with_timeout(closure, arguments, timeout),
         };
+
         let outcome = result.map_err(to_script_error)?;
         Ok(outcome
             .exit_code

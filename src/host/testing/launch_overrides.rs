@@ -77,6 +77,7 @@ impl LaunchOverrides {
                 options.backend = BackendKind::Embedded;
             }
         }
+
         let idle = self.idle_clusters.as_ref().and_then(|idle| idle.take(&options));
         Ok(idle.map_or_else(|| Target::Launched(Box::new(options)), Target::Shared))
     }

@@ -116,9 +116,11 @@ mod tests {
             fn tear_down_all() { print("last"); }
         "#;
         std::fs::write(&file, text).unwrap();
+
         let existing = TestTarget::Existing(Target::None);
         let runner = TestRunner::new(Host::builder(), existing, TestSettings::default());
         let run = runner.run(&[file], &Selection::default(), &Choosy("test_b"));
+
         let result = &run.files[0];
         let skipped = (Verdict::Skipped, Some("not requested"));
         let seen = result
@@ -145,8 +147,10 @@ mod tests {
             jobs: 1,
             ..TestSettings::default()
         };
+
         let runner = TestRunner::new(Host::builder(), TestTarget::Existing(Target::None), settings);
         let run = runner.run(&files, &Selection::default(), &Faulty("test_a"));
+
         let verdicts: Vec<Verdict> = run
             .files
             .iter()
@@ -154,6 +158,7 @@ mod tests {
             .map(|test| test.verdict)
             .collect();
         assert_eq!(verdicts, [Verdict::Failed, Verdict::Passed]);
+
         let failure = &run.files[0].tests[0].failures[0].error;
         assert_eq!(failure.kind, "test.panicked");
         assert!(failure.message.contains("as it should"));

@@ -50,6 +50,7 @@ fn all_dump_formats_are_read() {
         agent("two", Some(22), &leader.url),
     ];
     let folder = tempfile::tempdir().unwrap();
+
     for format in [DumpFormat::Zip, DumpFormat::Gzip, DumpFormat::Folder] {
         let options = DumpOptions {
             format,
@@ -59,9 +60,11 @@ fn all_dump_formats_are_read() {
         let taken = take(&client, &agents, &options).unwrap();
         let dump = open(&taken.archive);
         assert_eq!(dump.manifest().unwrap(), &taken.manifest);
+
         let names: Vec<&str> = dump.agents().iter().map(|agent| &*agent.name).collect();
         assert_eq!(names, ["one", "two"]);
         assert_eq!(dump.agent(None).unwrap().name, "two");
+
         for agent in ["one", "B", "11", &follower.url] {
             let tree = dump.tree(Some(agent), &go_on).unwrap();
             assert_eq!(
@@ -70,6 +73,7 @@ fn all_dump_formats_are_read() {
                 "{agent}"
             );
         }
+
         assert_eq!(
             dump.tree(None, &go_on).map(Json::from).unwrap(),
             serde_json::json!({ "arango": { "a": 1 } })
@@ -95,6 +99,7 @@ fn dumps_without_a_manifest_are_read() {
     write("agencyConfig_8.json", r#"{"leaderId":"B","configuration":{"id":"B"}}"#);
     write("agencyPlan_8.json", r#"[{"arango":{"a":8}}]"#);
     write("agencyState_9.json", "no JSON");
+
     let dump = open(folder.path());
     assert!(dump.manifest().is_none());
     assert_eq!(dump.agents().len(), 3);
@@ -109,11 +114,13 @@ fn a_recorded_state_is_a_dump_as_well() {
     let folder = tempfile::tempdir().unwrap();
     let plain = folder.path().join("state.json");
     std::fs::write(&plain, STATE).unwrap();
+
     let packed = folder.path().join("state.json.gz");
     let mut encoder =
         flate2::write::GzEncoder::new(std::fs::File::create(&packed).unwrap(), flate2::Compression::fast());
     encoder.write_all(STATE.as_bytes()).unwrap();
     encoder.finish().unwrap();
+
     for path in [plain, packed] {
         let dump = open(&path);
         assert!(dump.agents().is_empty());
@@ -147,6 +154,7 @@ fn trees_are_found_in_any_wrapper() {
 fn archives_may_have_a_folder_or_a_single_response() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("dump.zip");
+
     for (names, content) in [
         (
             &["dump/agencyPlan_7.json", "dump/notes.txt"][..],
@@ -226,6 +234,7 @@ fn log_entries_have_index_time_client_and_operations_below_a_path() {
         {"_key":"4","request":{}}
     ]"#,
     );
+
     let lines = dump_log_entries(&log, "/arango/Plan/x");
     let found: Vec<_> = lines
         .iter()
@@ -256,6 +265,7 @@ fn log_entries_have_index_time_client_and_operations_below_a_path() {
             (3, Some(1500), "c3", vec![("/arango/Plan", "delete", None)]),
         ]
     );
+
     assert_eq!(dump_log_entries(&log, "/").len(), 3);
     assert_eq!(dump_log_entries(&log, "/arango/Planet")[0].operations[0].name, "set");
 }
@@ -283,6 +293,7 @@ fn recorded_dumps_are_read() {
             entries,
             "{name}"
         );
+
         if let Ok(log) = log {
             let lines = dump_log_entries(&log, "/arango/Plan/Version");
             assert!(
@@ -306,12 +317,14 @@ fn a_folder_with_one_dump_is_that_dump_and_a_byte_order_mark_is_skipped() {
     let agents = [agent("one", Some(11), &agent_server.url)];
     let first = take(&client, &agents, &options(folder.path())).unwrap();
     assert_eq!(open(folder.path()).manifest().unwrap(), &first.manifest);
+
     take(&client, &agents, &options(folder.path())).unwrap();
     let error = Dump::open(folder.path(), &go_on).unwrap_err().to_string();
     assert!(
         error.contains("a folder of 2 dumps") && error.contains(".zip"),
         "{error}"
     );
+
     let file = folder.path().join("tree.json");
     std::fs::write(&file, "\u{feff}{\"arango\":{\"Plan\":{\"Version\":7}}}").unwrap();
     let tree = open(&file).tree(None, &go_on).map(Json::from).unwrap();

@@ -151,6 +151,7 @@ fn invalid_arguments_are_rejected_before_any_request() {
     let server = mock_agent("{}", "{}", "{}");
     let folder = tempfile::tempdir().unwrap();
     let host = host().build().unwrap();
+
     for (script, part) in [
         ("dump::agency(a, #{ outptu: dir })", "did you mean 'output'"),
         ("dump::agency(a, #{ format: \"tar\" })", "zip, gzip or json"),
@@ -167,6 +168,7 @@ fn invalid_arguments_are_rejected_before_any_request() {
         let error = run(&host, &folder, &server.url, script).unwrap_err();
         assert!(error.contains(part), "{script}: {error}");
     }
+
     assert!(server.requests().is_empty());
 }
 
@@ -176,6 +178,7 @@ fn dumps_need_the_file_permission() {
     let folder = tempfile::tempdir().unwrap();
     let permissions = Permissions::none().allow(agencysh::host::Permission::Network);
     let host = Host::builder().permissions(permissions).build().unwrap();
+
     for script in ["dump::agency(a, #{ output: dir })", "dump::open(dir + \"/x\")"] {
         let error = run(&host, &folder, &server.url, script).unwrap_err();
         assert!(error.starts_with("permission.files"), "{error}");

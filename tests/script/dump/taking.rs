@@ -35,6 +35,7 @@ fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
     let leader = client.leader().unwrap().id;
     let agents = discover_agents(&client, Duration::MAX);
     assert_eq!(agents.len(), 3);
+
     let folder = tempfile::tempdir().unwrap();
     for format in FORMATS {
         let options = DumpOptions {
@@ -43,6 +44,7 @@ fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
         };
         let taken = take(&client, &agents, &options).unwrap();
         assert_eq!(taken.responding_agents, 3);
+
         let files = files(&taken.archive, format);
         let expected = ["agencyConfig", "agencyPlan", "agencyState"];
         let expected = expected
@@ -50,12 +52,14 @@ fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
             .flat_map(|what| (1..=3).map(move |n| format!("{what}_agent{n}.json")));
         let expected: Vec<String> = expected.chain(["manifest.json".to_owned()]).collect();
         assert_eq!(files.keys().cloned().collect::<Vec<_>>(), expected);
+
         let manifest = parse(&files["manifest.json"]);
         for agent in manifest["agents"].as_array().unwrap() {
             let is_leader = agent["id"] == leader.as_str();
             assert_eq!(agent["leader"], is_leader);
             assert_eq!(agent["plan_source"], if is_leader { "read" } else { "stores" });
             assert_eq!(agent["errors"], serde_json::json!([]));
+
             let name = agent["name"].as_str().unwrap();
             let plan = parse(&files[&format!("agencyPlan_{name}.json")]);
             assert_eq!(plan[0]["arango"]["Test"]["dump"], 17);
@@ -64,6 +68,7 @@ fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
             assert!(parse(&files[&format!("agencyState_{name}.json")])["log"].is_array());
         }
     }
+
     assert_eq!(
         file_names(folder.path()),
         ["agencydump_1", "agencydump_1.json.gz", "agencydump_1.zip"]
@@ -82,6 +87,7 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
     let cutting = MockServer::start(|_| {
         MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{\"a\":".to_vec())
     });
+
     let client = client(&good.url, ClientAuth::None);
     let mut dead = agent("dead", Some(5), "http://127.0.0.1:1");
     dead.state = AgentProcessState::Dead {
@@ -96,6 +102,7 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
         agent("good", Some(6), &good.url),
     ];
     let folder = tempfile::tempdir().unwrap();
+
     for format in FORMATS {
         let options = DumpOptions {
             format,
@@ -104,6 +111,7 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
         };
         let taken = take(&client, &agents, &options).unwrap();
         assert_eq!(taken.responding_agents, 3, "{:?}", taken.manifest);
+
         let files = files(&taken.archive, format);
         let mut found: Vec<&str> = files.keys().map(|name| &**name).collect();
         found.sort_unstable();
@@ -123,12 +131,14 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
             ]
         );
         assert_eq!(files["agencyState_2.txt"], "<html>busy</html>");
+
         let rejected = parse(&files["agencyState_3.error.json"]);
         assert_eq!(
             (&rejected["status"], &rejected["body"]["code"]),
             (&503.into(), &503.into())
         );
         assert!(rejected["headers"]["content-type"].is_string());
+
         let manifest = parse(&files["manifest.json"]);
         assert_eq!(manifest["reason"], "why not");
         let agents = manifest["agents"].as_array().unwrap();
@@ -165,9 +175,11 @@ fn an_agent_that_loses_leadership_is_dumped_from_its_store() {
     let client = client(&losing.url, ClientAuth::None);
     let agents = [agent("losing", None, &losing.url), agent("failing", None, &failing.url)];
     let folder = tempfile::tempdir().unwrap();
+
     let taken = take(&client, &agents, &options(folder.path())).unwrap();
     let files = files(&taken.archive, DumpFormat::Zip);
     assert_eq!(files["agencyPlan_losing.json"], r#"[{"a":1}]"#);
+
     let [losing, failing] = &taken.manifest.agents[..] else {
         panic!("two agents")
     };
@@ -175,6 +187,7 @@ fn an_agent_that_loses_leadership_is_dumped_from_its_store() {
         (losing.plan_source.as_deref(), losing.errors.len()),
         (Some("stores"), 0)
     );
+
     let statuses: Vec<_> = failing.errors.iter().map(|error| error.status).collect();
     assert_eq!(statuses, [Some(500), Some(500), Some(307)]);
     assert_eq!(parse(&files["agencyPlan_failing.error.json"])["status"], 307);
@@ -187,8 +200,10 @@ fn d105_a_suspended_agent_gets_no_request_but_is_in_the_manifest() {
     suspended.state = AgentProcessState::Suspended;
     let folder = tempfile::tempdir().unwrap();
     let client = client(&silent.url, ClientAuth::None);
+
     let taken = take(&client, &[suspended], &options(folder.path())).unwrap();
     assert!(silent.requests().is_empty());
+
     let record = &taken.manifest.agents[0];
     assert_eq!(record.state, "suspended");
     assert!(record.skipped.as_ref().unwrap().contains("suspended"));
@@ -200,6 +215,7 @@ fn m70_a_dump_never_replaces_another_one() {
     let agent_server = mock_agent("{}", r#"{"log":[]}"#, "{}");
     let client = client(&agent_server.url, ClientAuth::None);
     let agents = [agent("a", None, &agent_server.url)];
+
     for format in FORMATS {
         let folder = tempfile::tempdir().unwrap();
         let options = DumpOptions {
@@ -216,6 +232,7 @@ fn m70_a_dump_never_replaces_another_one() {
         let expected = ["agencydump_1", "agencydump_1_1", "agencydump_1_2", "agencydump_1_3"];
         let expected: Vec<String> = expected.iter().map(|name| format!("{name}{ending}")).collect();
         assert_eq!(file_names(folder.path()), expected);
+
         for taken in taken {
             assert_eq!(files(&taken.archive, format).len(), 4);
         }
@@ -229,6 +246,7 @@ fn m70_an_existing_file_is_not_overwritten() {
     std::fs::write(&path, "mine").unwrap();
     let silent = MockServer::start(|_| MockResponse::Hang);
     let client = client(&silent.url, ClientAuth::None);
+
     let options = DumpOptions::new(DumpDestination::Exactly(path.clone()));
     let error = take(&client, &[agent("a", None, &silent.url)], &options).unwrap_err();
     assert_eq!(error.kind(), "dump.failed");
@@ -241,6 +259,7 @@ fn m70_an_existing_file_is_not_overwritten() {
 fn m13_a_dump_has_no_secrets_of_the_run() {
     let secret = "sesame/open\"now";
     let auth = ClientAuth::secret(JwtSecret::new(secret.as_bytes()).unwrap());
+
     // a server that returns its request headers
     let echoing = MockServer::start(move |request| {
         let token = request.header("authorization").unwrap().to_owned();
@@ -253,6 +272,7 @@ fn m13_a_dump_has_no_secrets_of_the_run() {
             _ => json(200, &serde_json::json!({ "read_db": [body] }).to_string()),
         }
     });
+
     let folder = tempfile::tempdir().unwrap();
     let client = client(&echoing.url, auth);
     for format in FORMATS {
@@ -264,10 +284,12 @@ fn m13_a_dump_has_no_secrets_of_the_run() {
         let files = files(&taken.archive, format);
         let token = echoing.requests()[0].header("authorization").unwrap()["bearer ".len()..].to_owned();
         assert_eq!(files.len(), 4);
+
         for (name, text) in &files {
             assert!(!text.contains(&token), "{name}");
             assert!(!text.contains("sesame"), "{name}: {text}");
         }
+
         assert_eq!(files["agencyState_a.txt"], "no JSON: *** bearer ***");
         let plan = parse(&files["agencyPlan_a.json"]);
         assert_eq!(plan[0]["key"], "***");
@@ -282,6 +304,7 @@ fn m27_a_redirect_is_a_response() {
     let redirecting = MockServer::start(move |_| redirect(307, &location));
     let folder = tempfile::tempdir().unwrap();
     let client = client(&redirecting.url, ClientAuth::None);
+
     let taken = take(&client, &[agent("a", None, &redirecting.url)], &options(folder.path())).unwrap();
     assert!(other.requests().is_empty());
     let files = files(&taken.archive, DumpFormat::Zip);
@@ -301,6 +324,7 @@ fn m72_unresponsive_agents_are_limited_by_the_total_timeout() {
     ];
     let folder = tempfile::tempdir().unwrap();
     let client = client(&good.url, ClientAuth::None);
+
     let attempt = |total_timeout: Duration| {
         let begin = Instant::now();
         let options = DumpOptions {
@@ -354,6 +378,7 @@ fn a_cancelled_dump_leaves_no_files() {
     let silent = MockServer::start(|_| MockResponse::Hang);
     let folder = tempfile::tempdir().unwrap();
     let client = client(&silent.url, ClientAuth::None);
+
     for format in FORMATS {
         let options = DumpOptions {
             format,
@@ -374,6 +399,7 @@ fn a_cancelled_dump_leaves_no_files() {
             "{error:?}"
         );
     }
+
     assert!(file_names(folder.path()).is_empty());
 }
 
@@ -382,6 +408,7 @@ fn d104_files_of_agents_with_similar_names_do_not_collide() {
     let server = mock_agent("{}", "{}", "{}");
     let agents: Vec<DumpTarget> = ["a/b", "a b", "a_b"].map(|name| agent(name, None, &server.url)).into();
     let folder = tempfile::tempdir().unwrap();
+
     let taken = take(&client(&server.url, ClientAuth::None), &agents, &options(folder.path())).unwrap();
     assert_eq!(files(&taken.archive, DumpFormat::Zip).len(), 10);
 }
@@ -393,6 +420,7 @@ fn an_unwritable_folder_is_reported() {
     std::fs::write(&file, "").unwrap();
     let server = mock_agent("{}", "{}", "{}");
     let client = client(&server.url, ClientAuth::None);
+
     let error = take(&client, &[agent("a", None, &server.url)], &options(&file)).unwrap_err();
     assert_eq!(error.kind(), "dump.failed");
     assert!(error.to_string().contains("file"), "{error}");

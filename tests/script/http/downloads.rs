@@ -44,6 +44,7 @@ fn h22_directories_and_links_count_as_existing_files() {
     let directory = tempfile::tempdir().unwrap();
     std::fs::create_dir(directory.path().join("directory")).unwrap();
     std::os::unix::fs::symlink("nowhere", directory.path().join("link")).unwrap();
+
     for name in ["directory", "link"] {
         assert_eq!(
             raised(&server.url, &download(directory.path(), name, "")).0,
@@ -66,6 +67,7 @@ fn h22_a_file_created_during_the_download_is_not_replaced() {
         std::fs::write(&other, "theirs").unwrap();
         respond(200, &[], "ours")
     });
+
     assert_eq!(raised(&server.url, &download(directory.path(), "file", "")).0, 16);
     assert_eq!(std::fs::read(&path).unwrap(), b"theirs");
     let found: Map = eval_response(&server.url, &download(directory.path(), "file", "overwrite: true"));
@@ -77,12 +79,14 @@ fn h22_a_file_created_during_the_download_is_not_replaced() {
 #[test]
 fn h22_a_replaced_file_keeps_its_mode_and_a_link_its_target() {
     use std::os::unix::fs::PermissionsExt as _;
+
     let server = MockServer::start(|_| respond(200, &[], "new"));
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("file");
     std::fs::write(&path, "old").unwrap();
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600)).unwrap();
     std::os::unix::fs::symlink("file", directory.path().join("link")).unwrap();
+
     let _ = run(&server.url, &download(directory.path(), "link", "overwrite: true"));
     assert!(directory.path().join("link").is_symlink());
     assert_eq!(std::fs::read(&path).unwrap(), b"new");
@@ -126,8 +130,10 @@ fn h22_large_bodies_are_identical_with_every_framing() {
                 bytes.extend(b"0\r\n\r\n");
             }
         }
+
         MockResponse::RawClose(bytes)
     });
+
     let directory = tempfile::tempdir().unwrap();
     for way in ["length", "close", "chunked"] {
         let call = download(directory.path(), way, "").replace("url,", &format!("url + `/{way}`,"));

@@ -78,6 +78,7 @@ impl Caller {
         if script.contains("body") {
             scope.push("body", Blob::from(vec![b'x'; 16 << 20]));
         }
+
         let ast = self.engine.compile_with_scope(&scope, script).unwrap();
         cause.assert_stops(&format!("{script} at {url}"), &self.deadline, || {
             let outcome = self.engine.eval_ast_with_scope::<Map>(&mut scope, &ast);
@@ -139,6 +140,7 @@ fn h24_a_slow_body_does_not_extend_the_timeout() {
     ] {
         caller.assert_all_stop(&trickle(head, b"\0", SLOW), CALLS);
     }
+
     let chunked = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n";
     caller.assert_all_stop(&trickle(chunked, b"1\r\na\r\n", SLOW), CALLS);
 }
@@ -166,6 +168,7 @@ fn h24_a_server_that_stops_reading_a_large_body() {
 fn h24_an_incomplete_tls_handshake() {
     let caller = Caller::new();
     caller.assert_all_stop(&silent().replace("http://", "https://"), CALLS);
+
     // the header of a handshake record, whose bytes arrive slowly
     let slow = trickle(b"\x16\x03\x03\x40\x00\x02", b"\0", SLOW).replace("http://", "https://");
     caller.assert_all_stop(&slow, &["http::get(url, #{ verify_certificates: true })"]);

@@ -82,6 +82,7 @@ fn h1_h2_h3_responses_have_all_members_for_every_status() {
     assert_eq!(found["headers"].as_map_ref().unwrap()["x-a"].to_string(), "b");
     assert!(found["transport_error"].is_unit());
     assert!(eval_response(&server.url, "http::get(url + `/404`, #{ body_on_error: false })")["body"].is_unit());
+
     for path in ["/204", "/200"] {
         assert_eq!(
             text(
@@ -131,6 +132,7 @@ fn h6_h7_closed_and_reset_connections_have_different_messages() {
         assert_eq!(text(&found, "transport_error"), "closed");
     }
     assert_eq!(closing.requests().len(), 2);
+
     let resetting = MockServer::start(|_| MockResponse::Reset);
     let found = eval_response(&resetting.url, "http::get(url)");
     assert!(text(&found, "message").contains("Connection reset by peer"));
@@ -147,6 +149,7 @@ fn h6_a_request_on_a_reused_connection_is_not_retried() {
         let found = eval_response(&server.url, &format!("http::get(url + `/first`); {call}"));
         assert_eq!(text(&found, "message"), "Connection closed by remote");
     }
+
     let connections: Vec<_> = server.requests().iter().map(|request| request.connection).collect();
     assert_eq!(connections, [0, 0, 1, 1], "each request once, on the reused connection");
 }
@@ -241,8 +244,10 @@ fn h19_velocypack_is_converted_to_json() {
     assert_eq!(found["body"].to_string(), expected);
     let headers = found["headers"].as_map_ref().unwrap();
     assert_eq!(headers["content-type"].to_string(), "application/x-velocypack");
+
     let blob = run(&server.url, "http::get(url, #{ as_blob: true }).body");
     assert_eq!(blob.into_blob().unwrap(), expected.as_bytes());
+
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("file");
     let download = format!("http::download(url, `{}`).code", path.display());
@@ -274,6 +279,7 @@ fn h19_large_velocypack_is_converted_to_json() {
         MockResponse::Raw([head.as_bytes(), &packed].concat())
     });
     assert!(text(&eval_response(&server.url, "http::get(url)"), "body") == expected);
+
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("file");
     let _ = run(&server.url, &format!("http::download(url, `{}`)", path.display()));
@@ -305,10 +311,12 @@ fn h22_downloads_are_written_completely_or_not_at_all() {
         404
     );
     assert!(!path.exists());
+
     let _ = run(&server.url, &script("http::download(url, PATH)"));
     assert_eq!(std::fs::read(&path).unwrap(), b"content");
     assert_eq!(raised(&server.url, &script("http::download(url, PATH)")).0, 16);
     assert_eq!(server.requests().len(), 2, "no request if the file exists");
+
     let _ = run(&server.url, &script("http::download(url, PATH, #{ overwrite: true })"));
     assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1);
 }
@@ -326,6 +334,7 @@ fn arango_verifies_certificates_according_to_the_options_of_the_run() {
     use agencysh::client::ClientAuth;
     use agencysh::host::{Host, Permissions, Target};
     use agencysh::http::Endpoint;
+
     let url = start_tls(|_| respond(200, &[], "hi"));
     let script = "arango::reconnect(url, #{ jwt: `T` }); arango::get_raw(`/x`)";
     assert_eq!(
@@ -333,6 +342,7 @@ fn arango_verifies_certificates_according_to_the_options_of_the_run() {
         Ok(200),
         "by default any certificate is accepted"
     );
+
     let target = Target::agency(vec![Endpoint::parse(&url).unwrap()], ClientAuth::None);
     let host = Host::builder()
         .target(target)
@@ -370,6 +380,7 @@ fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
         text(&found, "message").contains("SSL: the server does not speak TLS"),
         "{found:?}"
     );
+
     let secure = start_tls(|_| respond(200, &[], "hi"));
     let found = eval_response(&secure.replace("https://", "http://"), "http::get(url)");
     assert_eq!(text(&found, "transport_error"), "protocol", "{found:?}");
@@ -388,6 +399,7 @@ fn h24_d4_the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
         found.ok().map(|found| text(&found.cast::<Map>(), "transport_error"))
     };
     assert_eq_with_doubled_timeout(200, attempt, Some("timeout".to_owned()));
+
     let error = run_within(deadline, &server.url, "http::get(url)").unwrap_err();
     assert_eq!(error["error_num"].as_int().unwrap(), 36);
 }
@@ -403,6 +415,7 @@ fn h25_every_framing_is_read_and_large_bodies_are_rejected() {
         };
         MockResponse::RawClose(bytes.to_vec())
     });
+
     for path in ["/chunked", "/close"] {
         let found = eval_response(&format!("{}{path}", server.url), "http::get(url)");
         assert_eq!(text(&found, "body"), "abcde");
@@ -412,6 +425,7 @@ fn h25_every_framing_is_read_and_large_bodies_are_rejected() {
         (found["code"].as_int().unwrap(), text(&found, "body")),
         (200, String::new())
     );
+
     for script in ["http::get(url)", "http::get(url, #{ as_blob: true })"] {
         let found = eval_response(&server.url, script);
         assert_eq!(text(&found, "transport_error"), "too_large", "{found:?}");
@@ -542,6 +556,7 @@ fn h11_after_a_redirect_only_content_type_and_credentials_are_sent() {
     let target = format!("{}/end", end.url.replace("127.0.0.1", "localhost"));
     let server = MockServer::start(move |_| redirect(307, &target));
     let headers = "headers: #{ \"X-A\": 1, Authorization: `own`, \"Content-Type\": `text/x` }";
+
     for (options, credentials) in [("", None), (", jwt: `T`", Some("bearer T"))] {
         let _ = run(&server.url, &format!("http::post(url, `x`, #{{ {headers}{options} }})"));
         let last = end.requests().pop().unwrap();
@@ -549,6 +564,7 @@ fn h11_after_a_redirect_only_content_type_and_credentials_are_sent() {
         assert_eq!(last.header("authorization"), credentials);
         assert_eq!(last.header("content-type"), Some("text/x"));
     }
+
     assert_eq!(server.requests()[0].header("authorization"), Some("own"));
     assert_eq!(server.requests()[0].header("x-a"), Some("1"));
 }
@@ -579,6 +595,7 @@ fn h14_a_request_has_one_body_and_get_and_head_have_none() {
     ] {
         assert_eq!(raised(&server.url, script).0, 10, "{script}");
     }
+
     assert!(server.requests().is_empty());
     let _ = run(&server.url, "http::post(url, ``, #{ json: [1, ()] })");
     assert_eq!(server.requests()[0].body, "[1,null]");
@@ -604,6 +621,7 @@ fn h16_a_user_in_the_url_becomes_basic_credentials() {
         server.url,
         "the URL in the response has no password"
     );
+
     let _ = run(&url, "http::get(url, #{ jwt: `T` })");
     let requests = server.requests();
     assert_eq!(requests[0].header("authorization"), Some("Basic cm9vdDpwdw=="));
@@ -617,6 +635,7 @@ fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
     zlib.write_all(b"packed").unwrap();
     let mut bare = flate2::write::DeflateEncoder::new(Vec::new(), flate2::Compression::fast());
     bare.write_all(b"packed").unwrap();
+
     for packed in [zlib.finish().unwrap(), bare.finish().unwrap()] {
         let server = MockServer::start(move |_| {
             let head = format!(
@@ -625,6 +644,7 @@ fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
             );
             MockResponse::Raw([head.as_bytes(), &packed].concat())
         });
+
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("file");
         let found = eval_response(&server.url, &format!("http::download(url, `{}`)", path.display()));
@@ -634,6 +654,7 @@ fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
             "deflate"
         );
         assert_eq!(run(&server.url, "http::get(url).body").to_string(), "packed");
+
         let _ = run(
             &server.url,
             "http::get(url, #{ user_agent: `me`, headers: #{ \"User-Agent\": `x` } })",
@@ -663,6 +684,7 @@ fn a_failed_request_has_its_url_and_a_failed_download_no_body() {
 #[test]
 fn h22_a_downloaded_file_has_the_default_mode() {
     use std::os::unix::fs::PermissionsExt as _;
+
     let server = MockServer::start(|_| respond(200, &[], "content"));
     let directory = tempfile::tempdir().unwrap();
     let (path, other) = (directory.path().join("file"), directory.path().join("other"));
@@ -670,6 +692,7 @@ fn h22_a_downloaded_file_has_the_default_mode() {
     std::fs::write(&other, "").unwrap();
     let mode = |path| std::fs::metadata(path).unwrap().permissions().mode();
     assert_eq!(mode(path), mode(other));
+
     let nowhere = directory.path().join("none/file");
     assert_eq!(
         raised(&server.url, &format!("http::download(url, `{}`)", nowhere.display())).0,
@@ -699,6 +722,7 @@ fn a_ca_file_without_certificates_is_reported() {
         let error = run_within(Deadline::default(), "https://127.0.0.1:1", &script).unwrap_err();
         assert_eq!(error["kind"].to_string(), "http.ca_file");
         assert!(text(&error, "message").contains(path), "{error:?}");
+
         let script = format!("agency::connect(#{{ endpoints: url, ca_file: `{path}` }})");
         let error = run_within(Deadline::default(), "https://127.0.0.1:1", &script).unwrap_err();
         assert_eq!(error["kind"].to_string(), "http.ca_file");

@@ -75,6 +75,7 @@ fn a1_a_raw_response_has_the_parsed_and_the_original_body() {
         "/_db/_system/empty" => respond(200, &[], ""),
         _ => respond_json(200, &sent.to_string()),
     });
+
     let engine = connected_engine(&server);
     let found = map(&engine, "arango::post_raw(`/json`, ())");
     assert_eq!((int(&found, "code"), found["error"].as_bool()), (200, Ok(false)));
@@ -90,6 +91,7 @@ fn a1_a_raw_response_has_the_parsed_and_the_original_body() {
             "json::equal(arango::post_raw(`{path}`, ()).parsed_body, #{{ a: [1, 2.5, ()] }})"
         ));
     }
+
     engine.assert_true("let r = arango::get_raw(`/text`); r.body == `words` && r.parsed_body == ()");
     engine.assert_true("let r = arango::get_raw(`/empty`); !(`body` in r) && !(`parsed_body` in r)");
     engine.assert_true("arango::get(`/text`) == `words` && arango::get(`/json`).a[0] == 1");
@@ -122,6 +124,7 @@ fn a3_a_verb_returns_the_error_body_and_check_raises_it() {
     let server = server(move |_| respond_json(404, body));
     let engine = connected_engine(&server);
     engine.assert_true("let r = arango::get(`/x`); r.error && r.errorNum == 1203 && r.code == 404");
+
     for script in [
         "arango::check(arango::get(`/x`))",
         "arango::check(arango::get_raw(`/x`))",
@@ -133,8 +136,10 @@ fn a3_a_verb_returns_the_error_body_and_check_raises_it() {
         assert_eq!(error["kind"].to_string(), "arango.error");
         assert!(error["context"].as_map_ref().unwrap().contains_key("response"));
     }
+
     let error = engine.error("arango::check(())");
     assert_eq!((int(&error, "error_num"), int(&error, "code")), (4, 500));
+
     let error = engine.error("arango::check(#{ error: true, errorNum: 17, errorMessage: `t` })");
     assert_eq!(
         (error["name"].to_string(), error["message"].to_string()),
@@ -165,6 +170,7 @@ fn respond_once(listener: TcpListener) -> JoinHandle<()> {
             assert!(amount > 0);
             request.extend_from_slice(&buffer[..amount]);
         }
+
         let response = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}";
         stream.write_all(response.as_bytes()).unwrap();
 
@@ -192,6 +198,7 @@ fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
         message.contains("Could not connect to") && message.contains(&refused),
         "{message}"
     );
+
     engine.assert_true("let r = arango::get(`/x`); r.error && r.error_num == 2001 && r.code == 500");
     engine.assert_true("!arango::is_connected()");
     let error = engine.error("arango::check(arango::get_raw(`/x`))");
@@ -200,6 +207,7 @@ fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
         (2001, "arango.unreachable")
     );
     assert!(error["code"].is_unit(), "there was no response");
+
     let second = respond_once(TcpListener::bind(address).unwrap());
     assert_eq!(int(&map(&engine, "arango::get_raw(`/x`)"), "code"), 200);
     second.join().unwrap();
@@ -213,18 +221,21 @@ fn a5_a_request_is_retried_only_before_it_was_sent() {
         "/_db/_system/swallow" => MockResponse::RawClose(Vec::new()),
         _ => respond_json(200, "{}"),
     });
+
     let engine = connected_engine(&server);
     engine.assert_true("arango::get_raw(`/last`).code == 200");
     wait_until("the server closes the connection", || {
         server.has_closed_last_connection()
     });
     engine.assert_true("arango::post_raw(`/next`, `x`).code == 200");
+
     let requests = api_requests(&server);
     assert_eq!(
         requests.iter().map(|one| one.target.as_str()).collect::<Vec<_>>(),
         ["/_db/_system/last", "/_db/_system/next"]
     );
     assert_ne!(requests[0].connection, requests[1].connection);
+
     for verb in [
         "post_raw(`/swallow`, `x`)",
         "put_raw(`/swallow`, `x`)",
@@ -247,6 +258,7 @@ fn a6_a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
     let rejecting = MockServer::start(|_| respond_json(503, r#"{"errorMessage":"starting up"}"#));
     let engine = connected_engine(&server);
     let refused = format!("failed with #{}", nix::errno::Errno::ECONNREFUSED as i32);
+
     for (url, text) in [
         (closed_port(), refused.as_str()),
         (resetting.url.clone(), "Connection reset by peer"),
@@ -258,6 +270,7 @@ fn a6_a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
             assert!(error["message"].to_string().contains(text), "{error:?}");
         }
     }
+
     for script in [
         "arango::reconnect(`ftp://x:1`)",
         "arango::reconnect(`tcp://0.0.0.0:1`)",
@@ -269,6 +282,7 @@ fn a6_a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
     ] {
         assert_eq!(engine.error_num(script), 10, "{script}");
     }
+
     engine.assert_true("arango::get(`/x`).here == 1 && arango::database() == `_system`");
 }
 
@@ -281,8 +295,10 @@ fn a6_a_failed_reconnect_is_logged_by_default() {
     })));
     let engine = TestEngine::with(|builder| builder.extension(Arc::new(sink)));
     let url = closed_port();
+
     drop(engine.error(&format!("arango::reconnect(`{url}`, #{{ jwt: `T`, warn: false }})")));
     assert!(lines.lock().unwrap().is_empty());
+
     drop(engine.error(&format!("arango::reconnect(`{url}`, #{{ jwt: `SECRET` }})")));
     let lines = lines.lock().unwrap();
     assert!(
@@ -291,6 +307,7 @@ fn a6_a_failed_reconnect_is_logged_by_default() {
     );
     assert!(!lines[0].contains("SECRET"));
     drop(lines);
+
     let server = server(|_| respond_json(200, "1"));
     let url = server.url.replace("http://", "tcp://root:SECRET@");
     let shown = server.url.replace("http://", "http+tcp://");
@@ -314,11 +331,13 @@ fn a7_a_handle_restores_server_database_and_user() {
              && arango::user() == `u` && arango::database() == `d` && arango::handle() == h",
         first.url, second.url
     ));
+
     let error = engine.error("arango::use_handle(`nothing`)");
     assert_eq!(
         (int(&error, "error_num"), error["kind"].to_string().as_str()),
         (2001, "arango.unknown_handle")
     );
+
     engine.assert_true("!arango::drop_handle(`nothing`) && arango::get(`/x`) == 1");
     engine.assert_true("arango::drop_handle(arango::handle()) && !arango::is_connected()");
     assert_eq!(engine.error_num("arango::get(`/x`)"), 2001);
@@ -333,9 +352,11 @@ fn a7_a_known_connection_is_reused_with_the_new_database() {
         "arango::get(`/a`); arango::reconnect(`{}`); arango::reconnect(`{}`, #{{ database: `d` }}); arango::get(`/b`)",
         other.url, server.url
     ));
+
     let requests = api_requests(&server);
     assert_eq!(requests[0].connection, requests[1].connection);
     assert_eq!(requests[1].target, "/_db/d/b");
+
     let logins = server
         .requests()
         .iter()
@@ -367,12 +388,14 @@ fn a8_without_a_server_the_first_request_raises_2001() {
 fn a9_strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     let server = server(|_| respond_json(200, "{}"));
     let engine = connected_engine(&server);
+
     engine.exec(
         "arango::post(`/x`, `{ \"a\" :1}`); arango::patch(`/x`, #{ a: [1] });
          arango::set_force_json(true); arango::put(`/x`, #{ a: [1] }); arango::delete(`/x`, [1]);
          let raw = blob(2, 255); arango::options(`/x`, raw); arango::post(`/x`, ());
          arango::post(`/x`, `x`, #{ \"Content-Type\": `text/x`, Accept: `a/b`, \"X-N\": 5 }); arango::delete(`/x`)",
     );
+
     let requests = api_requests(&server);
     let sent = |at: usize| (requests[at].header("content-type"), requests[at].body.as_str());
     assert_eq!(sent(0), (Some("application/json"), "{ \"a\" :1}"));
@@ -397,6 +420,7 @@ fn a9_strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
         (Some("a/b"), Some("5"))
     );
     assert_eq!((requests[7].method.as_str(), sent(7).1), ("DELETE", ""));
+
     assert_eq!(engine.error_num("arango::post(`/x`, |x| x)"), 10);
     assert_eq!(engine.error_num("arango::get(`/x`, #{ \"a b\": 1 })"), 10);
     assert_eq!(engine.error_num(r#"arango::get("/x", #{ a: "b\r\nc: d" })"#), 10);
@@ -408,6 +432,7 @@ fn a9_files_are_sent_unchanged() {
     let engine = connected_engine(&server);
     std::fs::write(engine.directory.path().join("f"), [0, 159, 13, 10]).unwrap();
     engine.exec("arango::send_file(`/x`, dir + `/f`); arango::send_file(`/x`, dir + `/f`, #{ a: 1 })");
+
     let requests = api_requests(&server);
     assert_eq!(
         (requests[0].method.as_str(), requests[0].bytes.as_slice()),
@@ -425,6 +450,7 @@ fn a10_a_path_with_a_database_keeps_it() {
         "arango::get(`/_api/a?b=c`); arango::get(`/_db/x/_api/a`); arango::get(`_api/a`);
          arango::set_database(`ü/b c`); arango::get(`/a`); arango::get(`@evil.example/a`)",
     );
+
     let targets: Vec<String> = api_requests(&server)
         .into_iter()
         .map(|request| request.target)
@@ -444,6 +470,7 @@ fn a10_a_path_with_a_database_keeps_it() {
 fn a11_a_slow_request_is_408_after_the_timeout() {
     let server = server(|_| MockResponse::Hang);
     let engine = connected_engine(&server);
+
     let attempt = |timeout: Duration| {
         engine.exec(&format!("arango::set_timeout({})", timeout.as_secs_f64()));
         let begin = Instant::now();
@@ -453,6 +480,7 @@ fn a11_a_slow_request_is_408_after_the_timeout() {
         [raw, parsed].map(|found| (int(&found, "code"), int(&found, "error_num")))
     };
     assert_eq_with_doubled_timeout(200, attempt, [(0, 408), (500, 408)]);
+
     engine.assert_true("arango::set_timeout(0); arango::timeout() == 86400.0");
     for odd in ["-1", "0.0 / 0.0", "`1`"] {
         assert_eq!(engine.error_num(&format!("arango::set_timeout({odd})")), 10, "{odd}");
@@ -470,6 +498,7 @@ fn servers_return_version_role_and_mode() {
         server.url
     ));
     engine.assert_true("arango::is_connected() && arango::user() == `root` && arango::timeout() == 1200.0");
+
     let silent = MockServer::start(|request| match request.target.as_str() {
         "/_db/_system/_api/version?details=true" => respond_json(200, "{}"),
         _ => respond_json(403, "{}"),
@@ -507,6 +536,7 @@ fn h21_a_path_is_sent_to_the_current_server_without_its_credentials() {
          one.body == `1` && two.body == `2` && one.url == `{}/a?b=c`",
         second.url, first.url
     ));
+
     let requests = api_requests(&first);
     assert_eq!(
         (requests[0].target.as_str(), requests[0].header("authorization")),
@@ -524,8 +554,10 @@ fn a_host_without_permissions_can_only_reach_its_own_server() {
         .permissions(Permissions::none())
         .build()
         .unwrap();
+
     assert_eq!(host.eval("arango::get(`/x`)").unwrap().to_json().unwrap(), json!(7));
     assert_eq!(api_requests(&server)[0].header("authorization"), None);
+
     for (script, kind) in [
         ("arango::reconnect(`tcp://127.0.0.1:1`)", "permission.network"),
         ("arango::send_file(`/x`, `/etc/hostname`)", "permission.files"),

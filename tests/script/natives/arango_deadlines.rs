@@ -16,6 +16,7 @@ fn d4_arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
     let server = server(|_| respond_json(200, "1"));
     let engine = connected_engine(&server);
     engine.exec("let h = arango::handle(); time::set_deadline(0.01); try { sleep(60); } catch {}");
+
     for checked in [
         "get(`/x`)",
         "head(`/x`)",
@@ -48,6 +49,7 @@ fn d4_arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
         assert_eq!(error["error_num"].as_int(), Ok(36), "{checked}: {error:?}");
         assert_eq!(error["kind"].to_string(), "deadline.script");
     }
+
     assert!(api_requests(&server).is_empty());
     engine.assert_true(
         "let h = arango::handle(); arango::set_compress(false);
@@ -61,6 +63,7 @@ fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: S
     let deadline = Deadline::default();
     let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
     engine.exec(&format!("arango::reconnect(`{}`, #{{ jwt: `T` }})", current.url));
+
     let before = hanging.requests().len();
     let start = Instant::now();
     match cause {
@@ -68,6 +71,7 @@ fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: S
         StopCause::ScriptDeadline => drop(deadline.set_script_timeout(Some(limit))),
         StopCause::Interrupt | StopCause::InterruptAsDeadline => {}
     }
+
     std::thread::scope(|scope| {
         let interrupted = (cause == StopCause::Interrupt).then(|| {
             scope.spawn(|| {
@@ -76,12 +80,14 @@ fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: S
                 Instant::now()
             })
         });
+
         let outcome = engine.try_eval(script).map(drop);
         let stopped = Instant::now();
         if cause == StopCause::Interrupt && outcome.is_ok() {
             // the call was complete before the interrupt
             return Duration::MAX;
         }
+
         if cause != StopCause::ScriptDeadline {
             let error = outcome.expect_err(script);
             assert!(
@@ -89,6 +95,7 @@ fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: S
                 "{script} {cause:?}"
             );
         }
+
         let ended = interrupted.map_or(start + limit, |thread| thread.join().unwrap());
         stopped.saturating_duration_since(ended)
     })
@@ -101,6 +108,7 @@ fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
         "/_open/auth" => respond_json(404, ""),
         _ => MockResponse::Hang,
     });
+
     // takes much longer to parse than to send
     let large = format!("[{}0]", "0,".repeat(2_000_000));
     let current = server(move |request| match request.target.as_str() {
@@ -109,6 +117,7 @@ fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
         "/_db/_system/large" => respond_json(200, &large),
         _ => MockResponse::Hang,
     });
+
     let reconnect = |server: &MockServer| format!("try {{ arango::reconnect(`{}`) }} catch {{ }}", server.url);
     let scripts = [
         ("arango::get(`/x`)".to_owned(), &current),
@@ -119,10 +128,12 @@ fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
         (reconnect(&login), &login),
         (reconnect(&version), &version),
     ];
+
     for (script, hanging) in &scripts {
         for cause in [StopCause::RunDeadline, StopCause::ScriptDeadline, StopCause::Interrupt] {
             // 50 ms, plus a margin for a busy machine
             let tolerance = Duration::from_millis(350);
+
             // the shortest delay counts, as other load on the machine only adds time
             let mut delay = Duration::MAX;
             for _ in 0..10 {

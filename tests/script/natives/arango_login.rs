@@ -78,6 +78,7 @@ fn a_rejected_login_fails_a_reconnect_and_is_the_response_to_a_request() {
         (error["kind"].to_string(), error["message"].to_string()),
         ("arango.refused".to_owned(), "wrong password".to_owned())
     );
+
     let auth = ClientAuth::Basic {
         username: "u".to_owned(),
         password: "p".to_owned(),
@@ -117,6 +118,7 @@ fn a_secret_signs_tokens_of_arangosh() {
         "arango::reconnect(`{}`, #{{ jwt_secret: \"s3cret\\n\", username: `u` }}); arango::get(`/x`)",
         server.url
     ));
+
     let target = Target::agency(
         vec![Endpoint::parse(&server.url).unwrap()],
         ClientAuth::secret(JwtSecret::new(b"s3cret").unwrap()),
@@ -136,6 +138,7 @@ fn a_secret_signs_tokens_of_arangosh() {
         let claims = verify(token, &[JwtSecret::new(b"s3cret").unwrap()]).unwrap();
         assert_eq!(claims.server_id, "arangosh");
     }
+
     assert_eq!(engine.eval_string("arango::user()"), "");
     for rejected in ["", &"x".repeat(65)] {
         let code = format!("arango::reconnect(`tcp://h:1`, #{{ jwt_secret: `{rejected}` }})");
@@ -171,6 +174,7 @@ fn a_hanging_login_ends_at_the_timeout_of_the_request() {
     };
     let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], auth);
     let host = Host::builder().target(target).build().unwrap();
+
     let attempt = |timeout: Duration| {
         let seconds = timeout.as_secs_f64();
         let begin = Instant::now();

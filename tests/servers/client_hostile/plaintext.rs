@@ -34,6 +34,7 @@ fn a_redirect_from_https_to_http_is_not_followed_with_credentials_or_a_body() {
         username: "root".to_owned(),
         password: "pw".to_owned(),
     };
+
     for request in [
         get().auth(Some(Auth::Bearer("T".to_owned()))),
         get().auth(Some(password)),
@@ -43,6 +44,7 @@ fn a_redirect_from_https_to_http_is_not_followed_with_credentials_or_a_body() {
     ] {
         let error = http().send(request.clone(), &Deadline::default()).unwrap_err();
         assert_eq!(error.kind(), "http.plaintext_auth", "{request:?}: {error}");
+
         // also after a redirect within TLS
         let request = Request {
             url: redirecting_to(&url),
@@ -51,6 +53,7 @@ fn a_redirect_from_https_to_http_is_not_followed_with_credentials_or_a_body() {
         let error = http().send(request, &Deadline::default()).unwrap_err();
         assert_eq!(error.kind(), "http.plaintext_auth", "{error}");
     }
+
     assert!(plain.requests().is_empty(), "{:?}", plain.requests());
     assert_eq!(http().send(get(), &Deadline::default()).unwrap().status, 200);
 }
@@ -62,6 +65,7 @@ fn credentials_are_forwarded_to_another_https_server() {
         sender.send(request.header("authorization").map(str::to_owned)).unwrap();
         json(200, "{}")
     });
+
     let request = Request::new("GET", redirecting_to(&other)).max_redirects(1);
     let request = request.auth(Some(Auth::Bearer("T".to_owned())));
     http().send(request, &Deadline::default()).unwrap();
@@ -98,6 +102,7 @@ fn tokens_for_agents_with_tls_are_not_sent_to_agents_without() {
         |one| one.leader().unwrap_err(),
         |one| one.state(Some("A")).unwrap_err(),
     ];
+
     for url in [secure.clone(), secure.replace("https://", "ssl://")] {
         for call in calls {
             let error = call(&connect(&[&url]));
@@ -110,6 +115,7 @@ fn tokens_for_agents_with_tls_are_not_sent_to_agents_without() {
         );
     }
     assert!(plain.requests().is_empty(), "{:?}", plain.requests());
+
     // explicitly listed endpoints are trusted
     assert_eq!(connect(&[&secure, &plain.url]).get("x").unwrap(), Some(value!(1)));
 }
@@ -129,9 +135,11 @@ fn redirects_to_unix_sockets_are_rejected() {
         ),
         _ => redirect(307, &url),
     });
+
     let request = Request::new("POST", &server.url).body("x").max_redirects(1);
     let error = http().send(request, &Deadline::default()).unwrap_err();
     assert!(matches!(error, HttpError::BadRedirect { .. }), "{error:?}");
+
     let error = client(&server).state(Some("A")).unwrap_err();
     assert_eq!(error.kind(), "agency.bad_response", "{error}");
     assert_eq!(private.accept().unwrap_err().kind(), std::io::ErrorKind::WouldBlock);

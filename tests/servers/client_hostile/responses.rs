@@ -91,6 +91,7 @@ fn every_response_has_limits_for_memory_and_time() {
         ),
     ];
     let client = HttpClient::new(HttpOptions::default()).unwrap();
+
     for (what, kind, respond) in cases {
         let server = MockServer::start(move |_| respond());
         let timeout = if kind == "http.timeout" { 200 } else { 30_000 };
@@ -121,10 +122,12 @@ fn agency_responses_have_a_size_limit() {
         |one| one.state(None).unwrap_err(),
         |one| one.health().unwrap_err(),
     ];
+
     // 256 MiB and one byte
     let large = MockServer::start(|_| MockResponse::RawClose(head("Content-Length: 268435457\r\n")));
     let numbers = format!("[{}0]", "0,".repeat(1 << 24));
     let many = MockServer::start(move |_| json(200, &numbers));
+
     let cases = calls
         .iter()
         .map(|call| (&large, call))
@@ -144,6 +147,7 @@ fn health_is_not_checked_for_a_pool_with_too_many_agents() {
         pool.join(",")
     );
     let server = MockServer::start(move |_| json(200, &config));
+
     let error = client(&server).health().unwrap_err();
     assert!(error.to_string().contains("the pool has 1000 agents"), "{error}");
 }

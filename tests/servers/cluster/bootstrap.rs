@@ -22,6 +22,7 @@ fn s1_every_server_is_registered_and_good() {
             assert_eq!(tree["Current"][list][&id], "none", "{id}");
             assert_eq!(tree["Current"]["ServersKnown"][&id], json!({ "rebootId": 1 }), "{id}");
             assert_eq!(tree["Supervision"]["Health"][&id]["Status"], "GOOD", "{id}");
+
             let registered = &tree["Current"]["ServersRegistered"][&id];
             assert!(
                 registered["endpoint"].as_str().unwrap().starts_with("tcp://"),
@@ -29,6 +30,7 @@ fn s1_every_server_is_registered_and_good() {
             );
             assert!(registered["timestamp"].as_str().unwrap().ends_with('Z'), "{registered}");
             assert_eq!(registered["engine"], "rocksdb");
+
             let short = &tree["Target"]["MapUniqueToShortID"][&id];
             let name = if list == "DBServers" { "DBServer" } else { "Coordinator" };
             let number = short["TransactionID"].as_u64().unwrap();
@@ -66,9 +68,11 @@ fn s3_a_restarted_server_has_the_next_reboot_id_and_the_same_short_name() {
     for id in [cluster.dbservers()[0].clone(), cluster.coordinator()] {
         let short = format!("Target/MapUniqueToShortID/{id}");
         let before = cluster.client.get(&short).unwrap().unwrap();
+
         cluster.control.restart(&id).unwrap();
         wait_until("the next reboot id", || cluster.reboot_id(&id) == 2);
         cluster.wait_status(&id, "GOOD");
+
         let after = cluster.client.get(&short).unwrap().unwrap();
         assert_eq!(before == after, id.starts_with("PRMR-"), "{before} {after}");
     }

@@ -61,18 +61,21 @@ fn s52_a_collection_has_a_group_logs_and_shards() {
         .map(|shard| shard.as_str().unwrap())
         .collect();
     assert_eq!(shards.len(), 3);
+
     let group = group_of(&cluster, &id);
     assert_eq!(group["Plan"]["shardSheaves"].as_array().unwrap().len(), 3);
     assert_eq!(
         group["Current"]["supervision"]["targetVersion"],
         group["Target"]["version"]
     );
+
     for (log, shard) in logs_of(&cluster, &id).iter().zip(&shards) {
         let state = log.wait_established();
         let servers = plan["shards"][shard].as_array().unwrap();
         assert_eq!(servers[0].as_str(), state.leader());
         assert_eq!(servers.len(), 2);
         assert_eq!(state.plan["properties"]["implementation"]["type"], "document");
+
         let path = format!("Current/Collections/{DATABASE}/{id}/{shard}");
         let current = wait_for("the shard in Current", || cluster.client.get(&path).unwrap());
         assert_eq!(
@@ -101,6 +104,7 @@ fn s53_shards_follow_the_leaders_of_their_logs() {
         )
     };
     assert_eq!(before.target["leader"], json!(leader));
+
     cluster.control.suspend(&leader).unwrap();
     let state = log.wait("another leader", |state| {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
@@ -109,6 +113,7 @@ fn s53_shards_follow_the_leaders_of_their_logs() {
     wait_until("the new leader of the shard", || {
         first() == (second.clone(), second.clone())
     });
+
     cluster.control.resume(&leader).unwrap();
     let state = log.wait("return of the leadership", |state| {
         state.leader() == Some(&*leader) && state.is_established()
@@ -129,6 +134,7 @@ fn s54_the_replication_factor_of_a_group_is_changed() {
     let id = collection(&cluster, body);
     let group = planned(&cluster, &id)["groupId"].to_string();
     let path = format!("Target/CollectionGroups/{DATABASE}/{group}");
+
     for factor in [4, 2] {
         let mut version = 0;
         let changed = cluster.client.update(&path, |old| {
@@ -139,9 +145,11 @@ fn s54_the_replication_factor_of_a_group_is_changed() {
             Ok::<_, agencysh::client::ClientError>(Some(group))
         });
         changed.unwrap();
+
         wait_until("the new replication factor of the group", || {
             group_of(&cluster, &id)["Current"]["supervision"]["targetVersion"] == version
         });
+
         for log in logs_of(&cluster, &id) {
             let state = log.state();
             assert_eq!(state.target_participants().len(), factor, "{state:?}");
@@ -165,6 +173,7 @@ fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
         logs_of(&cluster, &other).iter().map(|log| log.id).collect::<Vec<_>>(),
         logs
     );
+
     let group = planned(&cluster, &id)["groupId"].clone();
     assert_eq!(planned(&cluster, &other)["groupId"], group);
     let shards = |id: &str| -> BTreeSet<String> {
@@ -180,6 +189,7 @@ fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
         let dropped = cluster.send_to_coordinator("DELETE", &api(&format!("/{name}")), None);
         assert_eq!(dropped.status, 200, "{dropped:?}");
     }
+
     let key = group.to_string();
     cluster.wait("removal of group and logs", |tree| {
         let gone = |part: &str| {
@@ -206,6 +216,7 @@ fn s56_the_hidden_collections_of_a_smart_edge_collection_have_the_shards() {
         visible["shards"].as_object().is_none_or(|shards| shards.is_empty()),
         "{visible}"
     );
+
     let shadows = visible["shadowCollections"].as_array().unwrap();
     assert_eq!(shadows.len(), 3, "{visible}");
     let names: BTreeSet<String> = shadows

@@ -18,15 +18,18 @@ fn s57_a_new_log_has_one_entry_and_flags_append_configurations() {
     let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let state = log.wait_established();
+
     let first = entries(&log);
     assert_eq!(first.len(), 1, "{first:?}");
     assert_eq!((&first[0]["logIndex"], &first[0]["logTerm"]), (&json!(1), &json!(1)));
+
     let meta = &first[0]["meta"];
     assert_eq!(
         (&meta["type"], &meta["leader"]),
         (&json!("FirstEntryOfTerm"), &json!(state.leader()))
     );
     assert_eq!(meta["participants"]["generation"], 1);
+
     let follower = log.follower();
     log.edit_and_wait(|target| target["participants"][&follower] = json!({ "allowedAsLeader": false }));
     let now = entries(&log);
@@ -37,6 +40,7 @@ fn s57_a_new_log_has_one_entry_and_flags_append_configurations() {
         (&json!(2), &json!("UpdateInnerTermConfig"))
     );
     assert_eq!(meta["participants"]["generation"], 2);
+
     let safe: BTreeSet<&String> = meta["safeRebootIds"].as_object().unwrap().keys().collect();
     assert_eq!(safe.len(), 3);
 }
@@ -51,6 +55,7 @@ fn s58_an_insert_returns_the_quorum() {
     log.wait("write concern 3", |state| {
         state.effective_write_concern() == 3 && state.is_established()
     });
+
     let inserted = log.insert(json!({ "n": 1 }));
     assert_eq!(inserted.status, 201, "{inserted:?}");
     let result = inserted.result();
@@ -69,6 +74,7 @@ fn s58_an_insert_returns_the_quorum() {
     let quorum = inserted.result()["result"]["quorum"]["quorum"].as_array().unwrap();
     assert_eq!(quorum.len(), 2);
     assert!(!quorum.contains(&json!(follower)), "{quorum:?}");
+
     cluster.control.resume(&follower).unwrap();
     log.wait("write concern 3", |state| {
         state.effective_write_concern() == 3 && state.is_established()
@@ -82,11 +88,13 @@ fn s59_committed_entries_survive_a_term_without_leader() {
     let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
+
     let mut written = Vec::new();
     for n in 0..10 {
         let inserted = log.insert(json!({ "n": n }));
         written.push((inserted.result()["index"].as_u64().unwrap(), json!({ "n": n })));
     }
+
     // no server may be elected for a while
     log.forbid_leaders();
     log.empty_term();
@@ -97,9 +105,11 @@ fn s59_committed_entries_survive_a_term_without_leader() {
             .iter()
             .all(|id| status(id)["state"] == "Connecting" && status(id)["term"] == state.term())
     });
+
     log.insert(json!(1)).assert_error(503, 1422);
     let read = cluster.send_to_coordinator("GET", &log.url("/head"), None);
     read.assert_error(503, 1422);
+
     log.allow_leaders(&cluster.dbservers()[1..]);
     log.wait("a new leader", |state| state.is_established());
     for (index, payload) in written {
@@ -153,6 +163,7 @@ fn s60_a_log_is_ready_when_the_create_request_returns() {
         None,
     );
     assert_eq!(replaced.status, 200, "{replaced:?}");
+
     log.wait("replacement of the participant", |state| {
         state.participants() == state.target_participants() && state.is_established()
     });
@@ -166,22 +177,27 @@ fn s61_changes_are_visible_when_the_request_returns() {
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
     let call = |method: &str, rest: &str| cluster.send_to_coordinator(method, &log.url(rest), None);
+
     let leader = call("POST", &format!("/leader/{}", servers[1]));
     assert_eq!(
         (leader.status, log.state().target["leader"].as_str()),
         (200, Some(&*servers[1]))
     );
+
     let version = log.state().target["version"].clone();
     let replaced = call(
         "POST",
         &format!("/participant/{}/replace-with/{}", servers[1], servers[4]),
     );
     assert_eq!(replaced.status, 200, "{replaced:?}");
+
     let target = log.state().target;
     assert_eq!((&target["leader"], &target["version"]), (&json!(servers[4]), &version));
     assert_eq!(target["participants"].get(&servers[1]), None);
+
     let unset = call("DELETE", "/leader");
     assert_eq!((unset.status, log.state().target.get("leader")), (200, None));
+
     let before = log.state().target;
     for (method, rest) in [
         ("POST", format!("/leader/{}", servers[5])),
@@ -205,6 +221,7 @@ fn c4_12_deeply_nested_entries_are_read_as_they_were_written() {
     let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let nested = |levels| (0..levels).fold(json!(1), |inside, _| json!([inside]));
+
     let inserted = log.insert(nested(180));
     let index = inserted.result()["index"].as_u64().unwrap();
     for what in ["/tail?limit=1".to_owned(), format!("/entry/{index}")] {

@@ -62,9 +62,11 @@ fn create_and_drop(version: &str) {
     twice.assert_error(409, 1207);
     let names = request(&cluster, "GET", "/_api/database", Value::Null);
     assert!(names.result().as_array().unwrap().contains(&json!(name)));
+
     let database = format!("/_db/{name}/_api");
     let current = request(&cluster, "GET", &format!("{database}/database/current"), Value::Null);
     assert_eq!(current.result()["replicationVersion"], version);
+
     let collections = format!("{database}/collection");
     let system = request(&cluster, "GET", &collections, Value::Null);
     assert_eq!(system.result().as_array().unwrap().len(), 8, "{system:?}");
@@ -80,9 +82,11 @@ fn create_and_drop(version: &str) {
         shards.len() == 3 && shards.iter().all(|servers| servers.len() == 2),
         "{shards:?}"
     );
+
     let reports = format!("Current/Collections/{name}/{id}");
     let reports = cluster.client.get(&reports).unwrap().unwrap_or_default();
     assert_eq!(reports.as_object().unwrap().len(), 3);
+
     let change = json!({ "replicationFactor": 3, "waitForSync": true });
     let changed = request(&cluster, "PUT", &format!("{collections}/c/properties"), change);
     assert_eq!(
@@ -93,6 +97,7 @@ fn create_and_drop(version: &str) {
         let rows = rows(&cluster, &format!("{collections}/c"));
         rows.iter().all(|servers| servers.len() == 3)
     });
+
     request(&cluster, "DELETE", &format!("{collections}/c"), Value::Null);
     cluster
         .send_to_coordinator("GET", &format!("{collections}/c"), None)
@@ -123,12 +128,14 @@ fn c6_1_a_database_is_completed_after_its_client_has_disconnected() {
     let cluster = TestCluster::with_members(2, 1);
     let server = cluster.dbservers()[0].clone();
     cluster.control.suspend(&server).unwrap();
+
     let body = json!({ "name": "late" });
     let client = cluster.spawn_request("POST", "/_api/database", body.clone(), Some(Duration::from_secs(2)));
     cluster.wait("the database in the plan", |tree| {
         (tree["Plan"]["Databases"]["late"]["isBuilding"] == true).then_some(())
     });
     assert!(matches!(client.join(), Err(HttpError::Timeout { .. })));
+
     cluster.control.resume(&server).unwrap();
     cluster.wait("completion of the database", |tree| {
         let planned = tree["Plan"]["Databases"].get("late")?;
@@ -148,6 +155,7 @@ fn c3_5_maintenance_mode_of_a_server_is_enabled_and_disabled() {
     request(&cluster, "PUT", &path, json!({ "mode": "maintenance", "timeout": 600 }));
     let shown = request(&cluster, "GET", &path, Value::Null);
     assert_eq!(shown.result()["Mode"], "maintenance");
+
     request(&cluster, "PUT", &path, json!({ "mode": "normal" }));
     let shown = request(&cluster, "GET", &path, Value::Null);
     assert!(shown.body.get("result").is_none(), "{shown:?}");

@@ -58,6 +58,7 @@ impl<'a> Collection<'a> {
         let request = Request::new(method, url)
             .header(header.0, header.1)
             .body(body.to_owned());
+
         let http = HttpClient::new(HttpOptions::default()).unwrap();
         http.send(request.timeout(Duration::from_secs(10)), &simulated::deadline())
             .unwrap()
@@ -293,6 +294,7 @@ fn ds15_a_list_keeps_its_order_across_shards_and_errors() {
                 json!([null, null, null, 1202, 1213, 1205])
             );
         }
+
         assert_eq!(
             c.send("PATCH", "?silent=true", json!([{ "_key": "k5", "a": 1 }])).body,
             json!({})

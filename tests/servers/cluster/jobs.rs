@@ -40,16 +40,19 @@ fn s41_a_job_sets_a_leader() {
     log.wait_established();
     let follower = log.follower();
     let recorder = Recorder::start(&cluster.client);
+
     let operations = json!([{ "operation": "set-leader", "participant": follower }]);
     let id = reconfigure(&log, json!(log.id), &operations);
     let done = wait_job(&cluster, &id, "Finished");
     assert_eq!(done["expectedVersion"], 2);
+
     let state = log.state();
     assert_eq!(
         (&state.target["version"], &state.target["leader"]),
         (&json!(2), &json!(follower))
     );
     assert_eq!(state.leader(), Some(&*follower));
+
     let pending = recorder.values(&format!("/arango/Target/Pending/{id}/expectedVersion"));
     assert_eq!(pending, [json!(null), json!(2), json!(null)]);
     assert!(done["timeStarted"].is_string() && done["timeFinished"].is_string());
@@ -62,6 +65,7 @@ fn s42_a_job_replaces_the_leader() {
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
     let (old, new) = (log.leader(), servers[4].clone());
+
     let operations = json!([
         { "operation": "add-participant", "participant": new },
         { "operation": "remove-participant", "participant": old },
@@ -69,6 +73,7 @@ fn s42_a_job_replaces_the_leader() {
     ]);
     let id = reconfigure(&log, json!(log.id), &operations);
     wait_job(&cluster, &id, "Finished");
+
     let state = log.state();
     assert_eq!(state.leader(), Some(&*new));
     assert!(!state.participants().contains(&old));
@@ -81,10 +86,12 @@ fn s43_jobs_for_unknown_logs_fail_and_two_for_one_log_both_finish() {
     log.wait_established();
     let (leader, follower) = (log.leader(), log.follower());
     let lead = |server: &str| json!([{ "operation": "set-leader", "participant": server }]);
+
     for id in [json!(1), json!(log.id.to_string())] {
         let id = reconfigure(&log, id, &lead(&follower));
         wait_job(&cluster, &id, "Failed");
     }
+
     let first = reconfigure(&log, json!(log.id), &lead(&follower));
     let second = reconfigure(&log, json!(log.id), &lead(&leader));
     wait_job(&cluster, &first, "Finished");
@@ -103,12 +110,14 @@ fn s44_a_job_stays_pending_until_it_can_finish() {
     let others: Vec<String> = state.participants().into_iter().filter(|id| *id != leader).collect();
     cluster.control.suspend(&others[0]).unwrap();
     cluster.wait_status(&others[0], "FAILED");
+
     // the change of flags comes first and needs all three servers
     let operations = json!([{ "operation": "set-leader", "participant": others[1] }]);
     let id = reconfigure(&log, json!(log.id), &operations);
     log.wait("a pending commit", |state| state.commit_status().is_some());
     assert_eq!(job(&cluster.tree(), &id).map(|(state, _)| state), Some("Pending"));
     assert_eq!(log.leader(), leader);
+
     cluster.control.resume(&others[0]).unwrap();
     wait_job(&cluster, &id, "Finished");
     log.wait("the new leader", |state| {
@@ -127,6 +136,7 @@ fn s45_resign_leadership_is_undone_afterwards() {
     let body = json!({ "server": servers[0] });
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/resignLeadership", Some(body));
     assert_eq!(response.status, 202, "{response:?}");
+
     let id = response.body["id"].as_str().unwrap().to_owned();
     wait_job(&cluster, &id, "Finished");
     let job_status = cluster.send_to_coordinator("GET", &format!("/_admin/cluster/queryAgencyJob?id={id}"), None);
@@ -134,15 +144,18 @@ fn s45_resign_leadership_is_undone_afterwards() {
         (&job_status.body["status"], &job_status.body["job"]),
         (&json!("Finished"), &json!(id))
     );
+
     for log in &logs {
         let state = log.state();
         assert_ne!(state.leader(), Some(&*servers[0]));
         let path = format!("Target/ReturnLeadership/{}", log.id);
         assert!(cluster.client.exists(&path).unwrap(), "no {path}");
     }
+
     for n in 0..2 {
         wait_job(&cluster, &format!("{id}-{n}"), "Finished");
     }
+
     cluster.control.restart(&servers[0]).unwrap();
     for log in &logs {
         log.wait("the former leader", |state| {
@@ -159,20 +172,24 @@ fn s46_a_server_is_cleaned_out() {
     log.wait_established();
     let leader = log.leader();
     let recorder = Recorder::start(&cluster.client);
+
     let body = json!({ "server": leader });
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/cleanOutServer", Some(body));
     assert_eq!(response.status, 202, "{response:?}");
+
     let id = response.body["id"].as_str().unwrap().to_owned();
     wait_job(&cluster, &id, "Finished");
     let tree = cluster.tree();
     assert_eq!(tree["Target"]["CleanedServers"], json!([leader]));
     assert_eq!(tree["Target"]["ToBeCleanedServers"], json!([]));
+
     let values = recorder.values("/arango/Target/ToBeCleanedServers");
     assert_eq!(values, [json!([]), json!([leader]), json!([])]);
     let state = log.wait("removal of the participant", |state| {
         !state.participants().contains(&leader)
     });
     assert_eq!(state.target_participants().len(), 2);
+
     let numbers = cluster.send_to_coordinator("GET", "/_admin/cluster/numberOfServers", None);
     assert_eq!(numbers.body["cleanedServers"], json!([leader]));
 }
@@ -190,13 +207,16 @@ fn s47_jobs_for_unknown_servers_fail_and_those_for_unhealthy_ones_wait() {
         cluster.client.set(&format!("Target/ToDo/{id}"), job).unwrap();
         wait_job(&cluster, &id, "Failed");
     }
+
     cluster.control.suspend(&server).unwrap();
     wait_until("a status other than GOOD", || cluster.status(&server) != "GOOD");
+
     let body = json!({ "server": server });
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/resignLeadership", Some(body));
     let id = response.body["id"].as_str().unwrap().to_owned();
     cluster.wait_status(&server, "FAILED");
     assert_eq!(job(&cluster.tree(), &id).map(|(state, _)| state), Some("ToDo"));
+
     cluster.control.resume(&server).unwrap();
     wait_job(&cluster, &id, "Finished");
 }

@@ -10,8 +10,10 @@ fn s14_a_new_leader_in_target_takes_over() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let (follower, before) = (log.follower(), Baseline::new(&log.state()));
+
     let state = log.edit_and_wait(|target| target["leader"] = json!(follower));
     assert_eq!(state.leader(), Some(&*follower));
+
     let expected = [
         "UpdateParticipantFlags",
         "SwitchLeader",
@@ -33,20 +35,24 @@ fn s15_an_invalid_leader_in_target_is_reported() {
     log.wait_established();
     let (non_participant, follower) = (servers[3].clone(), log.follower());
     let before = log.state().plan;
+
     log.edit_target(|target| target["leader"] = json!(non_participant));
     let state = log.wait("a status report", |state| {
         state.reports() == names(&["TargetLeaderInvalid"])
     });
     assert_eq!(state.plan, before);
+
     // leaders are changed before flags: with both at once it would become leader first
     log.edit_and_wait(|target| {
         target.as_object_mut().unwrap().remove("leader");
         target["participants"][&follower] = json!({ "allowedAsLeader": false });
     });
+
     log.edit_target(|target| target["leader"] = json!(follower));
     log.wait("another status report", |state| {
         state.is_established() && state.reports() == names(&["TargetLeaderExcluded"])
     });
+
     let state = log.edit_and_wait(|target| target["participants"][&follower] = json!({}));
     assert_eq!(state.leader(), Some(&*follower));
 }
@@ -62,6 +68,7 @@ fn s16_a_term_without_a_leader_causes_an_election() {
     log.empty_term();
     let state = log.wait("a new leader", |state| state.term() >= 3 && state.is_established());
     assert_eq!(before.changes_to(&state), (2, 1, names(&["LeaderElection"])));
+
     log.wait_established();
     // a quorum acknowledged the empty term first; the last server may be too late
     let attended = servers.iter().filter(|server| {
@@ -71,11 +78,13 @@ fn s16_a_term_without_a_leader_causes_an_election() {
             .any(|status| status["term"] == 2 && status["state"] == "Connecting")
     });
     assert!(attended.count() >= 2);
+
     // the leader in Target takes over after the election
     let new_leader = log.follower();
     let version = log.edit_target(|target| target["leader"] = json!(new_leader));
     log.wait_converged(version);
     let before = Baseline::new(&log.wait_established());
+
     let other = log.follower();
     log.edit_target(|target| target["leader"] = json!(other));
     log.empty_term();
@@ -92,6 +101,7 @@ fn s17_a_term_with_a_chosen_leader_needs_no_election() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let (chosen, before) = (log.follower(), Baseline::new(&log.state()));
+
     let leader = json!({ "serverId": chosen, "rebootId": cluster.reboot_id(&chosen) });
     let term = json!({ "term": log.state().term() + 5, "leader": leader });
     log.edit_plan(&[("currentTerm", json!({ "op": "set", "new": term }))]);
@@ -107,6 +117,7 @@ fn s18_an_excluded_server_is_never_elected() {
     let log = cluster.create_log(&servers, |target| {
         target["participants"][&servers[0]] = json!({ "allowedAsLeader": false });
     });
+
     for _ in 0..4 {
         let term = log.wait_established().term();
         log.empty_term();
@@ -115,6 +126,7 @@ fn s18_an_excluded_server_is_never_elected() {
         });
         assert_ne!(state.leader(), Some(&*servers[0]));
     }
+
     let state = log.wait_established();
     let election = state.current["actions"].as_array().unwrap().iter().rev();
     let election = election
@@ -131,6 +143,7 @@ fn s18_an_excluded_server_is_never_elected() {
 fn s19_changes_of_target_wait_for_a_leader() {
     let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
+
     // no server may be elected, so that there is no leader
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
@@ -139,15 +152,18 @@ fn s19_changes_of_target_wait_for_a_leader() {
     log.wait("the failed election", |state| {
         state.reports() == names(&["LeaderElectionOutOfBounds"])
     });
+
     let before = log.state().plan;
     let version = log.edit_target(|target| {
         target["participants"][&servers[3]] = json!({});
         target["config"]["waitForSync"] = json!(true);
     });
+
     // another log goes through several rounds in the meantime
     let other = cluster.create_log(&servers[..3], |_| {});
     other.wait_established();
     assert_eq!(log.state().plan, before);
+
     log.allow_leaders(&servers[..2]);
     let state = log.wait("the change after the election", |state| {
         state.current["supervision"]["targetVersion"] == version && state.is_established()
@@ -162,6 +178,7 @@ fn s20_a_leader_stays_after_losing_allowed_as_leader() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = log.wait_established();
     let leader = log.leader();
+
     let state = log.edit_and_wait(|target| {
         target["participants"][&leader] = json!({ "allowedAsLeader": false });
     });

@@ -15,9 +15,11 @@ fn s4_a_target_becomes_a_plan_with_an_established_leader() {
     assert_eq!(state.plan["owner"], "target");
     assert_eq!(state.effective_write_concern(), 2);
     assert!(state.participants().contains(state.leader().unwrap()));
+
     let trace = state.trace();
     assert_eq!(trace[0], "AddLogToPlan");
     assert!(!trace.contains(&"LeaderElection".to_owned()), "{trace:?}");
+
     for id in state.participants() {
         assert_eq!(state.current["localStatus"][&id]["term"], 1);
         assert_eq!(state.current["localStatus"][&id]["snapshotAvailable"], true);
@@ -43,6 +45,7 @@ fn s6_the_target_version_is_reported_when_it_is_reached() {
     let log = cluster.create_log(&cluster.dbservers(), |target| target["version"] = json!(1));
     let state = log.wait_established();
     assert_eq!(state.trace().last().unwrap(), "ConvergedToTarget");
+
     let state = log.edit_and_wait(|_| {});
     assert_eq!(state.current["supervision"]["targetVersion"], 2);
 
@@ -65,8 +68,10 @@ fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
             && state.current["supervision"]["assumedWriteConcern"] == 3
             && state.current["supervision"]["targetVersion"] == 1
     };
+
     let state = log.wait("write concern 3", reached);
     assert_eq!(state.term(), 1);
+
     let updates = state
         .trace()
         .iter()
@@ -74,6 +79,7 @@ fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
         .count();
     assert_eq!(state.generation(), 1 + updates as u64);
     assert!(updates == 0 || updates == 2, "{:?}", state.trace());
+
     // again after a new term
     log.empty_term();
     log.wait("write concern 3 again", |state| state.term() > 2 && reached(state));
@@ -97,6 +103,7 @@ fn s8_too_few_participants_are_reported_or_establish_no_leader() {
                 .all(|id| state.current["localStatus"][id]["term"] == 1)
     });
     assert_eq!(state.term(), 1);
+
     // a third participant is sufficient
     almost.edit_and_wait(|target| target["participants"][&servers[2]] = json!({}));
 }
@@ -111,6 +118,7 @@ fn s9_an_unknown_leader_in_target_causes_an_election_and_a_report() {
     });
     assert_eq!(state.term(), 2);
     assert_eq!(state.trace()[..2], names(&["AddLogToPlan", "LeaderElection"]));
+
     log.edit_target(|target| target["leader"] = json!(servers[0]));
     let state = log.wait("the corrected leader", |state| {
         state.leader() == Some(&servers[0]) && state.is_established() && state.reports().is_empty()
@@ -147,6 +155,7 @@ fn s10_a_log_without_target_is_executed_and_not_supervised() {
     let log = plan(Some(&servers[0]));
     let state = log.wait_established();
     assert_eq!(state.current.get("supervision"), None);
+
     // flags set by a script are not reverted
     let path = format!("participantsConfig/participants/{}/allowedInQuorum", servers[1]);
     log.edit_plan(&[
@@ -181,6 +190,7 @@ fn s11_deleting_a_target_removes_the_log_for_good() {
     log.wait_established();
     let versions = |tree: &Value| ["Plan", "Current", "Target"].map(|part| tree[part]["Version"].as_u64().unwrap());
     let before = versions(&cluster.tree());
+
     cluster.client.remove(&log.path("Target")).unwrap();
     let gone = |state: &LogState| state.target.is_null() && state.plan.is_null() && state.current.is_null();
     log.wait("removal of the log", gone);
@@ -189,6 +199,7 @@ fn s11_deleting_a_target_removes_the_log_for_good() {
         before.iter().zip(after).all(|(before, after)| *before < after),
         "{before:?} {after:?}"
     );
+
     // late reports do not restore it
     let other = cluster.create_log(&cluster.dbservers(), |_| {});
     other.wait_established();
@@ -222,6 +233,7 @@ fn s13_an_invalid_target_is_skipped_and_other_logs_are_not_affected() {
         let path = format!("Target/ReplicatedLogs/{DATABASE}/{}", cluster.unique());
         cluster.client.set(&path, value).unwrap();
     }
+
     let good = cluster.create_log(&cluster.dbservers(), |_| {});
     good.wait_established();
     let state = odd.state();
@@ -233,12 +245,14 @@ fn s6_targets_are_reached_despite_leader_changes_of_the_agency() {
     let cluster = TestCluster::start(simulated::options(5, 3, 0));
     let servers = cluster.dbservers();
     let logs: Vec<_> = (0..8).map(|_| cluster.request_log(&servers, |_| {})).collect();
+
     for round in 0..2 {
         let versions: Vec<u64> = logs
             .iter()
             .enumerate()
             .map(|(at, log)| log.edit_target(|target| target["leader"] = json!(servers[(at + round) % 3])))
             .collect();
+
         cluster.control.stop(&cluster.agency_leader()).unwrap();
         for (at, (log, version)) in logs.iter().zip(versions).enumerate() {
             log.wait_converged(version);

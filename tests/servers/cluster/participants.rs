@@ -17,6 +17,7 @@ fn s32_a_participant_is_added() {
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     let before = Baseline::new(&log.wait_established());
+
     let flags = json!({ "forced": false, "allowedInQuorum": true, "allowedAsLeader": false });
     let state = log.edit_and_wait(|target| target["participants"][&servers[3]] = flags.clone());
     assert_eq!(
@@ -24,6 +25,7 @@ fn s32_a_participant_is_added() {
         (0, 1, names(&["AddParticipantToPlan", "ConvergedToTarget"]))
     );
     assert_eq!(committed_flags(&state, &servers[3]), flags);
+
     // the first report of a new participant can come after the convergence
     log.wait("the new participant", |state| state.is_operational(&servers[3]));
 }
@@ -34,6 +36,7 @@ fn s33_a_follower_is_removed_with_two_generations() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let follower = log.follower();
+
     let state = log.edit_and_wait(|target| {
         target["participants"].as_object_mut().unwrap().remove(&follower);
     });
@@ -53,6 +56,7 @@ fn s34_a_leader_is_removed() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let leader = log.leader();
+
     log.edit_target(|target| {
         target["participants"].as_object_mut().unwrap().remove(&leader);
     });
@@ -78,6 +82,7 @@ fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
     let recorder = Recorder::start(&cluster.client);
+
     log.edit_target(|target| {
         target["participants"] = servers[3..6]
             .iter()
@@ -96,6 +101,7 @@ fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
         let needed = config["config"]["effectiveWriteConcern"].as_u64().unwrap() as usize;
         assert!(participants.len() >= needed, "{config}");
     }
+
     let sizes: Vec<usize> = values
         .iter()
         .map(|one| one["participants"].as_object().unwrap().len())
@@ -112,6 +118,7 @@ fn s36_flags_of_the_target_are_committed() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let follower = log.follower();
+
     let flags = json!({ "forced": true, "allowedInQuorum": true, "allowedAsLeader": false });
     let state = log.edit_and_wait(|target| target["participants"][&follower] = flags.clone());
     assert_eq!(
@@ -128,6 +135,7 @@ fn s37_flags_in_plan_are_reverted_to_target() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let follower = log.follower();
+
     let path = format!("participantsConfig/participants/{follower}/allowedInQuorum");
     log.edit_plan(&[
         (&path, json!({ "op": "set", "new": false })),
@@ -185,6 +193,7 @@ fn s38_the_write_concern_is_increased_and_decreased() {
         (&json!(4), &json!(3))
     );
     assert!(!state.is_established());
+
     let state = log.edit_and_wait(|target| target["config"] = concern(2));
     assert_eq!(state.commit_status(), None);
 }
@@ -195,6 +204,7 @@ fn s39_wait_for_sync_is_enabled_and_disabled() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let assumed = |state: &LogState| state.current["supervision"]["assumedWaitForSync"].clone();
+
     let state = log.edit_and_wait(|target| target["config"]["waitForSync"] = json!(true));
     let state = log.wait("the assumed value", |now| {
         assumed(now) == true && now.generation() == state.generation()
@@ -202,6 +212,7 @@ fn s39_wait_for_sync_is_enabled_and_disabled() {
     let (terms, generations, trace) = before.changes_to(&state);
     assert_eq!((terms, generations, &trace[0]), (0, 1, &"UpdateWaitForSync".to_owned()));
     assert!(trace.contains(&"SetAssumedWaitForSync".to_owned()), "{trace:?}");
+
     let before = Baseline::new(&state);
     let state = log.edit_and_wait(|target| target["config"]["waitForSync"] = json!(false));
     assert_eq!(assumed(&state), false);
@@ -217,6 +228,7 @@ fn s40_a_suspended_forced_participant_blocks_commits() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = log.wait_established();
     let follower = log.follower();
+
     cluster.control.suspend(&follower).unwrap();
     let version = log.edit_target(|target| target["participants"][&follower] = json!({ "forced": true }));
     let state = log.wait("the commit status", |state| {
@@ -224,6 +236,7 @@ fn s40_a_suspended_forced_participant_blocks_commits() {
     });
     assert_eq!(state.current["leader"]["commitStatus"]["who"], follower);
     assert!(state.generation() > before.generation() && !state.is_established());
+
     cluster.control.resume(&follower).unwrap();
     let state = log.wait_converged(version);
     assert_eq!(state.commit_status(), None);

@@ -45,6 +45,7 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
     let many: Vec<&String> = agents.iter().filter(|id| **id != old && *id != companion).collect();
     partition(&cluster, &[&[&old, companion]]);
     assert_eq!(write_to(&cluster, &old, "lost"), 503, "acknowledged without a majority");
+
     wait_until("another leader of the majority", || {
         let leader = leader_of(&cluster, many[0]);
         let agreed = many.iter().all(|agent| leader_of(&cluster, agent) == leader);
@@ -54,6 +55,7 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
     let new = leader_of(&cluster, many[0]);
     assert_eq!(write_to(&cluster, &new, "kept"), 200);
     assert_eq!(stored(&cluster, &old), Value::Null);
+
     // servers in the majority partition find the new leader
     wait_for("a heartbeat", || {
         let path = format!("/arango/Sync/ServerStates/{}", cluster.dbservers()[0]);
@@ -61,6 +63,7 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
         let response = cluster.send_to(&new, "POST", "/_api/agency/transient", Some(body));
         response.body[0].pointer(&path).map(drop)
     });
+
     cluster.control.heal().unwrap();
     wait_until("all agents in sync", || {
         let leader = leader_of(&cluster, &old);
@@ -137,6 +140,7 @@ fn a_dbserver_partitioned_from_the_agents_fails_and_recovers() {
         let response = cluster.send_to(&server, "GET", "/_admin/status", None);
         response.body["serverInfo"]["rebootId"].clone()
     };
+
     let recorder = Recorder::start(&cluster.client);
     partition(&cluster, &[&["dbserver1"]]);
     cluster
@@ -147,6 +151,7 @@ fn a_dbserver_partitioned_from_the_agents_fails_and_recovers() {
     let values = recorder.values(&format!("/arango/Supervision/Health/{server}/Status"));
     assert_eq!(values, ["GOOD", "BAD", "FAILED"]);
     assert_eq!(cluster.status(&cluster.dbservers()[1]), "GOOD");
+
     // it still responds to clients, with an outdated state
     assert_eq!(known(), json!(1));
     cluster.control.heal().unwrap();
@@ -162,6 +167,7 @@ fn a_second_partition_replaces_the_first() {
     cluster.wait_status(&coordinator, "FAILED");
     cluster.wait_status(&server, "GOOD");
     assert_eq!(cluster.send_to_coordinator("GET", "/_api/version", None).status, 200);
+
     // the request may be retried later, so it must be harmless
     let request = cluster.spawn_request(
         "PUT",
@@ -173,11 +179,13 @@ fn a_second_partition_replaces_the_first() {
         matches!(request.join(), Err(HttpError::Timeout { .. })),
         "the agency received the request"
     );
+
     partition(&cluster, &[&["dbserver1"]]);
     cluster.wait_status(&coordinator, "GOOD");
     cluster.wait_status(&server, "FAILED");
     let response = cluster.send_to_coordinator("PUT", "/_admin/cluster/maintenance", Some(json!("off")));
     assert_eq!(response.status, 200, "{response:?}");
+
     cluster.control.heal().unwrap();
     cluster.wait_status(&server, "GOOD");
 }
@@ -205,10 +213,12 @@ fn a_restarted_server_keeps_its_partition_and_a_new_one_joins_the_rest() {
     let cluster = TestCluster::with_members(2, 0);
     let agent = cluster.ids(Role::Agent)[0].clone();
     partition(&cluster, &[&["dbserver1", &agent]]);
+
     // otherwise it would not reach the agent
     cluster.control.restart("dbserver1").unwrap();
     cluster.wait_status(&cluster.dbservers()[0], "GOOD");
     cluster.wait_status(&cluster.dbservers()[1], "FAILED");
+
     partition(&cluster, &[&["dbserver2"]]);
     let added = cluster.control.add_dbserver().unwrap().id.unwrap();
     cluster.wait_status(&added, "GOOD");
@@ -247,6 +257,7 @@ fn invalid_partitions_are_rejected() {
         matches!(&error, ClusterError::UnknownServer { name, .. } if name == "dbserver7"),
         "{error}"
     );
+
     let error = rejected(&[&["dbserver2", "agent1"], &[&cluster.dbservers()[1]]]);
     assert_eq!(error.to_string(), "'dbserver2' is named twice");
     cluster.wait_status(&server, "FAILED");

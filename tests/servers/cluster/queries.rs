@@ -171,6 +171,7 @@ fn ds30_queries_write_documents() {
     ] {
         assert_eq!(rows(&cluster, text), json!([expected]), "{text}");
     }
+
     assert_eq!(
         rows(&cluster, "FOR d IN c SORT d._key RETURN d.i"),
         json!([10, null, 30])
@@ -210,6 +211,7 @@ fn ds30_an_error_leaves_no_writes_unless_it_is_ignored() {
     ] {
         query(&cluster, text).assert_error(status, number);
     }
+
     let strict = json!({ "query": "INSERT {n: 1 / 0} INTO c", "options": { "failOnWarning": true } });
     create_cursor(&cluster, strict).assert_error(400, 1562);
     assert_eq!(rows(&cluster, "FOR d IN c RETURN d._key"), json!(["old"]));

@@ -23,11 +23,13 @@ fn s21_a_leader_with_a_new_reboot_id_loses_its_term() {
     let (terms, generations, trace) = before.changes_to(&state);
     assert_eq!((terms, generations), (2, 1));
     assert_eq!(trace[..2], names(&["WriteEmptyTerm", "LeaderElection"]));
+
     let leading = state.leader().unwrap();
     assert_eq!(
         state.plan["currentTerm"]["leader"]["rebootId"],
         cluster.reboot_id(leading)
     );
+
     let state = log.wait_established();
     assert_eq!(state.current["localStatus"][&leader]["rebootId"], number);
 }
@@ -46,6 +48,7 @@ fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
             && state.current["localStatus"][&follower]["rebootId"] == number
     });
     assert_eq!(before.changes_to(&state), (0, 0, names(&[])));
+
     let path = format!("{}/localStatus/{follower}/state", log.path("Current"));
     let states = recorder.values(&path);
     assert_eq!(
@@ -70,6 +73,7 @@ fn s23_the_reboot_ids_of_others_change_nothing() {
             .is_some_and(|ids| ids.len() == 3)
     });
     bump(&cluster, &servers[3]);
+
     // a later log with the same servers is complete
     cluster.create_log(&servers, |_| {}).wait_established();
     let after = log.state();

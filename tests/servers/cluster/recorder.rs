@@ -28,6 +28,7 @@ impl<'a> Recorder<'a> {
     fn replay(&self, mut visit: impl FnMut(&Store)) {
         let mut store = self.tree.clone();
         visit(&store);
+
         let poll = self.client.poll(self.index + 1, Duration::from_millis(10)).unwrap();
         assert!(poll.snapshot.is_none(), "the log has been compacted");
         for item in poll.log {

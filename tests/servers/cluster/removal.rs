@@ -22,6 +22,7 @@ fn stop(cluster: &TestCluster, server: &str) {
 fn s48_a_running_server_is_not_removed_and_an_unknown_one_is_404() {
     let cluster = TestCluster::with_members(3, 1);
     assert_eq!(remove(&cluster, "PRMR-unknown"), 404);
+
     let body = json!("PRMR-unknown");
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
     assert_eq!(response.status, 404);
@@ -48,9 +49,11 @@ fn s49_a_failed_server_is_removed_with_all_its_keys() {
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |target| target["leader"] = json!(servers[1]));
     log.wait_established();
+
     stop(&cluster, &servers[0]);
     let plan = log.state().plan;
     assert_eq!(remove(&cluster, &servers[0]), 200);
+
     let tree = cluster.tree();
     for path in [
         "Plan/DBServers",
@@ -63,6 +66,7 @@ fn s49_a_failed_server_is_removed_with_all_its_keys() {
         let keys = path.split('/').fold(&tree, |node, key| &node[key]);
         assert!(keys.get(&servers[0]).is_none(), "{path}: {keys}");
     }
+
     assert!(tree["Target"]["RemovedServers"][&servers[0]].is_string());
     assert_eq!(remove(&cluster, &servers[0]), 404);
     // a log without target still names it
@@ -80,6 +84,7 @@ fn s50_a_removal_waits_for_failover() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let leader = log.leader();
+
     // a term without a leader keeps all participants until a server may be elected
     log.forbid_leaders();
     stop(&cluster, &leader);
@@ -110,8 +115,10 @@ fn s51_a_removed_coordinator_is_not_an_endpoint() {
         response.body["endpoints"].as_array().unwrap().len()
     };
     assert_eq!(endpoints(), 2);
+
     let health = cluster.send_to_coordinator("GET", "/_admin/cluster/health", None);
     assert_eq!(health.body["Health"][&coordinators[1]]["CanBeDeleted"], false);
+
     cluster.control.kill(&coordinators[1]).unwrap();
     cluster.wait_status(&coordinators[1], "FAILED");
     let health = cluster.send_to_coordinator("GET", "/_admin/cluster/health", None);
@@ -138,6 +145,7 @@ fn s49_logs_of_a_group_replace_a_removed_server() {
     let follower = members.keys().find(|id| log["leader"] != **id).unwrap();
     stop(&cluster, follower);
     assert_eq!(remove(&cluster, follower), 200);
+
     cluster.wait("replacement of the server", |tree| {
         let now = target(tree)?;
         let participants = now["participants"].as_object()?;

@@ -172,6 +172,7 @@ fn ds35_a_failed_follower_is_dropped_before_the_response_and_catches_up() {
         (c.listed("servers"), c.listed("failoverCandidates")),
         (servers[..1].to_vec(), servers[..1].to_vec())
     );
+
     c.send("DELETE", "/removed", Value::Null);
     c.insert("b");
 
@@ -249,6 +250,7 @@ fn ds40_former_candidates_stay_until_the_first_write() {
             .iter()
             .all(|server| c.listed("failoverCandidates").contains(server))
     );
+
     c.insert("a");
     assert_eq!(c.listed("failoverCandidates"), c.listed("servers"));
 }
@@ -341,6 +343,7 @@ fn ds45_documents_follow_a_moved_leader_without_an_error() {
             count += 1;
             assert!(count < 5000, "the job does not finish");
         }
+
         c.assert_replicated(count);
         assert_eq!(c.planned()[0], to);
         wait_until("the old leader has deleted its copy", || {
@@ -378,6 +381,7 @@ fn ds63_a_failure_point_fails_a_write_on_a_leader_and_drops_a_follower() {
     c.failure_point("PUT", &servers[1], "SynchronizeShard::disable");
     c.insert("a");
     assert_eq!(c.listed("servers"), servers[..1]);
+
     c.failure_point("DELETE", &servers[1], "SynchronizeShard::disable");
     c.assert_replicated(1);
 

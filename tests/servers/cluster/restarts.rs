@@ -99,6 +99,7 @@ fn with_leader(tree: &Value, down: &[String]) -> Vec<String> {
         let is_established = report["term"] == term["term"] && report["leadershipEstablished"] == true;
         led.extend((is_running(&term["leader"]["serverId"]) && is_established).then(|| format!("log {id}")));
     }
+
     led
 }
 
@@ -131,6 +132,7 @@ fn run(seed: u64) -> Option<usize> {
             down.push(id);
         }
     }
+
     cluster.wait(&format!("all leaders without {down:?}, seed {seed}"), |tree| {
         let after = with_leader(tree, &down);
         before.iter().all(|name| after.contains(name)).then_some(())
@@ -143,6 +145,7 @@ fn servers_that_can_restart_leave_no_shard_or_log_without_a_leader() {
     let setting = |name, default| std::env::var(name).map_or(default, |value| value.parse::<u64>().unwrap());
     let (first, runs) = (setting("AGENCYSH_RESTART_SEED", 0), setting("AGENCYSH_RESTART_RUNS", 3));
     let replaced: Vec<Option<usize>> = (first..first + runs).map(run).collect();
+
     println!("leaders replaced in each cluster: {replaced:?}");
     assert!(
         first > 0 || replaced.iter().flatten().any(|number| *number > 0),

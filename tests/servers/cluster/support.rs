@@ -207,6 +207,7 @@ impl TestCluster {
             "supervision": { "maxActionsTraceLength": 100 },
         });
         change(&mut target);
+
         let log = ReplicatedLog { cluster: self, id };
         self.write(Transaction::new(json!({
             log.path("Target"): { "op": "set", "new": target },

@@ -53,8 +53,10 @@ fn s24_a_suspended_server_becomes_bad_and_then_failed() {
     let tree = cluster.tree();
     assert_eq!(tree["Target"]["FailedServers"][&server], json!([]));
     assert_eq!(cluster.reboot_id(&server), 2);
+
     let values = recorder.values(&format!("/arango/Supervision/Health/{server}/Status"));
     assert_eq!(values, ["GOOD", "BAD", "FAILED"]);
+
     resume(&cluster, &server);
     assert_eq!(
         cluster.client.get(&format!("Target/FailedServers/{server}")).unwrap(),
@@ -86,6 +88,7 @@ fn s25_a_failed_leader_is_replaced() {
     let before = Baseline::new(&log.wait_established());
     let leader = log.leader();
     let recorder = Recorder::start(&cluster.client);
+
     fail(&cluster, &[&leader]);
     let state = log.wait("another leader", |state| {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
@@ -98,6 +101,7 @@ fn s25_a_failed_leader_is_replaced() {
     assert_ne!(state.current["leader"]["serverId"], leader);
     assert!(state.target_participants().contains(&leader) && state.participants().contains(&leader));
     assert_eq!(state.current["localStatus"][&leader]["term"], 1);
+
     // BAD changed nothing: the term was emptied when the server had failed
     let terms = recorder.values(&format!("{}/currentTerm/term", log.path("Plan")));
     assert_eq!(terms, [json!(1), json!(2), json!(3)]);
@@ -115,6 +119,7 @@ fn s26_a_failed_follower_lowers_the_effective_write_concern() {
     soft.wait("write concern 3", |state| {
         state.effective_write_concern() == 3 && state.is_established()
     });
+
     let (follower, plan) = (strict.follower(), strict.wait_established().plan);
     fail(&cluster, &[&follower]);
     let state = soft.wait("write concern 2", |state| state.effective_write_concern() == 2);
@@ -131,11 +136,13 @@ fn s27_a_resumed_server_becomes_a_follower() {
         state.effective_write_concern() == 3 && state.is_established()
     });
     let leader = log.leader();
+
     fail(&cluster, &[&leader]);
     let state = log.wait("another leader", |state| {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
     });
     let (second, term) = (state.leader().unwrap().to_owned(), state.term());
+
     resume(&cluster, &leader);
     let state = log.wait("the new follower", |state| {
         state.is_operational(&leader) && state.effective_write_concern() == 3 && state.is_established()
@@ -145,16 +152,19 @@ fn s27_a_resumed_server_becomes_a_follower() {
         cluster.client.get(&format!("Target/FailedServers/{leader}")).unwrap(),
         None
     );
+
     // except when Target names it as the leader
     fail(&cluster, &[&second]);
     let third = log.wait("a third leader", |state| {
         state.leader().is_some_and(|id| id != second) && state.is_established()
     });
     assert!(third.term() > term);
+
     log.edit_target(|target| target["leader"] = json!(second));
     log.wait("a status report", |state| {
         state.reports() == names(&["TargetLeaderFailed"])
     });
+
     resume(&cluster, &second);
     log.wait("the former leader", |state| {
         state.leader() == Some(&*second) && state.is_established()
@@ -168,17 +178,20 @@ fn s28_an_election_needs_a_quorum_of_clean_participants_or_all_participants() {
     let state = log.wait_established();
     let leader = log.leader();
     let others: Vec<String> = state.participants().into_iter().filter(|id| *id != leader).collect();
+
     fail(&cluster, &[&leader, &others[0]]);
     let quorum = |state: &LogState| state.reports() == names(&["LeaderElectionQuorumNotReached"]);
     log.wait("a missing quorum", |state| {
         state.term() == 2 && state.leader().is_none() && quorum(state)
     });
+
     // one of the two is back, but may lack committed entries
     resume(&cluster, &others[0]);
     log.wait("its participation in the election", |state| {
         state.current["localStatus"][&others[0]]["term"] == 2 && quorum(state)
     });
     assert_eq!(log.state().term(), 2);
+
     resume(&cluster, &leader);
     let state = log.wait("participation of all servers", |state| {
         state.term() == 3 && state.is_established()
@@ -194,6 +207,7 @@ fn s28_with_wait_for_sync_one_of_two_participants_is_sufficient() {
     });
     let state = log.wait_established();
     assert_eq!(state.current["supervision"]["assumedWaitForSync"], true);
+
     let (leader, follower) = (log.leader(), log.follower());
     fail(&cluster, &[&leader, &follower]);
     log.wait("an empty term", |state| state.term() == 2 && state.leader().is_none());
@@ -209,14 +223,17 @@ fn s29_a_new_leader_without_a_quorum_is_not_established() {
     });
     log.wait_established();
     let leader = log.leader();
+
     fail(&cluster, &[&leader]);
     let state = log.wait("the commit status", |state| {
         state.commit_status() == Some("NonEligibleServerRequiredForQuorum")
     });
     assert_eq!(state.current["leader"]["leadershipEstablished"], false);
     assert_ne!(state.leader(), Some(&*leader));
+
     let candidates = &state.current["leader"]["commitStatus"]["candidates"];
     assert_eq!(candidates[&leader], "wrongTerm");
+
     resume(&cluster, &leader);
     let state = log.wait("an established leader", |state| {
         state.is_established() && state.commit_status().is_none()
@@ -231,12 +248,14 @@ fn s30_a_leader_without_a_quorum_stays() {
     let before = log.wait_established();
     let leader = log.leader();
     let others: Vec<String> = before.participants().into_iter().filter(|id| *id != leader).collect();
+
     fail(&cluster, &[&others[0], &others[1]]);
     log.edit_target(|target| target["participants"][&others[0]] = json!({ "allowedAsLeader": false }));
     let state = log.wait("the commit status", |state| state.commit_status().is_some());
     assert_eq!((state.leader(), state.term()), (Some(&*leader), before.term()));
     assert!(!state.is_established());
     assert!(state.generation() > before.generation());
+
     resume(&cluster, &others[0]);
     resume(&cluster, &others[1]);
     log.wait("a commit", |state| {
@@ -250,17 +269,21 @@ fn s31_maintenance_mode_postpones_all_actions() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let leader = log.leader();
+
     let on = cluster.send_to_coordinator("PUT", "/_admin/cluster/maintenance", Some(json!("on")));
     assert_eq!(on.status, 200, "{on:?}");
     let mode = cluster.send_to_coordinator("GET", "/_admin/cluster/maintenance", None);
     assert_eq!(*mode.result(), "Maintenance");
+
     cluster.control.suspend(&leader).unwrap();
     let other = log.follower();
     let plan = log.state().plan;
     log.edit_target(|target| target["participants"][&other] = json!({ "allowedInQuorum": false }));
+
     // longer than the grace period
     sleep(Duration::from_secs(30));
     assert_eq!((cluster.status(&leader).as_str(), log.state().plan), ("GOOD", plan));
+
     let off = cluster.send_to_coordinator("PUT", "/_admin/cluster/maintenance", Some(json!("off")));
     assert_eq!(off.status, 200, "{off:?}");
     log.wait("the postponed changes", |state| {

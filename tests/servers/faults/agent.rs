@@ -44,11 +44,13 @@ impl Agent {
     /// Starts the process again with the same data folder.
     pub fn restart(&mut self) {
         assert!(self.child.is_none(), "{} is already running", self.id);
+
         let log = OpenOptions::new().create(true).append(true).open(&self.log).unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_agencysh"));
         for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("AGENCYSH_")) {
             command.env_remove(name);
         }
+
         let child = command
             .args(&self.args)
             .stdin(Stdio::null())
@@ -139,6 +141,7 @@ fn get(address: &str, path: &str) -> Option<Value> {
             .build()
             .new_agent()
     });
+
     let mut response = CLIENT.get(format!("http://{address}{path}")).call().ok()?;
     let text = response.body_mut().with_config().limit(1 << 26).read_to_vec().ok()?;
     serde_json::from_slice(&text).ok()

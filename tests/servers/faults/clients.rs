@@ -127,6 +127,7 @@ impl Client {
         let number = self.random.random_range(0..KEYS);
         let choice = self.random.random_range(0..10);
         let key = |kind| Key { kind, number };
+
         match self.random.random_range(0..3) {
             0 => match choice {
                 0..4 => self.write(key(KeyKind::Counter), Operation::Increment),
@@ -188,6 +189,7 @@ impl Client {
             },
             Err(error) => result_of(&error),
         };
+
         if let (Outcome::Applied(_), Operation::Set(new) | Operation::Swap { new, .. }) = (&result.outcome, &operation)
         {
             self.known.insert(key, Content::Number(*new));
@@ -205,6 +207,7 @@ impl Client {
             self.increment_and_read(own, key);
             return;
         }
+
         let begin = self.history.now();
         let result = match self.client.read(&[&key.path()]) {
             Ok(tree) => self.read_result(key, &tree),
@@ -217,6 +220,7 @@ impl Client {
     fn increment_and_read(&mut self, counter: Key, key: Key) {
         let id = self.unique_id();
         let increment = json!([{ counter.path(): request(&Operation::Increment) }, {}, id]);
+
         let begin = self.history.now();
         let response = self.client.transact(&[increment, json!([key.path()])]);
         match response {

@@ -27,7 +27,9 @@ pub fn with_blocked_writer(process: Pid, body: impl FnOnce()) -> bool {
     }
     ptrace::interrupt(writer).unwrap();
     waitpid(writer, Some(WaitPidFlag::__WALL)).unwrap();
+
     body();
+
     ptrace::detach(writer, None).unwrap();
     true
 }

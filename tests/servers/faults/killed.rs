@@ -12,6 +12,7 @@ fn no_acknowledged_write_is_lost_when_all_agents_are_killed_at_once() {
         for _ in 0..4 {
             clients.budget.grant(120);
             clients.budget.wait_remaining(scenario.random.random_range(10..100));
+
             let mut all = scenario.cluster.all();
             scenario.kill(&all);
             let first = scenario.random.random_range(0..all.len());

@@ -152,6 +152,7 @@ mod tests {
             set.clone(),
             swap(Outcome::PreconditionFailed)
         ]));
+
         let set_before = event(Operation::Set(9), Outcome::Applied(None), 0, 3);
         assert!(is_linearizable_history(&[
             set,

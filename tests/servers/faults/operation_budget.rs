@@ -31,9 +31,11 @@ impl OperationBudget {
         while !state.closed && state.started == state.granted {
             state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
+
         if state.closed {
             return false;
         }
+
         state.started += 1;
         drop(state);
         self.changed.notify_all();

@@ -111,6 +111,7 @@ impl MonitoredAgent {
                 violations.lock().unwrap_or_else(PoisonError::into_inner).push(text);
             }
         }
+
         *last = Some(now);
     }
 }

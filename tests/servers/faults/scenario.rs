@@ -110,9 +110,11 @@ impl Scenario {
         self.cluster.wait_in_sync();
         self.journal.log("all agents are in sync");
         self.read_all();
+
         let agents = self.cluster.agents.iter();
         let states: Vec<_> = agents.map(|agent| wait_for("a state", || agent.state())).collect();
         let events = self.history.events();
+
         let mut violations = self.monitor.violations();
         violations.extend(audit::violations(&states, &events));
         violations.extend(linearizability::violations(&audit::with_known_outcomes(
@@ -127,6 +129,7 @@ impl Scenario {
         let begin = self.history.now();
         let tree = client.read(&["/faults"]).unwrap();
         let end = self.history.now();
+
         for key in keys() {
             let value = Some(key.content_in(&tree));
             self.history.add(Event {
@@ -149,6 +152,7 @@ impl Drop for Scenario {
         if !std::thread::panicking() {
             return;
         }
+
         eprintln!("AGENCYSH_FAULTS_SEED={}\n{}", self.seed, self.journal.text());
         for (number, agent) in self.cluster.agents.iter().enumerate() {
             let sample = self.monitor.last_sample(number);

@@ -11,11 +11,13 @@ fn writes_are_not_acknowledged_before_a_majority_has_persisted_them() {
         let mut clients = scenario.clients();
         clients.budget.grant(50);
         clients.budget.wait_completed();
+
         let leader = scenario.cluster.leader();
         let pids = [1, 2].map(|n| scenario.cluster.agents[(leader + n) % 3].pid());
         scenario
             .journal
             .log(format!("the disks of all agents but {leader} are blocked"));
+
         disk::with_blocked_writer(pids[0], || {
             disk::with_blocked_writer(pids[1], || {
                 let before = scenario.history.now();
@@ -25,6 +27,7 @@ fn writes_are_not_acknowledged_before_a_majority_has_persisted_them() {
                 assert!(result.is_empty(), "acknowledged without a majority: {result:?}");
             });
         });
+
         scenario.journal.log("no disk is blocked");
         clients.budget.wait_completed();
         clients.stop();

@@ -21,6 +21,7 @@ fn log_levels_are_returned_by_topic_in_upper_case() {
     let url = agency.leader();
     let shown = send("GET", &format!("{url}/_admin/log/level"), &[], b"");
     assert_eq!(shown.status, 200);
+
     let levels = shown.json();
     for (topic, level) in [
         ("agency", "INFO"),
@@ -64,6 +65,7 @@ fn invalid_log_levels_are_rejected_and_change_nothing() {
         let text = response.json()["errorMessage"].as_str().unwrap().to_owned();
         assert!(text.contains(part), "{body}: {text}");
     }
+
     send("PUT", &format!("{url}/_admin/log/level"), &[], b"{").assert_error(400, 400);
     send("PUT", &format!("{url}/_admin/log/level"), &[], b"").assert_error(400, 400);
     send("POST", &format!("{url}/_admin/log/level"), &[], b"{}").assert_error(405, 405);
@@ -78,6 +80,7 @@ fn an_agent_responds_to_a_shutdown_request_and_exits() {
     for method in ["GET", "POST", "PUT"] {
         send(method, &format!("{url}/_admin/shutdown"), &[], b"").assert_error(405, 405);
     }
+
     send("DELETE", &format!("{url}/_admin/shutdown"), &[], b"").assert_json(200, json!("OK"));
     wait_for("shutdown of the agent", || {
         try_send("GET", &format!("{url}/_api/version"), &[], b"").err()
@@ -94,6 +97,7 @@ fn an_agent_can_be_restarted_after_a_shutdown_request() {
     let folder = tempfile::tempdir().unwrap();
     let agency = Agency::start_in(folder.path(), |_| {});
     let (url, id) = agency.members().remove(1);
+
     for _ in 0..2 {
         send("DELETE", &format!("{url}/_admin/shutdown"), &[], b"").assert_json(200, json!("OK"));
         wait_until("shutdown of the agent", || !agency.ids().contains(&id));
@@ -110,6 +114,7 @@ fn a_shutdown_request_needs_a_token() {
     let agency = Agency::start_configured(1, move |config| {
         config.authentication = Some(JwtSecrets::new(vec![secret()]));
     });
+
     let (url, _) = agency.members().remove(0);
     let end = format!("{url}/_admin/shutdown");
     send("DELETE", &end, &[], b"").assert_error(401, 11);

@@ -43,6 +43,7 @@ fn a1_superuser_tokens_are_accepted_and_the_scheme_ignores_case() {
             assert_eq!(response.status, 200);
         }
     }
+
     let claims = json!({"iss": "arangodb", "server_id": 7, "iat": "whatever", "exp": 4e9});
     let (url, _) = &agency.members()[0];
     let token = token_of(ACTIVE, &claims);
@@ -50,6 +51,7 @@ fn a1_superuser_tokens_are_accepted_and_the_scheme_ignores_case() {
         get(&format!("{url}/_api/version"), &format!("bearer {token}")).status,
         200
     );
+
     // agents need tokens for each other, too, to elect a leader
     wait_for("a successful write", || {
         let authorization = format!("bearer {}", sign(&secret(ACTIVE), "test", None).unwrap());
@@ -79,6 +81,7 @@ fn a2_all_other_requests_get_401() {
         ..Header::new(Algorithm::HS256)
     };
     let untyped = jsonwebtoken::encode(&untyped, &good, &EncodingKey::from_secret(ACTIVE));
+
     for authorization in [
         String::new(),
         "bearer".to_owned(),
@@ -112,6 +115,7 @@ fn a2_all_other_requests_get_401() {
         ];
         assert_eq!(ways, expected);
     }
+
     send("POST", &read, &[], b"[[\"/\"]]").assert_error(401, 11);
     let silent = send("GET", &read, &[("x-omit-www-authenticate", "1")], b"");
     silent.assert_error(401, 11);
@@ -133,6 +137,7 @@ fn a2_authentication_comes_before_all_other_checks() {
     ] {
         send(method, &format!("{url}{path}"), &[], b"").assert_error(401, 11);
     }
+
     // an async request without a token is rejected immediately
     let deferred = [("x-arango-async", "store")];
     send(
@@ -180,6 +185,7 @@ fn secrets_are_never_returned() {
         let response = get(&format!("{url}/_api/agency/{path}"), &authorization);
         assert!(!String::from_utf8_lossy(&response.body).contains("s3cret"), "{path}");
     }
+
     let authentication = JwtSecrets::new(vec![secret(ACTIVE)]);
     assert!(!format!("{authentication:?}").contains("s3cret"));
 }
@@ -218,6 +224,7 @@ fn foreign_web_pages_cannot_write_without_authentication() {
     ] {
         increment(headers).assert_error(403, 403);
     }
+
     for headers in [
         &[][..],
         &[("host", "agent.internal")],
@@ -226,5 +233,6 @@ fn foreign_web_pages_cannot_write_without_authentication() {
     ] {
         assert_eq!(increment(headers).status, 200, "{headers:?}");
     }
+
     assert_eq!(agency.post("read", &json!([["/count"]])).json(), json!([{"count": 4}]));
 }

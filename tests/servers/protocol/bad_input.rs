@@ -14,6 +14,7 @@ fn raw(url: &str, bytes: &[u8]) -> String {
     let mut stream = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
     stream.write_all(bytes).unwrap();
     stream.shutdown(std::net::Shutdown::Write).unwrap();
+
     let mut response = Vec::new();
     let _ = stream.read_to_end(&mut response);
     String::from_utf8_lossy(&response).into_owned()
@@ -42,15 +43,18 @@ fn malformed_requests_change_nothing() {
             assert_eq!(response.status, 400, "{endpoint} {body:?}");
         }
     }
+
     for endpoint in ["raft-append", "raft-vote", "raft-snapshot"] {
         for body in [&b"{}"[..], b"[", b"\n", b"{}\n{}", b"{\"vote\":{\"leader_id\":7}}"] {
             let url = format!("{leader}/_api/agency_priv/{endpoint}");
             send("POST", &url, &[], body).assert_error(403, 403);
         }
     }
+
     let gzip = [("content-encoding", "gzip")];
     let write = format!("{leader}/_api/agency/write");
     assert_eq!(send("POST", &write, &gzip, b"[[{\"a\":1}]]").status, 400);
+
     for request in [
         "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n[[{\"a\":1}]]",
         "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\n[[{\"a\":1}]]",
@@ -60,6 +64,7 @@ fn malformed_requests_change_nothing() {
     ] {
         raw(&leader, request.as_bytes());
     }
+
     let large = "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: 2000000000\r\n\r\n[";
     assert!(raw(&leader, large.as_bytes()).starts_with("HTTP/1.1 413"));
     assert_eq!(agency.get("/_api/agency/stores").json(), before);
@@ -105,6 +110,7 @@ fn a_smuggled_request_is_not_authenticated_by_the_outer_one() {
         let written = responses.contains("results");
         assert!(responses.starts_with("HTTP/1.1 ") && !written, "{framing}: {responses}");
     }
+
     let authorization = format!("bearer {token}");
     let headers = [("authorization", authorization.as_str())];
     agency
@@ -116,12 +122,14 @@ fn a_smuggled_request_is_not_authenticated_by_the_outer_one() {
 fn compressed_bodies_are_accepted() {
     use flate2::Compression;
     use flate2::write::{GzEncoder, ZlibEncoder};
+
     let agency = Agency::start(1);
     let body = json!([[{ unique("gzip"): 1 }]]).to_string();
     let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
     gzip.write_all(body.as_bytes()).unwrap();
     let mut deflate = ZlibEncoder::new(Vec::new(), Compression::fast());
     deflate.write_all(body.as_bytes()).unwrap();
+
     for (encoding, body) in [("gzip", gzip.finish().unwrap()), ("deflate", deflate.finish().unwrap())] {
         let headers = [("content-encoding", encoding)];
         let response = agency.send("POST", "/_api/agency/write", &headers, &body);
@@ -140,6 +148,7 @@ fn the_nesting_depth_is_limited() {
             agency.post(endpoint, &body).assert_message(400, too_deep);
         }
     }
+
     let nested = |levels: usize| format!("[[{{\"n\":{}1{}}}]]", "[".repeat(levels), "]".repeat(levels));
     assert_eq!(agency.post_raw("write", &nested(100_000)).status, 400);
     assert_eq!(agency.read("/"), json!({}));
@@ -172,6 +181,7 @@ fn aborted_requests_do_no_harm() {
         poll.write_all(b"GET /_api/agency/poll?index=999 HTTP/1.1\r\nHost: x\r\n\r\n")
             .unwrap();
     }
+
     agency.write(json!([[{ "stayed": 1 }]]));
     assert_eq!(agency.read("/left"), json!({}));
 }
@@ -220,6 +230,7 @@ impl InputGenerator {
             "is-write-locked",
             "can-read-lock",
         ];
+
         self.one_of(&keys).to_owned()
     }
 
@@ -261,6 +272,7 @@ impl InputGenerator {
             "observe",
             "nonsense",
         ];
+
         let mut operator = json!({ "op": self.one_of(&names) });
         for argument in ["new", "val", "pos", "len", "by", "step"] {
             if self.below(3) == 0 {
@@ -292,6 +304,7 @@ impl InputGenerator {
                 self.value(2)
             };
         }
+
         match self.below(8) {
             0 => self.value(3),
             1 => json!([self.key(), self.key()]),
@@ -323,6 +336,7 @@ fn every_input_gets_a_response() {
         );
         response.json();
     }
+
     // all accepted writes are committed
     let index = agency.commit_index();
     let stores = agency.get("/_api/agency/stores").json();

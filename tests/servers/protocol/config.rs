@@ -14,11 +14,13 @@ fn c1_only_the_leader_returns_last_acked() {
             if config["leaderId"] != json!(leader) {
                 return None;
             }
+
             let acked = config.get("lastAcked").and_then(Value::as_object);
             if id != leader {
                 assert!(acked.is_none(), "{config}");
                 continue;
             }
+
             let acked = acked.unwrap();
             assert_eq!(acked.len(), 3);
             for (other, entry) in acked {
@@ -28,6 +30,7 @@ fn c1_only_the_leader_returns_last_acked() {
             }
             assert_eq!(acked[&id]["lastAckedTime"], json!(0));
         }
+
         Some(())
     });
 }
@@ -37,6 +40,7 @@ fn c2_all_configuration_keys_are_present() {
     let agency = Agency::simulated(3);
     let (url, id) = agency.members().remove(0);
     let shown = config(&url);
+
     for key in [
         "term",
         "leaderId",
@@ -48,6 +52,7 @@ fn c2_all_configuration_keys_are_present() {
     ] {
         assert!(!shown[key].is_null(), "{key} in {shown}");
     }
+
     let configuration = shown["configuration"].as_object().unwrap();
     let expected = [
         "pool",
@@ -75,12 +80,14 @@ fn c2_all_configuration_keys_are_present() {
     for key in expected {
         assert!(configuration.contains_key(key), "{key}");
     }
+
     assert_eq!(configuration.len(), expected.len());
     assert_eq!(configuration["id"], json!(id));
     assert_eq!(configuration["agency size"], json!(3));
     assert_eq!(configuration["startup"], json!("origin"));
     assert_eq!(configuration["compaction step size"], json!(1000));
     assert_eq!(configuration["compaction keep size"], json!(50000));
+
     let endpoint = url.replace("http://", "tcp://");
     assert_eq!(configuration["endpoint"], json!(endpoint));
     assert_eq!(configuration["pool"][&id], json!(endpoint));
@@ -93,6 +100,7 @@ fn c3_put_changes_this_agent_only() {
     let before = config(&other);
     let url = format!("{changed}/_api/agency/config");
     let put = |body: Value| send("PUT", &url, &[], body.to_string().as_bytes());
+
     let shown = put(json!({
         "okThreshold": 2.5,
         "gracePeriod": 20,
@@ -116,6 +124,7 @@ fn c3_put_changes_this_agent_only() {
     for body in [json!([]), json!(7), json!("x")] {
         assert_eq!(put(body).json()["configuration"], settings);
     }
+
     put(json!({ "okThreshold": 9, "delayAddFollower": -1 })).assert_error(500, 4);
     assert_eq!(config(&changed)["configuration"], settings);
     send("PUT", &url, &[], b"{").assert_error(500, 4);
@@ -136,11 +145,13 @@ fn c4_put_and_post_return_the_same_as_get() {
     let put = send("PUT", &url, &[], b"{}").json();
     assert_eq!(keys(&put), keys(&got));
     assert_eq!(put["configuration"], got["configuration"]);
+
     let announcement = br#"{"AGNT-unknown":"tcp://127.0.0.1:1"}"#;
     let post = send("POST", &url, &[], announcement).json();
     assert_eq!(keys(&post), keys(&got));
     assert_eq!(post["configuration"], got["configuration"]);
     assert_eq!(send("PUT", &url, &[], b"").status, 200);
+
     send("POST", &url, &[], b"").assert_error(500, 4);
     send("POST", &url, &[], b"[]").assert_error(500, 4);
     send("POST", &url, &[], b"{").assert_error(500, 4);
@@ -169,6 +180,7 @@ fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
         assert_eq!(agency.commit_index(), before + 1, "it is appended to the raft log");
         announce(&agency.leader(), &id, &endpoint);
         assert_eq!(agency.commit_index(), before + 1, "it is already known");
+
         wait_until("all agents with the new endpoint", || {
             let know = |(other, _): &(String, String)| config(other)["configuration"]["pool"][&id] == json!(endpoint);
             agency.members().iter().all(know)
@@ -176,6 +188,7 @@ fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
         let own = &config(&url)["configuration"]["endpoint"];
         assert_eq!(own, &json!(endpoint), "also on the agent itself");
     }
+
     assert!(config(&agency.leader())["configuration"]["version"].as_u64() > Some(1));
     let key = agency.read("/.agency")[".agency"].clone();
     assert_eq!(
@@ -183,6 +196,7 @@ fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
         json!(3),
         "the log entry has the whole configuration"
     );
+
     // replication and redirects use the new endpoints
     agency.write(json!([[{ "c4": 1 }]]));
     let to = format!("{}/_api/agency/read", agency.url_of(&leader)).replace("127.0.0.1", "localhost");

@@ -35,16 +35,19 @@ fn v1_velocypack_is_read_and_written() {
         "whole": 1.0, "int": 1, "big": u64::MAX, "small": i64::MIN, "text": "ü", "none": null,
         "list": [true, [], {}, "x".repeat(300)],
     });
+
     let written = post("write", json!([[{ &key: value }]]));
     let results = written
         .as_object()
         .and_then(|o| o.get("results"))
         .and_then(Value::as_array);
     assert!(matches!(results, Some([Value::Int(1..)])), "{written:?}");
+
     // equality of values is strict: 1.0 is not 1
     let expected = Value::from(json!([{ &key: value }]));
     assert_eq!(post("read", json!([[&key]])), expected);
     assert_eq!(agency.post("read", &json!([[&key]])).json()[0][&key]["text"], "ü");
+
     let transacted = post("transact", json!([[{ &key: { "op": "delete" } }], [&key]]));
     assert!(matches!(transacted.as_array(), Some([Value::Int(1..), Value::Object(o)]) if o.is_empty()));
     post("transient", json!([[{ &key: 1 }]]));
@@ -122,6 +125,7 @@ fn v1_unsupported_velocypack_types_are_rejected() {
             assert!(message.contains(text), "{message}");
         }
     }
+
     // an empty body is handled as in JSON
     let response = agency.send("POST", "/_api/agency/write", &[BOTH[0]], b"");
     response.assert_message(400, "Expecting array of arrays as body for writes");
@@ -187,16 +191,20 @@ fn v3_error_bodies_follow_accept() {
             (status, Some(JSON)),
             "{path}"
         );
+
         let expected = Value::from(serde_json::from_slice::<serde_json::Value>(&plain.body).unwrap());
         let response = agency.send(method, path, &[BOTH[1]], body);
         assert_eq!((response.status, unpacked(&response)), (status, expected), "{path}");
     }
+
     // the format of the request does not matter
     let response = agency.send("POST", "/_api/agency/write", &[BOTH[0]], b"[[]");
     assert_eq!((response.status, response.header("content-type")), (400, Some(JSON)));
+
     // an error without a body stays empty
     let response = agency.send("POST", "/_api/agency/store", &BOTH, b"\x17");
     assert_eq!((response.status, response.body.len()), (500, 0));
+
     let follower = format!("{}/_api/agency/read", agency.follower());
     let response = send("POST", &follower, &BOTH, &packed(json!([["/"]])));
     assert_eq!((response.status, response.body.len()), (307, 0));
@@ -208,6 +216,7 @@ fn v2_any_other_content_type_is_json() {
     let agency = shared();
     let key = unique("v2");
     let body = json!([[{ &key: "ü" }]]).to_string();
+
     for media_type in [
         "application/json",
         "application/json; charset=utf-8",
@@ -221,6 +230,7 @@ fn v2_any_other_content_type_is_json() {
         let shown = response.header("content-type");
         assert_eq!(shown, Some("application/json; charset=utf-8"));
     }
+
     let with_mark = format!("\u{feff}{body}");
     assert_eq!(agency.post_raw("write", &with_mark).status, 200);
     let read = agency.post("read", &json!([[&key]]));

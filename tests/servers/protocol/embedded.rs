@@ -22,6 +22,7 @@ fn starts_with_the_initial_tree() {
     assert_eq!(tree["Target"]["NumberOfDBServers"], Value::Null);
     assert_eq!(tree["Target"]["Lock"], json!("UNLOCKED"));
     assert_eq!(tree["Supervision"]["Health"], json!({}));
+
     let mut keys: Vec<&String> = tree.as_object().unwrap().keys().collect();
     keys.sort();
     let expected = [
@@ -70,11 +71,13 @@ fn dropping_it_aborts_pending_requests() {
     let idle: Vec<TcpStream> = agency.cluster.agent_urls().unwrap().iter().map(connect).collect();
     poll.write_all(b"GET /_api/agency/poll?index=99999 HTTP/1.1\r\nHost: x\r\n\r\n")
         .unwrap();
+
     // another round trip, so that the poll has most likely arrived
     agency.commit_index();
     let begin = Instant::now();
     drop(agency);
     assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
+
     let mut response = String::new();
     let _ = poll.read_to_string(&mut response);
     assert!(

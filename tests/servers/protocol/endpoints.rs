@@ -29,9 +29,11 @@ fn e2_the_method_is_checked_before_body_and_leadership() {
             response.assert_error(405, 405);
             assert_eq!(response.json()["errorMessage"], json!("method not supported"));
         }
+
         for endpoint in ["poll", "state", "stores"] {
             send("POST", &format!("{url}/_api/agency/{endpoint}"), &[], b"{").assert_error(405, 405);
         }
+
         let response = send("HEAD", &format!("{url}/_api/agency/config"), &[], b"");
         assert_eq!((response.status, response.body.len()), (405, 0));
         let response = send("PURGE", &format!("{url}/_api/agency/config"), &[], b"");
@@ -50,6 +52,7 @@ fn e3_trailing_and_repeated_slashes_are_accepted() {
     ] {
         agency.send("POST", path, &[], b"[[]]").assert_json(200, json!([{}]));
     }
+
     let elsewhere = agency.send("POST", "/_db/other/_api/agency/read", &[], b"[[]]");
     elsewhere.assert_error(404, 1228);
 }
@@ -76,9 +79,11 @@ fn e4_followers_redirect_to_the_leader_without_the_query() {
             if location != format!("{leader}/_api/agency/{endpoint}") {
                 return None;
             }
+
             assert!(response.body.is_empty());
             assert_eq!(response.header("content-length"), Some("0"));
         }
+
         Some(())
     });
 }
@@ -104,6 +109,7 @@ fn e5_without_a_leader_the_status_is_503() {
         let response = send(method, &url, &[], b"[[\"/\"]]");
         response.assert_message(503, "No leader");
     }
+
     let state = format!("{survivor}/_api/agency/state?redirectToLeader=true");
     send("GET", &state, &[], b"").assert_message(503, "No leader");
 }
@@ -117,6 +123,7 @@ fn e6_local_endpoints_never_redirect() {
     assert_eq!(get("state"), 200);
     assert_eq!(get("state?redirectToLeader=false"), 200);
     assert_eq!(get("state?redirectToLeader=true"), 307);
+
     let store = format!("{follower}/_api/agency/store");
     assert_eq!(send("POST", &store, &[], b"0").status, 200);
     let config = format!("{follower}/_api/agency/config");
@@ -133,6 +140,7 @@ fn e7_malformed_body_on_a_follower_is_400() {
         assert_eq!(send("POST", &url, &[], b"[]").status, 400);
         assert_eq!(send("POST", &url, &[], b"[[{\"/e7\":1}]]").status, 307);
     }
+
     let read = format!("{follower}/_api/agency/read");
     assert_eq!(send("POST", &read, &[], b"[[").status, 400);
 }
@@ -160,16 +168,19 @@ fn e9_availability_and_other_general_endpoints_are_supported() {
         json!({ "error": false, "code": 200, "role": "AGENT", "mode": "default" }),
     );
     get("/_admin/server/id").assert_error(500, 4);
+
     let version = json!({ "server": "arango", "license": "community", "version": "3.12.7" });
     get("/_api/version").assert_json(200, version.clone());
     get("/_admin/version").assert_json(200, version);
     let details = get("/_api/version?details=true").json();
     assert_eq!(details["details"]["role"], json!("AGENT"));
+
     let status = get("/_admin/status").json();
     assert_eq!(status["serverInfo"]["role"], json!("AGENT"));
     for key in ["term", "id", "endpoint", "leaderId", "leading"] {
         assert!(!status["agent"][key].is_null(), "{key} in {status}");
     }
+
     let response = send("OPTIONS", &format!("{leader}/_api/agency/read"), &[], b"");
     assert_eq!(response.status, 200);
     assert!(response.header("allow").unwrap().contains("POST"));
@@ -187,6 +198,7 @@ fn e10_unparsable_json_is_a_message_object() {
             assert_eq!(body.as_object().map(|o| o.len()), Some(1));
         }
     }
+
     let chunked = [("transfer-encoding", "chunked")];
     let response = agency.send("POST", "/_api/agency/read", &chunked, b"[[]]");
     response.assert_error(501, 9);
@@ -202,6 +214,7 @@ fn e11_async_requests_store_their_responses() {
     assert_eq!((response.status, response.body.len()), (202, 0));
     let id: u64 = response.header("x-arango-async-id").unwrap().parse().unwrap();
     assert!(id > 0);
+
     let job = format!("{leader}/_api/job/{id}");
     assert_eq!(send("GET", &job, &[], b"").status, 204);
     assert_eq!(send("PUT", &job, &[], b"").status, 204);
@@ -288,11 +301,13 @@ fn e11_jobs_are_listed_expired_and_cancelled() {
     job("GET", "done").assert_json(200, json!([]));
     job("GET", "pending").assert_json(200, json!(waiting[2..]));
     job("DELETE", "all").assert_json(200, acknowledged);
+
     for gone in [&waiting[0], &waiting[1], &done[0], &done[1]] {
         for (method, rest) in [("GET", ""), ("PUT", ""), ("PUT", "/cancel"), ("DELETE", "")] {
             job(method, &format!("{gone}{rest}")).assert_error(404, 404);
         }
     }
+
     for unknown in ["0", "99999", "99999999999999999999999", "-1", "x"] {
         job("GET", unknown).assert_error(404, 404);
     }

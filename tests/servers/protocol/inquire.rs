@@ -12,6 +12,7 @@ fn i1_known_unknown_and_mixed_ids() {
     agency
         .post("inquire", &json!([&id]))
         .assert_json(200, json!({ "results": [index], "inquired": true }));
+
     let unknown = unique("i1-unknown");
     agency
         .post("inquire", &json!([&unknown]))
@@ -46,6 +47,7 @@ fn i4_id_of_a_failed_transaction_is_unknown() {
     let (key, id) = (unique("i4"), unique("i4-id"));
     let rejected = agency.post("write", &json!([[{ &key: 1 }, { &key: 7 }, &id]]));
     rejected.assert_json(412, json!({ "results": [0] }));
+
     let failed = agency.post("write", &json!([[{ &key: { "op": "set" } }, {}, &id]]));
     failed.assert_json(200, json!({ "results": [0] }));
     let inquired = agency.post("inquire", &json!([id]));
@@ -76,6 +78,7 @@ fn i6_ids_survive_a_leader_change() {
         .json()[0]
         .as_u64()
         .unwrap();
+
     let old = agency.leader_id();
     agency.cluster.stop(&old).unwrap();
     let inquired = agency.post("inquire", &json!(["i6-write", "i6-transact"]));
@@ -92,6 +95,7 @@ fn i7_other_modes_include_uncommitted_writes() {
     let sequenced = send("POST", &write, &mode, br#"[[{"i7":1},{},"i7-id"]]"#);
     let index = sequenced.results()[0];
     assert!(index > 0);
+
     let inquire = format!("{leader}/_api/agency/inquire");
     send("POST", &inquire, &mode, br#"["i7-id"]"#)
         .assert_json(200, json!({ "results": [index], "inquired": true, "ongoing": true }));
@@ -120,6 +124,7 @@ fn i8_results_have_the_order_of_the_request() {
         ]),
     );
     assert_eq!(response.status, 412);
+
     let indices = response.results();
     let inquired = agency.post("inquire", &json!([&ids[3], &ids[2], &ids[1], &ids[0]]));
     assert_eq!(inquired.status, 404);

@@ -105,9 +105,11 @@ fn a_new_connection_replaces_the_one_that_is_idle_for_longest() {
         .collect();
     silent[0].get("/_api/version");
     silent[0].read_response();
+
     let mut new = Client::with_request(&url, "/_api/version");
     assert!(new.read_response().starts_with("HTTP/1.1 200"));
     assert_eq!(silent[1].read_to_end(), "", "the least recently used one");
+
     for client in [&mut silent[0], &mut new] {
         client.get("/_api/version");
         assert!(client.read_response().starts_with("HTTP/1.1 200"));
@@ -134,6 +136,7 @@ fn other_agents_can_connect_when_all_connections_are_busy() {
     let leader = agency.url_of(&leader_id);
     let pool: Vec<(String, String)> = agency.members().into_iter().map(|(url, id)| (id, url)).collect();
     let _busy = [busy(&leader), busy(&leader)];
+
     let raft = |target: &str| {
         let mut agent = Client::connect(&leader);
         agent.write(&format!(
@@ -143,6 +146,7 @@ fn other_agents_can_connect_when_all_connections_are_busy() {
         ));
         agent.read_response()
     };
+
     assert!(raft(&leader_id).starts_with("HTTP/1.1 400"), "the request is handled");
     assert!(raft("another agent").starts_with("HTTP/1.1 503"));
 }
@@ -171,6 +175,7 @@ fn an_idle_connection_stays_open() {
         idle.0.peek(&mut [0]).is_ok_and(|read| read > 0)
     });
     idle.read_response();
+
     let mut incomplete = Client::connect(&url);
     incomplete.write("GET");
     // it began its request after the response to the other one
@@ -218,13 +223,16 @@ fn a_client_that_does_not_read_its_response_is_disconnected() {
                 .ok()
                 .filter(|one| one.status == 200)
         };
+
         post("write", &write)?;
         let client = Client::with_request(&url, "/_api/agency/state");
         wait_for("reset of the connection", || client.0.take_error().unwrap());
+
         // others are not affected
         let read = post("read", r#"[["/big"]]"#)?.json();
         read[0]["big"].as_str().map(str::len)
     };
+
     assert_eq!(
         with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, Option::is_some),
         Some(16 << 20)
@@ -249,11 +257,13 @@ fn too_many_polls_are_rejected() {
         let response = send("GET", &format!("{url}{path}"), &[], b"");
         (response.status != 200).then_some(response)
     });
+
     rejected.assert_error(503, 21003);
     assert!(
         rejected.json()["errorMessage"].as_str().unwrap().contains("polls"),
         "{rejected:?}"
     );
+
     // a poll for existing entries does not wait
     let at_once = send("GET", &format!("{url}/_api/agency/poll?index=1"), &[], b"");
     assert_eq!(at_once.status, 200);
@@ -355,6 +365,7 @@ fn an_unauthenticated_request_gets_its_response_before_the_body() {
         );
         assert!(response.contains("\r\nConnection: close\r\n"), "{response}");
     }
+
     assert_served(&url, &authorization);
 }
 
@@ -389,13 +400,16 @@ fn unauthenticated_http2_requests_get_their_responses_before_the_bodies() {
     ] {
         head.extend(field(name, value));
     }
+
     let mut bytes = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec();
     bytes.extend(frame(4, 0, 0, b""));
     for stream in 0..STREAMS {
         bytes.extend(frame(1, 4, 2 * stream + 1, &head));
     }
+
     let mut client = Client::connect(&url);
     client.0.write_all(&bytes).unwrap();
+
     let mut responses = 0;
     while responses < STREAMS {
         let mut head = [0; 9];
@@ -404,5 +418,6 @@ fn unauthenticated_http2_requests_get_their_responses_before_the_bodies() {
         client.0.read_exact(&mut vec![0; length as usize]).unwrap();
         responses += u32::from(head[3] == 1);
     }
+
     assert_served(&url, &authorization);
 }

@@ -34,6 +34,7 @@ fn entries(response: &Response, first: u64) -> Vec<u64> {
     let body = response.json();
     assert_eq!(body["error"], json!(false));
     assert_eq!(body["code"], json!(200));
+
     let result = &body["result"];
     assert_eq!(result["firstIndex"], json!(first), "{body}");
     let log = result["log"].as_array().unwrap();
@@ -63,12 +64,14 @@ fn l2_entries_are_consecutive() {
     for n in 0..10 {
         agency.write(json!([[{ "l2": n }, {}, "l2-id"]]));
     }
+
     let commit = agency.commit_index();
     for first in 1..=commit {
         let response = poll(&agency, &format!("?index={first}"));
         let expected: Vec<u64> = (first..=commit).collect();
         assert_eq!(entries(&response, first), expected);
     }
+
     let log = poll(&agency, "?index=1").json()["result"]["log"].clone();
     assert!(log[0]["query"][".agency"].is_object());
     assert_eq!(log[1], json!({ "index": 2, "query": { "l2": 0 } }));
@@ -112,11 +115,13 @@ fn l5_compacted_index_gives_the_snapshot() {
     while agency.commit_index() < 23 {
         agency.write(json!([[{ "l5": { "op": "increment" } }]]));
     }
+
     // the newest snapshot is at 20, so that 15 is the first retained entry
     let old = poll(&agency, "?index=14").json();
     assert_eq!(old["result"]["firstIndex"], json!(0));
     assert!(old["result"]["readDB"].is_object());
     assert!(old.get("code").is_none());
+
     let expected: Vec<u64> = (15..=23).collect();
     assert_eq!(entries(&poll(&agency, "?index=15"), 15), expected);
 }
@@ -134,6 +139,7 @@ fn l6_polled_entries_reproduce_the_tree() {
     for body in bodies {
         agency.write(body);
     }
+
     let log = poll(&agency, "?index=1").json()["result"]["log"].clone();
     let mirror = Agency::simulated(1);
     for entry in log.as_array().unwrap() {
@@ -142,6 +148,7 @@ fn l6_polled_entries_reproduce_the_tree() {
             mirror.write(json!([[query]]));
         }
     }
+
     assert_eq!(mirror.read("/l6"), agency.read("/l6"));
     assert_eq!(agency.read("/l6")["l6"]["q"], json!([1, "ü"]));
 }
@@ -206,13 +213,16 @@ fn l3_several_polls_each_get_their_own_entries() {
             )
         })
         .collect();
+
     let written = agency.write(json!([[{ "l3": 1 }], [{ "l3": 2 }], [{ "l3": 3 }]]));
     assert_eq!(written, [next, next + 1, next + 2], "there are no other writers");
+
     for (index, job) in &deferred[..3] {
         let response = send("PUT", job, &[], b"");
         let expected: Vec<u64> = (*index..=next + 2).collect();
         assert_eq!(entries(&response, *index), expected);
     }
+
     let (_, beyond) = &deferred[3];
     assert!(is_pending(beyond), "it still waits for a later commit");
     agency.write(json!([[{ "l3": 4 }]]));
@@ -227,6 +237,7 @@ fn l4_invalid_parameters_count_as_defaults() {
         let response = poll(&agency, &format!("?index={index}&timeout=0"));
         assert_eq!(response.json()["result"]["firstIndex"], json!(0), "{index}");
     }
+
     for timeout in ["", "x", "nan", "inf", "1e400", "%"] {
         let next = agency.commit_index() + 1;
         let job = start_poll(&leader, &format!("?index={next}&timeout={timeout}"));

@@ -22,6 +22,7 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
         wait_until("the agent in sync", || {
             config(&url)["commitIndex"] == before["commitIndex"]
         });
+
         let signed = identity(&url);
         let with = |more: Value| -> Value {
             let mut body = signed.clone();
@@ -35,6 +36,7 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
             rejected.assert_json(200, with(json!({ "term": term, "voteGranted": false })));
             call(method, &url, "requestVote?term=99", "").assert_json(200, signed.clone());
         }
+
         let notify = call("POST", &url, "notifyAll?term=99&agencyId=AGNT-x", "");
         notify.assert_json(200, with(json!({ "term": term, "voteGranted": false })));
         call("POST", &url, "notifyAll?term=99", "").assert_error(400, 400);
@@ -69,6 +71,7 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
         rejected.assert_error(400, 400);
         assert!(rejected.json()["errorMessage"].as_str().unwrap().contains("max ping"));
     }
+
     let after = config(&leader);
     for key in ["term", "leaderId", "commitIndex"] {
         assert_eq!(after[key], before[key], "{key}");
@@ -89,6 +92,7 @@ fn e2_wrong_methods_of_private_endpoints() {
     ] {
         call("GET", &leader, route, "").assert_error(405, 405);
     }
+
     call("POST", &leader, "activeAgents", "").assert_error(405, 405);
     call("POST", &leader, "gossip/more", "").assert_error(404, 404);
     call("POST", &leader, "", "").assert_error(404, 404);
@@ -103,6 +107,7 @@ fn raft_messages_of_another_agency_are_rejected() {
         "vote": { "leader_id": { "term": 99, "node_id": 7 }, "committed": true },
         "last_log_id": null,
     });
+
     for address in [None, Some("0123456789abcdef/0000000000000007")] {
         let headers = address.map(|a| ("x-agency-raft-address", a));
         for (route, body) in [("raft-vote", vote.to_string()), ("raft-snapshot", "\n".into())] {
@@ -111,5 +116,6 @@ fn raft_messages_of_another_agency_are_rejected() {
             send("POST", &url, &headers, body.as_bytes()).assert_error(403, 403);
         }
     }
+
     assert_eq!(config(&leader)["term"], json!(1));
 }

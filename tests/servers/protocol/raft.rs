@@ -25,6 +25,7 @@ fn f1_the_first_entry_of_each_term_sets_the_agency_key() {
     let state = agency.get("/_api/agency/state?redirectToLeader=true").json();
     let (second, log) = (&state["agency"][".agency"], &state["log"]);
     assert_ne!(second["id"], json!(leader));
+
     let mut term = 0;
     for entry in log.as_array().unwrap() {
         let changed = entry["term"].as_u64() > Some(term);
@@ -41,6 +42,7 @@ fn f2_committed_entries_survive_the_loss_of_the_leader() {
     for n in 0..50 {
         written.push(agency.write(json!([[{ format!("f2/{n}"): n }]]))[0]);
     }
+
     let old_term = config(&agency.leader())["term"].as_u64();
     let old = agency.leader_id();
     agency.cluster.stop(&old).unwrap();
@@ -49,6 +51,7 @@ fn f2_committed_entries_survive_the_loss_of_the_leader() {
     let shown = config(&agency.leader());
     assert_ne!(shown["leaderId"], json!(old));
     assert!(shown["term"].as_u64() > old_term);
+
     let next = agency.write(json!([[{ "f2/more": 1 }]]));
     assert_eq!(next, [written[49] + 2], "the new leader has appended one entry");
 }
@@ -71,6 +74,7 @@ fn f3_a_leader_without_a_majority_steps_down() {
     assert_eq!(config(&url)["leaderId"], json!(""));
     let write = format!("{url}/_api/agency/write");
     send("POST", &write, &[], b"[[{\"f3\":1}]]").assert_message(503, "No leader");
+
     // it has stepped down: the term increases
     wait_until("another term", || config(&url)["term"].as_u64() > Some(1));
 }
@@ -85,6 +89,7 @@ fn f5_compaction_keeps_the_tree_and_recent_client_ids() {
         let counter = json!({ "op": "increment" });
         agency.write(json!([[{ "f5/counter": counter, format!("f5/{n}"): n }, {}, format!("f5-{n}")]]));
     }
+
     let tree = agency.read("/f5")["f5"].clone();
     assert_eq!(tree["counter"], json!(32));
     assert_eq!(tree.as_object().map(|o| o.len()), Some(33));
@@ -94,6 +99,7 @@ fn f5_compaction_keeps_the_tree_and_recent_client_ids() {
     assert_eq!(shown["nextCompactionAfter"], json!(compacted + 10));
     assert_eq!(agency.post("inquire", &json!(["f5-31"])).status, 200);
     assert_eq!(agency.post("inquire", &json!(["f5-0"])).results(), [0]);
+
     let log = agency.get("/_api/agency/state").json()["log"].clone();
     assert_eq!(log[0]["_key"], json!(format!("{:020}", compacted - 5)));
 }

@@ -63,11 +63,13 @@ fn r15_thousands_of_queries_in_order() {
         .collect::<serde_json::Map<_, _>>()
         .into();
     agency.write(json!([[{ &key: tree }]]));
+
     let queries: Vec<Value> = (0..5000).map(|n| json!([format!("/{key}/{}", n % 100)])).collect();
     let response = agency.post("read", &json!(queries));
     let results = response.json();
     let results = results.as_array().unwrap();
     assert_eq!(results.len(), 5000);
+
     for (n, result) in results.iter().enumerate() {
         let n = n % 100;
         assert_eq!(result, &json!({ &key: { n.to_string(): n } }));

@@ -43,6 +43,7 @@ fn f4_i6_a_restarted_agency_has_its_former_state() {
     for n in 0..20 {
         agency.write(json!([[{ format!("f4/{n}"): [n, 0.5, "é\u{0}"] }, {}, format!("f4-{n}")]]));
     }
+
     let tree = agency.read("/f4");
     let log = state(&agency.leader())["log"].clone();
     let (index, term) = (agency.commit_index(), config(&agency.leader())["term"].as_u64());
@@ -55,6 +56,7 @@ fn f4_i6_a_restarted_agency_has_its_former_state() {
     assert_eq!(shown["configuration"]["startup"], json!("persistence"));
     assert!(shown["term"].as_u64() > term, "{shown}");
     assert_eq!(agency.read("/f4"), tree);
+
     // a new leader appends one entry
     let again = state(&leader)["log"].clone();
     let again = again.as_array().unwrap();
@@ -75,6 +77,7 @@ fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
     for n in 0..58 {
         agency.write(json!([[{ format!("f4/{n}"): n }, {}, format!("f4-{n}")]]));
     }
+
     // entry 1 is the leader's, 2 the first write
     let shown = config(&agency.leader());
     assert_eq!(shown["commitIndex"], json!(59));
@@ -88,6 +91,7 @@ fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
         [36],
         "before the restart"
     );
+
     let tree = agency.read("/f4");
     let leader = agency.leader_id();
     agency.cluster.stop(&leader).unwrap();
@@ -127,6 +131,7 @@ fn f4_a_restarted_follower_catches_up() {
         for n in 0..writes {
             agency.write(json!([[{ "f4": { "op": "increment" } }, {}, format!("f4-{n}")]]));
         }
+
         agency.cluster.restart(&follower).unwrap();
         let url = agency.url_of(&follower);
         let stores = |url: &str| send("GET", &format!("{url}/_api/agency/stores"), &[], b"").json();
@@ -135,6 +140,7 @@ fn f4_a_restarted_follower_catches_up() {
         });
         assert_eq!(stores(&url)["read_db"], stores(&agency.leader())["read_db"]);
         assert_eq!(config(&url)["configuration"]["startup"], json!("persistence"));
+
         // the new entries are persisted, too
         agency.cluster.stop(&follower).unwrap();
         agency.cluster.restart(&follower).unwrap();
@@ -174,6 +180,7 @@ fn f4_another_pool_size_is_rejected() {
         );
         assert!(rejected, "{other:?}");
     }
+
     Agency::start_in(directory.path(), |_| {}).cluster.shutdown().unwrap();
 }
 
@@ -197,6 +204,7 @@ fn f4_a_single_agent_elects_itself_after_a_restart() {
     };
     let first = start();
     assert_eq!(post(&first, "write", r#"[[{"f4":1},{},"one"]]"#).results(), [2]);
+
     runtime.block_on(first.shutdown());
     let second = start();
     assert_eq!(config(second.url())["term"], json!(2));
@@ -223,6 +231,7 @@ impl AgencyProcess {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped());
         let mut child = command.spawn().unwrap();
+
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let line = lines
             .map(Result::unwrap)
@@ -260,6 +269,7 @@ fn f4_no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
     const WRITERS: usize = 8;
     const ROUNDS: usize = 3;
     let directory = directory();
+
     let mut acknowledged = Vec::new();
     let mut unknown = Vec::new();
     for round in 0..ROUNDS {
@@ -272,6 +282,7 @@ fn f4_no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
                     scope.spawn(move || write_until_killed(round, writer, urls, done, is_stopped))
                 })
                 .collect();
+
             wait_until("100 writes", || done.load(Ordering::Relaxed) > 100);
             drop(agents);
             is_stopped.store(true, Ordering::Relaxed);
@@ -282,11 +293,13 @@ fn f4_no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
             }
         });
     }
+
     let agency = Agency::start_in(directory.path(), compact_often);
     let tree = agency.read("/kill")["kill"].clone();
     for key in &acknowledged {
         assert_eq!(tree[key], json!(1), "{key}");
     }
+
     let written = tree.as_object().unwrap();
     assert!(written.values().all(|count| *count == json!(1)), "{tree}");
     let others = written.keys().filter(|key| !acknowledged.contains(key));
@@ -309,6 +322,7 @@ fn write_until_killed(
         let key = format!("{round}-{writer}-{}", known.len() + unknown.len());
         let write = json!([[{ format!("kill/{key}"): { "op": "increment" } }, {}, key]]);
         let url = format!("{}/_api/agency/write", urls[turn % urls.len()]);
+
         match try_send("POST", &url, &[], write.to_string().as_bytes()) {
             Ok(response) if response.status == 200 => {
                 assert_ne!(response.results(), [0]);
@@ -324,6 +338,7 @@ fn write_until_killed(
             }
         }
     }
+
     (known, unknown)
 }
 
@@ -336,6 +351,7 @@ fn f4_acknowledged_writes_survive_the_drop_of_the_agents() {
         let counted = |agency: &Agency| agency.read("/drop")["drop"].as_u64().unwrap_or(0);
         let before = counted(&agency);
         assert!(before >= (round - 1) * 20, "{before}");
+
         for n in 0..20 {
             agency.write_once(json!({ "drop": { "op": "increment" } }), &format!("drop-{round}-{n}"));
         }

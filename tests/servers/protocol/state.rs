@@ -19,6 +19,7 @@ fn s1_state_has_the_tree_and_the_log_from_index_0() {
         assert!(state["term"].as_u64().unwrap() >= 1);
         assert_eq!(state["agency"]["s1"], json!({ "a": 1 }));
         assert!(state["agency"][".agency"].is_object());
+
         let log = state["log"].as_array().unwrap();
         assert_eq!(log.len() as u64, index + 1);
         for (position, entry) in log.iter().enumerate() {
@@ -28,9 +29,11 @@ fn s1_state_has_the_tree_and_the_log_from_index_0() {
             assert!(entry["timestamp"].is_string());
             assert!(entry["epoch_millis"].is_i64());
         }
+
         assert_eq!(log[0]["request"], json!({}));
         assert_eq!(log[0]["term"], json!(0));
         assert!(log[1]["request"][".agency"].is_object());
+
         let last = log.last().unwrap();
         assert_eq!(last["request"], json!({ "s1": { "a": 1 } }));
         assert_eq!(last["clientId"], json!("s1-id"));
@@ -47,10 +50,13 @@ fn s2_compaction_appears_with_the_first_snapshot() {
     });
     let state = || agency.get("/_api/agency/state").json();
     assert!(state().get("compaction").is_none());
+
     while agency.commit_index() < 9 {
         agency.write(json!([[{ "s2": { "op": "increment" } }]]));
     }
+
     assert!(state().get("compaction").is_none());
+
     agency.write(json!([[{ "s2": { "op": "increment" } }]]));
     let after = state();
     let compaction = &after["compaction"];
@@ -89,6 +95,7 @@ fn s3_stores_and_the_tree_at_an_index() {
         assert_eq!(tree[&key], json!(2), "{latest}");
         assert!(tree.get(".agency").is_none());
     }
+
     let broken = agency.post_raw("store", "{");
     assert_eq!((broken.status, broken.body.len()), (500, 0));
 }
@@ -102,8 +109,10 @@ fn s2_state_has_the_oldest_snapshot_within_the_log() {
     while agency.commit_index() < 40 {
         agency.write(json!([[{ "s2": { "op": "increment" } }]]));
     }
+
     let state = agency.get("/_api/agency/state").json();
     assert_eq!(state["log"][0]["_key"], json!(format!("{:020}", 15)));
+
     // there are snapshots at 30 and 40 as well; the one at 10 is older than the log
     assert_eq!(state["compaction"]["_key"], json!(format!("{:020}", 20)));
     assert_eq!(
@@ -111,6 +120,7 @@ fn s2_state_has_the_oldest_snapshot_within_the_log() {
         json!(19),
         "entry 1 is the leader's"
     );
+
     let shown = config(&agency.leader());
     assert_eq!(shown["lastCompactionAt"], json!(40));
     assert_eq!(shown["nextCompactionAfter"], json!(50));

@@ -71,6 +71,7 @@ fn agents_with_tls_replicate_and_elect_a_new_leader() {
     let agency = Agency::try_start(3, with_tls(&[0, 1, 2])).unwrap();
     let key = unique("tls");
     agency.write_once(json!({ &key: 1 }), "first");
+
     let leader = agency.leader_id();
     agency.cluster.stop(&leader).unwrap();
     agency.write_once(json!({ &key: { "op": "increment" } }), "second");
@@ -84,12 +85,14 @@ fn an_agent_with_tls_restarts_with_its_persisted_state() {
     let agency = Agency::start_in(directory.path(), with_tls(&[0, 1, 2]));
     let key = unique("back");
     agency.write_once(json!({ &key: 1 }), "first");
+
     let leader = agency.leader_id();
     agency.cluster.stop(&leader).unwrap();
     let index = agency.write_once(json!({ &key: 2 }), "second");
     agency.cluster.restart(&leader).unwrap();
     let url = agency.url_of(&leader);
     assert!(url.starts_with("https://"), "{url}");
+
     wait_until("the agent in sync", || {
         config(&url)["commitIndex"].as_u64() >= Some(index)
     });
@@ -105,6 +108,7 @@ fn agents_with_and_without_tls_form_one_agency() {
             config(&url)["commitIndex"].as_u64() >= Some(index)
         });
     }
+
     let secure = agency
         .members()
         .iter()
@@ -121,6 +125,7 @@ fn e4_a_follower_redirects_to_https_when_the_leader_uses_tls() {
         let response = send("POST", &url, &[], b"[[\"/\"]]");
         (response.status == 307).then_some(response)
     });
+
     let location = response.header("location").unwrap();
     let (origin, path) = location.split_at(location.find("/_api").unwrap());
     assert_eq!(path, "/_api/agency/read");
@@ -133,12 +138,14 @@ fn configuration_and_tree_have_ssl_endpoints() {
     let agency = shared();
     let shown = config(&agency.leader());
     let of_tree = agency.read("/.agency");
+
     for pool in [&shown["configuration"]["pool"], &of_tree[".agency"]["pool"]] {
         let endpoints: Vec<_> = pool.as_object().unwrap().values().collect();
         assert_eq!(endpoints.len(), 3, "{pool}");
         let secure = |one: &serde_json::Value| one.as_str().unwrap().starts_with("ssl://127.0.0.1:");
         assert!(endpoints.into_iter().all(secure), "{pool}");
     }
+
     let own = shown["configuration"]["endpoint"].as_str().unwrap();
     assert!(own.starts_with("ssl://"), "{own}");
 }
@@ -161,6 +168,7 @@ fn incomplete_handshakes_do_not_block_other_clients() {
         // an incomplete header of a TLS record
         half.write_all(&[22, 3, 1, 2, 0, 1]).unwrap();
     }
+
     let mut plain = connect(&url);
     plain
         .write_all(b"GET /_api/version HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -168,8 +176,10 @@ fn incomplete_handshakes_do_not_block_other_clients() {
     let mut response = Vec::new();
     plain.read_to_end(&mut response).unwrap();
     assert_eq!(response[..2], [21, 3], "an alert: {response:?}");
+
     let response = send("GET", &format!("{url}/_admin/server/availability"), &[], &[]);
     assert_eq!(response.status, 200);
+
     let key = unique("held-up");
     agency.write(json!([[{ &key: 1 }]]));
     drop((silent, halves));

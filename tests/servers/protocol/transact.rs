@@ -19,9 +19,11 @@ fn t1_mixed_items_in_order() {
         ]),
     );
     assert_eq!(response.status, 200);
+
     let results = response.json();
     let results = results.as_array().unwrap();
     assert_eq!(results.len(), 4, "an item that is neither has no result");
+
     let (first, second) = (results[0].as_u64().unwrap(), results[2].as_u64().unwrap());
     assert!(0 < first && first < second);
     assert_eq!(results[1], json!({ &key: 6 }));
@@ -57,6 +59,7 @@ fn t3_a_failed_precondition_returns_the_current_values() {
         ]),
     );
     assert_eq!(response.status, 412);
+
     let results = response.json();
     assert_eq!(results[1], json!({ &key: 7 }));
     assert_eq!(results[2], json!({ &key: 7 }), "all failing paths and no others");
@@ -81,6 +84,7 @@ fn t4_malformed_items() {
         agency.post("transact", &body).assert_message(400, message);
         agency.post("transient", &body).assert_message(400, message);
     }
+
     assert_eq!(agency.post("transact", &json!([[{}]])).status, 400);
     let surplus = agency.post("transact", &json!([[{ &key: 1 }, {}, "id", 0]]));
     assert_eq!(surplus.status, 400);

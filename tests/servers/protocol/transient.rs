@@ -27,6 +27,7 @@ fn n2_transient_writes_are_not_logged_and_invisible_to_read() {
     agency
         .post("transient", &json!([[{ "/n2": 1 }, {}, "n2-id"]]))
         .assert_json(200, json!([true]));
+
     assert_eq!(agency.read("/n2"), json!({}));
     assert_eq!(agency.commit_index(), before);
     assert_eq!(agency.post("inquire", &json!(["n2-id"])).results(), [0]);
@@ -40,6 +41,7 @@ fn n3_the_transient_store_is_empty_after_a_leader_change() {
     agency
         .post("transient", &json!([[{ "/n3": 1 }]]))
         .assert_json(200, json!([true]));
+
     let old = agency.leader_id();
     agency.cluster.stop(&old).unwrap();
     agency.post("transient", &json!([["/"]])).assert_json(200, json!([{}]));

@@ -64,6 +64,7 @@ impl RawConnection {
                 line => headers.push(line),
             }
         }
+
         RawResponse {
             status,
             headers,
@@ -86,6 +87,7 @@ impl RawConnection {
             head += &format!("{header}\r\n");
         }
         head += &format!("Content-Length: {}\r\n\r\n", body.len());
+
         let mut bytes = head.into_bytes();
         bytes.extend_from_slice(body);
         self.write(&bytes);
@@ -117,6 +119,7 @@ fn e2_unknown_methods_are_rejected_with_an_empty_body() {
             assert_eq!(response.headers, ["Content-Length: 0"], "{verb}");
         }
     }
+
     RawConnection::connect(&leader)
         .send("CONNECT x:80", &[], b"")
         .assert_status(405);
@@ -145,6 +148,7 @@ fn e3_database_prefix_is_stripped_before_anything_else() {
     connection
         .send("GET //_db//_system//_api//agency/config/", &[], b"")
         .assert_status(200);
+
     for (path, shown) in [
         ("/_db/_system", "/"),
         ("/_db/_system/", "/"),
@@ -160,6 +164,7 @@ fn e3_database_prefix_is_stripped_before_anything_else() {
             })
         );
     }
+
     for path in ["/_db/x/_api/version", "/_db/x", "/_db/System/_api/agency/read"] {
         let response = connection.send(&format!("POST {path}"), &[], b"[[]]");
         assert_eq!(
@@ -287,6 +292,7 @@ fn http2_with_prior_knowledge_is_supported() {
     use http_body_util::BodyExt;
     use hyper_util::client::legacy::Client;
     use hyper_util::rt::TokioExecutor;
+
     let url = format!("{}/_api/agency/read", shared().leader());
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let (version, status, headers, body) = runtime.block_on(async {
@@ -298,6 +304,7 @@ fn http2_with_prior_knowledge_is_supported() {
         let body = body.collect().await.unwrap().to_bytes();
         (head.version, head.status, head.headers, body)
     });
+
     assert_eq!(version, ureq::http::Version::HTTP_2);
     assert_eq!(status, 200);
     assert_eq!(headers["content-type"], "application/json; charset=utf-8");
@@ -309,6 +316,7 @@ fn http2_with_prior_knowledge_is_supported() {
 fn all_compressions_are_supported() {
     use flate2::Compression;
     use flate2::write::{DeflateEncoder, GzEncoder, ZlibEncoder};
+
     let agency = Agency::start(1);
     let mut connection = RawConnection::connect(&agency.leader());
     let body = json!([[{ unique("compressed"): "x".repeat(10_000) }]]).to_string();
@@ -318,6 +326,7 @@ fn all_compressions_are_supported() {
     gzip.write_all(body.as_bytes()).unwrap();
     zlib.write_all(body.as_bytes()).unwrap();
     bare.write_all(body.as_bytes()).unwrap();
+
     for (encoding, body) in [
         ("GZip", gzip.finish().unwrap()),
         ("deflate", zlib.finish().unwrap()),
@@ -329,6 +338,7 @@ fn all_compressions_are_supported() {
             .send("POST /_api/agency/write", &[&header], &body)
             .assert_status(200);
     }
+
     for encoding in ["gzip", "deflate"] {
         let header = format!("Content-Encoding: {encoding}");
         connection
@@ -352,6 +362,7 @@ fn v2_responses_are_ascii_with_sorted_keys() {
     let key = unique("v2");
     let tree = json!({ &key: { "ü": "é\u{7f}\u{1f600}\n\u{1}", "b": 1.0, "a": [2.5, 1e300, -0.25] } });
     agency.write(json!([[tree]]));
+
     let mut connection = RawConnection::connect(&agency.leader());
     let response = connection.send(READ, &[], json!([[&key]]).to_string().as_bytes());
     let expected = format!(
@@ -359,6 +370,7 @@ fn v2_responses_are_ascii_with_sorted_keys() {
          \"\\u00FC\":\"\\u00E9\u{7f}\\uD83D\\uDE00\\n\\u0001\"}}}}]"
     );
     assert_eq!(response.assert_status(200).text(), expected);
+
     let error = connection.send("GET /_api/agency/nothing", &[], b"").text();
     assert_eq!(
         error,

@@ -69,6 +69,7 @@ fn w5_malformed_transactions_return_zero() {
     ] {
         agency.post("write", &body).assert_json(200, json!({ "results": [0] }));
     }
+
     assert_eq!(agency.read(&key), json!({}));
 }
 
@@ -78,6 +79,7 @@ fn w6_operations_must_not_be_empty() {
     for body in [json!([[{}]]), json!([[{}, {}]])] {
         agency.post("write", &body).assert_message(400, "Index out of bounds");
     }
+
     let key = unique("w6");
     let rejected = agency.post("write", &json!([[{}, { &key: "no" }]]));
     rejected.assert_json(412, json!({ "results": [0] }));
@@ -92,6 +94,7 @@ fn w7_mixed_success_is_412_and_commits_the_rest() {
         &json!([[{ &a: 1 }], [{ &b: 1 }, { &a: 7 }], [{ &a: { "op": "set" } }], [{ &a: 2 }]]),
     );
     assert_eq!(response.status, 412);
+
     let results = response.results();
     assert!(results[0] > 0 && results[3] > results[0]);
     assert_eq!(results[1..3], [0, 0]);
@@ -112,6 +115,7 @@ fn w10_structural_error_ends_the_chunk_unless_it_is_last() {
     earlier.assert_message(400, "Invalid transaction syntax");
     assert_eq!(agency.read("/"), json!({ "a": 1 }));
     assert_eq!(agency.commit_index(), before);
+
     // nor is it in the speculative state
     let lingering = agency.post("write", &json!([[{ "e": 1 }, { "c": { "oldEmpty": true } }]]));
     assert_eq!(lingering.status, 200);
@@ -133,11 +137,13 @@ fn w11_the_agency_key_is_forbidden() {
         let response = agency.post("write", &json!([[{ key: 1 }]]));
         response.assert_json(403, json!({ "results": [0] }));
     }
+
     let key = unique("w11");
     let mixed = agency.post("write", &json!([[{ &key: 1 }], [{ &key: 2, "/.agency": 1 }]]));
     assert_eq!(mixed.status, 403);
     assert_eq!(mixed.results()[1], 0);
     assert_eq!(agency.read(&key), json!({ &key: 1 }));
+
     let elsewhere = format!("/{key}-x/.agency");
     agency.write(json!([[{ elsewhere: 1 }]]));
 }
@@ -153,6 +159,7 @@ fn w12_wait_modes() {
             send("POST", &write, &[(name, mode)], body.as_bytes())
         })
     };
+
     send_as("X-ArangoDB-Agency-Mode", "noWait").assert_json(200, json!({}));
     let sequenced = send_as("x-arangodb-agency-mode", "waitForSequenced");
     assert_eq!(sequenced.status, 403);
@@ -180,6 +187,7 @@ fn p17_a_failed_precondition_waits_for_the_commit_it_depends_on() {
         let mode = [("x-arangodb-agency-mode", mode)];
         send("POST", &url, &mode, body.to_string().as_bytes())
     };
+
     let rejected = json!([[{ "p17": 2 }, { "p17": { "oldEmpty": true } }]]);
     let failed = json!([[{ "p17": { "op": "set" } }]]);
     let committed = post("write", "waitForCommitted", &json!([[{ "p17": 2 }, { "p17": 7 }]]));
@@ -238,6 +246,7 @@ fn w14_twenty_thousand_transactions_in_one_request() {
 fn w14_a_request_is_completed_after_its_client_has_disconnected() {
     use std::io::Write;
     let agency = shared();
+
     let key = unique("w14");
     let transactions: Vec<Value> = (0..10_000).map(|_| json!([{ &key: { "op": "increment" } }])).collect();
     let body = json!(transactions).to_string();
@@ -251,6 +260,7 @@ fn w14_a_request_is_completed_after_its_client_has_disconnected() {
     };
     send_and_leave(&body);
     wait_until("all increments", || agency.read(&key) == json!({ &key: 10_000 }));
+
     for _ in 0..50 {
         send_and_leave(&json!([[{ &key: { "op": "increment" } }]]).to_string());
     }

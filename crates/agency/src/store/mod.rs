@@ -117,6 +117,7 @@ impl Store {
             }
             undo.extend(old);
         }
+
         Ok(())
     }
 
@@ -131,6 +132,7 @@ impl Store {
             self.root = Value::Object(Object::new());
             return;
         };
+
         let parent = parents.iter().try_fold(&mut self.root, |node, key| match node {
             Value::Object(children) => children.get_mut(key),
             _ => None,

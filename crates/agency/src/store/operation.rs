@@ -31,12 +31,14 @@ impl Store {
         let Value::String(op) = op else {
             return Err(structural("the operator's name is not a string"));
         };
+
         let failed = || OperationError::Failed {
             path: path.to_owned(),
             op: op.to_string(),
         };
         let argument = |name: &str| arguments.get(name).cloned().ok_or_else(failed);
         let node = self.get(path);
+
         match (&**op, node) {
             ("set", _) => self.put(path, storable(&argument("new")?, protocol)?),
             ("delete" | "erase" | "replace", None) => {}
@@ -87,6 +89,7 @@ impl Store {
             ("observe" | "unobserve", _) if protocol == ProtocolVersion::Legacy => {}
             _ => return Err(failed()),
         }
+
         Ok(())
     }
 
@@ -96,6 +99,7 @@ impl Store {
         let readers = node.and_then(Value::as_array);
         let is_free = node.is_none_or(|node| node.as_object().is_some_and(Object::is_empty));
         let is_holder = |element: &Value| element.as_str() == Some(holder);
+
         match op {
             "read-lock" if is_free || can_read_lock(readers?, holder) => {
                 self.array_mut(path).push(holder.into());
@@ -113,6 +117,7 @@ impl Store {
             }
             _ => return None,
         }
+
         Some(())
     }
 
@@ -215,6 +220,7 @@ fn expand_paths(value: &Value) -> Value {
     let Some(children) = value.as_object() else {
         return value.clone();
     };
+
     let mut node = Value::Object(Object::new());
     for (key, child) in children.iter() {
         let slot = if key.contains('/') {
@@ -224,5 +230,6 @@ fn expand_paths(value: &Value) -> Value {
         };
         *slot = expand_paths(child);
     }
+
     node
 }

@@ -9,6 +9,7 @@ pub(super) fn read(root: &Value, paths: &[&str]) -> Value {
     let mut ordered: Vec<&str> = paths.iter().copied().filter(|path| !path.is_empty()).collect();
     ordered.sort_unstable();
     ordered.dedup();
+
     let mut result = Value::Object(Object::new());
     for path in &ordered {
         copy(root, path, &mut result);
@@ -46,5 +47,6 @@ fn without_hidden(node: &Value) -> Option<Value> {
                 .insert(Arc::clone(key), child);
         }
     }
+
     visible.map(Value::Object)
 }

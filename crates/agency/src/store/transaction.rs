@@ -48,6 +48,7 @@ fn try_apply(store: &mut Store, transaction: &Value) -> Result<TransactionOutcom
     if has_reserved_path(operations) {
         return Err(TransactionOutcome::Forbidden);
     }
+
     match elements.get(1) {
         None => {}
         Some(Value::Object(preconditions)) => check(store, preconditions)?,
@@ -56,15 +57,18 @@ fn try_apply(store: &mut Store, transaction: &Value) -> Result<TransactionOutcom
     if operations.is_empty() {
         return Err(malformed("Index out of bounds"));
     }
+
     let client_id = match elements.get(2) {
         None => None,
         Some(Value::String(id)) => Some(id).filter(|id| !id.is_empty()).cloned(),
         Some(_) => return Err(malformed("Expecting type String")),
     };
+
     store.apply(operations).map_err(|error| match error {
         OperationError::Failed { .. } => TransactionOutcome::OperationFailed,
         OperationError::Structural { message } => TransactionOutcome::Structural { message },
     })?;
+
     Ok(TransactionOutcome::Applied {
         operations: Value::Object(operations.clone()),
         client_id,

@@ -35,6 +35,7 @@ pub(super) const ATTRIBUTE_NAMES: [&str; 5] = ["_key", "_rev", "_id", "_from", "
 /// Description of a value for messages.
 pub(super) fn describe(byte: Option<u8>) -> String {
     let Some(byte) = byte else { return "a value".to_owned() };
+
     let name = match byte {
         0x00 => "no value",
         EMPTY_ARRAY..=0x09 | COMPACT_ARRAY => "an array",

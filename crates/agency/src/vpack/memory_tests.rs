@@ -41,6 +41,7 @@ fn compact(head: u8, count: usize, members: &[u8]) -> Vec<u8> {
     };
     let count: Vec<u8> = groups(count).into_iter().rev().collect();
     let rest = 1 + members.len() + count.len();
+
     // the length includes its own bytes
     let length = (1..10)
         .map(|own| groups(rest + own))
@@ -58,6 +59,7 @@ fn large_arrays_and_objects_use_a_multiple_of_their_size() {
     });
     let names: Vec<u8> = names.collect();
     let object = compact(0x14, BYTES / 8, &names);
+
     for (what, bytes) in [
         ("numbers", array(&vec![0x31; BYTES])),
         ("empty arrays", array(&vec![0x01; BYTES])),
@@ -90,6 +92,7 @@ fn false_lengths_and_deep_nesting_use_little_memory() {
             }
         }
     }
+
     // each level states as many members as it has bytes
     let nested = (0..199).fold(vec![0x31; 64], |inner, _| compact(0x13, inner.len(), &inner));
     let peak_memory = peak_memory(&nested);

@@ -38,6 +38,7 @@ fn decode_within(max_depth: usize, max_values: usize, bytes: &[u8]) -> Result<Va
         max_depth,
         values_left: max_values,
     };
+
     let value = reader.value()?;
     if reader.at < bytes.len() {
         return Err(VpackError::Trailing { offset: reader.at });
@@ -92,6 +93,7 @@ impl<'a> VpackReader<'a> {
         self.values_left = self.values_left.checked_sub(1).ok_or(VpackError::TooManyValues)?;
         let header = self.read_head()?;
         let code = header.head;
+
         match code {
             head::EMPTY_ARRAY..=0x09 | head::COMPACT_ARRAY => {
                 let mut elements = Vec::new();
@@ -178,6 +180,7 @@ impl<'a> VpackReader<'a> {
             head::UINT..=0x2f => self.uint(header, header.head - head::UINT + 1)?,
             _ => 0,
         };
+
         let name = (1..).zip(head::ATTRIBUTE_NAMES).find(|(known, _)| *known == number);
         name.map(|(_, name)| name.into())
             .ok_or_else(|| header.error(VpackProblem::WrongName))
@@ -191,6 +194,7 @@ impl<'a> VpackReader<'a> {
         if matches!(header.head, head::EMPTY_ARRAY | head::EMPTY_OBJECT) {
             return Ok(());
         }
+
         let outer = self.bytes;
         let layout = self.layout(header)?;
         self.depth += 1;
@@ -200,12 +204,14 @@ impl<'a> VpackReader<'a> {
             found += 1;
         }
         self.depth -= 1;
+
         // the index table is only for random access; a single member needs none
         let table = self.bytes.len() - self.at;
         let is_table = table == found * layout.entry || (table, found) == (0, 1);
         if !is_table || layout.count.is_some_and(|count| count != found) {
             return Err(header.error(VpackProblem::WrongCount));
         }
+
         (self.bytes, self.at) = (outer, layout.end);
         Ok(())
     }
@@ -228,6 +234,7 @@ impl<'a> VpackReader<'a> {
                 end,
             });
         }
+
         // length, number of members, padding, members, index table;
         // four consecutive codes have widths of 1, 2, 4 and 8 bytes
         let is_array = header.head < head::SORTED_OBJECT;
@@ -235,6 +242,7 @@ impl<'a> VpackReader<'a> {
         let width = 1 << ((header.head - first) % 4);
         let length = self.uint(header, width)?;
         let end = self.limit(header, length)?;
+
         let entry = if header.head < head::INDEXED_ARRAY { 0 } else { width };
         let count = match entry {
             0 => None,
@@ -252,6 +260,7 @@ impl<'a> VpackReader<'a> {
         while self.at < header.offset + MAX_HEADER_BYTES && self.bytes.get(self.at) == Some(&0) {
             self.at += 1;
         }
+
         Ok(Layout {
             count: count.map(to_size),
             entry: entry.into(),

@@ -71,6 +71,7 @@ fn every_type_has_the_expected_encoding() {
         assert_eq!(encode(&value), bytes, "{text}");
         assert_eq!(decode(bytes), Ok(value), "{text}");
     }
+
     let Ok(Value::Double(zero)) = decode(b"\x1b\0\0\0\0\0\0\0\x80") else {
         panic!("no double")
     };
@@ -196,10 +197,12 @@ fn widths_grow_with_the_content() {
             assert_eq!(bytes[0], first);
             assert_eq!(decode(&bytes), Ok(value));
         }
+
         let plain = Value::from(vec![text.as_str().into(); 2]);
         let bytes = encode(&plain);
         assert_eq!(bytes[0], first - 4);
         assert_eq!(decode(&bytes), Ok(plain));
+
         let single = Value::Object([("a".into(), text.as_str().into())].into_iter().collect());
         let bytes = encode(&single);
         assert_eq!(bytes[0], 0x14);
@@ -230,6 +233,7 @@ fn types_without_a_json_form_are_rejected_with_name_and_offset() {
     for head in invalid_heads {
         assert_rejected(&[head, 1, 0x31, 0, 0, 0, 0, 0, 0, 0], "vpack.no_json_form");
     }
+
     for (head, name) in [
         (0x17, "an illegal value"),
         (0x1d, "an external value"),
@@ -244,6 +248,7 @@ fn types_without_a_json_form_are_rejected_with_name_and_offset() {
         let text = format!("{name} (type 0x{head:02x}) at offset 2 has no JSON form");
         assert_eq!(error.to_string(), text);
     }
+
     assert_rejected(b"\x02\x0b\x00\x00\x00\x00\x00\x00\x00\x00\x31", "vpack.no_json_form");
 }
 
@@ -351,6 +356,7 @@ fn member_counts_are_not_trusted_for_allocations() {
         bytes[end - 4..end].copy_from_slice(&groups(end - begin - 9));
         bytes[end - 4..end].reverse();
     }
+
     assert_rejected(&bytes[..], "vpack.wrong_count");
 }
 

@@ -129,6 +129,7 @@ impl Members {
         if is_indexed && width < 8 {
             write_size(count, width, bytes);
         }
+
         let header = bytes.len() - start;
         bytes.extend_from_slice(&self.bytes);
         if is_indexed {
@@ -136,6 +137,7 @@ impl Members {
                 .iter()
                 .for_each(|offset| write_size(header + offset, width, bytes));
         }
+
         // with eight bytes the number of members is at the end
         if is_indexed && width == 8 {
             write_size(count, width, bytes);
@@ -146,6 +148,7 @@ impl Members {
     fn write_compact(&self, bytes: &mut Vec<u8>) {
         let length = |groups: usize| (1 + groups + self.bytes.len() + 1) as u64;
         let groups = (1..8).find(|groups| length(*groups) >> (7 * groups) == 0).unwrap_or(8);
+
         bytes.push(head::COMPACT_OBJECT);
         for group in 0..groups {
             let more = if group + 1 < groups { 0x80 } else { 0 };

@@ -37,6 +37,7 @@ impl<'a> Parser<'a> {
         if self.depth == MAX_EXPRESSION_DEPTH {
             return Err(QueryError::TooMuchNesting(MAX_EXPRESSION_DEPTH));
         }
+
         self.depth += 1;
         let parsed = parse(self);
         self.depth -= 1;
@@ -55,6 +56,7 @@ impl<'a> Parser<'a> {
                 let rest = vec![(BinaryOperator::Or, parser.ternary(in_keyword)?)];
                 return Ok(Expression::Binary(Box::new(condition), rest));
             }
+
             let if_true = parser.expression()?;
             parser.expect(":")?;
             let if_false = parser.ternary(in_keyword)?;
@@ -79,6 +81,7 @@ impl<'a> Parser<'a> {
             let tighter = operator.precedence() + 1;
             rest.push((operator, self.nested(|parser| parser.binary(tighter, in_keyword))?));
         }
+
         Ok(if rest.is_empty() {
             first
         } else {
@@ -171,6 +174,7 @@ impl<'a> Parser<'a> {
         if let operator @ ("*" | "?") = self.peek_reserved(0) {
             return unsupported(format!("the array operator [{operator}]"));
         }
+
         let index = self.expression()?;
         self.expect("]")?;
         Ok(index)
@@ -316,6 +320,7 @@ impl<'a> Parser<'a> {
                 break;
             }
         }
+
         Ok(items)
     }
 }

@@ -146,6 +146,7 @@ impl<'a> Parser<'a> {
 
     fn limit(&mut self) -> Result<Operation> {
         let first = row_count(&self.expression()?)?;
+
         if !self.accept(",") {
             return Ok(Operation::Limit {
                 offset: 0,

@@ -24,6 +24,7 @@ impl Parser<'_> {
         let has_old = kind != WriteKind::Insert || overwrites;
         self.scope.declare_write_results(has_old, kind != WriteKind::Remove);
         self.query.written_collections.insert(collection.clone());
+
         Ok(Operation::Write(Write {
             kind,
             collection,

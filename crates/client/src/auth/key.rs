@@ -144,6 +144,7 @@ impl JwtKey {
         if key.size() < MIN_RSA_BYTES {
             return Err(KeyError::TooShort);
         }
+
         let der = key.to_pkcs1_der().map_err(|_| KeyError::Unsupported)?;
         let verifying = DecodingKey::from_rsa_der(der.as_bytes());
         Ok(Self {

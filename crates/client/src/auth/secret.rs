@@ -85,6 +85,7 @@ impl JwtSecret {
         if trimmed.len() > MAX_SECRET_BYTES {
             return Err(JwtSecretError::TooLong { bytes: trimmed.len() });
         }
+
         Ok(Self {
             key: JwtKey::shared(trimmed).into(),
         })
@@ -133,6 +134,7 @@ impl JwtSecret {
                 secret => secrets.push(secret?),
             }
         }
+
         if secrets.is_empty() {
             return Err(JwtSecretError::EmptyFolder { path: path.to_owned() });
         }
@@ -220,19 +222,23 @@ mod tests {
             JwtSecret::from_folder(folder.path()).unwrap_err().kind(),
             "auth.no_secret"
         );
+
         file("0", "\n");
         assert_eq!(
             JwtSecret::from_folder(folder.path()).unwrap_err().kind(),
             "auth.no_secret"
         );
+
         for (name, text) in [("b", "second\n"), ("a", " first"), (".h", "x"), ("c.tmp", "x")] {
             file(name, text);
         }
         std::os::unix::fs::symlink(folder.path().join("a"), folder.path().join("link")).unwrap();
         std::fs::create_dir(folder.path().join("d")).unwrap();
+
         let secrets = JwtSecret::from_folder(folder.path()).unwrap();
         let texts: Vec<&[u8]> = secrets.iter().map(JwtSecret::identity).collect();
         assert_eq!(texts, [b"first".as_slice(), b"second"]);
+
         file("e", &"x".repeat(65));
         assert_eq!(
             JwtSecret::from_folder(folder.path()).unwrap_err().kind(),

@@ -74,6 +74,7 @@ fn sign_claims(secret: &JwtSecret, mut claims: Value, lifetime: Option<Duration>
     if let Some(lifetime) = lifetime {
         claims["exp"] = now.saturating_add(lifetime.as_secs()).into();
     }
+
     let key = secret.key.signing.as_ref().ok_or(TokenError::NotSigned)?;
     jsonwebtoken::encode(&Header::new(secret.key.algorithm), &claims, key).map_err(|_| TokenError::NotSigned)
 }
@@ -108,6 +109,7 @@ pub fn verify(token: &str, secrets: &[JwtSecret]) -> Result<Claims, TokenError> 
             claim: "preferred_username",
         });
     }
+
     let server_id = claims
         .get("server_id")
         .ok_or(TokenError::Claim { claim: "server_id" })?;
@@ -144,6 +146,7 @@ fn decode(token: &str, secrets: &[JwtSecret]) -> Result<Map<String, Value>, Toke
     validation.required_spec_claims.clear();
     validation.validate_exp = false;
     validation.validate_aud = false;
+
     let claims = secrets
         .iter()
         .filter(|secret| secret.key.algorithm == header.alg)
@@ -156,12 +159,14 @@ fn decode(token: &str, secrets: &[JwtSecret]) -> Result<Map<String, Value>, Toke
     if claims.get("iss").and_then(Value::as_str) != Some(ISSUER) {
         return Err(TokenError::Claim { claim: "iss" });
     }
+
     if let Some(end) = claims.get("exp") {
         let end = end.as_f64().ok_or(TokenError::Claim { claim: "exp" })?;
         if end <= unix_now().as_secs_f64() {
             return Err(TokenError::Expired);
         }
     }
+
     Ok(claims)
 }
 
@@ -209,6 +214,7 @@ impl TokenSource {
         {
             return Ok(token.clone());
         }
+
         let token = sign(&self.secret, &self.server_id, Some(TOKEN_LIFETIME))?;
         *current = Some((token.clone(), Instant::now() + TOKEN_LIFETIME));
         Ok(token)
@@ -268,6 +274,7 @@ mod tests {
         let token = sign(&secret("other"), "x", None).unwrap();
         assert_eq!(verify(&token, &[secret("s3cret")]), Err(TokenError::Invalid));
         let known = [secret("s3cret")];
+
         for (claims, claim) in [
             (json!({"iss": "arango", "server_id": "x"}), "iss"),
             (json!({"iss": "arangodb"}), "server_id"),
@@ -287,6 +294,7 @@ mod tests {
                 "{claims}"
             );
         }
+
         let expired = signed(&json!({"iss": "arangodb", "server_id": "x", "exp": 0}));
         assert_eq!(verify(&expired, &known), Err(TokenError::Expired));
         assert_eq!(verify("a.b", &known), Err(TokenError::Invalid));

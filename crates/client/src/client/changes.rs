@@ -62,6 +62,7 @@ impl ChangeSubscription {
                 Err(ClientError::Stopped(stop)) if stop.ends_run() => return Err(stop),
                 Err(_) => RETRY_DELAY,
             };
+
             match deadline.sleep(pause.min(total.remaining())) {
                 Err(stop) if stop.ends_run() => return Err(stop),
                 Ok(()) if !total.remaining().is_zero() => {}
@@ -84,6 +85,7 @@ impl ChangeSubscription {
         if poll.commit_index >= next || poll.first_index.is_some() {
             self.next = Some(poll.commit_index.saturating_add(1));
         }
+
         Ok(self.paths.iter().any(|path| may_have_changed(&poll, next, path)))
     }
 }

@@ -55,6 +55,7 @@ impl Endpoints {
             let oldest = list.iter().rposition(|known| !self.configured.contains(known));
             oldest.map(|at| list.remove(at));
         }
+
         list.insert(0, leader);
     }
 
@@ -125,16 +126,19 @@ mod tests {
                 .find(&Endpoint::parse(location).unwrap())
                 .map(|one| one.url())
         };
+
         assert_eq!(known(&["tcp://h:40010"], "http://h:4001"), None);
         assert_eq!(known(&["tcp://h:4001"], "http://h:40010"), None);
         assert_eq!(known(&["tcp://h:4001"], "https://h:4001"), None);
         assert_eq!(known(&["tcp://a.b:1"], "http://axb:1"), None);
         assert_eq!(known(&["tcp://[2001:db8::1]:1"], "http://[2001:db8::2]:1"), None);
         assert_eq!(known(&["tcp://h:4001"], "http://h:4001").unwrap(), "http://h:4001");
+
         for name in ["http://localhost:1", "http://127.0.0.1:1", "http://[::1]:1"] {
             assert_eq!(known(&["tcp://127.0.0.1:1"], name).unwrap(), "http://127.0.0.1:1");
             assert_eq!(known(&["tcp://h:1"], name), None, "{name}");
         }
+
         assert_eq!(known(&["tcp://127.0.0.1:1", "tcp://h:1"], "http://localhost:1"), None);
         assert_eq!(known(&["ssl://127.0.0.1:1"], "http://localhost:1"), None);
     }

@@ -111,12 +111,14 @@ impl AgencyClient {
         if options.endpoints.is_empty() {
             return Err(ClientError::NoEndpoints);
         }
+
         let http = HttpClient::new(HttpOptions {
             timeout: options.timeout,
             tls: options.tls.clone(),
             hosts: options.hosts.clone(),
             plaintext_auth: options.plaintext_auth(),
         })?;
+
         let endpoints = Endpoints::new(options.endpoints.clone());
         let inner = ClientInner {
             options,

@@ -188,6 +188,7 @@ impl AgencyClient {
             if client(budget.remaining()).cas(&path, last.clone(), new)? {
                 return Ok(result);
             }
+
             tries += 1;
             if !finish(budget.backoff()).map_err(ClientError::from)? {
                 return Err(ClientError::CasExhausted { path, tries, last }.into());
@@ -257,6 +258,7 @@ impl AgencyClient {
         if let Some(paths) = paths {
             return Ok(paths.into());
         }
+
         let transaction = Self::parse_transaction(element)?;
         let mut item = vec![transaction.operations, transaction.preconditions];
         item.extend(transaction.client_id.map(Value::String));

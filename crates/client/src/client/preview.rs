@@ -56,6 +56,7 @@ impl AgencyClient {
             preview
                 .applied
                 .push(matches!(outcome, TransactionOutcome::Applied { .. }));
+
             match outcome {
                 TransactionOutcome::Applied { .. } => {
                     preview.lost.extend(lost_paths(transaction, &previous, &store));
@@ -154,6 +155,7 @@ fn lost_paths(transaction: &Transaction, before: &Store, after: &Store) -> BTree
         let (Some(old), new) = (before.get(node), after.get(node)) else {
             continue;
         };
+
         let is_replacement = operation.get("op").is_none_or(|name| name == "set" || name == "delete");
         if node == path && is_replacement {
             add_lost_contents(node, old, new, &mut lost);
@@ -223,6 +225,7 @@ fn guarded(transaction: &Transaction, before: &Store) -> Json {
             }
         }
     }
+
     json!([
         transaction.operations,
         preconditions,

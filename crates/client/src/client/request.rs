@@ -60,6 +60,7 @@ impl AgencyClient {
         if !target.starts_with('/') {
             return Err(bad("the path of a request must begin with '/'"));
         }
+
         match (method, body) {
             ("GET" | "HEAD", Some(_)) => return Err(bad("a GET request must not have a body")),
             ("POST", None) => {
@@ -68,10 +69,12 @@ impl AgencyClient {
             ("GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE", _) => {}
             _ => return Err(bad("the method must be GET, HEAD, POST, PUT, PATCH or DELETE")),
         }
+
         let is_idempotent = is_read_only_request(method, target);
         if !is_idempotent {
             self.check_writable()?;
         }
+
         Ok(ApiCall {
             method,
             body: body.unwrap_or_default(),
@@ -135,6 +138,7 @@ mod tests {
             assert!(is_read_only_request("post", target), "{target}");
             assert!(!is_read_only_request("PUT", target), "{target}");
         }
+
         for target in [
             "/_api/agency/config",
             "/_api/agency/write#/_api/agency/read",
@@ -146,6 +150,7 @@ mod tests {
         ] {
             assert!(!is_read_only_request("POST", target), "{target}");
         }
+
         assert!(is_read_only_request("GET", "/_api/agency/config"));
         for path in [
             "/_api/agency_priv/requestVote?term=9",

@@ -121,6 +121,7 @@ impl AgencyClient {
         let mut redirected_by = None;
         let mut forwarded_followers = HashSet::new();
         let mut only_unreachable = true;
+
         // earlier requests of the operation may have reached an agent
         let elapsed_before = budget.elapsed();
         let mut previous_error = None;
@@ -129,6 +130,7 @@ impl AgencyClient {
             let endpoint = endpoints.current();
             let follower: Option<Endpoint> = redirected_by.take();
             let is_cut_short = budget.remaining() < self.attempt_timeout(call);
+
             let mut error = match self.attempt(call, &endpoint, budget).await? {
                 Attempt::Done(response) => return Ok(response),
                 Attempt::Rejected(error) => {
@@ -144,6 +146,7 @@ impl AgencyClient {
                         listener(&endpoint, &leader, call.target);
                     }
                     self.follow(&endpoint, leader)?;
+
                     redirected_by = Some(endpoint.clone());
                     redirects += 1;
                     if redirects <= max_redirects {
@@ -161,12 +164,14 @@ impl AgencyClient {
                     error
                 }
             };
+
             if is_cut_short {
                 error = more_specific(previous_error.take(), error);
             }
             only_unreachable &= error.is_unreachable();
             let is_hopeless =
                 only_unreachable && budget.elapsed() - elapsed_before >= self.inner.options.connect_timeout;
+
             error = match error {
                 // other agents named this one as the leader
                 AttemptError::Http(source) if follower.is_some() && !source.may_have_arrived() => {
@@ -211,6 +216,7 @@ impl AgencyClient {
                 });
             }
         }
+
         Ok(())
     }
 
@@ -242,6 +248,7 @@ impl AgencyClient {
             url.push_str(&format!("&timeout={}", (wait.as_secs_f64() * 1000.0).ceil() / 1000.0));
             timeout += wait;
         }
+
         let mut request = Request::new(call.method, url)
             .auth(self.inner.options.auth.header()?)
             .max_body_bytes(MAX_RESPONSE_BYTES)
@@ -320,6 +327,7 @@ fn no_response(error: AttemptError, budget: &RetryBudget<'_>, endpoints: String)
         AttemptError::Status(error) => return error,
         AttemptError::Http(source) => source,
     };
+
     match source {
         HttpError::NoTimeLeft { .. } => ClientError::Timeout {
             after,

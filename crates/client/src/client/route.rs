@@ -397,6 +397,7 @@ fn leader_gap(agents: &Agents, copy: &Contact) -> Gap {
             "bring a majority of the agents back".to_owned(),
         ),
     };
+
     Gap {
         what: "the leader's tree".to_owned(),
         reason: format!("{reason}; {shown}"),

@@ -134,6 +134,7 @@ impl AgencyClient {
         let Some(Ok(endpoint @ Endpoint::Tcp { .. })) = endpoint.map(Endpoint::parse) else {
             return Ok(Some("it has registered no TCP endpoint".to_owned()));
         };
+
         let request = Request::new("GET", format!("{}/_api/version", endpoint.url())).timeout(PROBE_TIMEOUT);
         match self.http.send(request, self.deadline()) {
             Ok(response) if matches!(response.status, 200 | 401 | 403) => Ok(None),

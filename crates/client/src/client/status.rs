@@ -219,6 +219,7 @@ impl AgencyClient {
                 .pool_endpoint(&agent)
                 .and_then(|endpoint| self.fetch_config(&endpoint, HEALTH_TIMEOUT)),
         };
+
         let (config, error) = match config {
             Err(ClientError::Stopped(stop)) => return Err(stop.into()),
             Err(error) => (Value::Null, Some(error.to_string())),

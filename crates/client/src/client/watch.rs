@@ -80,6 +80,7 @@ impl AgencyClient {
             ..ApiCall::get(&target)
         };
         let response = self.request(&call, &self.budget_for(limit)).await?;
+
         let mut body = response.json()?;
         let result = body.get_mut("result").map(Value::take).unwrap_or_default();
         serde_json::from_value(result).map_err(|_| response.rejected_or_invalid("no poll result"))
@@ -101,6 +102,7 @@ impl AgencyClient {
         let path = absolute_path(path);
         let total = self.budget_for(timeout);
         let max_timeout = self.timeout();
+
         // each request has its usual timeout, and ends with the watch
         let budget = |least: Duration| self.budget_for(total.remaining().max(least).min(max_timeout));
         let first_read = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
@@ -110,10 +112,12 @@ impl AgencyClient {
             }
             index => index?.saturating_add(1),
         };
+
         let mut value = finish(self.get_with_budget(&path, &budget(first_read)))?;
         if changed(value.as_ref())?.is_break() {
             return Ok(true);
         }
+
         let mut idle = self.budget_for(total.remaining());
         loop {
             let left = total.remaining();
@@ -133,6 +137,7 @@ impl AgencyClient {
                 }
                 polled => polled?,
             };
+
             if poll.commit_index < next {
                 // backs off from agents that do not wait
                 if polling.elapsed() < IMMEDIATE_RESPONSE_TIME && !finish(idle.backoff()).map_err(ClientError::from)? {
@@ -141,6 +146,7 @@ impl AgencyClient {
             } else {
                 idle = self.budget_for(total.remaining());
             }
+
             let has_changed = may_have_changed(&poll, next, &path);
             if has_changed || poll.first_index.is_some() {
                 next = poll.commit_index.saturating_add(1);
@@ -148,12 +154,14 @@ impl AgencyClient {
             if !has_changed {
                 continue;
             }
+
             let newer = match finish(self.get_with_budget(&path, &budget(WATCH_GRACE))) {
                 Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => {
                     return Ok(false);
                 }
                 read => read?,
             };
+
             if newer != value {
                 value = newer;
                 if changed(value.as_ref())?.is_break() {

@@ -127,6 +127,7 @@ impl Connection {
             }
             _ => given,
         };
+
         let path = self.full_path(&request.path);
         let response = self.exchange(request, &path, auth, remaining(), settings, deadline)?;
         if response.status == 401 {
@@ -188,6 +189,7 @@ impl Connection {
             .timeout(timeout)
             .connect_timeout(settings.connect_timeout);
         request.headers = headers;
+
         let response = self.http.send(request, deadline)?;
         // the deadline may pass while a large body is parsed
         if response.body.len() < LARGE_BODY_BYTES {

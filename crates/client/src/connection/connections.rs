@@ -75,6 +75,7 @@ impl Connections {
         let fresh = Arc::new(Connection::new(options)?);
         let known = lock(&self.state).by_handle.get(&self.handle_of(&fresh)).cloned();
         let connection = known.unwrap_or(fresh);
+
         connection.details(&database, VERIFY_TIMEOUT, self.settings(), deadline)?;
         connection.set_database(&database);
         self.set_current(connection);
@@ -106,6 +107,7 @@ impl Connections {
                 vec!["user".as_bytes(), username.as_bytes(), password.as_bytes()]
             }
         };
+
         let identity = (self.salt, connection.endpoint().to_string(), credentials);
         // never fails: the parts are strings and bytes
         hex::encode(Md5::digest(serde_json::to_vec(&identity).unwrap_or_default()))

@@ -47,6 +47,7 @@ impl Credentials {
             },
             _ => return Ok(false),
         };
+
         *lock(&self.0) = Some(auth);
         Ok(true)
     }

@@ -68,6 +68,7 @@ impl ServerRequest {
             RequestBody::Value(value) if settings.force_json => (Some(JSON), value.to_string().into_bytes()),
             RequestBody::Value(value) => (Some(VELOCYPACK), vpack::encode(&Value::from(value))),
         };
+
         let mut headers = self.headers;
         let mut set_default = |name: &str, value: &str| {
             if !headers.iter().any(|(known, _)| known == name) {
@@ -123,6 +124,7 @@ impl ServerResponse {
         let bytes = std::mem::take(&mut response.body);
         let media_type = response.header("content-type").unwrap_or_default();
         let media_type = media_type.split(';').next().unwrap_or_default().trim();
+
         let too_many = || HttpError::TooManyValues {
             endpoint: response.endpoint.to_string(),
         };
@@ -142,6 +144,7 @@ impl ServerResponse {
             name if name.starts_with("text/") => (text(bytes), None),
             _ => (ResponseContent::Bytes(bytes), None),
         };
+
         let Response {
             status,
             message: reason,

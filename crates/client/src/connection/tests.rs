@@ -52,6 +52,7 @@ fn a7_a_handle_identifies_server_and_credentials_in_any_spelling() {
     let mine = handle("tcp://h:1", user("root", "pw"));
     assert_eq!(mine.len(), 32);
     assert_eq!(mine, handle("HTTP://H:1/", user("root", "pw")));
+
     let others = [
         ("tcp://h:2", user("root", "pw")),
         ("ssl://h:1", user("root", "pw")),
@@ -67,6 +68,7 @@ fn a7_a_handle_identifies_server_and_credentials_in_any_spelling() {
         assert!(!seen.contains(&handle), "{endpoint} {auth:?}");
         seen.push(handle);
     }
+
     let elsewhere = Connections::new(SharedConnectionSettings::default());
     let same = to("tcp://h:1", user("root", "pw"));
     assert_ne!(
@@ -85,8 +87,10 @@ fn a7_the_previous_connection_stays_open_until_it_is_dropped() {
     connections.set_current(one);
     connections.set_current(two);
     assert_eq!(current(), Some(second.clone()));
+
     assert!(connections.use_handle(&first) && connections.use_handle(&first));
     assert_eq!(current(), Some(first.clone()));
+
     assert!(connections.drop_handle(&second) && !connections.drop_handle(&second));
     assert!(!connections.use_handle(&second));
     assert!(connections.drop_handle(&first));
@@ -109,19 +113,23 @@ fn a9_bodies_go_out_as_they_are_or_as_velocypack_or_as_json() {
         };
         (header("content-type"), header("accept").unwrap(), bytes)
     };
+
     let (json_type, packed_type) = ("application/json", "application/x-velocypack");
     let value = json!({"a": 1});
     let (content, accept, bytes) = sent(RequestBody::Value(value.clone()), false);
     assert_eq!((content.as_deref(), accept.as_str()), (Some(packed_type), packed_type));
     assert_eq!(agencysh_agency::vpack::decode(&bytes).unwrap(), value.clone().into());
+
     let (content, accept, bytes) = sent(RequestBody::Value(value), true);
     assert_eq!((content.as_deref(), accept.as_str()), (Some(json_type), json_type));
     assert_eq!(bytes, b"{\"a\":1}");
+
     let (content, _, bytes) = sent(RequestBody::Text("{ }".to_owned()), false);
     assert_eq!(
         (content.as_deref(), bytes.as_slice()),
         (Some(json_type), b"{ }".as_slice())
     );
+
     let (content, _, bytes) = sent(RequestBody::Bytes(vec![0, 255]), false);
     assert_eq!((content, bytes.as_slice()), (None, [0, 255].as_slice()));
 }
@@ -176,6 +184,7 @@ fn a1_bodies_are_parsed_by_content_type_and_invalid_ones_stay_unchanged() {
         let parsed = ServerResponse::new(response(200, media_type, body)).unwrap();
         assert_eq!((parsed.parsed, parsed.content), (value, content), "{media_type}");
     }
+
     let deep = "[".repeat(1_000_000);
     assert_eq!(
         ServerResponse::new(response(200, "application/json", deep.as_bytes()))
@@ -194,6 +203,7 @@ fn a2_the_number_of_an_error_is_that_of_the_body_else_the_status() {
     ))
     .unwrap();
     assert_eq!((parsed.error_num(), parsed.error_message()), (1200, "conflict"));
+
     let parsed = ServerResponse::new(response(503, "text/plain", b"no")).unwrap();
     assert_eq!((parsed.error_num(), parsed.error_message()), (503, "Words"));
 }
@@ -207,15 +217,18 @@ fn a_token_of_a_login_is_reused_until_shortly_before_it_expires() {
         let parsed = ServerResponse::new(response(status, "application/json", body.as_bytes())).unwrap();
         login.store_login(&parsed, &user, &endpoint)
     };
+
     assert_eq!(login.current(), None);
     assert!(!store_login(401, "{}").unwrap());
     assert_eq!(login.current(), None);
+
     for (seconds, is_reused) in [(600, true), (200, false)] {
         let secret = JwtSecret::new(b"k").unwrap();
         let token = sign(&secret, "x", Some(Duration::from_secs(seconds))).unwrap();
         assert!(store_login(200, &json!({ "jwt": token }).to_string()).unwrap());
         assert_eq!(login.current(), is_reused.then_some(Auth::Bearer(token)));
     }
+
     assert!(store_login(200, "{}").is_err(), "no token");
     for status in [404, 501] {
         assert!(store_login(status, "").unwrap());

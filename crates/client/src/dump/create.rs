@@ -59,6 +59,7 @@ pub fn dump_agency(
 ) -> Result<CompletedDump> {
     let secrets = SecretMasker::for_client(client.auth(), more_secrets)?;
     check()?;
+
     let (folder, path) = match &options.destination {
         DumpDestination::Folder { folder, stem } => (folder.as_path(), folder.join(stem)),
         DumpDestination::Exactly(path) if path.symlink_metadata().is_ok() => {
@@ -83,6 +84,7 @@ pub fn dump_agency(
         request_timeout: options.request_timeout,
         archive: &archive,
     };
+
     let fetched = fetch_all(&fetcher, agents, check, on_progress)?;
     let mut manifest = Manifest {
         version: 1,
@@ -94,6 +96,7 @@ pub fn dump_agency(
         ended: utc_time(client.deadline().environment().system_now()),
         agents: Vec::new(),
     };
+
     let mut parts = Vec::new();
     let mut responding_agents = 0;
     for fetched in fetched {
@@ -102,15 +105,18 @@ pub fn dump_agency(
         manifest.agents.push(fetched.record);
         parts.extend(fetched.parts);
     }
+
     check()?;
     let text = serde_json::to_value(&manifest).map(|manifest| format!("{manifest:#}\n"));
     let text = text.map_err(|error| unwritable(error.into()))?;
     let packed = archive.write_part(text.as_bytes()).map_err(unwritable)?;
+
     parts.push(NamedPart {
         name: manifest::MANIFEST_FILE.to_owned(),
         is_json: true,
         packed,
     });
+
     let archive = archive.finish(parts, &options.destination).map_err(unwritable)?;
     Ok(CompletedDump {
         archive,
@@ -159,6 +165,7 @@ fn fetch_all(
             threads.push(thread.spawn_scoped(scope, work));
         }
         drop(running);
+
         let mut stopped = None;
         loop {
             let counts: Vec<u64> = received.iter().map(|count| count.load(Ordering::Relaxed)).collect();
@@ -176,6 +183,7 @@ fn fetch_all(
                 stopped = Some(stop);
             }
         }
+
         let fetched = threads
             .into_iter()
             .map(|thread| thread?.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
@@ -193,6 +201,7 @@ fn skipped(agent: &DumpTarget) -> FetchedAgent {
         AgentProcessState::Dead { end } => ("dead", Some(end.clone()), format!("it exited: {end}")),
         _ => ("suspended", None, "it is suspended".to_owned()),
     };
+
     let mut record = new_record(agent, state);
     record.exit = exit;
     record.skipped = Some(reason);
@@ -259,6 +268,7 @@ impl DumpDeduplicator {
         if dumped.contains(&key) {
             return Ok(None);
         }
+
         let done = dump()?;
         dumped.insert(key);
         Ok(Some(done))

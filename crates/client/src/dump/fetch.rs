@@ -73,6 +73,7 @@ impl FetchedAgent {
         let is_replaced = |name: &String| other.parts.iter().any(|part| part.name == *name);
         self.parts.retain(|part| !is_replaced(&part.name));
         self.record.files.retain(|file| !is_replaced(&file.name));
+
         self.parts.extend(other.parts);
         self.record.files.extend(other.record.files);
         self.record.errors.extend(other.record.errors);
@@ -127,6 +128,7 @@ impl Fetcher<'_> {
             record: record.clone(),
             ..FetchedAgent::default()
         };
+
         let config = self.fetch_file(agent, &mut fetched, CONFIG)?;
         let has_no_agency_api = |error: &ErrorRecord| matches!(error.status, Some(404 | 405 | 501));
         if config.is_none() && fetched.record.errors.iter().any(has_no_agency_api) {
@@ -141,12 +143,14 @@ impl Fetcher<'_> {
             fetched.merge(dump);
             return Ok(fetched);
         }
+
         let config = config.unwrap_or_default();
         let config: Value = serde_json::from_slice(&config).unwrap_or_default();
         let id = config.pointer("/configuration/id").and_then(Value::as_str);
         let leader = config.get("leaderId").and_then(Value::as_str);
         fetched.record.leader = id.map(|id| leader == Some(id));
         fetched.record.id = fetched.record.id.or_else(|| id.map(str::to_owned));
+
         self.fetch_file(agent, &mut fetched, STATE)?;
 
         // the leader may have lost its leadership; the error is only kept if `stores` fails, too
@@ -158,6 +162,7 @@ impl Fetcher<'_> {
             fetched.record.plan_source = Some("stores".to_owned());
             return Ok(fetched);
         }
+
         fetched.merge(attempt);
         Ok(fetched)
     }
@@ -189,17 +194,20 @@ impl Fetcher<'_> {
                 return Ok(None);
             }
         };
+
         fetched.responded = true;
         if response.status != 200 {
             self.store_error(fetched, &file, &response, &sink.prefix)?;
             return Ok(None);
         }
+
         let (part, summary) = sink.filter.finish()?;
         let problem = match request.member {
             _ if !summary.is_json => Some("the response is not JSON".to_owned()),
             Some(name) if !summary.has_member => Some(format!("the response has no member '{name}'")),
             _ => None,
         };
+
         let is_valid = problem.is_none();
         if is_valid || !summary.is_json {
             let name = format!("{file}.{}", if is_valid { "json" } else { "txt" });
@@ -231,9 +239,11 @@ impl Fetcher<'_> {
         let value: Value = serde_json::from_slice(&masked).unwrap_or_else(|_| String::from_utf8_lossy(&masked).into());
         let headers: BTreeMap<_, _> = response.headers.iter().cloned().collect();
         let text = json!({ "status": response.status, "headers": headers, "body": value });
+
         // masked again: headers may contain secrets, too
         let packed = self.archive.write_part(&self.mask(format!("{text:#}\n").as_bytes())?)?;
         fetched.add_file(format!("{file}.error.json"), true, packed, body.len() as u64);
+
         let reason = match response.header("location") {
             Some(_) if matches!(response.status, 300..=399) => "a redirect, which is not followed",
             _ if response.status == 401 => self.auth.rejection_reason(),

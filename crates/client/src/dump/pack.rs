@@ -77,9 +77,11 @@ impl DumpWriter {
             DumpFormat::Gzip => write_gzip(parts, file.as_file_mut())?,
             DumpFormat::Zip | DumpFormat::Folder => write_zip(parts, file.as_file_mut())?,
         }
+
         if self.format != DumpFormat::Folder {
             return persist_file(file, destination, self.format);
         }
+
         let folder = temporary(0o777).tempdir_in(&self.folder)?;
         ZipArchive::new(file.as_file_mut())?.extract(folder.path())?;
         persist_folder(folder, destination)
@@ -121,6 +123,7 @@ fn write_gzip(parts: Vec<NamedPart>, file: &mut File) -> io::Result<()> {
     for NamedPart { name, is_json, packed } in parts {
         write!(encoder, "{separator}{}: ", Value::from(name))?;
         separator = ",\n";
+
         let mut part = ZipArchive::new(packed)?;
         let mut part = part.by_index(0)?;
         if is_json {
@@ -152,6 +155,7 @@ fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<
         if target.symlink_metadata().is_ok() {
             continue;
         }
+
         // fails for an existing folder that is not empty
         match std::fs::rename(folder.path(), &target) {
             Ok(()) => {
@@ -203,6 +207,7 @@ mod tests {
                 is_json: false,
                 packed,
             };
+
             let mut file = tempfile::tempfile().unwrap();
             write_gzip(vec![part], &mut file).unwrap();
             file.seek(SeekFrom::Start(0)).unwrap();

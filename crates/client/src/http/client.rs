@@ -102,10 +102,12 @@ impl HttpClient {
         if timeout.is_zero() {
             return Err(HttpError::NoTimeLeft { url: request.url });
         }
+
         let mut start = deadline.environment().now();
         let end = start + timeout;
         let mut followed = 0;
         let is_confidential = request.is_confidential();
+
         let mut redirected_by = None;
         loop {
             let (endpoint, _) = Endpoint::split_url(&request.url).map_err(|error| HttpError::BadUrl {
@@ -130,6 +132,7 @@ impl HttpClient {
             if let Some(previous) = &redirected_by {
                 check_redirect(previous, &endpoint, is_confidential)?;
             }
+
             let connect_timeout = request.connect_timeout.unwrap_or(timeout).min(timeout);
             let _current = current_request::enter(CurrentRequest {
                 deadline: deadline.clone(),
@@ -139,12 +142,14 @@ impl HttpClient {
                 connect_end: end.min(start + connect_timeout),
                 first_byte: None,
             });
+
             let response = self.exchange(&request, &endpoint, deadline)?;
             let status = response.status().as_u16();
             if !matches!(status, 301 | 302 | 307) || request.max_redirects == 0 {
                 let (url, limit) = (request.url, request.max_body_bytes);
                 return receive(response, endpoint, url, sink(status), limit);
             }
+
             let location = redirect_target(&request.url, response.headers())?;
             receive(response, endpoint.clone(), String::new(), None, request.max_body_bytes)?;
             if followed == request.max_redirects {
@@ -153,6 +158,7 @@ impl HttpClient {
                     location,
                 });
             }
+
             followed += 1;
             // each redirect has its own connect timeout
             start = deadline.environment().now();
@@ -184,6 +190,7 @@ impl HttpClient {
                 builder = builder.header(name.as_bytes(), value.as_bytes());
             }
         }
+
         let mut message = builder.body(()).map_err(invalid)?;
         let headers = message.headers_mut();
         if let Some(auth) = &request.auth {
@@ -195,6 +202,7 @@ impl HttpClient {
                 .entry(header::HOST)
                 .or_insert(HeaderValue::from_static("localhost"));
         }
+
         if let Some(simulation) = deadline.environment().simulation() {
             let timeout = current_request::remaining(HttpPhase::Read)?;
             let response = simulation.send(message.map(|()| request.body.clone()), timeout, deadline)?;
@@ -243,11 +251,13 @@ fn receive(
             limit,
         });
     }
+
     let encoding = parts.headers.get(header::CONTENT_ENCODING);
     let mut reader: Box<dyn Read + '_> = Box::new(body.with_config().limit(limit).reader());
     if encoding.is_some_and(|name| name.as_bytes() == b"deflate") {
         reader = inflate_reader(reader).map_err(|error| translate(error.into(), &url))?;
     }
+
     copy(&mut reader, sink.unwrap_or(&mut std::io::sink()), limit, &url)?;
     let header = |(name, value): (&HeaderName, &HeaderValue)| {
         (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned())
@@ -304,12 +314,14 @@ fn parse_uri(url: &str) -> Result<http::Uri> {
         url: url.to_owned(),
         reason,
     };
+
     // `Uri` accepts other characters than ASCII, but would send them as they are
     if url.is_ascii()
         && let Ok(uri) = http::Uri::try_from(url)
     {
         return Ok(uri);
     }
+
     let escaped = url::Url::parse(url).map_err(|error| bad(error.to_string()))?;
     http::Uri::try_from(escaped.as_str()).map_err(|error| bad(error.to_string()))
 }
@@ -336,6 +348,7 @@ fn inflate_reader<'r>(mut compressed: impl Read + 'r) -> std::io::Result<Box<dyn
     compressed.by_ref().take(2).read_to_end(&mut head)?;
     let has_zlib_header = matches!(head[..], [method, flags]
         if method & 0x0f == 8 && u16::from_be_bytes([method, flags]).is_multiple_of(31));
+
     let whole = std::io::Cursor::new(head.clone()).chain(compressed);
     Ok(match has_zlib_header {
         _ if head.is_empty() => Box::new(whole),
@@ -383,6 +396,7 @@ fn translate_io(source: std::io::Error, endpoint: String) -> HttpError {
     if let Some(error) = source.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
         return options::error_from_rustls(error, endpoint);
     }
+
     match source.kind() {
         ErrorKind::UnexpectedEof if current_request::has_received() => HttpError::Truncated { endpoint },
         ErrorKind::UnexpectedEof => HttpError::Closed { endpoint },

@@ -70,12 +70,14 @@ fn addresses(host: &str, port: u16) -> Result<Vec<SocketAddr>> {
     if let Ok(address) = host.parse::<IpAddr>() {
         return Ok(vec![SocketAddr::new(address, port)]);
     }
+
     if host == "localhost" {
         return Ok(vec![
             (Ipv4Addr::LOCALHOST, port).into(),
             (Ipv6Addr::LOCALHOST, port).into(),
         ]);
     }
+
     let name = (host.to_owned(), port);
     run_until_deadline(move || name.to_socket_addrs().map(Iterator::collect))?.map_err(|source| HttpError::Resolve {
         endpoint: current_request::endpoint_name(),
@@ -89,6 +91,7 @@ fn connect(address: SocketAddr) -> Result<TcpStream> {
         let connected = run_until_deadline(move || TcpStream::connect_timeout(&address, timeout))?;
         return connected.map_err(unreachable);
     }
+
     loop {
         let timeout = current_request::remaining(HttpPhase::Connect)?;
         match TcpStream::connect_timeout(&address, timeout.min(POLL_INTERVAL)) {
@@ -143,6 +146,7 @@ mod tests {
             });
             run_until_deadline(std::thread::park)
         };
+
         let begin = Instant::now();
         let error = outcome(&Deadline::default(), Duration::from_millis(50)).unwrap_err();
         assert!(
@@ -155,13 +159,16 @@ mod tests {
             ),
             "{error:?}"
         );
+
         let deadline = Deadline::after(Some(Duration::from_millis(50)));
         let error = outcome(&deadline, hour).unwrap_err();
         assert!(matches!(error, HttpError::Stopped(_)), "{error:?}");
+
         let deadline = Deadline::default();
         deadline.set_script_timeout(Some(Duration::from_millis(50)));
         let error = outcome(&deadline, hour).unwrap_err();
         assert!(matches!(error, HttpError::Timeout { .. }), "{error:?}");
+
         let deadline = Deadline::default();
         deadline.interrupt();
         let error = outcome(&deadline, hour).unwrap_err();

@@ -96,13 +96,16 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
     let Some((deadline, start, end)) = request else {
         return Ok(Duration::from_secs(1));
     };
+
     let now = deadline.environment().now();
     // the script's deadline may have changed since the request began
     let remaining = deadline.clamp(end.saturating_duration_since(now));
+
     // checked last: a deadline that left no time must be reported as such
     if let Some(stop) = deadline.check().err().filter(Stop::ends_run) {
         return Err(HttpError::Stopped(stop));
     }
+
     if remaining.is_zero() {
         let after = end.min(now).saturating_duration_since(start);
         return Err(HttpError::Timeout {
@@ -111,5 +114,6 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
             phase,
         });
     }
+
     Ok(remaining)
 }

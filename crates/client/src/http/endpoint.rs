@@ -63,6 +63,7 @@ impl Endpoint {
         let end = url[after_scheme..]
             .find(['/', '?', '#'])
             .map_or(url.len(), |at| after_scheme + at);
+
         let endpoint = Self::with_ports(&url[..end], 80, 443)?;
         let path = match &endpoint {
             Self::Tcp { host, tls: false, .. } => Self::socket_path_from_host(host),
@@ -76,6 +77,7 @@ impl Endpoint {
             Some((scheme, rest)) => (scheme.to_ascii_lowercase(), rest),
             None => ("tcp".to_owned(), text),
         };
+
         let bare = ["http+", "h2+"]
             .iter()
             .find_map(|protocol| scheme.strip_prefix(protocol));
@@ -87,6 +89,7 @@ impl Endpoint {
             "unix" => return Err(EndpointError::Address { text: text.to_owned() }),
             _ => return Err(EndpointError::Scheme { text: text.to_owned() }),
         };
+
         let address = parse_address(rest.strip_suffix('/').unwrap_or(rest));
         match address.map(|(host, port)| (host, port.unwrap_or(default_port))) {
             None | Some((_, 0)) => Err(EndpointError::Address { text: text.to_owned() }),
@@ -133,6 +136,7 @@ pub(super) fn parse_address(text: &str) -> Option<(String, Option<u16>)> {
     let text = text.rsplit_once('@').map_or(text, |(_, host)| host);
     let url = Url::parse(&format!("tcp://{}", text.to_ascii_lowercase())).ok()?;
     let host = url.host_str().filter(|host| !host.is_empty())?;
+
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || b"-._[]:".contains(&byte);
     let is_address = host.bytes().all(is_valid) && url[Position::AfterPort..].is_empty();
     is_address.then(|| (host.to_owned(), url.port()))
@@ -195,6 +199,7 @@ mod tests {
         ] {
             assert!(Endpoint::parse(text).is_err(), "{text}");
         }
+
         assert!(matches!(
             Endpoint::parse("tcp://0.0.0.0:1"),
             Err(EndpointError::AnyAddress { .. })

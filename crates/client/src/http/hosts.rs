@@ -44,12 +44,14 @@ impl HostPattern {
                 Ok(Self::Unix(path.into()))
             };
         }
+
         let domain = text.strip_prefix("*.").unwrap_or(text);
         let (host, port) = match domain.parse::<Ipv6Addr>() {
             Ok(address) => parse_address(&format!("[{address}]")).ok_or_else(bad)?,
             Err(_) if domain.trim_end().ends_with(':') => return Err(bad()),
             Err(_) => parse_address(domain).ok_or_else(bad)?,
         };
+
         let wildcard = &text[..text.len() - domain.len()];
         Ok(Self::Host {
             name: format!("{wildcard}{}", normalize(&host)),

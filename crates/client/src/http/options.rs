@@ -66,6 +66,7 @@ fn roots(options: &TlsOptions) -> Result<RootCerts> {
     let Some(path) = &options.ca_file else {
         return Ok(RootCerts::WebPki);
     };
+
     let failed = |reason: String| HttpError::CaFile {
         path: path.clone(),
         reason,
@@ -76,6 +77,7 @@ fn roots(options: &TlsOptions) -> Result<RootCerts> {
     if found.is_empty() {
         return Err(failed("the file holds no certificate".to_owned()));
     }
+
     Ok(RootCerts::from(
         found.iter().map(|der| Certificate::from_der(der).to_owned()),
     ))

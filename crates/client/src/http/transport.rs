@@ -61,6 +61,7 @@ impl PollingTransport {
                 Err(error) => ignore_poll_timeout(error, HttpPhase::Write)?,
             }
         }
+
         Ok(())
     }
 }
@@ -86,12 +87,14 @@ impl Transport for PollingTransport {
         {
             return Err(error);
         }
+
         if self.buffers.input().len() >= INPUT_BYTES {
             return Err(to_ureq_error(HttpError::Protocol {
                 endpoint: current_request::endpoint_name(),
                 reason: format!("no end of line within {INPUT_BYTES} bytes"),
             }));
         }
+
         loop {
             // a slow sender never makes a single read time out
             current_request::remaining(HttpPhase::Read).map_err(to_ureq_error)?;

@@ -60,6 +60,7 @@ impl RecordedLog {
             }),
             _ => Err(ReplayProblem::NotADump),
         };
+
         let file = file.into();
         match recording {
             Ok(recording) => Ok(Self { file, ..recording }),
@@ -88,6 +89,7 @@ impl RecordedLog {
         if entries.is_empty() && snapshot.is_none() {
             return Err(ReplayProblem::NoLog);
         }
+
         let tree = state.get("agency").cloned();
         Ok(Self {
             index,
@@ -122,6 +124,7 @@ impl RecordedLog {
         if self.entries.iter().all(|entry| entry.millis.is_none()) {
             return Err(ReplayError::new(&self.file, ReplayProblem::NoTimestamps));
         }
+
         let later = self
             .entries
             .iter()
@@ -151,11 +154,13 @@ fn parse_log(log: &Value) -> Result<Vec<RecordedEntry>, ReplayProblem> {
     let Value::Array(elements) = log else {
         return Err(bad_member("log", "an array", log));
     };
+
     let mut entries = Vec::with_capacity(elements.len());
     for (position, element) in elements.iter().enumerate() {
         let entry = RecordedEntry::from_element(element);
         entries.push(entry.map_err(|reason| ReplayProblem::BadEntry { position, reason })?);
     }
+
     entries.sort_by_key(|entry| entry.index);
     entries.dedup();
     match entries.windows(2).find(|pair| pair[0].index == pair[1].index) {
@@ -172,6 +177,7 @@ fn parse_snapshot(state: &Object) -> Result<Option<RecordedSnapshot>, ReplayProb
         Some(Value::Object(compaction)) => compaction,
         Some(other) => return Err(bad_member("compaction", "an object", other)),
     };
+
     let key = compaction
         .get("_key")
         .or_else(|| compaction.get("index"))

@@ -65,12 +65,14 @@ impl RecordedLog {
         if !(first..=last).contains(&end) {
             return Err(self.error(ReplayProblem::OutOfRange { at: end, first, last }));
         }
+
         let mut replayed = ReplayResult {
             store: tree,
             index: end,
             entries: 0,
             failed: Vec::new(),
         };
+
         let mut previous = start;
         let entries = self.entries.iter().skip_while(|entry| Some(entry.index) <= start);
         for entry in entries.take_while(|entry| entry.index <= end) {
@@ -81,6 +83,7 @@ impl RecordedLog {
                 }));
             }
             previous = Some(entry.index);
+
             replayed.entries += 1;
             if let Err(error) = apply(&mut replayed.store, entry) {
                 replayed.failed.push(FailedEntry {
@@ -89,6 +92,7 @@ impl RecordedLog {
                 });
             }
         }
+
         Ok(replayed)
     }
 
@@ -146,6 +150,7 @@ fn find_tree(file: &Path, recorded: &Value) -> Result<Map<String, Json>, ReplayE
         }) => extract_tree(recorded).map(Json::from).unwrap_or_default(),
         Err(error) => return Err(error),
     };
+
     match tree {
         Json::Object(tree) => Ok(tree),
         _ => Err(ReplayError::new(file, ReplayProblem::NoTree)),
@@ -189,6 +194,7 @@ mod tests {
         for text in ["7", "[]", "[1]"] {
             assert_eq!(tree(text), Err("replay.no_tree"), "{text}");
         }
+
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, "{").unwrap();
         assert_eq!(read_tree(file.path()).unwrap_err().kind(), "dump.malformed");

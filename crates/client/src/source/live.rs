@@ -78,6 +78,7 @@ pub(super) fn follow(
             }
             last = revision;
         }
+
         if !is_leader_known {
             client.deadline().sleep(READ_INTERVAL)?;
         }

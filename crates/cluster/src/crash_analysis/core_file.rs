@@ -164,6 +164,7 @@ fn from_systemd(program: &Path, pid: i64, core: &Path, limit: TimeLimit<'_>) -> 
         // an older process may have had the same pid
         command.args(["--no-pager", "--since=-1h", "--output"]).arg(core);
         command.args(["dump", &pid.to_string()]);
+
         let status = tool::run(&mut command, &tool::create_output(&messages)?, limit);
         let text = tool::read_output(&messages);
         let _ = std::fs::remove_file(&messages);

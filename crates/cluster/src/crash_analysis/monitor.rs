@@ -105,6 +105,7 @@ impl IncidentMonitor {
                 let report = reports.remove(&crash.server);
                 incidents.push(self.crash(&crash, server, report.as_deref(), limit));
             }
+
             for server in &servers {
                 let reader = self.readers.get(&(cluster.number(), server.name.clone()));
                 let pid = reader.and_then(|reader| reader.pid).or(server.pid).unwrap_or_default();
@@ -115,6 +116,7 @@ impl IncidentMonitor {
                 }));
             }
         }
+
         incidents
     }
 
@@ -128,6 +130,7 @@ impl IncidentMonitor {
         for cluster in clusters {
             let backend = cluster.backend();
             let wants_all = backend.kind() == BackendKind::Processes && backend.capabilities().real_servers;
+
             for server in settled_processes(cluster, limit) {
                 let Some(pid) = server.process_id() else { continue };
                 if server.state != State::Running || is_suspended(pid) || interrupted() {

@@ -39,6 +39,7 @@ fn gdb_thread(line: &str) -> Option<Thread> {
 fn gdb_frame(line: &str) -> Option<Frame> {
     let (number, rest) = line.strip_prefix('#')?.split_once(' ')?;
     number.parse::<u32>().ok()?;
+
     let rest = rest.trim();
     let rest = rest
         .split_once(" in ")
@@ -150,6 +151,7 @@ Backtrace stopped: previous frame inner to this frame (corrupt stack?)
             (threads[0].id, threads[0].name.as_deref()),
             (Some(18), Some("Sched Worker"))
         );
+
         let expected = [
             "??",
             "<signal handler called>",

@@ -103,6 +103,7 @@ impl ReportReader {
                 }
             }
         }
+
         // in a program with ASan, GCC's UBSan ignores `log_path`
         reports.extend(read_from(log, &mut self.log_offset).map(|text| ubsan_lines(&text)));
 

@@ -49,6 +49,7 @@ impl Processes {
         if state.ended.is_some() {
             return Err(ClusterError::ShutDown);
         }
+
         let root = match &state.root {
             Some(root) => root.clone(),
             None => {
@@ -57,9 +58,11 @@ impl Processes {
                 state.root.insert(created.0).clone()
             }
         };
+
         let options = self.options.cluster_options(&root)?;
         let on_exit = self.on_exit(deadline);
         let started = WatchedCluster::start(options, &|| deadline.check().is_err(), on_exit);
+
         if let Err(ProcessClusterError::Interrupted) = started {
             // the next start would take the incomplete data for that of an initialized cluster
             if state.temporary.take().is_some() {
@@ -67,6 +70,7 @@ impl Processes {
             }
             deadline.check()?;
         }
+
         let running = Arc::new(started?);
         Ok(Arc::clone(state.running.insert(running)))
     }
@@ -226,8 +230,10 @@ impl Backend for Processes {
         if self.is_shut_down() {
             return Ok(());
         }
+
         let running = self.start(deadline)?;
         running.cluster().shutdown(timeout);
+
         let (servers, crashes) = (servers(&running), crashes(&running));
         let mut state = lock(&self.state);
         state.ended = Some((servers, crashes));

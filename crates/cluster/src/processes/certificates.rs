@@ -32,12 +32,14 @@ impl Certificates {
             ca_file: folder.join(CA_FILE),
             key_file: folder.join("server.pem"),
         };
+
         for (path, text, mode) in [
             (&certificates.ca_file, authority, 0o644),
             (&certificates.key_file, server, 0o600),
         ] {
             atomic_file::write(path, text.as_bytes(), mode).map_err(file_error(path))?;
         }
+
         Ok(certificates)
     }
 
@@ -55,6 +57,7 @@ fn generate() -> Result<(String, String), rcgen::Error> {
     let authority_key = KeyPair::generate()?;
     let authority_pem = authority.self_signed(&authority_key)?.pem();
     let issuer = Issuer::new(authority, authority_key);
+
     let names = SERVER_NAMES.map(str::to_owned);
     let mut server = valid_for_a_year(CertificateParams::new(names)?, "agencysh test cluster");
     server.use_authority_key_identifier_extension = true;

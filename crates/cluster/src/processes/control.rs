@@ -140,6 +140,7 @@ impl ControlSocket {
         let folder = temporary_folder::create("").map_err(file_error(&std::env::temp_dir()))?;
         let path = folder.path().join("control");
         let listener = UnixListener::bind(&path).map_err(file_error(&path))?;
+
         let is_closed = Arc::new(AtomicBool::new(false));
         let closed = Arc::clone(&is_closed);
         let accept = move || {
@@ -207,6 +208,7 @@ pub fn send_request(topology: &Path, request: &ControlRequest) -> Result<Vec<Ser
         source,
     };
     let socket = known.control.ok_or_else(|| not_running(ErrorKind::NotFound.into()))?;
+
     let stream = UnixStream::connect(socket).map_err(not_running)?;
     let text = serde_json::to_string(request).map_err(|error| not_running(error.into()))?;
     writeln!(&mut { &stream }, "{text}").map_err(not_running)?;
@@ -262,6 +264,7 @@ impl WatchedCluster {
         let (requests, queue) = mpsc::channel();
         let cluster = Mutex::new(ProcessCluster::start(options, requests.clone(), interrupted)?);
         let shared = Arc::new(WatchedState { cluster, on_exit });
+
         let state = Arc::clone(&shared);
         let watch = move || loop {
             let request = queue.recv_timeout(POLL_INTERVAL);

@@ -40,6 +40,7 @@ fn split(tree: &Map<String, Value>, max_bytes: usize) -> Vec<Map<String, Value>>
     for (key, value) in tree.iter().filter(|(key, _)| *key != AGENTS_KEY) {
         collect_values(format!("/{key}"), value, max_bytes, &mut values);
     }
+
     let mut groups = Vec::new();
     let mut group = Map::new();
     let mut group_bytes = 0;

@@ -58,6 +58,7 @@ impl Installation {
             command.env_remove(name);
         }
         command.envs(variables.iter().cloned());
+
         let output = version_output(program, command, interrupted)?;
         let Some(version) = parse_version(&output) else {
             let problem = format!("it prints no line `server-version: …`:\n{}", output.trim_end());

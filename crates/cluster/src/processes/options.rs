@@ -301,6 +301,7 @@ pub(super) fn replace_options(old: &[OsString], new: &[OsString]) -> Vec<OsStrin
             arguments.push(argument.clone());
         }
     }
+
     arguments.extend(new.iter().cloned());
     arguments
 }
@@ -331,6 +332,7 @@ mod tests {
             let pairs = words.windows(2).filter(|pair| pair[0] == *option);
             pairs.map(|pair| pair[1].to_string_lossy().into_owned()).collect()
         };
+
         for (line, own) in lines.iter().zip(&agents) {
             assert_eq!(values(line, "--agency.endpoint"), agents);
             assert_eq!(values(line, "--agency.my-address"), std::slice::from_ref(own));
@@ -378,11 +380,13 @@ mod tests {
             memory,
             ..LaunchOptions::default()
         };
+
         let shares = |launch: &LaunchOptions| {
             let options = options(launch.clone());
             [Role::Agent, Role::DbServer, Role::Coordinator].map(|role| options.memory_of(role))
         };
         assert_eq!(shares(&launch), [Some(2666), Some(34_500), Some(23_000)]);
+
         (launch.dbservers, launch.coordinators) = (0, 0);
         assert_eq!(shares(&launch)[0], Some(33_333));
         launch.memory = None;
@@ -432,12 +436,14 @@ mod command_line_tests {
              --temp.intermediate-results-path /d/agent2/tmp/rocksdb \
              --http.trusted-origin all --log.file /d/agent2/log --log.level agency=info"
         );
+
         settings.jwt_secret_file = None;
         assert!(line(&settings).contains("--server.authentication false"));
         settings.endpoint = "ssl://127.0.0.1:2".to_owned();
         settings.key_file = Some("/d/server.pem".into());
         let secure = "--server.endpoint ssl://127.0.0.1:2 --ssl.keyfile /d/server.pem";
         assert!(line(&settings).contains(secure), "{}", line(&settings));
+
         settings.supervision = None;
         assert!(line(&settings).contains("--agency.supervision false --agency.election"));
     }
@@ -455,6 +461,7 @@ mod command_line_tests {
              --temp.intermediate-results-path /d/agent2/tmp/rocksdb \
              --http.trusted-origin all --log.file /d/agent2/log --log.level agency=info"
         );
+
         settings.role = Role::Coordinator;
         settings.installation.has_javascript = true;
         settings.installation.startup_directory = Some("/js".into());

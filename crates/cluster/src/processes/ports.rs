@@ -25,16 +25,19 @@ pub(super) fn fixed_agent_ports(options: &ClusterOptions) -> Result<Option<Vec<u
     if !are_saved(data) {
         return Ok(requested);
     }
+
     let path = ports_file(data);
     let text = std::fs::read(&path).map_err(file_error(&path))?;
     let saved = serde_json::from_slice(&text);
     let saved: Vec<u16> = saved.map_err(|error| file_error(&path)(error.into()))?;
+
     if saved.len() != count || requested.is_some_and(|ports| ports != saved) {
         return Err(ProcessClusterError::AgentsMismatch {
             data: data.clone(),
             ports: saved,
         });
     }
+
     Ok(Some(saved))
 }
 
@@ -62,6 +65,7 @@ pub(super) fn reserve(
     let Some(fixed) = fixed else {
         return reserve_free(options.launch.ports, servers.len()).map_err(ProcessClusterError::Port);
     };
+
     let reservations = servers.iter().zip(fixed).map(|(&(role, number), &port)| {
         PortReservation::fixed(port).map_err(|error| ProcessClusterError::PortTaken {
             name: server_name(role, number),
@@ -76,6 +80,7 @@ fn reserve_free(range: Option<(u16, u16)>, count: usize) -> io::Result<Vec<PortR
     let Some((from, to)) = range else {
         return (0..count).map(|_| PortReservation::any()).collect();
     };
+
     let width = to.saturating_sub(from).max(1);
     // a random start makes conflicts with programs that do not reserve their ports unlikely
     let start = rand::random_range(0..width);
@@ -103,6 +108,7 @@ mod tests {
             ports.len() == 3 && ports.iter().all(|port| range.contains(port)),
             "{ports:?}"
         );
+
         let narrow = Some((ports[0], ports[0] + 1));
         assert!(reserve_free(narrow, 1).is_err(), "it is reserved already");
         drop(reserved);

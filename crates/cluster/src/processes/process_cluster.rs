@@ -75,6 +75,7 @@ impl ProcessCluster {
             let _ = written.recv_timeout(RESPONSE_TIMEOUT);
             return true;
         }
+
         self.processes.iter_mut().for_each(Process::detect_suspension);
         let result = match request {
             ControlRequest::Act { server, action } => self.act(server, action),
@@ -228,9 +229,11 @@ impl ProcessCluster {
         if self.processes[index].is_alive() {
             stop(vec![&mut self.processes[index]], STOP_TIMEOUT);
         }
+
         let process = &mut self.processes[index];
         process.command.arguments = replace_options(&process.command.arguments, arguments);
         process.restart()?;
+
         self.wait_ready(index..index + 1, START_TIMEOUT, interrupted, |processes| {
             let process = &processes[0];
             let problem = if !readiness.responds(process) {
@@ -257,6 +260,7 @@ impl ProcessCluster {
         let (servers, first) = ([(role, number)], self.processes.len());
         let reserved = ports::reserve(&self.options, &servers, None)?;
         self.start_servers(&servers, reserved, &self.agents())?;
+
         let ready = self.wait_members(first, START_TIMEOUT, interrupted);
         if let Err(error) = ready.and_then(|()| self.write_topology()) {
             self.remove_processes_from(first);

@@ -66,8 +66,10 @@ pub fn rename_servers(tree: Map<String, Value>, renames: &[ServerRename]) -> Res
             return Err(RenameError::Twice { old: old.clone() });
         }
     }
+
     let tree = renamer.object(tree);
     let Renamer { new_ids, seen } = renamer;
+
     let mut assigned = BTreeSet::new();
     for (old, new) in &new_ids {
         if !seen.contains(*old) {
@@ -79,6 +81,7 @@ pub fn rename_servers(tree: Map<String, Value>, renames: &[ServerRename]) -> Res
             return Err(RenameError::Taken { new: (*new).to_owned() });
         }
     }
+
     Ok(tree)
 }
 
@@ -118,6 +121,7 @@ impl Renamer<'_> {
             renamed.push_str(new.unwrap_or(word));
             rest = after;
         }
+
         renamed
     }
 }
@@ -162,9 +166,11 @@ mod tests {
         let tree = || json!({ "a": { "P-1": 1, "P-2": 2, "P-3": 3 } });
         let unknown = RenameError::Unknown { old: "P-9".to_owned() };
         assert_eq!(renamed(tree(), &["P-9=P-8"]), Err(unknown));
+
         let taken = |new: &str| Err(RenameError::Taken { new: new.to_owned() });
         assert_eq!(renamed(tree(), &["P-1=P-2"]), taken("P-2"));
         assert_eq!(renamed(tree(), &["P-1=P-7", "P-2=P-7"]), taken("P-7"));
+
         let twice = RenameError::Twice { old: "P-1".to_owned() };
         assert_eq!(renamed(tree(), &["P-1=P-7", "P-1=P-8"]), Err(twice));
         for text in ["", "P-1", "=P-1", "P-1=", "a/b=c", "a=b=c", "a= b"] {

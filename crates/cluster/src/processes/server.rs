@@ -58,6 +58,7 @@ impl ServerCommand {
         for name in &self.hidden_variables {
             command.env_remove(name);
         }
+
         command
             .args(&self.arguments)
             .current_dir(&self.home)
@@ -92,6 +93,7 @@ impl Process {
         for folder in [command.server.data.clone(), home.join("tmp"), home.join("apps")] {
             std::fs::create_dir_all(&folder).map_err(file_error(&folder))?;
         }
+
         let child = command.spawn()?;
         let server = TopologyServer {
             pid: child.id(),
@@ -155,6 +157,7 @@ impl Process {
             std::thread::sleep(Duration::from_millis(1));
             self.detect_suspension();
         }
+
         self.status.state = State::Suspended;
     }
 
@@ -164,6 +167,7 @@ impl Process {
         let Ok(pid) = i32::try_from(self.child.id()) else {
             return;
         };
+
         // without WEXITED, so that the exit status is left for `try_wait`
         let changes = WaitPidFlag::WSTOPPED | WaitPidFlag::WCONTINUED | WaitPidFlag::WNOHANG;
         while self.is_alive() {
@@ -184,6 +188,7 @@ impl Process {
         if !self.is_alive() {
             return None;
         }
+
         let Some(status) = self.child.try_wait().ok()? else {
             // the program that was started may be a script that executes the server
             if let Ok(program) = std::fs::read_link(format!("/proc/{}/exe", self.child.id())) {
@@ -191,6 +196,7 @@ impl Process {
             }
             return None;
         };
+
         // a server exits with status 0 only after a request or signal to stop
         let state = if status.success() {
             State::Stopped
@@ -218,6 +224,7 @@ impl Process {
         let Ok(Some(status)) = self.child.try_wait() else {
             return false;
         };
+
         if status.signal().is_some_and(core_file::dumps_core) {
             self.record_exit(status, State::Crashed);
             let log = log_tail(&self.status.server.log);
@@ -228,6 +235,7 @@ impl Process {
         } else {
             self.record_exit(status, State::Stopped);
         }
+
         true
     }
 
@@ -272,6 +280,7 @@ fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<
     let Ok(files) = std::fs::read_dir(home) else {
         return Vec::new();
     };
+
     let mut moved_files = Vec::new();
     for file in files.filter_map(Result::ok) {
         let name = file.file_name().to_string_lossy().into_owned();
@@ -279,11 +288,13 @@ fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<
         if !size.is_some_and(|metadata| is_crash_file(&name, metadata.len())) {
             continue;
         }
+
         let destination = into.join(format!("{server}_{pid}_{name}"));
         // a file that cannot be moved is reported where it is
         let moved = std::fs::create_dir_all(into).and_then(|()| move_file(&file.path(), &destination));
         moved_files.push(moved.map_or(file.path(), |()| destination));
     }
+
     moved_files.sort();
     moved_files
 }
@@ -306,6 +317,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (home, out) = (folder.path().join("home"), folder.path().join("out"));
         std::fs::create_dir(&home).unwrap();
+
         for (name, text) in [
             ("alubsan.log.arangod.17", "a heap is no stack"),
             ("tsan.log.arangod.17", "short"),
@@ -314,6 +326,7 @@ mod tests {
         ] {
             std::fs::write(home.join(name), text).unwrap();
         }
+
         let moved_files = collect_crash_files(&home, "dbserver1", 17, &out);
         let names = ["dbserver1_17_alubsan.log.arangod.17", "dbserver1_17_core.17"];
         assert_eq!(moved_files, names.map(|name| out.join(name)));

@@ -66,11 +66,13 @@ impl ProcessCluster {
             // the servers have other working directories
             *file = std::path::absolute(&*file).map_err(file_error(file))?;
         }
+
         let data = &options.data;
         let lock = DirectoryLock::acquire(data, LOCK_FILE).map_err(|error| match error {
             LockError::InUse { directory } => ProcessClusterError::InUse { data: directory },
             LockError::Io { path, source, .. } => ProcessClusterError::File { path, source },
         })?;
+
         // the agents have persisted each other's endpoints, which include the protocol
         let tls = Certificates::exist_in(data);
         if ports::are_saved(data) && tls != options.launch.tls {
@@ -79,6 +81,7 @@ impl ProcessCluster {
                 tls,
             });
         }
+
         let control = ControlSocket::listen(requests)?;
         let certificates = options.launch.tls.then(|| Certificates::create(data)).transpose()?;
         let (processes, exits) = (Vec::new(), Vec::new());
@@ -127,6 +130,7 @@ impl ProcessCluster {
             }
             import::write_tree(&client, &contents)?;
         }
+
         if self.options.member_count() > 0 {
             let timeout = if may_miss_members {
                 START_TIMEOUT_WITH_MISSING_MEMBERS
@@ -135,6 +139,7 @@ impl ProcessCluster {
             };
             self.start_members(timeout, interrupted)?;
         }
+
         if self.options.launch.dbservers > 0 && self.options.launch.coordinators > 0 {
             self.wait_bootstrapped(interrupted)?;
         }
@@ -145,6 +150,7 @@ impl ProcessCluster {
         let fixed = ports::fixed_agent_ports(&self.options)?;
         let numbers = 1..=self.options.launch.agents;
         let servers: Vec<_> = numbers.map(|number| (Role::Agent, number)).collect();
+
         self.retry_if_port_taken(fixed.is_some(), |cluster| {
             let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
             let ports: Vec<u16> = reserved.iter().map(PortReservation::port).collect();
@@ -161,6 +167,7 @@ impl ProcessCluster {
         let offset = self.options.launch.agents;
         let fixed = self.options.port_base;
         let fixed = fixed.map(|base| ports::consecutive_ports(base, offset, servers.len()));
+
         self.retry_if_port_taken(fixed.is_some(), |cluster| {
             let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
             cluster.start_servers(&servers, reserved, &cluster.agents())?;
@@ -209,11 +216,13 @@ impl ProcessCluster {
         let members = self.processes.iter().map(|process| &process.command).chain([&command]);
         let members = members.filter(|command| command.server.role != Role::Agent);
         let servers: Vec<TopologyServer> = agents.chain(members.map(|command| command.server.clone())).collect();
+
         let supervision = self.options.launch.supervision;
         let info = topology::instance_info(&self.options.data, &servers, supervision);
         command
             .environment
             .push((topology::INSTANCE_INFO_VARIABLE, info.into()));
+
         self.processes.push(Process::start(command, port)?);
         Ok(())
     }
@@ -236,6 +245,7 @@ impl ProcessCluster {
             if interrupted() {
                 return Err(ProcessClusterError::Interrupted);
             }
+
             match find_problem(processes) {
                 None => return Ok(()),
                 Some(problem) if begin.elapsed() > timeout => {
@@ -259,6 +269,7 @@ impl ProcessCluster {
                 }
                 Err(error) => return Some(error.to_string()),
             };
+
             for Process { status, .. } in processes {
                 let mut agents = health.agents.iter().map(|one| &one.agent);
                 let agent = agents.find(|agent| agent.endpoint == status.server.endpoint);

@@ -58,6 +58,7 @@ fn agency_without_leader(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     if agents.is_empty() || snapshot.agents.leader_id.is_some() {
         return None;
     }
+
     let reachable = agents.iter().filter(|agent| agent.reachable).count();
     let unknown = agents.iter().filter(|agent| agent.is_unknown()).count();
     let cause = if unknown == 0 {
@@ -73,6 +74,7 @@ fn agency_without_leader(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
             agents.len()
         )
     };
+
     let consequence = "nothing fails over, and no database or collection can be created or dropped";
     Some(
         Blocked
@@ -153,6 +155,7 @@ fn agent_term_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let problem = |agent: &AgentState| {
         let leader = reference(snapshot).filter(|leader| leader.leader_id == agent.leader_id)?;
         let (term, leaders_term) = agent.term.zip(leader.term).filter(|(own, leaders)| own != leaders)?;
+
         let cause = format!("the term of {} is {term}, that of the leader {leaders_term}", agent.id);
         Some(Degraded.at(&location(tree, agent), ONE_AGENT_LESS, cause))
     };
@@ -274,6 +277,7 @@ fn pool_differences(agent: &AgentState, endpoints: &BTreeMap<&str, &str>) -> Vec
             Some(_) => {}
         }
     }
+
     let surplus = pool.keys().filter(|id| !endpoints.contains_key(*id));
     differences.extend(surplus.map(|id| format!("its pool has {id}, which the leader does not know")));
 
@@ -312,6 +316,7 @@ fn supervision_disabled(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     if !snapshot.agents.is_supervision_disabled() || tree.node("Plan/DBServers").is_empty() {
         return None;
     }
+
     let cause = format!("the supervision of {} is disabled", snapshot.agents.leader()?.id);
     let problem = Blocked.at(
         &tree.node("/_api/agency/config"),

@@ -36,6 +36,7 @@ pub(super) fn creator_gone(tree: &Tree, entry: &Node<'_>) -> Option<String> {
     if !entry.at("isBuilding").is_true() || is_creator_running(tree, entry.value()?) {
         return None;
     }
+
     Some(match entry.at("coordinator").string() {
         Some(id) => {
             format!("it has isBuilding, but {id}, which was creating it, has failed or restarted")
@@ -90,6 +91,7 @@ fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     } else {
         None
     };
+
     Some(
         Blocked
             .at(&entry.node, "can neither be used nor be created again", cause)
@@ -176,6 +178,7 @@ fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pr
         );
         step.set(&node, reported).irreversible(IN_USE_AT_ONCE)
     });
+
     Some(
         Unavailable
             .at(&collection.plan, NO_ACCESS, "the Plan has no shards")
@@ -240,6 +243,7 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
             );
             problems.push(problem.of_collection(&collection));
         }
+
         for name in collection.plan.at("shards").keys() {
             if let Some(other) = collections.insert(name, collection.id) {
                 let (node, cause) = (
@@ -265,6 +269,7 @@ fn name_not_unique(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         .children()
         .chain(entry.node.children())
         .filter(|(_, plan)| !plan.at("isBuilding").is_true());
+
     let mut owners = HashMap::new();
     let problems = visible.filter_map(|(id, plan)| {
         let name = plan.at("name").string()?;
@@ -284,6 +289,7 @@ fn number_of_shards_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Optio
     if shards == 0 || node.non_null().is_none() || node.number() == Some(shards) {
         return None;
     }
+
     let cause = format!(
         "numberOfShards is {}, but the Plan has {}",
         shown(node.value()),
@@ -301,6 +307,7 @@ fn satellite_replication_factor(_: &Snapshot, collection: &Collection<'_>) -> Op
     if node.number() != Some(0) || collection.has_logs() {
         return None;
     }
+
     let fix = Step::replacement(&node, "satellite").irreversible("with 0 the supervision removes replicas");
     let cause = "replicationFactor is 0 instead of \"satellite\"";
     Some(
@@ -316,6 +323,7 @@ fn write_concern_too_high(_: &Snapshot, collection: &Collection<'_>) -> Option<P
     if !(1..write_concern).contains(&factor) {
         return None;
     }
+
     let [node, former] = ["writeConcern", "minReplicationFactor"].map(|key| collection.plan.at(key));
     let fix = (!collection.has_logs()).then(|| {
         let step = Step::new(
@@ -327,6 +335,7 @@ fn write_concern_too_high(_: &Snapshot, collection: &Collection<'_>) -> Option<P
             .filter(|key| key.exists())
             .fold(step, |step, key| step.set(key, factor))
     });
+
     let cause = format!("writeConcern {write_concern} is higher than replicationFactor {factor}, which is read-only");
     Some(
         Unavailable
@@ -342,6 +351,7 @@ fn write_concern_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<P
     if former == present || collection.has_logs() {
         return None;
     }
+
     let [former_text, present_text] = [former, present].map(|value| shown(Some(value)));
     let cause = format!("writeConcern is {present_text}, but minReplicationFactor, its former name, {former_text}");
     let problem = Degraded.at(&node, "may be written with either write concern", cause);
@@ -355,6 +365,7 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
     else {
         return Vec::new();
     };
+
     let link = collection.plan.at("distributeShardsLike");
     let stuck = |cause: String| {
         Blocked
@@ -382,6 +393,7 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
     if !problems.is_empty() {
         return problems;
     }
+
     let idle = differing_shards(collection, &prototype)
         .into_iter()
         .filter(|shard| shard.running_job().is_none());
@@ -408,6 +420,7 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
         if !differs {
             continue;
         }
+
         let [own_text, their_text] = [&own, &theirs].map(|node| shown(node.value()));
         let cause = format!(
             "{key} is {own_text}, but {their_text} in the prototype {} in distributeShardsLike",

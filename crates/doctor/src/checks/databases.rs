@@ -86,6 +86,7 @@ fn missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     if !is_lost(tree, name) {
         return None;
     }
+
     let node = tree.node("Plan/Databases").child(name);
     let fix = reported_id(tree, name).map(|id| {
         let mut plan = json!({ "name": name, "id": id });
@@ -96,6 +97,7 @@ fn missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
             .set(&node, plan)
             .irreversible(IN_USE_AT_ONCE)
     });
+
     let cause = "it is not planned, though it has collections and DB-servers report it";
     Some(Unavailable.at(&node, NO_REQUESTS, cause).about(subject(name)).fix(fix))
 }
@@ -112,6 +114,7 @@ fn deletion(tree: &Tree, entry: &Entry<'_>) -> Option<Step> {
     if entry.key == SYSTEM_DATABASE || parents.iter().any(|parent| has_entries(tree, parent, entry.key)) {
         return None;
     }
+
     let step = Step::removal(format!("the empty {}", subject(entry.key)), &entry.node).irreversible(DROPPED);
     let others = [
         "Plan/Collections",
@@ -158,6 +161,7 @@ fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem
     if entry.key == SYSTEM_DATABASE || has_entries(tree, "Plan/Collections", entry.key) || !has_started() {
         return None;
     }
+
     let cause = "it has no collections, not even system collections, as its creation did not end";
     Some(
         Unavailable
@@ -175,6 +179,7 @@ fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
     if missing.is_empty() || present.is_empty() || !tree.node("SystemCollectionsCreated").is_true() {
         return None;
     }
+
     let cause = format!("system collections are missing: {}", missing.join(", "));
     let node = tree.node("Plan/Collections").child(name);
     let problem = Unavailable.at(
@@ -311,6 +316,7 @@ fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Pro
     if revision == building || is_creator_running(&snapshot.tree, node.value()?) {
         return None;
     }
+
     let fix = revision.map(|last| Step::replacement(&node, json!({ "revision": last, "buildingRevision": last })));
     let cause = format!(
         "analyzer revision {} is being built, but by no running coordinator",
@@ -372,6 +378,7 @@ fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     if name == SYSTEM_DATABASE || tree.node("Plan/Databases").child(name).exists() || is_lost(tree, name) {
         return None;
     }
+
     if may_have_data(tree, name) {
         let consequence = format!("the collections of {} cannot be read or written", subject(name));
         let cause = "the database does not exist, but its shards are still planned and reported";
@@ -408,6 +415,7 @@ fn collection_leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem
     {
         return None;
     }
+
     let subject = format!("{}/{}", entry.database, entry.key);
     let fix = Step::removal(
         format!("the report about the dropped collection {subject}"),

@@ -43,6 +43,7 @@ fn active_failover_leader_failed(snapshot: &Snapshot, tree: &Tree) -> Option<Pro
     if !leader.is_failed() {
         return None;
     }
+
     let cause = format!(
         "the leader of this Active Failover deployment is {}",
         server_with_state(snapshot, leader.id)
@@ -60,6 +61,7 @@ fn version_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {
         ("Current/ServersRegistered", "versionString"),
         ("Supervision/Health", "Version"),
     ];
+
     let mut unknown = Vec::new();
     for (parent, key) in sources {
         let versions = tree

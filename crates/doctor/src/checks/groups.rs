@@ -62,6 +62,7 @@ fn log_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
         if tree.log(group.database, id.into()).is_some() {
             continue;
         }
+
         let problem = || Unavailable.at(&node, NO_ACCESS, format!("the replicated log {id} does not exist"));
         let shards = members.iter().filter_map(|member| {
             Some(problem().of_named_shard(member, member.plan.at("shardsR2").strings().get(index)?))
@@ -104,6 +105,7 @@ fn member_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
             format!("its leader, collection {id}, is not in it"),
         ));
     }
+
     problems
         .into_iter()
         .map(|problem| problem.about(subject(group)))
@@ -119,6 +121,7 @@ fn group_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pro
     if !uses_groups(&snapshot.tree, collection.database) {
         return None;
     }
+
     let node = collection.plan.at("groupId");
     let id = plain(node.value());
     let cause = match collection.collection_group() {
@@ -144,6 +147,7 @@ fn logs_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
             count(ids.len(), "replicated log")
         ));
     }
+
     for (index, id) in ids.iter().enumerate() {
         let Some(log) = snapshot.tree.log(group.database, id.into()) else {
             continue;
@@ -191,6 +195,7 @@ fn version_mismatch(snapshot: &Snapshot, database: &Entry<'_>) -> Option<Problem
     if tree.uses_replication2(database.key) || tree.node("Plan/CollectionGroups").child(database.key).is_empty() {
         return None;
     }
+
     let cause = "it has collection groups, but not replication version 2, so that their logs are not maintained";
     let problem = Blocked.at(&database.node.at("replicationVersion"), "cannot fail over", cause);
     Some(problem.about(format!("database {}", database.key)))
@@ -241,6 +246,7 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
         let Some((shard, log)) = collection.shard(name).zip(tree.log(collection.database, id.into())) else {
             continue;
         };
+
         let mut servers = shard.planned();
         servers.sort_unstable();
         if servers != log.participants() || log.leader().is_some_and(|leader| shard.leader() != Some(leader)) {
@@ -286,6 +292,7 @@ fn collection_not_planned(_: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
     } else {
         return None;
     };
+
     let name = target.node.at("name").string().unwrap_or(target.key);
     Some(
         Degraded
@@ -331,6 +338,7 @@ fn log_unused(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     if uses_log(&groups.child(plain(Some(id)))) || groups.children().any(|(_, group)| uses_log(&group)) {
         return None;
     }
+
     let cause = format!(
         "it belongs to collection group {}, which does not use it",
         plain(Some(id))

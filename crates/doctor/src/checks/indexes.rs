@@ -145,6 +145,7 @@ fn useless(collection: &Collection<'_>, index: &Value, consequence: &str, cause:
         step.erase(&node, index)
             .irreversible("the DB-servers drop the index at once")
     });
+
     Degraded
         .at(&node, consequence, cause)
         .of_collection(collection)
@@ -269,11 +270,13 @@ fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
                 .zip(reported.get(key))
                 .is_some_and(|(plan, report)| plan != report)
         };
+
         // The fields of views and inverted indexes are objects, which the servers complete.
         let has_plain_fields = || planned.get("fields")?.as_array()?.first()?.as_str();
         if !(differs("unique") || differs("fields") && has_plain_fields().is_some()) || is_true(planned, "isBuilding") {
             return None;
         }
+
         let cause = format!(
             "the index {} has other fields than planned, or differs in \"unique\"",
             label(planned)

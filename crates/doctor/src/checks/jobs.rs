@@ -137,6 +137,7 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         .iter()
         .filter(|key| job.get(key).is_none())
         .collect();
+
     let cause = if job.string("jobId") != Some(&job.id) {
         format!("its jobId is {}", plain(job.get("jobId")))
     } else if required.is_none() {
@@ -221,6 +222,7 @@ fn return_subject_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Prob
     } else {
         entry.key
     };
+
     let consequence = format!("the leadership of {} does not return after a restart", entry.key);
     let problem = Leftover.at(&entry.node, consequence, format!("{missing} does not exist"));
     Some(problem.fix(Step::removal(entry.node.short_path(), &entry.node)))
@@ -253,6 +255,7 @@ fn without_lock(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         "moveShard" | "failedLeader" | "failedFollower" => tree.node("Supervision/Shards").child(job.string("shard")?),
         _ => return None,
     };
+
     let cause = format!(
         "this {} is running, but does not hold the lock {}",
         job.kind(),
@@ -292,6 +295,7 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let age = snapshot
         .since(started.or_else(|| node.at("timeCreated").time()))
         .filter(|age| *age > MAX_JOB_DURATION)?;
+
     let state = if is_running { "running" } else { "queued" };
     let wait = why_waiting(snapshot, job);
     let cause = format!(
@@ -335,6 +339,7 @@ fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> 
         cause += &format!("; {shortage}");
         next_step = format!("add a DB-server, or lower the replicationFactor; then: {next_step}");
     }
+
     let consequence = format!("{name} is not cleaned out, and must not be removed");
     Some(
         Degraded

@@ -68,6 +68,7 @@ fn version_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     if !tree.node("Plan").exists() {
         return Vec::new();
     }
+
     let missing = standard_keys(tree).filter(|(node, key_type)| *key_type == KeyType::Counter && is_missing(node));
     let problem = |(node, _): (Node<'_>, KeyType)| match node.short_path() {
         path if path == "Sync/LatestID" => Blocked.at(&node, "nothing can be created", format!("{path} is missing")),
@@ -136,6 +137,7 @@ fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
             consider(id.split('-').next(), job);
         }
     }
+
     let parents = [
         "Plan/Collections",
         "Plan/Views",
@@ -171,6 +173,7 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
         let step = Step::new("raise", format!("Sync/LatestID to {raised}")).set(&counter, raised);
         step.irreversible("a lower Sync/LatestID would give out ids a second time")
     });
+
     let cause = format!("id {id} is in use, but Sync/LatestID is {latest}");
     Some(
         Blocked
@@ -315,6 +318,7 @@ fn attributes(object: &Node<'_>, required: &[&'static str], optional: Option<&[&
     if !object.is_object() {
         return Vec::new();
     }
+
     let missing = required
         .iter()
         .copied()
@@ -356,6 +360,7 @@ fn unreadable_log_target(_: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         attributes(&target.at("properties"), &["implementation"], Some(&[])),
         attributes(&target.at("supervision"), &[], Some(&["maxActionsTraceLength"])),
     ];
+
     let flags = ["forced", "allowedInQuorum", "allowedAsLeader"];
     problems.extend(
         target

@@ -37,6 +37,7 @@ fn read_only(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     if !node.is_true() {
         return None;
     }
+
     if tree.is_replication_target() {
         let cause = "it is the target of a running replication between data centres, which would break otherwise";
         return Some(
@@ -44,6 +45,7 @@ fn read_only(_: &Snapshot, tree: &Tree) -> Option<Problem> {
                 .next("nothing"),
         );
     }
+
     let fix = Step::removal("the read-only mode of the cluster", &node);
     Some(
         Unavailable
@@ -87,6 +89,7 @@ fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> 
                 .next("wait until the backup has ended"),
         );
     }
+
     let limit = snapshot.until(until).map_or("without a time limit".to_owned(), |left| {
         format!("for {} more", duration(left))
     });
@@ -112,6 +115,7 @@ fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem>
     if entry.parent.starts_with("Current") && server.entry("Target/MaintenanceDBServers").exists() {
         return None;
     }
+
     let (name, end) = (server.name(), entry.node.at("Until"));
     let fix = Step::new("end", format!("the maintenance of {name}")).delete(&entry.node);
 
@@ -126,6 +130,7 @@ fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem>
                 .fix(fix),
         );
     }
+
     let cause = format!("it is in maintenance until {}", end.string().unwrap_or("that is ended"));
     let problem = Degraded.at(&entry.node, format!("the shards of {name} do not fail over"), cause);
     // While the server is down as planned, the end of its maintenance would start the failover that it should prevent.
@@ -164,6 +169,7 @@ fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     } else {
         "does not concern it"
     };
+
     let jobs = listed(stale.iter().map(|holder| plain(Some(holder))));
     let fix = Step::new("remove", format!("the lock of job {jobs} on {name}"));
     let fix = if valid.is_empty() {
@@ -171,6 +177,7 @@ fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     } else {
         fix.set(&entry.node, valid)
     };
+
     let cause = format!("it is locked by job {jobs}, which {reason}");
     Some(Blocked.at(&entry.node, consequence, cause).about(name).fix(fix))
 }
@@ -184,6 +191,7 @@ fn may_hold(tree: &Tree, job: &Job, lock: &Entry<'_>) -> bool {
         let prototype = |name| tree.find_shard(name).map(|shard| shard.prototype().name);
         return named == lock.key || prototype(named).is_none_or(|named| Some(named) == prototype(lock.key));
     }
+
     let named = super::jobs::named_servers(job);
     named.contains(&lock.key) || !named.iter().any(|id| tree.server(id).is_planned())
 }

@@ -89,6 +89,7 @@ fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
         .string()
         .filter(|reason| *reason != "NothingToCommit")?;
     let servers = [status.at("who").keys(), status.at("candidates").keys()].concat();
+
     let mut cause = format!("the leader gets no quorum to commit: {reason}");
     if !servers.is_empty() {
         cause += &format!(" ({})", names(snapshot, servers.iter().copied()));
@@ -161,10 +162,12 @@ fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
                 .servers([leader]),
         );
     }
+
     if !participants.is_empty() && participants.iter().all(|id| !log.flags(id).allowed_as_leader) {
         let node = log.plan.at("participantsConfig/participants");
         problems.push(Degraded.at(&node, NO_ELECTION, "no participant has allowedAsLeader"));
     }
+
     if let Some(wanted) = invalid_requested_leader(log) {
         let (node, name) = (log.target.at("leader"), names(snapshot, [wanted]));
         let fix = Step::removal(
@@ -203,6 +206,7 @@ fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     if invalid_requested_leader(log).is_some() || !status_report(log).is_empty() {
         return None;
     }
+
     let cause = format!(
         "the leader is {}, requested is {}, which takes over when it is ready",
         name(planned),
@@ -287,6 +291,7 @@ fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> 
     if !log.target.is_object() || wanted == planned {
         return None;
     }
+
     let differing = planned
         .iter()
         .chain(&wanted)
@@ -415,6 +420,7 @@ fn leftover_report(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     if exists_in(snapshot, "Plan/ReplicatedLogs", entry) || exists_in(snapshot, "Target/ReplicatedLogs", entry) {
         return None;
     }
+
     let subject = format!("replicated log {}/{}", entry.database, entry.key);
     let fix = Step::removal(format!("the report about the deleted {subject}"), &entry.node);
     let problem = Leftover.at(

@@ -57,11 +57,13 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     if server.role() != Some(Role::DbServer) || !server.is_failed() {
         return None;
     }
+
     let mut cause = format!("{} sends no heartbeats", server_with_state(snapshot, server.id));
     let has_list = snapshot.tree.node("Target/FailedServers").unrecorded().exists();
     if has_list && !server.is_listed_as_failed() && !server.has_maintenance(snapshot.now) {
         cause += "; it is not in Target/FailedServers, so that no failover has begun";
     }
+
     let collections = failed_over_collections(&snapshot.tree.without_recording(), server);
     if !collections.is_empty() {
         cause += &format!("; its followers have become leaders in {}", listed(collections));
@@ -118,6 +120,7 @@ fn coordinator_zombie(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
     if server.role() != Some(Role::Coordinator) || !server.is_failed() {
         return None;
     }
+
     let cause = format!(
         "{} is still planned; remove it unless it will return",
         server_with_state(snapshot, server.id)
@@ -134,6 +137,7 @@ fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     if node.exists() || server.is_removed(role) {
         return None;
     }
+
     let fix = Step::new("add", format!("{} to the Plan", server.name())).set(&node, "none");
     let consequence = format!(
         "{} gets no shards or tasks, and its failure is not noticed",
@@ -267,6 +271,7 @@ fn cleanout_abandoned(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
     if !server.is_to_be_cleaned() || !server.lock().holders().is_empty() {
         return None;
     }
+
     let pending = snapshot.tree.node("Target/Pending");
     if pending
         .children()
@@ -330,6 +335,7 @@ fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
             }
         }
     }
+
     problems
 }
 
@@ -381,6 +387,7 @@ fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
         if server.plan_entry(Role::Coordinator).exists() && !server.is_failed() {
             return None;
         }
+
         let cause = format!("the responsible coordinator is {}", server_with_state(snapshot, id));
         Some(
             Degraded
@@ -401,6 +408,7 @@ fn clock_skew(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let skew = sent
         .duration_since(received)
         .unwrap_or_else(|earlier| earlier.duration());
+
     let cause = format!(
         "the clock of {} differs by {} from that of the agency",
         server.name(),

@@ -125,6 +125,7 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
             format!("agencysh jobs; if the supervision does not act: {failover}"),
         )
     };
+
     Unavailable
         .at(&shard.plan(), NO_ACCESS, cause)
         .of_shard(shard)
@@ -269,6 +270,7 @@ fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         );
         replan(step, &group, Some(leader.id), |_| true).irreversible(LEADER_CHANGE)
     });
+
     let cause = format!(
         "the leader {} was asked to resign, and no job chooses another",
         leader.name()
@@ -288,6 +290,7 @@ fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     if shard.is_led_as_planned() || is_leader_lost(shard) || shard.collection.has_logs() {
         return None;
     }
+
     // The handover of a move takes a moment, and coordinators wait for it; a failed leader serves nothing meanwhile.
     let age = snapshot.since(tree.node(job.path()).at("timeStarted").time());
     if job.kind() != "failedLeader" && age.is_none_or(|age| age <= MAX_HANDOVER_DURATION) {
@@ -310,6 +313,7 @@ fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         .iter()
         .enumerate()
         .find(|(at, id)| planned[..*at].contains(id))?;
+
     let name = snapshot.tree.server(repeated).name();
     let fix = group_to_fix(shard).map(|group| {
         let step = Step::new(
@@ -318,6 +322,7 @@ fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         );
         replan(step, &group, None, |_| true)
     });
+
     let problem = Degraded.at(&shard.plan(), REPLICA_LESS, format!("{name} is planned twice"));
     Some(problem.of_shard(shard).servers([*repeated]).fix(fix))
 }
@@ -327,6 +332,7 @@ fn missing_in_current(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem>
     if shard.current().is_object() && !shard.current().is_empty() {
         return None;
     }
+
     let cause = format!(
         "the shard is missing in Current: its leader {} has not created it",
         leader.name()
@@ -343,6 +349,7 @@ fn error(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     if !report.at("error").is_true() {
         return None;
     }
+
     let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
     Some(
         Unavailable
@@ -360,6 +367,7 @@ fn leader_mismatch(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     if planned == reported || shard.is_resigned() || !is_reported(shard) {
         return None;
     }
+
     let cause = format!(
         "{} is planned as the leader, but has not taken over from {}, and rejects what coordinators send to it",
         names(snapshot, [planned]),
@@ -377,6 +385,7 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     if !is_reported(shard) || is_leader_lost(shard) {
         return None;
     }
+
     // A lost follower stays in the list until the next write fails to reach it.
     let in_sync = shard
         .in_sync()
@@ -387,6 +396,7 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     if in_sync >= required {
         return None;
     }
+
     let cause = format!(
         "writeConcern is {required}, with {} in sync, which is read-only",
         count(in_sync, "replica")
@@ -402,6 +412,7 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
     if !is_reported(shard) || is_leader_lost(shard) {
         return Vec::new();
     }
+
     let in_sync = shard.in_sync();
     let followers = distinct(shard).into_iter().skip(1).map(|id| snapshot.tree.server(id));
     let behind = followers.filter(|server| !in_sync.contains(&server.id) && !server.is_lost());

@@ -115,6 +115,7 @@ impl Incident {
                 collection.shard_names()
             }
         };
+
         for name in names {
             let shard = collection.shard(name);
             let harm = match &shard {
@@ -126,6 +127,7 @@ impl Incident {
                     .exists()
                     .then_some(Harm::NoServer),
             };
+
             let affected = || {
                 shard
                     .as_ref()

@@ -38,6 +38,7 @@ pub(super) fn observe<'a>(entry: &LogEntry<'a>, timeline: &mut Timeline) -> BTre
         if told_databases.contains(&database) {
             continue;
         }
+
         let (before, after) = (visible(entry.before, database, id), visible(entry.after, database, id));
         let (collection, kind, start, end) = match (before, after) {
             (None, Some(new)) => (new, EventKind::CollectionCreated, "created ", String::new()),

@@ -28,6 +28,7 @@ impl Elections {
         let Some(former_term) = self.term.replace(term) else {
             return;
         };
+
         let text = match leader {
             None => format!("the agency elected a leader for term {term}"),
             Some(id) => {

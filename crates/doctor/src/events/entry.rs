@@ -61,6 +61,7 @@ impl<'a> LogEntry<'a> {
             before: Some(before.root()),
             after: Some(after.root()),
         };
+
         let mut parts = Vec::new();
         for section in root.child("arango").children() {
             parts.extend(section.children().map(|change| Part {
@@ -70,6 +71,7 @@ impl<'a> LogEntry<'a> {
                 database_entries: OnceCell::new(),
             }));
         }
+
         Self { before, after, parts }
     }
 

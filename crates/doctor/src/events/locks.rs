@@ -103,6 +103,7 @@ fn hot_backup(entry: &LogEntry<'_>, timeline: &mut Timeline) {
     if !entry.touches("Target", "HotBackup") {
         return;
     }
+
     let occurrence = match (entry.before.hot_backup_lock(None), entry.after.hot_backup_lock(None)) {
         (Lease::Absent, Lease::Active { until }) => {
             Occurrence::notice(LockTaken, format!("a hot backup holds its lock {}", limit(until)))

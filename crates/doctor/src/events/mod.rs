@@ -67,6 +67,7 @@ impl EventRecorder {
         if self.latest.as_ref().is_some_and(|(index, _)| revision.index == *index) {
             return;
         }
+
         let after = Tree::new(revision.tree.clone());
         let previous = self.latest.replace((revision.index, after.clone()));
         let is_first = previous.is_none();

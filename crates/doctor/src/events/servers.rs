@@ -53,6 +53,7 @@ impl Servers {
             for occurrence in occurrences.into_iter().flatten() {
                 timeline.add(occurrence.servers([id]));
             }
+
             if before.is_lost() != after.is_lost() {
                 changes.lost_or_back.push(id);
             }

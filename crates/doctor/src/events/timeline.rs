@@ -108,6 +108,7 @@ impl Timeline {
             events.extend(group(burst, filter));
             length += burst.len();
         }
+
         self.recorded.drain(..length);
         self.taken += length;
         events
@@ -209,6 +210,7 @@ impl Group<'_> {
             begins_with_jobs,
             ..
         } = &first.occurrence;
+
         let occurrences = || members.iter().map(|member| &member.occurrence);
         let affected: BTreeSet<&Affected> = occurrences().flat_map(|each| &each.affected).collect();
         let jobs = distinct(occurrences().flat_map(|each| &each.jobs).map(String::as_str));
@@ -297,6 +299,7 @@ fn without_control_characters(text: String) -> String {
     if !text.contains(char::is_control) {
         return text;
     }
+
     let mut escaped = String::new();
     for letter in text.chars() {
         if letter.is_control() {
@@ -305,5 +308,6 @@ fn without_control_characters(text: String) -> String {
             escaped.push(letter);
         }
     }
+
     escaped
 }

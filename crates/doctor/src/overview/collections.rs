@@ -35,6 +35,7 @@ impl<'a> Harms<'a> {
                 }
             }
         }
+
         harms
     }
 }

@@ -61,6 +61,7 @@ fn replica_counts<'a>(
             }
         }
     }
+
     counts
 }
 
@@ -90,6 +91,7 @@ fn notes(server: &Server<'_>, now: Option<SystemTime>) -> Vec<String> {
     if !lock.holders().is_empty() {
         notes.push(format!("locked by job {}", listed(lock.holders())));
     }
+
     // A dump without the list says nothing about its members.
     let entry = server.role().map(|role| (role, server.plan_entry(role)));
     if entry.is_some_and(|(role, it)| !it.exists() && it.tree().node("Plan").at(role.key()).exists()) {

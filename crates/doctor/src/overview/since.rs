@@ -54,6 +54,7 @@ impl<'a> Onsets<'a> {
                 }
             }
         }
+
         onsets
     }
 

@@ -48,6 +48,7 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
     }
     // A database that is dropped and created again has another id.
     plan.at("id").value();
+
     if let Some(name) = settings
         .sharding_strategy
         .as_deref()
@@ -127,6 +128,7 @@ fn set_attribute(step: Step, collection: &Collection<'_>, key: &'static str, val
     let Some(id) = collection.plan.at("groupId").number() else {
         return step.set(&collection.plan.at(key), value);
     };
+
     let group = collection
         .tree()
         .node("Target/CollectionGroups")
@@ -164,6 +166,7 @@ fn set_write_concern(
         }
         None => skipped.extend(default.map(|_| "the default for new collections".to_owned())),
     }
+
     if !skipped.is_empty() {
         step = step.warn(format!(
             "left as they are, for a lower or satellite replicationFactor: {}",
@@ -186,12 +189,14 @@ fn set_write_concern(
                 .filter(|shard| running(shard) < write_concern)
                 .count();
         }
+
         step = set_attribute(step, collection, "writeConcern", write_concern.into());
         let former_name = collection.plan.at("minReplicationFactor");
         if former_name.exists() && !collection.has_logs() {
             step = step.set(&former_name, write_concern);
         }
     }
+
     if read_only > 0 {
         step = step.warn(format!(
             "{} would be read-only until more replicas are in sync",

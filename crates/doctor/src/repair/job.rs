@@ -61,6 +61,7 @@ pub fn abort(snapshot: &Snapshot, id: &str) -> Decision {
             job.kind()
         );
     }
+
     let flag = snapshot.tree.node(job.path()).at("abort");
     let step = Step::new("abort", format!("job {id}")).set(&flag, true);
     Ok(resume(step, &job).irreversible("the supervision aborts the job at once"))

@@ -32,6 +32,7 @@ pub fn start(snapshot: &Snapshot, duration: Duration) -> Decision {
     if tree.hot_backup_lock(snapshot.now).is_active() {
         refuse!("a hot backup is running, whose end would end this maintenance, too; try again afterwards");
     }
+
     let step = Step::new(
         "start",
         format!("the maintenance of the supervision, for {}", words::duration(duration)),
@@ -57,6 +58,7 @@ pub fn stop(snapshot: &Snapshot, force: bool) -> Decision {
     let tree = &snapshot.tree;
     let step = Step::new("end", "the maintenance of the supervision").delete(&tree.node(paths::MAINTENANCE));
     let lock = tree.node(paths::HOT_BACKUP_LOCK);
+
     match tree.hot_backup_lock(snapshot.now) {
         Lease::Absent => Ok(step),
         Lease::Expired { .. } => Ok(step.delete(&lock)),
@@ -83,6 +85,7 @@ pub fn start_for_server(snapshot: &Snapshot, name: &str, duration: Duration) -> 
             server_with_state(snapshot, server.id)
         );
     }
+
     let entry = json!({ "Mode": "maintenance", "Until": end(snapshot, duration)? });
     let step = Step::new(
         "start",

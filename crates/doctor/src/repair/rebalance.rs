@@ -54,6 +54,7 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
         .iter()
         .filter_map(|job| Some((job.string("shard")?, job)))
         .collect();
+
     let mut movable = Vec::new();
     for shard in tree.shards().filter(takes_part) {
         let (group, job) = (shard.group(), job_of.get(shard.name).copied());
@@ -132,6 +133,7 @@ fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>) 
     let Movable { shard, weight } = movable.remove(position);
     loads.entry(from).and_modify(|load| *load -= weight);
     loads.entry(to).and_modify(|load| *load += weight);
+
     let [from_name, to_name] = [from, to].map(|id| shard.tree().server(id).name());
     let action = format!("move {} from {from_name} to {to_name}", describe(&shard.group()));
     Some(Move {

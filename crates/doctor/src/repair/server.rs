@@ -32,6 +32,7 @@ pub fn replicas_on(tree: &Tree, id: &str, leaders_only: bool) -> Vec<String> {
     let shards = tree.shards().filter(|shard| is_on(shard.leader(), shard.planned()));
     let shards = shards.filter(|shard| shard.leader() == Some(id) || !shard.collection.is_satellite());
     let logs = tree.logs().filter(|log| is_on(log.leader(), log.participants()));
+
     let shards = shards.map(|shard| format!("{} of {}", shard.name, shard.collection.full_name()));
     shards
         .chain(logs.map(|log| format!("replicated log {}/{}", log.database, log.id)))
@@ -57,21 +58,25 @@ fn server_job(
             word(&open.id)
         );
     }
+
     if !server.is_good() || !server.is_planned() {
         refuse!(
             "{} is not a running DB-server, and cannot hand over its shards",
             server_with_state(snapshot, server.id)
         );
     }
+
     if server.is_cleaned() {
         refuse!("{} is cleaned out already", server.name());
     }
+
     if server.is_listed_as_failed() {
         refuse!(
             "{} is still listed as failed: agencysh doctor --fix server-not-failed",
             server.name()
         );
     }
+
     if !server.lock().holders().is_empty() {
         refuse!(
             "{} is locked by job {}; see `agencysh doctor`",
@@ -141,6 +146,7 @@ pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
         {
             refuse!("there is no other DB-server");
         }
+
         // The job looks at Current for itself, so that the warning adds no preconditions.
         let unrecorded = tree.without_recording();
         let led = unrecorded
@@ -153,6 +159,7 @@ pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
         if staying.is_empty() {
             return Ok(step);
         }
+
         Ok(step.warn(format!(
             "it stays the leader of {}: no follower can take over",
             listed(staying)
@@ -197,6 +204,7 @@ pub(crate) fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
         Step::new("remove", format!("{name} from the cluster")),
         |step, entry| step.delete(&entry),
     );
+
     for list in ["Target/CleanedServers", "Target/ToBeCleanedServers"] {
         step = step.erase(&tree.node(list), &Value::from(server.id));
     }

@@ -31,6 +31,7 @@ fn idle_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal> {
     if shard.collection.is_building() || group.prototype().collection.is_building() {
         refuse!("{} is still being created", shard.collection.full_name());
     }
+
     match group.busy_shard() {
         None => Ok(group),
         Some((busy, id)) if Job::find_open(shard.tree(), id).is_some() => {
@@ -54,6 +55,7 @@ pub(crate) fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, 
             shard.name
         );
     }
+
     let group = idle_group(shard)?;
     if group.is_chained() {
         refuse!(
@@ -61,6 +63,7 @@ pub(crate) fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, 
             shard.name
         );
     }
+
     Ok(group)
 }
 
@@ -90,6 +93,7 @@ fn require_working_leader(snapshot: &Snapshot, group: &ShardGroup<'_>) -> Result
         let Some(leader) = shard.leader() else {
             refuse!("{} has no planned server", shard.name)
         };
+
         if !snapshot.tree.server(leader).is_good() {
             refuse!(
                 "the leader of {} is {}; see `agencysh doctor`",
@@ -97,6 +101,7 @@ fn require_working_leader(snapshot: &Snapshot, group: &ShardGroup<'_>) -> Result
                 server_with_state(snapshot, leader)
             );
         }
+
         if !shard.is_led_as_planned() || shard.current().at("error").is_true() {
             refuse!(
                 "the planned leader of {} does not lead it at present; see `agencysh doctor`",
@@ -148,6 +153,7 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
             word(&open.id)
         );
     }
+
     let group = idle_group(&shard)?;
     require_working_leader(snapshot, &group)?;
     require_fit(snapshot, &to)?;
@@ -195,6 +201,7 @@ pub fn stale_followers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     if shard.collection.is_building() || shard.collection.has_logs() {
         return Vec::new();
     }
+
     let complete = shard.complete_copies();
     let stale: Vec<_> = shard
         .planned()
@@ -222,6 +229,7 @@ pub fn resync(snapshot: &Snapshot, shard: &str, server: &str) -> Decision {
     if !shard.planned().contains(&server.id) || group.shards().iter().any(|one| one.leader() == Some(server.id)) {
         refuse!("{} is not a follower of {}", server.name(), shard.name);
     }
+
     require_working_leader(snapshot, &group)?;
     if shard.complete_copies().contains(&server.id) {
         refuse!(
@@ -365,6 +373,7 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
     if losing.is_empty() {
         return Ok(step);
     }
+
     let mut holders = group.complete_copies();
     holders.retain(|id| *id != former);
     let holders: Vec<&str> = [former]

@@ -71,6 +71,7 @@ fn failover() -> Story {
     let server_job = json!({"type": "failedServer", "jobId": "7", "server": "PRMR-A"});
     let shard_job = json!({"type": "failedLeader", "jobId": "7-0", "database": "d",
         "collection": "10", "shard": "s11", "fromServer": "PRMR-A"});
+
     story
         .after(60, |cluster| cluster.health("A", "BAD"))
         .after(5, |cluster| {
@@ -175,6 +176,7 @@ fn a_change_of_the_leader_is_an_outage_only_if_it_takes_long() {
             .map(|event| event.kind)
             .collect::<Vec<_>>()
     };
+
     use EventKind::{Available, InSync, LeaderChanged, Unavailable};
     assert_eq!(handover(1), [LeaderChanged]);
     assert_eq!(handover(30), [LeaderChanged, Unavailable, Available, InSync]);
@@ -301,6 +303,7 @@ fn the_last_event_of_a_collection_agrees_with_the_diagnosis() {
         let (events, findings) = (story.recorder().events(), diagnose(&story.cluster.snapshot(), &[]));
         for id in [10, 20, 30, 40] {
             let (name, path) = (format!("d/c{id}"), format!("/Collections/d/{id}/"));
+
             let last = events.iter().rfind(|event| event.collections.contains(&name));
             let told = match last.map(|event| event.kind) {
                 Some(EventKind::Unavailable) => Some(Impact::Unavailable),
@@ -358,12 +361,14 @@ fn any_value_at_any_path_gives_lines_without_control_characters() {
         json!([[], ""]),
         json!({"": {}, "\n": u64::MAX}),
     ];
+
     for (path, value) in all.iter().zip(values.iter().cycle()) {
         story.after(1, |cluster| {
             *cluster = intact.clone();
             cluster.set(path, value.clone())
         });
     }
+
     let texts = story.texts();
     assert!(texts.len() > 50 && texts.iter().all(|text| !text.contains(char::is_control)));
 }

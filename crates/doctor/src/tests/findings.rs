@@ -51,6 +51,7 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
     let (target, current) = ("Target/ReplicatedLogs/r/53", "Current/ReplicatedLogs/r/53");
     let (plan, report) = ("Plan/Collections/d/30", "Current/Collections/d/30/s31");
     let at = |parent: &str, key: &str, value: Json| json!({format!("{parent}/{key}"): value});
+
     vec![
         ("deployment-unsupported", STAYS, json!({"Plan/Singles/SNGL-1": "none"})),
         ("active-failover-leader-failed", STAYS,

@@ -45,6 +45,7 @@ impl TestCluster {
             "Supervision": {"DBServers": empty, "Shards": empty, "State": {"Mode": "Normal"}},
             "Sync": {"LatestID": 10_000, "UserVersion": 1},
         });
+
         let pool = json!({"AGNT-1": "tcp://1:1", "AGNT-2": "tcp://2:1", "AGNT-3": "tcp://3:1"});
         let agent = |id: &String| {
             let configuration = json!({"id": id, "endpoint": pool[id], "pool": pool, "agency size": 3,
@@ -200,6 +201,7 @@ impl TestCluster {
                 .map_or_else(|| Ok(config.clone().into()), |error| Err(error.to_owned()));
             AgentState::new(id.clone(), "tcp://agent:1".to_owned(), config)
         };
+
         let agents = Agents::new(self.agents.as_object().unwrap().iter().map(agent).collect());
         let now = agencysh_model::timestamp::parse_timestamp(NOW);
         Snapshot {

@@ -40,6 +40,7 @@ fn a_write_never_brings_back_its_parent() {
             1,
         ))
     };
+
     let change = Change::of(&cluster.snapshot(), add).unwrap();
     assert!(
         !cluster
@@ -126,6 +127,7 @@ fn a_half_created_collection_is_published_only_with_all_its_shards() {
             cluster.get("Plan/Collections/d/10/isBuilding") == true,
         )
     };
+
     let report = json!({"servers": ids("AB")});
     assert_eq!(after_fix(json!({"s11": report, "s12": report})), (true, false));
     assert_eq!(after_fix(json!({"s11": report})), (true, true));

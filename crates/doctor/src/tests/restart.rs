@@ -34,11 +34,13 @@ fn a_server_can_restart_if_others_take_over() {
             "{server}"
         );
     }
+
     let candidate = json!({"Current/Collections/d/10/s11/servers": ids("A")});
     assert_eq!(
         can_restart(&cluster(candidate), &["PRMR-A", "AGNT-1"], &["PRMR-D"]),
         Verdict::Yes
     );
+
     let maintenance = json!({"Supervision/Maintenance": FUTURE});
     assert_eq!(can_restart(&cluster(maintenance), &["PRMR-B"], &[]), Verdict::Yes);
 }
@@ -47,6 +49,7 @@ fn a_server_can_restart_if_others_take_over() {
 fn a_leader_cannot_restart_unless_the_failover_is_certain() {
     let (no_copy, no_failover) = ("no running copy with all writes", "there would be no failover");
     let log = "Current/ReplicatedLogs/r/53";
+
     for (changes, reason) in [
         (json!({"Current/Collections/d/20/s21": {"servers": ids("AC")}}), no_copy),
         (json!({"Current/Collections/d/20": null}), "Current does not say"),

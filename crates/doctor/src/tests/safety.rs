@@ -78,15 +78,18 @@ impl Generator {
             };
             self.report(&mut cluster, id, &planned);
         }
+
         if self.chance(0.4) && !shared.starts_with('X') {
             cluster.health(&shared[..1], "FAILED");
         }
+
         if self.chance(0.3) {
             let unused = SERVERS[..4]
                 .iter()
                 .find(|letter| COLLECTIONS.iter().all(|id| !cluster.planned(*id).contains(**letter)));
             cluster.health(unused.unwrap_or(&"D"), "FAILED");
         }
+
         for _ in 0..self.0.random_range(0..4) {
             self.event(&mut cluster);
         }

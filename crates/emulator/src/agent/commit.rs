@@ -28,10 +28,12 @@ impl Agent {
                 self.polls.wait_for_responses(commit_index).await;
                 return Ok(());
             }
+
             let leader_term = role.borrow_and_update().leader_term();
             if leader_term.is_none() || (term.is_some() && leader_term != term) {
                 return Err(ApiError::LeadershipLost);
             }
+
             tokio::select! {
                 biased;
                 _ = progress.changed() => deadline = Instant::now() + self.config.commit_timeout,

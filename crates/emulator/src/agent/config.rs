@@ -146,6 +146,7 @@ impl AgentConfig {
         let heartbeat = millis(self.heartbeat()).max(1);
         let min = millis(self.min_ping / 2).max(heartbeat + 1);
         let max = millis(self.lease()).max(min + 1);
+
         openraft::Config {
             cluster_name: "agency".to_owned(),
             heartbeat_interval: heartbeat,

@@ -49,12 +49,14 @@ pub(super) async fn track_role(agent: Arc<Agent>) {
     let interval = agent.config.heartbeat().max(Duration::from_millis(5));
     let mut clock = tokio::time::interval(interval);
     clock.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+
     loop {
         let (state, term, leader) = {
             let m = metrics.borrow_and_update();
             (m.state, m.vote.leader_id().term, m.current_leader)
         };
         let is_leader = state == ServerState::Leader && leader == Some(agent.node_id);
+
         if is_leader && *resigned.borrow_and_update() == Some(term) {
             agent.set_role(RaftRole::Leaderless);
             step_down(&agent, term).await;
@@ -80,6 +82,7 @@ pub(super) async fn track_role(agent: Arc<Agent>) {
                 }
             });
         }
+
         tokio::select! {
             biased;
             changed = metrics.changed() => if changed.is_err() {

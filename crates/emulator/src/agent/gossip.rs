@@ -99,6 +99,7 @@ impl GossipState {
         // this agent's own entries have priority
         message.pool.remove(&self.config.id);
         message.incarnations.remove(&self.config.id);
+
         let mut known = lock(&self.known);
         known.members.append(&mut message.pool);
         known.incarnations.append(&mut message.incarnations);
@@ -126,11 +127,13 @@ pub async fn discover(
         config: config.clone(),
         known: Mutex::new(known),
     });
+
     tokio::select! {
         biased;
         found = find_agents(&state, peers, size) => found?,
         never = serve(listener, &state) => match never {},
     }
+
     let known = lock(&state.known).clone();
     let found = known.members.len();
     if found > size {
@@ -141,6 +144,7 @@ pub async fn discover(
             pool: pool.join(", "),
         });
     }
+
     Ok(known)
 }
 
@@ -150,6 +154,7 @@ pub async fn announce_endpoint(config: AgentConfig, peers: Vec<String>) {
     let mut urls = urls_of_others(&config, config.pool.iter().map(|(_, at)| at).chain(&peers));
     let pool = BTreeMap::from([(config.id.clone(), config.endpoint.clone())]);
     let message = json!({ "id": config.id, "endpoint": config.endpoint, "pool": pool });
+
     let mut informed = BTreeSet::new();
     while informed.len() + 1 < config.size() {
         for url in urls.clone() {
@@ -204,6 +209,7 @@ async fn find_agents(state: &GossipState, peers: &[String], size: usize) -> Resu
         if found >= size {
             break;
         }
+
         if Instant::now() >= report_at {
             report_at = Instant::now() + REPORT_INTERVAL;
             let outcomes = if outcomes.is_empty() {
@@ -213,8 +219,10 @@ async fn find_agents(state: &GossipState, peers: &[String], size: usize) -> Resu
             };
             tracing::warn!("waiting for the other agents, {found} of {size} are known ({outcomes})");
         }
+
         tokio::time::sleep(ROUND_INTERVAL).await;
     }
+
     Ok(())
 }
 

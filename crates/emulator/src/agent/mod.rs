@@ -127,6 +127,7 @@ impl Agent {
         let leader_term = role.leader_term();
         self.role
             .send_if_modified(|current| std::mem::replace(current, role) != *current);
+
         let mut spearhead = lock(&self.spearhead);
         if spearhead.term != leader_term {
             spearhead.term = None;
@@ -167,6 +168,7 @@ impl Agent {
         if last.term != term {
             return;
         }
+
         *lock(&self.transient) = Store::default();
         self.role.send_if_modified(|role| {
             let is_preparing = *role == RaftRole::Preparing { term };
@@ -256,6 +258,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
     let raft = Raft::new(own_id, raft_config, network, raft_log.clone(), machine.clone());
     let raft = raft.await.map_err(|e| AgentError::Raft(Box::new(e)))?;
     raft.runtime_config().elect(!config.rejoins);
+
     if restarted {
         machine.forget_before_snapshot();
         if let Err(error) = check_pool(&raft, &config).await {
@@ -264,6 +267,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
             return Err(error);
         }
     }
+
     let (proposals, proposed) = mpsc::unbounded_channel();
     let tasks = BackgroundTasks::default();
     let agent = Arc::new(Agent {
@@ -346,6 +350,7 @@ async fn check_pool(raft: &Raft, config: &AgentConfig) -> Result<(), AgentError>
     if before.is_empty() || before == pool {
         return Ok(());
     }
+
     Err(AgentError::Pool {
         id: config.id.clone(),
         before: before.len(),
@@ -363,6 +368,7 @@ async fn initialize_agency(agent: Arc<Agent>) {
         }
         return;
     }
+
     if agent.config.rejoins {
         // the leader sends the log
         return;
@@ -378,6 +384,7 @@ async fn initialize_agency(agent: Arc<Agent>) {
             return;
         }
     }
+
     let members = agent.config.pool.iter().map(|(id, endpoint)| {
         (
             node_id(id),

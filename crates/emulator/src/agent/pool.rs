@@ -66,6 +66,7 @@ impl Pool {
         let Some(new_pool) = configuration["pool"].as_object() else {
             return;
         };
+
         self.0.send_if_modified(|state| {
             let mut changed = false;
             for (id, endpoint) in &mut state.members {
@@ -111,6 +112,7 @@ mod tests {
             pool.update_endpoints(&other);
             assert_eq!((pool.members(), pool.version()), (before.clone(), 1), "{other}");
         }
+
         pool.update_endpoints(&json!({ "pool": { "c": "tcp://h:3", "b": "tcp://h:9" } }));
         assert_eq!(
             pool.member(node_id("b")),

@@ -59,6 +59,7 @@ impl Agent {
         let last = message.entries.last().map(|entry| entry.log_id).or(message.prev_log_id);
         let has_everything = message.leader_commit.is_some() && last >= message.leader_commit;
         let response = self.raft.append_entries(message).await?;
+
         if !self.rejoin.is_finished() && response == AppendEntriesResponse::Success && has_everything {
             let first = *lock(&self.rejoin.first_contact).get_or_insert_with(Instant::now);
             if first.elapsed() >= self.config.lease() {
@@ -67,6 +68,7 @@ impl Agent {
                 self.rejoin.finished.send_replace(true);
             }
         }
+
         Ok(response)
     }
 
@@ -75,6 +77,7 @@ impl Agent {
         if self.rejoin.is_finished() {
             return true;
         }
+
         let target = format!("{PRIVATE_PREFIX}{LAST_LOG_ROUTE}");
         for (id, endpoint) in self.pool.members() {
             if id == self.config.id {
@@ -89,6 +92,7 @@ impl Agent {
                 _ => return false,
             }
         }
+
         true
     }
 }

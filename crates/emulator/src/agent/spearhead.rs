@@ -101,18 +101,21 @@ impl Agent {
         let mut spearhead = lock(&self.spearhead);
         let (mut store, last_index) = spearhead.snapshot(term).ok_or(ApiError::LeadershipLost)?;
         let (entries, results) = run(&mut store, last_index + 1)?;
+
         if !entries.is_empty() {
             spearhead.store = store;
             spearhead.last_index += entries.len() as u64;
             let ids = entries.iter().zip(last_index + 1..);
             let ids = ids.filter_map(|(entry, index)| Some((entry.client_id.clone()?, index)));
             spearhead.clients.extend(ids);
+
             if spearhead.clients.len() > spearhead.cleanup_threshold {
                 // the committed state has the client ids of committed entries
                 let committed = self.machine.read(|state| state.commit_index());
                 spearhead.clients.retain(|_, index| *index > committed);
                 spearhead.cleanup_threshold = MIN_CLEANUP_SIZE.max(2 * spearhead.clients.len());
             }
+
             let entries = entries.into_iter().map(Arc::new).collect();
             // fails only at shutdown, when the proposer has ended
             let _ = self.proposals.send(Batch {
@@ -121,6 +124,7 @@ impl Agent {
                 entries,
             });
         }
+
         Ok(SpeculativeResults {
             results,
             depends_on_index: spearhead.last_index,
@@ -151,11 +155,13 @@ impl Agent {
             let index_of = |id: &&str| spearhead.clients.get(*id).copied();
             spearhead.term.map(|_| client_ids.iter().map(index_of).collect())
         };
+
         // a leader that does not serve clients yet finds the entries of earlier leaders in its log
         let accepted = accepted.unwrap_or_else(|| {
             let uncommitted = self.machine.uncommitted_client_ids(&self.raft_log);
             client_ids.iter().map(|id| uncommitted.get(*id).copied()).collect()
         });
+
         self.machine.read(|state| {
             let both = client_ids.iter().zip(accepted);
             both.map(|(client_id, accepted)| {

@@ -79,6 +79,7 @@ impl AgencyAccess for Leadership {
                 }
             }
         }
+
         Ok(applied)
     }
 

@@ -113,6 +113,7 @@ impl CommitIndexReader {
     /// Returns the result of a request that started after this call, possibly another caller's.
     pub(super) async fn read(&self, request: impl Future<Output = Option<u64>>) -> Option<u64> {
         let before = self.started.load(Ordering::SeqCst);
+
         let mut last = self.last.lock().await;
         if last.0 <= before {
             let number = self.started.fetch_add(1, Ordering::SeqCst) + 1;

@@ -54,6 +54,7 @@ mod tests {
     async fn what_cannot_be_created_can_be_listed() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
+
         for (path, _) in LISTS {
             assert_eq!(coordinator.status(&format!("GET {path}"), None).await, 200, "{path}");
             assert_eq!(coordinator.status(&format!("POST {path}"), None).await, 501, "{path}");

@@ -28,6 +28,7 @@ impl Coordinator {
         if reserved.end - reserved.start < count {
             *reserved = self.reserve_ids(ID_BLOCK_SIZE.max(count), 0).await?;
         }
+
         let first = reserved.start;
         reserved.start += count;
         Ok(first)
@@ -49,9 +50,11 @@ impl Coordinator {
                 let message = "Sync/LatestID in the agency is not a number";
                 ApiError::numbered(StatusCode::SERVICE_UNAVAILABLE, 503, message)
             })?;
+
             let before = latest.max(minimum.saturating_sub(1));
             let after = before.checked_add(count).filter(|after| *after <= MAX_ID);
             let after = after.ok_or_else(|| bad_request("no ids are left"))?;
+
             let transaction = Transaction::new().set(paths::LATEST_ID, after);
             Ok((transaction.when_equal(paths::LATEST_ID, latest), before + 1..after + 1))
         };

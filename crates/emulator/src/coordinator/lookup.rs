@@ -31,6 +31,7 @@ pub(super) fn combined_result<'a>(reports: impl Iterator<Item = Option<&'a Value
             Some(_) => {}
         }
     }
+
     is_complete.then_some(Ok(()))
 }
 

@@ -138,6 +138,7 @@ impl Coordinator {
             ["_admin" | "_api" | "_open", ..] => self.catch_up().await,
             _ => return Ok(()),
         }
+
         self.check_database(&request.database)?;
         let tree = self.view().tree();
         match segments[..] {
@@ -193,6 +194,7 @@ impl Coordinator {
         if transaction.is_empty() {
             return Ok(true);
         }
+
         match self.backend.write(transaction).await? {
             Outcome::Applied { index } => {
                 self.view().catch_up(index).await;
@@ -216,6 +218,7 @@ impl Coordinator {
             }
             self.wait_for_newer_tree(index).await;
         }
+
         let message = "conflict: others changed the same part of the agency in each attempt";
         Err(ApiError::numbered(StatusCode::CONFLICT, 1200, message))
     }
@@ -289,6 +292,7 @@ fn fallback_error(request: &ApiRequest) -> ApiError {
     let path = &request.path.text;
     let segments = request.path.decoded_segments();
     let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
+
     match segments[..] {
         ["_admin", "cluster", ..] | ["_api", "cluster" | "database" | "index" | "user", ..] => unknown_path(path),
         ["_api", "foxx", ..] => ApiError::forbidden("service API disabled"),

@@ -62,6 +62,7 @@ impl Coordinator {
         for name in query.read_collections() {
             sources.push((name, self.collection_for_documents(request, name, Access::Read).await?));
         }
+
         let mut documents = Collections::new();
         for (name, collection) in sources {
             documents.insert(name.clone(), self.all_documents(&collection).await?);

@@ -17,6 +17,7 @@ impl Coordinator {
         if !request.flag("includeSystem", true) {
             collections.retain(|collection| !collection.name.starts_with('_'));
         }
+
         collections.sort_by(|a, b| a.name.cmp(&b.name));
         let collections: Vec<Json> = collections.iter().map(|it| describe(&tree, it)).collect();
         let views = child_at(&tree, "/arango/Plan/Views", &request.database);
@@ -38,6 +39,7 @@ fn describe(tree: &Tree, collection: &PlannedCollection) -> Json {
     if let Some(indexes) = indexes.as_array_mut() {
         indexes.retain(|index| !matches!(index["type"].as_str(), Some("primary" | "edge")));
     }
+
     parameters.extend(properties(tree, collection));
     parameters.insert("planId".to_owned(), json!(collection.id));
     parameters.entry("shards").or_insert_with(|| json!({}));

@@ -171,6 +171,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
             .put(path, async |this, request| this.grant(&request).await)
             .delete(path, async |this, request| this.revoke(&request).await);
     }
+
     routes
         .get("/_api/user/{user}/database", async |this, request| {
             this.list_levels(&request)
@@ -252,6 +253,7 @@ impl Coordinator {
         let Ok(user) = find_user(&self.view().tree(), name) else {
             return Err(unauthorized);
         };
+
         let is_read = request.is_read();
         // decoded as for the lookup, so that `/%5fapi` is as protected as `/_api`
         let segments = request.path.decoded_segments();
@@ -273,6 +275,7 @@ impl Coordinator {
             ["_api", "collection" | "index" | "log", ..] if !is_read => Some(&*request.database),
             _ => None,
         };
+
         if user.level(&request.database) == AccessLevel::None {
             return Err(unauthorized);
         }
@@ -340,6 +343,7 @@ impl Coordinator {
             user.grant(database, AccessLevel::Rw);
             self.write_user(&user, |transaction, _| transaction).await?;
         }
+
         if let Some(name) = &request.user
             && let Ok(mut creator) = find_user(&self.view().tree(), name)
             && creator.level(database) < AccessLevel::Rw
@@ -347,6 +351,7 @@ impl Coordinator {
             creator.grant(database, AccessLevel::Rw);
             self.change_user(&creator).await?;
         }
+
         Ok(())
     }
 
@@ -365,6 +370,7 @@ impl Coordinator {
         if name.is_empty() {
             return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1700));
         }
+
         let user = User::new(name).apply(&body)?;
         if self.write_user(&user, Transaction::when_missing).await? {
             Ok(success(StatusCode::CREATED, user.summary()))
@@ -379,6 +385,7 @@ impl Coordinator {
         if request.method == Method::PUT {
             user = User::new(request.path_parameter("user"));
         }
+
         let user = user.apply(&JsonBody::read(request).await?)?;
         self.change_user(&user).await?;
         http_json::ok(user.summary())
@@ -419,9 +426,11 @@ impl Coordinator {
         let body = JsonBody::read(request).await?;
         let level = serde_json::from_value(body.get("grant").cloned().unwrap_or_default());
         let level: AccessLevel = level.map_err(|_| bad_request("'grant' must be \"rw\", \"ro\" or \"none\""))?;
+
         let (database, collection) = access_target(request);
         user.set_level(database, collection, Some(level));
         self.change_user(&user).await?;
+
         let key = collection.map_or(database.to_owned(), |name| format!("{database}/{name}"));
         http_json::ok(json!({ key: level }))
     }
@@ -449,6 +458,7 @@ mod tests {
             coordinator.status("POST /_open/auth", Some(body)).await
         };
         assert_eq!((log_in("root", "").await, log_in("root", "x").await), (200, 401));
+
         for (request, body, status, number) in [
             ("POST /_api/user", json!({"user": "a/b", "passwd": "x"}), 201, None),
             ("POST /_api/user", json!({"user": "a/b"}), 409, Some(1702)),
@@ -476,11 +486,13 @@ mod tests {
                 "{request}: {response}"
             );
         }
+
         assert_eq!((log_in("a/b", "x").await, log_in("root", "").await), (200, 200));
         let (_, response) = coordinator.send("GET /_api/user/a%2Fb/database/_system", None).await;
         assert_eq!(response["result"], "ro");
         assert_eq!(coordinator.status("DELETE /_api/user/a%2Fb", None).await, 202);
         assert_eq!(log_in("a/b", "x").await, 401);
+
         // also for other coordinators
         let (_, all) = cluster.coordinator("CRDN-2").send("GET /_api/user", None).await;
         assert_eq!(all["result"], json!([{"user": "root", "active": true, "extra": {}}]));
@@ -499,6 +511,7 @@ mod tests {
             request.user = Some("u".into());
             coordinator.authorize(&request).is_ok()
         };
+
         for (request, expected) in [
             ("GET /_db/d/_api/collection", true),
             ("GET /_db/d/_api/cluster/agency-dump", false),
@@ -515,6 +528,7 @@ mod tests {
         ] {
             assert_eq!(authorized(request), expected, "{request}");
         }
+
         coordinator.send("PUT /_api/user/u/database/d", grant("rw")).await;
         assert!(authorized("POST /_db/d/_api/collection") && !authorized("POST /_api/database"));
     }

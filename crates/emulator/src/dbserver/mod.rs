@@ -61,6 +61,7 @@ impl DbServer {
     pub(crate) async fn run(self: Arc<Self>) -> Result<(), StoreError> {
         let engine = lock(&self.idle_engine).take();
         let Some(engine) = engine else { return Ok(()) };
+
         let result = tokio::select! {
             biased;
             result = engine.run() => result,

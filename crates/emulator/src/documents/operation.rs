@@ -228,6 +228,7 @@ impl Write {
             (WriteKind::Update, Some(old)) => self.merged(old, &item.body),
             _ => item.body.clone(),
         };
+
         let id = format!("{}/{}", self.collection, item.key);
         let revision = format!("_{:x}-{position:x}", self.id);
         let meta = [
@@ -251,6 +252,7 @@ impl Write {
         let Value::Object(patch) = patch else {
             return patch.clone();
         };
+
         let mut merged = stored.as_object().cloned().unwrap_or_default();
 
         for (name, value) in patch.iter() {
@@ -342,6 +344,7 @@ mod tests {
             change.inspect(|change| replica.apply(change));
             outcomes
         };
+
         execute(&write(1, WriteKind::Insert, &["a"]));
         let list = write(2, WriteKind::Insert, &["a", "b"]);
         let first = execute(&list);

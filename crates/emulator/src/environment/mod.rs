@@ -275,6 +275,7 @@ impl Drop for Driver {
         let Threads::Own(runtime) = &mut self.threads else {
             return;
         };
+
         let (sender, receiver) = mpsc::channel();
         let _ = spawn_detached("embedded-shutdown", move || drop(receiver.recv()));
         if let Err(SendError(Some(runtime))) = sender.send(runtime.take()) {

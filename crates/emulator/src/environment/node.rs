@@ -249,6 +249,7 @@ impl<T> Future for Task<T> {
             Some(world) => waker.get_or_insert_with(|| world.wakes.waker(*number, context.waker())),
             None => context.waker(),
         };
+
         let step = || node.enter(|| future.as_mut().poll(&mut Context::from_waker(waker)));
         catch_unwind(AssertUnwindSafe(step)).unwrap_or_else(|panic| {
             if node.port.is_some() {

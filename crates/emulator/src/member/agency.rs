@@ -136,6 +136,7 @@ pub(crate) async fn connect(config: &MemberConfig) -> Result<AsyncAgencyClient> 
             Err(error) => backoff.wait(error.into()).await?,
         }
     };
+
     endpoints.extend(agents.iter().filter_map(|agent| Endpoint::parse(&agent.endpoint).ok()));
     client(endpoints)
 }

@@ -83,6 +83,7 @@ pub(super) async fn watch_tree(member: Arc<Member>) {
         if let Some(number) = tree.number(&reboot_id(&member.id)) {
             member.adopt_reboot_id(number);
         }
+
         if member.role == MemberRole::Coordinator
             && let Some(claim) = foxxmaster_claim(&tree, &member.id)
         {
@@ -91,6 +92,7 @@ pub(super) async fn watch_tree(member: Arc<Member>) {
                 tracing::debug!(%error, "claiming the Foxxmaster role failed");
             }
         }
+
         if changes.changed().await.is_err() {
             return;
         }
@@ -120,6 +122,7 @@ mod tests {
             "health": { "status": "GOOD", "backgroundError": false },
         });
         assert_eq!(heartbeat(MemberRole::DbServer, STATUS_SERVING, now), expected);
+
         let expected = json!({ "status": "SHUTDOWN", "time": "2025-01-02T03:04:05Z" });
         assert_eq!(heartbeat(MemberRole::Coordinator, STATUS_SHUTDOWN, now), expected);
     }
@@ -128,6 +131,7 @@ mod tests {
     fn c1_3_one_coordinator_becomes_the_foxxmaster_when_there_is_none() {
         let mut agency = Agency::default();
         assert_eq!(foxxmaster_claim(&agency.tree(), "CRDN-a"), None);
+
         agency.set("/arango/Current/Version", json!(1));
         let (one, other) = (
             foxxmaster_claim(&agency.tree(), "CRDN-a").unwrap(),
@@ -137,6 +141,7 @@ mod tests {
         assert_eq!(agency.json(FOXXMASTER), json!("CRDN-a"));
         assert_eq!(agency.json("/arango/Current/Version"), json!(2));
         assert_eq!(foxxmaster_claim(&agency.tree(), "CRDN-b"), None);
+
         agency.set(FOXXMASTER, json!(""));
         let (one, other) = (
             foxxmaster_claim(&agency.tree(), "CRDN-b").unwrap(),

@@ -105,11 +105,13 @@ impl RunningMember {
         if let Some(registered) = self.registered.get() {
             registered.service.authorize(&request)?;
         }
+
         let is_log = matches!(request.path.segments().as_slice(), ["_api", "log", ..]);
         // `/_api/log` handlers check the database themselves
         if request.database != "_system" && !is_log {
             self.registered()?.service.check_database(&request.database).await?;
         }
+
         // the other server gets the token of a superuser, so this is limited to monitoring
         if let Some(server) = request.parameter("serverId")
             && matches!(request.path.segments().as_slice(), ["_admin", ..])
@@ -118,6 +120,7 @@ impl RunningMember {
         {
             return self.forward(&request, &server).await;
         }
+
         ROUTES.respond(self, Segments::Raw, request).await
     }
 
@@ -167,12 +170,14 @@ impl RunningMember {
         let agents = member.map(|member| member.agency.client.endpoints());
         let read_only = member.is_some_and(|member| is_read_only(member));
         let phase = if member.is_some() { "in wait" } else { "in start" };
+
         let mut status = self.info().status(phase, read_only);
         let server = &mut status["serverInfo"];
         server["state"] = json!(if member.is_some() { "SERVING" } else { "STARTUP" });
         server["address"] = json!(self.config.endpoint);
         server["serverId"] = json!(&*self.id);
         server["rebootId"] = json!(member.map_or(0, |member| member.reboot_id()));
+
         let endpoints = agents.as_ref().unwrap_or(&self.config.agency);
         status["agency"] = json!({ "agencyComm": { "endpoints": endpoints } });
         response::ok(&status)
@@ -195,6 +200,7 @@ impl RunningMember {
                 return Err(ApiError::invalid_request(message));
             }
         };
+
         let member = &self.registered()?.member;
         let transaction = Transaction::new().set("/arango/Readonly", read_only);
         let written = member.agency.write(transaction).await;

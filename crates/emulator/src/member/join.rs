@@ -23,11 +23,13 @@ pub(super) async fn join_cluster(member: &Member, config: &MemberConfig, identit
     if agency.write(&write_initial_tree(&initial_tree())).await?.is_some() {
         tracing::info!("initialized the agency");
     }
+
     let (role, id) = (member.role, &*member.id);
     agency.write(&registration::add_to_plan(role, id)).await?;
     agency.write(&registration::add_to_current(role, id)).await?;
     assign_short_id(&mut agency, role, id).await?;
     let registered = register(&mut agency, config, identity).await?;
+
     let reboot_id = reboot_id(id);
     let tree = agency.read([reboot_id.clone(), HEARTBEAT_INTERVAL.to_owned()]).await?;
     member.adopt_reboot_id(tree.number(&reboot_id).unwrap_or(1));
@@ -53,6 +55,7 @@ async fn assign_short_id(agency: &mut RetryingAgency<'_>, role: MemberRole, id: 
 async fn register(agency: &mut RetryingAgency<'_>, config: &MemberConfig, identity: &Identity) -> Result<u64> {
     let id = &*identity.id;
     let registration = Registration::new(config, HostInfo::read(), environment::system_now());
+
     let step = registration::register(id, &registration, identity.is_new);
     loop {
         match agency.write_once(&step).await? {

@@ -86,6 +86,7 @@ pub(super) fn assign_short_id(tree: &Tree, role: MemberRole, id: &str) -> Option
     if role == MemberRole::DbServer && has_short_id(tree, id) {
         return None;
     }
+
     let latest = latest_short_id_path(role);
     let number = tree.number(&latest).unwrap_or(0).saturating_add(1);
     let short = json!({
@@ -222,6 +223,7 @@ impl Identity {
                 role,
             });
         }
+
         Ok(Self {
             id,
             is_new,
@@ -246,6 +248,7 @@ fn read(path: &Path) -> Result<Option<ServerId>> {
         Err(error) if error.kind() == ErrorKind::InvalidData => String::new(),
         Err(error) => return Err(failed("read", path)(error)),
     };
+
     let id = text.trim();
     let usable = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if id.is_empty() || !id.chars().all(usable) {
@@ -297,6 +300,7 @@ mod tests {
             assert_eq!(agency.json(&format!("/arango/Plan/{list}/X")), json!("none"));
             assert_eq!(agency.json("/arango/Plan/Version"), json!(2));
             assert!(!agency.run(&add_to_plan(role, "X")));
+
             assert!(agency.run(&add_to_current(role, "X")));
             assert!(!agency.run(&add_to_current(role, "X")));
             assert_eq!(agency.json(&format!("/arango/Current/{list}/X")), json!("none"));
@@ -317,6 +321,7 @@ mod tests {
                 short["TransactionID"].clone(),
             )
         };
+
         assert_eq!(number(DB, "PRMR-a"), ("DBServer0001".to_owned(), json!(1)));
         assert_eq!(number(DB, "PRMR-b"), ("DBServer0002".to_owned(), json!(2)));
         assert_eq!(number(DB, "PRMR-a"), ("DBServer0001".to_owned(), json!(1)));
@@ -335,6 +340,7 @@ mod tests {
         );
         assert!(agency.run(&one) && !agency.run(&other));
         assert!(agency.run(&assign_short_id(&agency.tree(), DB, "b").unwrap()));
+
         for invalid in [
             json!("x"),
             json!(null),
@@ -371,6 +377,7 @@ mod tests {
         assert!(agency.run(&register("PRMR-x", &registration(1_735_787_045), false)));
         assert_eq!(agency.json("/arango/Current/ServersKnown/PRMR-x/rebootId"), json!(2));
         assert_eq!(agency.json("/arango/Current/Version"), json!(3));
+
         let expected = json!({
             "endpoint": "tcp://127.0.0.1:1", "advertisedEndpoint": "", "host": "node5",
             "physicalMemory": 8_589_934_592_u64, "numberOfCores": 4, "version": 31206,
@@ -390,6 +397,7 @@ mod tests {
         ] {
             assert!(agency.run(&step));
         }
+
         assert!(agency.run(&remove_from_current(DB, "x")));
         assert_eq!(agency.json("/arango/Current/DBServers"), json!({}));
         assert_eq!(
@@ -399,6 +407,7 @@ mod tests {
         assert_eq!(agency.json("/arango/Plan/DBServers"), json!({ "x": "none" }));
         assert_eq!(agency.json("/arango/Current/ServersKnown/x/rebootId"), json!(1));
         assert_eq!(agency.json("/arango/Current/Version"), json!(4));
+
         assert!(agency.run(&remove_permanently(DB, "x")));
         assert_eq!(agency.json("/arango/Plan/DBServers"), json!({}));
         assert_eq!(agency.json("/arango/Current/ServersKnown"), json!({}));
@@ -439,6 +448,7 @@ mod identity_tests {
         let uuid = first.id.strip_prefix("PRMR-").unwrap();
         assert_eq!(uuid::Uuid::parse_str(uuid).unwrap().to_string(), uuid);
         assert!(first.is_new);
+
         let id = first.id.clone();
         drop(first);
         let again = Identity::load(&Storage::Disk(data.clone()), MemberRole::DbServer).unwrap();
@@ -451,6 +461,7 @@ mod identity_tests {
         fs::write(directory.path().join(ID_FILE), "CRDN-ab12cd34\n").unwrap();
         let identity = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::Coordinator).unwrap();
         assert_eq!((&*identity.id, identity.is_new), ("CRDN-ab12cd34", false));
+
         drop(identity);
         let other = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::DbServer).unwrap_err();
         assert!(matches!(other, MemberError::RoleMismatch { .. }));
@@ -469,9 +480,11 @@ mod identity_tests {
             fs::write(path.join(ID_FILE), invalid).unwrap();
             assert!(matches!(refused(), MemberError::InvalidId { .. }), "{invalid:?}");
         }
+
         fs::remove_file(path.join(ID_FILE)).unwrap();
         let taken = Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap();
         assert!(matches!(refused(), MemberError::Lock(LockError::InUse { .. })));
+
         drop(taken);
         assert!(Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).is_ok());
     }

@@ -86,8 +86,10 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
         failure_points: running.failure_points.clone(),
         reboot_id: Default::default(),
     });
+
     tasks.spawn(member.view.clone().poll_changes(client));
     let interval = join::join_cluster(&member, config, identity).await?;
+
     let service = MemberService::new(&member, config)?;
     let registered = RegisteredMember {
         member: member.clone(),
@@ -108,6 +110,7 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
     heartbeats.send(&member, heartbeat::STATUS_SERVING).await;
     tasks.spawn(heartbeats.run(member.clone(), interval));
     tasks.spawn(heartbeat::watch_tree(member.clone()));
+
     let serving = Transaction::new().increment(CURRENT_VERSION);
     RetryingAgency::new(&member.agency).write(&serving).await.map(drop)
 }
@@ -155,6 +158,7 @@ impl MemberHandle {
     pub(crate) async fn shutdown(self, mode: ShutdownMode) {
         let Self { running, identity, .. } = self;
         running.tasks.shutdown.cancel();
+
         let registered = running.registered.get().cloned();
         if let Some(registered) = registered
             && tokio::time::timeout(UNREGISTER_TIMEOUT, unregister(&registered, mode))
@@ -166,6 +170,7 @@ impl MemberHandle {
                 identity.id
             );
         }
+
         running.tasks.join_or_abort(SHUTDOWN_TIMEOUT).await;
     }
 

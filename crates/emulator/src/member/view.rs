@@ -109,6 +109,7 @@ impl AgencyView {
             }
             last.max(poll.commit_index)
         };
+
         drop(store);
         self.shared.index.send_replace(index);
     }

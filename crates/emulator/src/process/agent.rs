@@ -65,6 +65,7 @@ impl ResumableTask {
         let Some(path) = directory.map(|directory| self.path(&directory)) else {
             return;
         };
+
         if path.exists()
             && let Err(error) = std::fs::remove_file(&path)
         {
@@ -113,6 +114,7 @@ impl AgentProcess {
             started = self.start() => started?,
             () = &mut terminated => return Ok(()),
         };
+
         if let Some(announcement) = moved {
             environment::spawn(ResumableTask::Move.finish(directory.clone(), announcement));
         }
@@ -137,6 +139,7 @@ impl AgentProcess {
             () = save_pool => Ok(()),
             () = agent.raft_stopped() => Err(ServerProcessError::RaftStopped),
         };
+
         tracing::info!("agent {} shuts down", agent.id());
         agent.shutdown().await;
         result
@@ -160,6 +163,7 @@ impl AgentProcess {
             Some(directory) => agent_id_or_create(directory, &new_id)?,
             None => new_id,
         };
+
         if let Some(ignored) = recovery_id.filter(|id| *id != self.config.id) {
             tracing::warn!(
                 "--agency.disaster-recovery-id {ignored} is ignored: the data directory is that of {}",
@@ -167,6 +171,7 @@ impl AgentProcess {
             );
         }
         let listener = tokio_listener(self.listener)?;
+
         let config = &self.config;
         let known = directory.as_deref().map(read_pool).transpose()?.flatten();
         let mut rejoins = ResumableTask::Rejoin.exists(directory.as_deref());
@@ -194,6 +199,7 @@ impl AgentProcess {
                 pool
             }
         };
+
         if let Some((_, known)) = pool.iter_mut().find(|(id, _)| *id == config.id)
             && *known != config.endpoint
         {
@@ -201,9 +207,11 @@ impl AgentProcess {
             has_moved = true;
             known.clone_from(&config.endpoint);
         }
+
         if has_moved {
             ResumableTask::Move.create(directory.as_deref())?;
         }
+
         let config = AgentConfig {
             pool,
             rejoins,

@@ -99,6 +99,7 @@ impl MemberProcess {
                 return Err(ServerProcessError::Member(error));
             }
         };
+
         tracing::info!("{} shuts down", member.id());
         member.shutdown(mode).await;
         Ok(())

@@ -90,6 +90,7 @@ impl InMemoryLogSupervision {
             settings: &self.settings,
             random: &mut self.random,
         };
+
         self.logs
             .supervise(round)
             .expect("an agency in memory is always the leader");

@@ -40,6 +40,7 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree
     let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
         return Ok(());
     };
+
     let mut transactions = Vec::new();
     for (database, plan) in tree.children(DATABASES) {
         transactions.extend(orphaned(&tree, plan).map(|coordinator| {
@@ -50,6 +51,7 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree
     for (database, plan) in tree.children(ANALYZERS) {
         transactions.extend(repair_analyzers(&tree, database, plan));
     }
+
     // The supervision of groups would plan removed members again.
     for (database, id, plan) in tree
         .database_entries(COLLECTIONS)
@@ -57,10 +59,12 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree
     {
         transactions.extend(clean_up_collection(&tree, database, id, plan));
     }
+
     if transactions.is_empty() {
         *checked = tree;
         return Ok(());
     }
+
     tracing::debug!(?transactions, "cleaning up after a failed coordinator");
     round.apply_all(&transactions)
 }
@@ -96,6 +100,7 @@ fn repair_analyzers(tree: &Tree, database: &str, plan: &Value) -> Option<Transac
     if building_revision == revision || !coordinator.is_gone(tree) {
         return None;
     }
+
     let repaired = json!({ "revision": revision, "buildingRevision": revision });
     let transaction = Transaction::new().set(path.as_str(), repaired);
     Some(transaction.increment(paths::PLAN_VERSION).when_equal(path, plan))
@@ -191,6 +196,7 @@ mod tests {
             for part in ["Plan/Collections", "Plan/Analyzers", "Target/CollectionGroups"] {
                 agency.set(&format!("/arango/{part}/shop"), json!({"x": {}}));
             }
+
             let before = version(&agency);
             supervised(&mut agency);
             for part in [
@@ -202,9 +208,11 @@ mod tests {
                 let there = agency.get(&format!("/arango/{part}/shop")).is_some();
                 assert_eq!(there, !removed, "{name}: {part}");
             }
+
             assert_eq!(version(&agency), before + u64::from(removed), "{name}");
             assert!(agency.get("/arango/Plan/Databases/_system").is_some());
         }
+
         let mut agency = agency();
         agency.set("/arango/Plan/Databases/shop", database(3));
         agency.delete("/arango/Current/ServersKnown/CRDN-a");
@@ -224,10 +232,12 @@ mod tests {
         agency.set("/arango/Plan/Collections/_system/10", json!({"id": "10"}));
         let mut checked = supervised(&mut agency);
         assert!(agency.get(path).is_some());
+
         agency.set("/arango/Current/ServersKnown/CRDN-a/rebootId", json!(4));
         again(&mut agency, &mut checked);
         assert_eq!(agency.get(path), None);
         assert!(agency.get("/arango/Plan/Collections/_system/10").is_some());
+
         let before = version(&agency);
         again(&mut agency, &mut checked);
         assert_eq!(version(&agency), before);
@@ -270,7 +280,9 @@ mod tests {
                     "s1": {"indexes": here, "servers": ["PRMR-a"]}, "s2": {"indexes": there},
                 }),
             );
+
             supervised(&mut agency);
+
             let mut expected = vec![index("0"), building(index("8"), 3)];
             if is_complete {
                 expected.insert(1, index("7"));
@@ -288,6 +300,7 @@ mod tests {
                 "coordinatorRebootId": reboot_id,
             })
         };
+
         for (before, after) in [
             (analyzers(5, 2), json!({"revision": 4, "buildingRevision": 4})),
             (analyzers(5, 3), analyzers(5, 3)),
@@ -316,6 +329,7 @@ mod tests {
         for part in ["Databases", "Analyzers", "Collections"] {
             agency.set(&format!("/arango/Plan/{part}"), invalid.clone());
         }
+
         supervised(&mut agency);
         for part in ["Databases", "Analyzers", "Collections"] {
             assert_eq!(agency.get(&format!("/arango/Plan/{part}")), Some(invalid.clone()));
@@ -334,6 +348,7 @@ mod tests {
             coordinator_reboot_id: 7,
         };
         assert_eq!(read(&json.clone().into()), Some(coordinator));
+
         for invalid in [json!(null), json!("7"), json!(-7), json!({})] {
             json["coordinatorRebootId"] = invalid;
             assert_eq!(read(&json.clone().into()), None, "{json}");

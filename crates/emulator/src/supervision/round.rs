@@ -105,12 +105,14 @@ impl IdPool {
         if count <= self.end.saturating_sub(self.next) {
             return Ok(true);
         }
+
         let tree = round.tree()?;
         let latest = if tree.has(LATEST_ID) {
             tree.number(LATEST_ID)
         } else {
             Some(0)
         };
+
         // Other clients use either the old or the new number. Leaving out both ends of a block avoids all of theirs.
         let step = count.saturating_add(1).max(BLOCK_SIZE);
         let end = latest
@@ -122,6 +124,7 @@ impl IdPool {
             }
             return Ok(false);
         };
+
         // The ids belong to the client that incremented the number, so the number must be unchanged.
         let reserved = round.apply(
             Transaction::new()
@@ -211,10 +214,12 @@ mod tests {
         assert!(agency.stage(|round| b.reserve(round, 1)).unwrap());
         assert!(agency.stage(|round| a.reserve(round, 9_999)).unwrap());
         assert_eq!(agency.get(LATEST_ID), Some(json!(20_001)));
+
         let (first, second) = (drawn(&mut a), drawn(&mut b));
         assert_eq!((first.first(), first.last()), (Some(&2), Some(&10_000)));
         assert_eq!((second.first(), second.last()), (Some(&10_002), Some(&20_000)));
         assert!(agency.stage(|round| a.reserve(round, 25_000)).unwrap());
+
         let many = drawn(&mut a);
         assert_eq!((many.len(), many.first()), (25_000, Some(&20_002)));
         assert_eq!(agency.get(LATEST_ID), Some(json!(45_002)));
@@ -229,6 +234,7 @@ mod tests {
             assert!(!agency.stage(|round| ids.reserve(round, 1)).unwrap(), "{invalid}");
             assert_eq!(ids.next_id(), None);
         }
+
         let mut agency = TestAgency::bootstrapped();
         agency.delete(LATEST_ID);
         let mut ids = IdPool::default();
@@ -249,6 +255,7 @@ mod health_map_tests {
             "Current": {"ServersKnown": {"PRMR-unplanned": {"rebootId": 1}}},
             "Supervision": {"Health": {"PRMR-unplanned": {"Status": "GOOD"}}},
         }});
+
         for (id, status, reboot_id) in statuses {
             json["arango"]["Plan"]["DBServers"][id] = json!("none");
             if let Some(status) = status {
@@ -258,6 +265,7 @@ mod health_map_tests {
                 json["arango"]["Current"]["ServersKnown"][id]["rebootId"] = json!(reboot_id);
             }
         }
+
         json.into()
     }
 

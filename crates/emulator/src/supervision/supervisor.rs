@@ -44,6 +44,7 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
         // Changes made during the round, also by the round itself, may be urgent.
         let before = leadership.tree()?;
         let started = Instant::now();
+
         if settings.enabled {
             // A round over many logs would block other tasks for too long.
             let (mut agency, settings) = (leadership.clone(), settings.clone());
@@ -57,6 +58,7 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
                 });
                 result.map(|()| (supervisor, random))
             });
+
             (supervisor, random) = match task.await {
                 Ok(result) => result?,
                 Err(error) => {
@@ -68,6 +70,7 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
             leadership.wait_for_commit().await?;
             tracing::trace!(took = ?started.elapsed(), "round of the supervision");
         }
+
         wait(&leadership, &before, delay(&settings, started.elapsed())).await?;
     }
 }
@@ -116,20 +119,24 @@ impl Supervisor {
         if round.tree()?.children("/arango/Supervision").next().is_none() {
             return Ok(());
         }
+
         self.ids.reserve(round, 1)?;
         if self.maintenance.is_on(round)? {
             return persist_mode(round, "Maintenance");
         }
         round.agency.write_transient(&set_mode(round, "Normal"));
+
         servers::copy_maintenance_to_current(round)?;
         self.health.check(round, &mut self.ids)?;
         self.health.remove_expired(round)?;
+
         jobs::shrink_cluster(round, &mut self.ids)?;
         let checked = &mut self.replication_factor_checked;
         jobs::enforce_replication_factor(round, &mut self.ids, checked)?;
         jobs::remove_lost_shards(round, &mut self.ids, &mut self.lost_shards_checked)?;
         clean_up_orphaned_builds(round, &mut self.orphaned_builds_checked)?;
         jobs::return_leadership(round, &mut self.ids)?;
+
         self.groups.supervise(round, &mut self.ids)?;
         self.logs.supervise(round)?;
         self.jobs.run(round)?;
@@ -161,6 +168,7 @@ mod tests {
         let mut agency = TestAgency::empty();
         agency.round();
         assert_eq!(agency.string("/arango/Supervision/State/Mode"), None);
+
         let mut agency = TestAgency::bootstrapped();
         agency.round();
         assert_eq!(

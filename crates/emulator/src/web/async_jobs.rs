@@ -93,12 +93,14 @@ impl JobTable {
         let Some(job @ AsyncJob::Running(_)) = self.jobs.get_mut(&id) else {
             return;
         };
+
         self.results += 1;
         self.result_bytes += result.body().len();
         *job = AsyncJob::Done {
             result: Box::new(result),
             since: environment::system_now(),
         };
+
         while self.results > limits.max_job_results || self.result_bytes > limits.max_job_result_bytes {
             let mut done = self.jobs.iter().filter(|(_, job)| matches!(job, AsyncJob::Done { .. }));
             let Some(oldest) = done.find(|(other, _)| **other != id) else {
@@ -189,6 +191,7 @@ pub(crate) async fn authenticate_and_run(jobs: Arc<AsyncJobs>, request: Request<
     if let Ok(Access::User(user)) = &access {
         head.extensions.insert(AuthenticatedUser(Arc::clone(user)));
     }
+
     let request = Request::from_parts(head, body);
     match access {
         Ok(Access::Superuser | Access::User(_)) => {
@@ -205,6 +208,7 @@ pub(crate) async fn authenticate_and_run(jobs: Arc<AsyncJobs>, request: Request<
         }
         Err(error) => return format.encode(Err(error)),
     }
+
     let store_result = match request.headers().get(&ASYNC_HEADER).map(HeaderValue::as_bytes) {
         Some(b"store") => true,
         Some(b"true") => false,
@@ -226,6 +230,7 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
         .clone()
         .try_acquire_owned()
         .map_err(|_| ApiError::QueueFull)?;
+
     let (head, body) = request.into_parts();
     let body = match body::receive(&head.headers, body, jobs.limits.max_body_bytes).await {
         // the handler rejects the request, and the client gets that as the result
@@ -233,6 +238,7 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
         received => received?,
     };
     let request = Request::from_parts(head, Body::from(body));
+
     let user = request
         .extensions()
         .get::<AuthenticatedUser>()
@@ -243,6 +249,7 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
         table.owners.extend(user.map(|user| (id, user)));
         id
     });
+
     let owner = jobs.clone();
     let job: BoxFuture<'static, ()> = Box::pin(async move {
         let format = ResponseFormat::requested(&request);
@@ -258,6 +265,7 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
         }
         drop(permit);
     });
+
     let mut response = response::empty(StatusCode::ACCEPTED);
     if let Some(job) = poll_once(job).await {
         let task = jobs.tasks.spawn(job);
@@ -267,6 +275,7 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
             *handle = Some(task);
         }
     }
+
     if let Some(id) = id {
         response.headers_mut().insert(&ASYNC_ID_HEADER, HeaderValue::from(id));
     }
@@ -293,6 +302,7 @@ pub(crate) fn respond(jobs: &AsyncJobs, request: &ApiRequest, path: &[&str]) -> 
     {
         return Err(ApiError::NotFound);
     }
+
     match (request.method.as_str(), path) {
         ("GET", [list @ ("done" | "pending")]) => Ok(list_ids(&table, list, request)),
         ("GET", [id]) => match table.jobs.get(&parse_id(id)?) {
@@ -336,6 +346,7 @@ fn fetch_result(table: &mut JobTable, id: u64) -> ApiResult {
     let Some(AsyncJob::Done { result, .. }) = table.remove(id) else {
         return Err(ApiError::NotFound);
     };
+
     let mut response = result.map(Body::from);
     response.headers_mut().insert(&ASYNC_ID_HEADER, HeaderValue::from(id));
     Ok(response)
@@ -383,11 +394,14 @@ mod tests {
             let id = table.insert();
             finish(&mut table, id, 1);
         }
+
         assert_eq!(ids(&table).len(), MAX_RESULTS + 1);
         assert_eq!(ids(&table)[..2], [running, 12]);
+
         let large = table.insert();
         finish(&mut table, large, MAX_RESULT_BYTES + 1);
         assert_eq!(ids(&table), [running, large]);
+
         table.remove_done(None, |_| true);
         assert_eq!((table.results, table.result_bytes), (0, 0));
     }
@@ -402,6 +416,7 @@ mod tests {
         finish(&mut table, own, 1);
         assert!(table.is_visible(own, Some(&a)) && !table.is_visible(other, Some(&a)));
         assert!(!table.is_visible(own, Some(&b)) && table.is_visible(own, None));
+
         table.remove_done(Some(&b), |_| true);
         assert_eq!(ids(&table), [other, own]);
         table.remove_done(Some(&a), |_| true);

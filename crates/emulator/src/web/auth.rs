@@ -89,6 +89,7 @@ pub(crate) fn authenticate(
     if let Some(user) = header.and_then(|header| authenticate_user(header, secrets, users?)) {
         return Ok(Access::User(user.into()));
     }
+
     let raw_path = head.uri.path();
     let claims = header
         .and_then(bearer_token)
@@ -96,6 +97,7 @@ pub(crate) fn authenticate(
     if claims.is_some_and(|claims| claims.allows(raw_path)) {
         return Ok(Access::Superuser);
     }
+
     if head.method == Method::OPTIONS || is_public(raw_path) {
         return Ok(Access::Public);
     }
@@ -110,6 +112,7 @@ fn authenticate_user(header: &HeaderValue, secrets: &[JwtSecret], users: &dyn Us
         let user = auth::verify_session(token, secrets).ok()?;
         return users.is_active(&user).then_some(user);
     }
+
     let (scheme, credentials) = header.to_str().ok()?.split_once(' ')?;
     let credentials = BASE64_STANDARD.decode(credentials.trim()).ok()?;
     let credentials = String::from_utf8(credentials).ok()?;
@@ -164,6 +167,7 @@ mod tests {
         ] {
             assert_eq!(check_access("GET", path, None), Ok(Access::Public), "{path}");
         }
+
         for path in [
             "/_api/version",
             "//_api//version",
@@ -190,6 +194,7 @@ mod tests {
                 assert_eq!(check_access("GET", path, Some(&authorization)), Ok(Access::Superuser));
             }
         }
+
         for header in ["", &token, &format!("basic {token}"), &format!("bearer{token}")] {
             assert!(check_access("GET", "/_api/version", Some(header)).is_err(), "{header}");
         }

@@ -47,6 +47,7 @@ pub(crate) async fn read(headers: &HeaderMap, body: Body, limit: usize) -> ApiRe
         }
         None => bytes,
     };
+
     let media_type = headers.get(header::CONTENT_TYPE).map(HeaderValue::as_bytes);
     if media_type.is_some_and(|t| t.starts_with(b"application/x-arango-dump")) {
         return Ok(Bytes::new());
@@ -71,6 +72,7 @@ pub(super) async fn limit_public_request(request: Request<Body>, has_users: bool
     ] {
         head.headers.remove(name);
     }
+
     Ok(Request::from_parts(head, Body::from(body)))
 }
 
@@ -82,10 +84,12 @@ pub(crate) async fn receive(headers: &HeaderMap, body: Body, limit: usize) -> Ap
             encoding: "chunked transfer encoding",
         });
     }
+
     // rejected unread, so that a client with `Expect: 100-continue` does not send it
     if content_length(headers).is_some_and(|length| length > limit as u64) {
         return Err(ApiError::BodyTooLarge);
     }
+
     match Limited::new(body, limit).collect().await {
         Ok(body) => Ok(body.to_bytes()),
         Err(error) if error.is::<LengthLimitError>() => Err(ApiError::BodyTooLarge),
@@ -172,9 +176,11 @@ mod tests {
         let mut bomb = GzEncoder::new(Vec::new(), Compression::best());
         bomb.write_all(&vec![0; 1 << 20]).unwrap();
         let bomb = bomb.finish().unwrap();
+
         let decompressed = |limit| decompress(limit, MultiGzDecoder::new(&bomb[..]));
         assert_eq!(decompressed((1 << 20) - 1), Err(ApiError::BodyTooLarge));
         assert_eq!(decompressed(1 << 20).map(|b| b.len()), Ok(1 << 20));
+
         let cut_off = decompress(1 << 20, MultiGzDecoder::new(&bomb[..bomb.len() / 2]));
         assert_eq!(cut_off, Err(ApiError::BodyUnreadable));
     }

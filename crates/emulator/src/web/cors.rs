@@ -20,8 +20,10 @@ pub(crate) async fn allow_origin<F: Future<Output = Response>>(
     let [origin, requested] =
         [header::ORIGIN, header::ACCESS_CONTROL_REQUEST_HEADERS].map(|name| request.headers().get(name).cloned());
     let is_preflight = request.method() == Method::OPTIONS;
+
     let mut response = next(request).await;
     let Some(origin) = origin else { return response };
+
     let headers = response.headers_mut();
     let mut add = |name, value| drop(headers.insert(name, HeaderValue::from_static(value)));
     add(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, "false");
@@ -36,6 +38,7 @@ pub(crate) async fn allow_origin<F: Future<Output = Response>>(
             headers.insert(header::ACCESS_CONTROL_ALLOW_HEADERS, requested);
         }
     }
+
     headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     response
 }

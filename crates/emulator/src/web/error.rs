@@ -194,6 +194,7 @@ fn unauthorized(message: &str, silent: bool) -> Response {
             response.headers_mut().append(header::WWW_AUTHENTICATE, scheme);
         }
     }
+
     response
 }
 

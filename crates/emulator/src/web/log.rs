@@ -92,6 +92,7 @@ impl LogControl {
         let mut levels = lock(&self.levels);
         let mut changed = levels.clone();
         change(&mut changed)?;
+
         (self.on_change)(&changed);
         self.agency_level
             .store(changed.level_of("agency") as u8, Ordering::Relaxed);
@@ -128,6 +129,7 @@ pub(crate) async fn respond(control: &LogControl, request: &ApiRequest) -> ApiRe
             "expecting an object of log topics and levels",
         ));
     };
+
     let changes = Json::from(changes);
     let levels = control.change(|levels| apply(levels, &changes))?;
     tracing::info!(%changes, "log levels changed");
@@ -199,6 +201,7 @@ impl LogMessages {
         let start = request.number("start")?.unwrap_or(0);
         let (offset, size) = (request.number("offset")?, request.number("size")?);
         let search = request.parameter("search").unwrap_or_default().to_lowercase();
+
         let mut selected: Vec<LogMessage> = lock(&self.0).iter().cloned().collect();
         selected.retain(|message| {
             only.map_or(message.level <= max, |only| message.level == only)
@@ -208,6 +211,7 @@ impl LogMessages {
         if request.parameter("sort").as_deref() == Some("desc") {
             selected.reverse();
         }
+
         let total = selected.len();
         let page = selected.into_iter().skip(offset.unwrap_or(0) as usize);
         Ok((total, page.take(size.unwrap_or(u64::MAX) as usize).collect()))
@@ -279,6 +283,7 @@ mod tests {
             levels.set("nothing", LogLevel::Trace)
         });
         assert!(failed.is_err() && control.levels() == TopicLevels::default());
+
         control.change(|levels| levels.set("agency", LogLevel::Debug)).unwrap();
         assert_eq!(*reported.lock().unwrap(), [LogLevel::Debug]);
     }

@@ -199,6 +199,7 @@ impl PeerClient {
             timeout,
             max_response_bytes,
         };
+
         let (status, bytes) = self.send(request).await?;
         if bytes.is_empty() {
             return Ok((status, T::default()));
@@ -206,6 +207,7 @@ impl PeerClient {
         if json::has_too_many_values(&bytes) {
             return Err(codec(format!("more than {} values", json::MAX_VALUES).into()));
         }
+
         // entries of logs may exceed the nesting limit of serde_json
         let value = json::parse(&bytes).map_err(|error| codec(error.into()))?;
         from_value(&value)

@@ -146,8 +146,10 @@ async fn call(router: &Router, segments: Segments, routed: RoutedRequest) -> Api
             path: routed.request.path.text,
         });
     };
+
     request.extensions_mut().insert(routed);
     let Ok(mut response) = TowerToHyperService::new(router.clone()).call(request).await;
+
     // axum adds these headers: the length changes with the encoding, and `arangod` does not list the allowed methods
     response.headers_mut().remove(header::CONTENT_LENGTH);
     if !response.status().is_success() {
@@ -227,6 +229,7 @@ mod tests {
         let request = ApiRequest::for_test(method, path, Bytes::new());
         let response = routes.respond(Arc::new("server"), segments, request).await.unwrap();
         assert!(response.headers().keys().all(|name| name == header::CONTENT_TYPE));
+
         let status = response.status().as_u16();
         (
             status,

@@ -139,6 +139,7 @@ impl ServerInfo<'_> {
                 "agencysh-version": env!("CARGO_PKG_VERSION"),
             });
         }
+
         response::ok(&body)
     }
 
@@ -206,6 +207,7 @@ fn echo(request: &ApiRequest) -> Json {
     let parameters = url::form_urlencoded::parse(query.as_bytes());
     let parameters = parameters.map(|(name, value)| (name.into_owned(), Json::from(value.into_owned())));
     let body = request.body().unwrap_or_default();
+
     json!({
         "authorized": true,
         "user": request.user.as_deref(),

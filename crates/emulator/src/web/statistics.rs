@@ -95,6 +95,7 @@ impl ServerStatistics {
         let position = METHODS.iter().position(|(name, ..)| *name == method.as_str());
         self.requests[position.unwrap_or(METHODS.len() - 1)].fetch_add(1, Ordering::Relaxed);
         self.async_requests.fetch_add(u64::from(is_async), Ordering::Relaxed);
+
         let seconds = duration.as_secs_f64();
         let mut times = lock(&self.response_times);
         times.sum += seconds;
@@ -146,6 +147,7 @@ impl ServerStatistics {
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default()
             .as_secs_f64();
+
         let mut body = json!({ "error": false, "code": 200, "time": time, "enabled": true });
         for ((group, ..), figures) in GROUPS.into_iter().zip(self.figures()) {
             for (id, _, _, value) in figures {
@@ -154,6 +156,7 @@ impl ServerStatistics {
                 body[group][id] = if is_integer { json!(value as u64) } else { json!(value) };
             }
         }
+
         let ResponseTimes { sum, buckets } = lock(&self.response_times).clone();
         let count: u64 = buckets.iter().sum();
         body["client"]["totalTime"] = json!({ "sum": sum, "count": count, "counts": buckets });
@@ -175,6 +178,7 @@ impl ServerStatistics {
                     "type": kind, "units": "number" })
             }));
         }
+
         json!({ "error": false, "code": 200, "groups": groups, "figures": figures })
     }
 
@@ -205,6 +209,7 @@ impl ServerStatistics {
             count += number;
             text += &format!("{TOTAL_TIME}_bucket{{role=\"{role}\",le=\"{limit}\"}} {count}\n");
         }
+
         text += &format!("{TOTAL_TIME}_sum{{role=\"{role}\"}} {sum}\n");
         text + &format!("{TOTAL_TIME}_count{{role=\"{role}\"}} {count}\n")
     }
@@ -220,6 +225,7 @@ fn process_figures(system_memory: f64) -> Option<Vec<Figure>> {
     let (minor, major) = (stat.minor_page_faults as f64, stat.major_page_faults as f64);
     let resident = stat.resident_size as f64;
     let fraction = resident / system_memory.max(1.0);
+
     Some(vec![
         ("minorPageFaults", "minor_page_faults_total", "Minor page faults", minor),
         ("majorPageFaults", "major_page_faults_total", "Major page faults", major),
@@ -269,6 +275,7 @@ mod tests {
         statistics.record_request(&Method::GET, true, Duration::from_millis(20));
         statistics.record_request(&Method::TRACE, false, Duration::from_secs(60));
         let body = statistics.to_json();
+
         for (figure, number) in [
             ("requestsTotal", 3),
             ("requestsAsync", 1),
@@ -278,11 +285,13 @@ mod tests {
         ] {
             assert_eq!(body["http"][figure], number, "{figure}");
         }
+
         assert_eq!(body["client"]["httpConnections"], 1);
         assert_eq!(
             body["client"]["totalTime"]["counts"],
             json!([1, 1, 0, 0, 0, 0, 0, 0, 0, 1])
         );
+
         drop(connection);
         let text = statistics.to_prometheus("AGENT", Vec::new());
         for line in [

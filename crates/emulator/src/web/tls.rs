@@ -160,6 +160,7 @@ impl TlsHandshakes {
         if self.ongoing.len() >= self.max_ongoing {
             self.ongoing.pop_front();
         }
+
         let (handle, evicted) = oneshot::channel();
         self.ongoing.push_back(handle);
         let handshake = tokio::time::timeout(self.timeout, self.acceptor.accept(stream));
@@ -181,6 +182,7 @@ pub(crate) fn connector(connect_timeout: Duration) -> PeerConnector {
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
     tcp.set_connect_timeout(Some(connect_timeout));
+
     let provider = Arc::new(default_provider());
     let config = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_safe_default_protocol_versions()
@@ -188,6 +190,7 @@ pub(crate) fn connector(connect_timeout: Duration) -> PeerConnector {
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(AnyCertificate(provider)))
         .with_no_client_auth();
+
     HttpsConnectorBuilder::new()
         .with_tls_config(config)
         .https_or_http()
@@ -262,6 +265,7 @@ mod tests {
         let key = rcgen::KeyPair::generate().unwrap();
         let (own, key) = pair(&key);
         let (other, _) = pair(&rcgen::KeyPair::generate().unwrap());
+
         for text in [
             format!("{own}{key}"),
             format!("{key}{own}"),
@@ -291,9 +295,11 @@ mod tests {
         assert!(matches!(read(""), Err(KeyFileProblem::NoCertificate)));
         assert!(matches!(read(&key), Err(KeyFileProblem::NoCertificate)));
         assert!(matches!(read(&certificate), Err(KeyFileProblem::NoKey)));
+
         let encrypted = key.replace("PRIVATE KEY", "ENCRYPTED PRIVATE KEY");
         let read_encrypted = read(&format!("{certificate}{encrypted}"));
         assert!(matches!(read_encrypted, Err(KeyFileProblem::NoKey)));
+
         let mismatch = read(&format!("{foreign}{key}"));
         assert!(matches!(mismatch, Err(KeyFileProblem::Mismatch)));
         let incomplete = read(&format!("{certificate}-----BEGIN PRIVATE KEY-----\nMIG"));
@@ -301,9 +307,11 @@ mod tests {
             matches!(incomplete, Err(KeyFileProblem::InvalidPem(_))),
             "{incomplete:?}"
         );
+
         let damaged = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
         let damaged = read(&format!("{certificate}{damaged}"));
         assert!(matches!(damaged, Err(KeyFileProblem::InvalidKey(_))), "{damaged:?}");
+
         let missing = ServerCertificate::from_file(Path::new("/no/such.pem")).unwrap_err();
         assert!(missing.to_string().contains("/no/such.pem"), "{missing}");
     }
@@ -341,6 +349,7 @@ mod handshakes_tests {
         let mut handshakes = handshakes(HANDSHAKE_TIMEOUT, 8);
         client.write_all(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n").await.unwrap();
         assert!(matches!(handshakes.start(server).await, Err(HandshakeError::Failed(_))));
+
         let mut response = Vec::new();
         client.read_to_end(&mut response).await.unwrap();
         assert_eq!(response[..2], [21, 3], "{response:?}");
@@ -358,6 +367,7 @@ mod handshakes_tests {
         let oldest = started.pop_front().unwrap();
         assert!(matches!(oldest.await, Err(HandshakeError::Evicted)));
         assert_eq!(handshakes.ongoing.len(), 2);
+
         // finished handshakes do not count
         drop(started);
         let (_client, server) = duplex(64);

@@ -104,6 +104,7 @@ static NODES: LazyLock<HashMap<String, Node>> = LazyLock::new(|| {
             },
         );
     }
+
     for (parent, name) in definitions.iter().filter_map(|(path, _)| path.rsplit_once('.')) {
         if let Some(parent) = nodes.get_mut(parent) {
             parent.members.push(name.to_owned());
@@ -157,6 +158,7 @@ fn create(path: &str) -> Dynamic {
     let Some(node) = NODES.get(path) else {
         return Dynamic::UNIT;
     };
+
     let value = match node.definition {
         Definition::Number(number) => from_number(number),
         Definition::Text(text) => text.into(),

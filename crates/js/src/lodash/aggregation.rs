@@ -42,6 +42,7 @@ fn sort(ctx: &Call, collection: &Dynamic, by: &Dynamic, orders: &Dynamic) -> Res
         let keys = by.iter().map(|by| by.of(ctx, &value)).collect::<Result<Vec<_>>>()?;
         keyed.push((keys, value));
     }
+
     let sorted = merge_sort(keyed, &mut |(a, _), (b, _)| {
         for (index, (a, b)) in a.iter().zip(b).enumerate() {
             let order = order(ctx, a, b)?;
@@ -83,6 +84,7 @@ fn extreme(ctx: &Call, collection: &Dynamic, by: &Dynamic, wanted: Ordering) -> 
             best = Some((key, value));
         }
     }
+
     Ok(best.map(|(_, value)| value).unwrap_or_default())
 }
 
@@ -98,6 +100,7 @@ fn total(ctx: &Call, list: &Dynamic, by: &Dynamic) -> Result {
             None => Some(term),
         };
     }
+
     Ok(sum.unwrap_or(Dynamic::ZERO))
 }
 

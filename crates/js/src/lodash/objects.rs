@@ -45,6 +45,7 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
         merge_into(ctx, &inner, &value, depth - 1)?;
         properties::set(ctx, target, &key, inner.into())?;
     }
+
     Ok(())
 }
 

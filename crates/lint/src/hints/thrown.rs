@@ -52,6 +52,7 @@ fn thrown_text(value: &Dynamic) -> String {
     if value.is_array() || value.is::<DataHandle>() {
         return to_json(value).map_or_else(|_| value.to_string(), |json| json.to_string());
     }
+
     match value.to_string() {
         text if text.trim().is_empty() => "an empty string was thrown".to_owned(),
         text => text,

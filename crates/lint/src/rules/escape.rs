@@ -36,6 +36,7 @@ pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
         let Some(first) = edits.first().map(|edit| edit.range.clone()) else {
             continue;
         };
+
         let mut strings = script
             .nodes()
             .filter(|node| matches!(node.kind(), Kind::String(_) | Kind::Template));
@@ -79,6 +80,7 @@ fn edits(token: &Token, text: &str) -> Vec<Edit> {
             None => return Vec::new(),
         }
     }
+
     edits
 }
 

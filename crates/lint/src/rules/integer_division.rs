@@ -73,6 +73,7 @@ fn is_average(sum: Node<'_>, count: Node<'_>) -> bool {
     let Some(sum) = sum.variable().filter(|_| count.method() == Some("len")) else {
         return false;
     };
+
     let adds_float = sum.changes().any(|change| {
         change
             .node

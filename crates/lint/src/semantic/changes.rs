@@ -34,6 +34,7 @@ impl<'a> Node<'a> {
                 _ => break,
             }
         }
+
         None
     }
 

@@ -47,11 +47,13 @@ pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
 fn with_permissions(run: &Arc<NativeContext>, client: AgencyClient) -> AgencyClient {
     let may_write = run.require(Permission::AgencyWrites).is_ok();
     let client = if may_write { client } else { client.read_only() };
+
     // without network access, only the servers of the agency
     let client = match run.hosts().unwrap_or_else(|_| Some(Arc::default())) {
         Some(hosts) => client.restrict_hosts(&hosts),
         None => client,
     };
+
     // the client may outlive the run
     let run = Arc::downgrade(run);
     client.on_redirect(move |from, leader, path| {
@@ -76,6 +78,7 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
         .map(|path| resolve(run, &path))
         .transpose()?
         .map(Into::into);
+
     let defaults = ClientOptions::default();
     let client = ClientOptions {
         endpoints,
@@ -103,6 +106,7 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
     if let Some(secret) = options.string("jwt_secret")? {
         return Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes()).map_err(invalid)?));
     }
+
     if let Some(path) = options.string("jwt_secret_file")? {
         let path = resolve(run, &path)?;
         let secret = if path.is_dir() {
@@ -112,9 +116,11 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
         };
         return Ok(ClientAuth::secret(secret.map_err(invalid)?));
     }
+
     if let Some(token) = options.string("jwt_token")? {
         return Ok(ClientAuth::Token(token));
     }
+
     let password = options.string("password")?.unwrap_or_default();
     let username = options.string("username")?;
     Ok(username.map_or(ClientAuth::None, |username| ClientAuth::Basic { username, password }))

@@ -191,6 +191,7 @@ pub mod natives {
             .string("path")?
             .ok_or_else(|| NativeError::bad_parameter("option 'path' is required"))?;
         run.check_send_to_arangodb(&method, &target)?;
+
         let body = options.value("body")?.map(to_json).transpose()?;
         let body = body.map(|body| body.to_string().into_bytes());
         let timeout = options.duration("timeout")?;
@@ -200,6 +201,7 @@ pub mod natives {
             target: &target,
             body: body.as_deref(),
         };
+
         let response = match options.string("agent")? {
             Some(agent) => agency.send_to_agent(&agent, &request)?,
             None => agency.send(&request)?,
@@ -208,6 +210,7 @@ pub mod natives {
         if has_too_many_values(&response.body) {
             return Err(ClientError::Http(HttpError::TooManyValues { endpoint }).into());
         }
+
         let body = response_parser(run).parse(&response.body);
         let body = body.unwrap_or_else(|_| lossy_string(response.body).into());
         Ok(map_of([

@@ -39,6 +39,7 @@ pub mod natives {
             snapshot,
             log,
         } = agency.poll(index, seconds(&timeout, "the timeout")?)?;
+
         // not `json!`, which copies values: a snapshot can be large
         let log = log.into_iter().map(|entry| {
             let operations = from_json(entry.operations);
@@ -47,6 +48,7 @@ pub mod natives {
                 ("operations", operations),
             ]))
         });
+
         Ok(map_of([
             ("commit_index", to_int(commit_index).into()),
             (

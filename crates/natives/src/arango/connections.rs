@@ -53,6 +53,7 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
             .map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
         return Ok(ClientAuth::secret(secret));
     }
+
     Ok(ClientAuth::Basic {
         username: options.string("username")?.unwrap_or_else(|| "root".to_owned()),
         password: options.string("password")?.unwrap_or_default(),
@@ -139,6 +140,7 @@ pub mod natives {
         if !target.has_server() {
             return Ok(false);
         }
+
         let settings = target.connections.settings();
         let connection = target.current(&run.deadline)?;
         let database = connection.database();
@@ -237,6 +239,7 @@ pub mod natives {
         run.deadline.check()?;
         let seconds = argument::number(&seconds, "seconds")?;
         ensure!(seconds >= 0.0, "seconds must not be negative");
+
         let timeout = if seconds == 0.0 {
             MAX_TIMEOUT
         } else {
@@ -311,6 +314,7 @@ pub mod natives {
         if error::is_error(&map) {
             return Err(error::to_error(&map));
         }
+
         map.remove("error");
         Ok(map.into())
     }
@@ -340,16 +344,19 @@ pub mod natives {
         let hosts = run.hosts()?;
         let warn = options.bool("warn", true)?;
         run.deadline.check()?;
+
         let target = target(run);
         let mut server = ConnectionOptions::parse(endpoint).map_err(|error| {
             NativeError::arango(error.kind(), 10, error.to_string()).with_context("endpoint", endpoint.to_owned())
         })?;
+
         server.auth = auth(run, &options)?;
         server.tls = target.tls.clone();
         server.hosts = hosts;
         if let Some(name) = options.string("database")? {
             server.database = check_database_name(&name)?.to_owned();
         }
+
         let endpoint = server.configured_address.clone();
         if let Err(error) = target.connections.reconnect(server, &run.deadline) {
             let error = transport_error(error, &endpoint, Some(10));
@@ -359,6 +366,7 @@ pub mod natives {
             }
             return Err(error.with_context("endpoint", endpoint));
         }
+
         target.forget_initial();
         Ok(true)
     }
@@ -399,6 +407,7 @@ pub mod natives {
             let message = format!("no connection has the handle '{handle}'");
             return Err(NativeError::arango("arango.unknown_handle", 2001, message));
         }
+
         target.forget_initial();
         Ok(true)
     }

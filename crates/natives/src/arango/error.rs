@@ -78,6 +78,7 @@ pub(super) fn to_error(map: &Map) -> NativeError {
         let kind = transport_kind(error_num).filter(|_| int("errorNum").is_none());
         NativeError::arango(kind.unwrap_or("arango.error"), error_num, message)
     };
+
     let error = error.with_context("response", map.clone());
     // a request without a response has no status
     match code.filter(|code| *code > 0 && map.contains_key("code")) {

@@ -71,6 +71,7 @@ impl ArangoTarget {
         if let Some(current) = self.connections.current() {
             return Ok(current);
         }
+
         let mut first = lock(&self.first);
         let Some(connector) = &*first else {
             let message = "there is no current server: start the run with --endpoint or --embedded, or use arango::reconnect(endpoint)";
@@ -81,6 +82,7 @@ impl ArangoTarget {
             ..connector(deadline)?
         });
         let connection = Arc::new(connection.map_err(|error| transport_error(error, "arango", None))?);
+
         self.connections.set_current(Arc::clone(&connection));
         *first = None;
         Ok(connection)

@@ -13,6 +13,7 @@ fn body_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: 
     if let Some(body) = response.remove("parsed_body").or_else(|| response.remove("body")) {
         return Ok(body);
     }
+
     response.remove("headers");
     // there was no response
     if response["code"].as_int() == Ok(0) {
@@ -27,10 +28,12 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
     for (name, value) in headers.unwrap_or_default() {
         request = request.header(&name, value.to_string());
     }
+
     run.check_send_to_arangodb(method, path)?;
     run.deadline.check()?;
     let target = run.extension::<ArangoTarget>();
     let connection = target.current(&run.deadline)?;
+
     match connection.send(request, target.connections.settings(), &run.deadline) {
         // the deadline may pass while a large response is converted
         Ok(response) if response.is_large() => Ok(run.deadline.run_detached(move || to_map(response))?),
@@ -63,6 +66,7 @@ fn to_map(response: ServerResponse) -> Map {
     if let Some(parsed) = response.parsed {
         map.insert("parsed_body".into(), from_json(parsed));
     }
+
     match response.content {
         ResponseContent::Text(text) => map.insert("body".into(), text.into()),
         ResponseContent::Bytes(bytes) => map.insert("body".into(), Dynamic::from_blob(bytes)),

@@ -114,6 +114,7 @@ pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -
     } else {
         (number - center).abs()
     };
+
     let problem = format!("is not the expected {expected} ± {tolerance}: it is off by {distance}");
     Ok(about(actual, distance <= radius, &problem).map(|failure| failure.with("expected", expected)))
 }

@@ -72,6 +72,7 @@ fn conclude(ctx: &Call, message: Message, failure: Option<Failure>) -> Result<Dy
     if !is_check(ctx) {
         return Err(error);
     }
+
     record_failure(ctx, error.to_map())?;
     Ok(Dynamic::FALSE)
 }

@@ -39,6 +39,7 @@ fn parse_arguments(arguments: &Dynamic) -> Result<Vec<String>> {
         }
         return Ok(argv);
     }
+
     let argv = arguments.clone().into_array();
     let argv = argv.and_then(|argv| argv.into_iter().map(Dynamic::into_string).collect());
     argv.map_err(|_| wrong_type("arguments", "an array of strings, or a map of options", arguments))
@@ -231,10 +232,12 @@ pub mod natives {
         let Some(path) = instance.server()?.log_file else {
             return Ok(String::new());
         };
+
         let log = run.permitted_host_path(&path)?.read().map_err(|error| {
             let message = format!("cannot read the log of {}: {error}", instance.name());
             NativeError::arango("cluster.no_log", 2, message)
         })?;
+
         let log = String::from_utf8_lossy(&log);
         let lines: Vec<&str> = log.lines().collect();
         let start = lines
@@ -263,9 +266,11 @@ pub mod natives {
         run.check_send_to_arangodb(method, path)?;
         let body = options.value("json")?.map(to_json).transpose()?;
         let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_REQUEST_TIMEOUT);
+
         let mut response = instance
             .cluster()
             .request(instance.name(), method, path, body.as_ref(), timeout)?;
+
         let body = lossy_string(std::mem::take(&mut response.body));
         let mut map = response_map(response);
         map.insert("body".into(), body.into());

@@ -48,16 +48,19 @@ pub(super) fn send(instance: &Instance, method: &str, path: &str, body: Option<&
     let response = instance
         .cluster()
         .request(instance.name(), method, path, body, REQUEST_TIMEOUT)?;
+
     if response.status != 200 {
         let (name, status) = (instance.name(), response.status);
         let body = String::from_utf8_lossy(&response.body);
         let message = format!("{name} responded with status {status}: {}", body.trim());
         return Err(NativeError::arango("cluster.refused", 11, message).with_code(status.into()));
     }
+
     if has_too_many_values(&response.body) {
         let error = HttpError::TooManyValues { endpoint: response.url };
         return Err(NativeError::arango(error.kind(), 2000, error.to_string()));
     }
+
     Ok(serde_json::from_slice(&response.body).unwrap_or_default())
 }
 
@@ -79,9 +82,11 @@ fn change_all(
         };
         run.deadline.check()?;
     }
+
     if failures.is_empty() {
         return Ok(previous);
     }
+
     let names: Vec<String> = failures.keys().map(ToString::to_string).collect();
     let message = format!("{description} failed on {}", names.join(", "));
     let error = NativeError::arango("cluster.not_configured", 4, message);
@@ -104,6 +109,7 @@ fn check_setting(key: &str, value: &Dynamic) -> Result<()> {
             "a positive number of seconds",
         ),
     };
+
     ensure!(is_valid, "'{key}' must be {expected}, not {value}");
     Ok(())
 }
@@ -462,8 +468,10 @@ pub mod natives {
         let with_dump = options.bool("dump", true)?;
         let maintenance = options.bool("maintenance", true)?;
         let timeout = options.duration("timeout")?.unwrap_or(SHUTDOWN_TIMEOUT);
+
         let backend = cluster.backend();
         backend.check_shutdown_allowed()?;
+
         // before the first server stops, or the supervision would start failovers
         let maintenance =
             backend.is_started() && maintenance && backend.capabilities().control && enable_maintenance(cluster, run)?;
@@ -472,6 +480,7 @@ pub mod natives {
         } else {
             Dynamic::UNIT
         };
+
         run.deadline.check_run()?;
         cluster.shutdown_within(run.deadline.clamp(timeout))?;
         let instances = if backend.is_started() || backend.is_shut_down() {
@@ -557,6 +566,7 @@ pub mod natives {
                 check_setting(key, value)?;
             }
         }
+
         let agents = running_instances(cluster, Some(Role::Agent))?;
         change_all(&agents, run, "the change of the configuration", |agent| {
             let changes = if is_restore {

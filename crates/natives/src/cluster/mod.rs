@@ -94,6 +94,7 @@ pub mod natives {
         let Value::Object(options) = to_json(&options.into_map().into())? else {
             bail!("options must be a map");
         };
+
         let cluster = run.extension::<Clusters>().launch(run, &options)?;
         // starts the servers and waits for them
         cluster.agency()?;
@@ -122,6 +123,7 @@ pub mod natives {
     fn adopt(run: &Run, source: Dynamic) -> Result<Cluster> {
         run.require(Permission::Processes)?;
         run.require(Permission::Network)?;
+
         let source = if source.is_string() {
             let path = source.to_string();
             ClusterSource::File(run.permitted_path(path.as_ref(), FinalSymlink::Follow)?.into())
@@ -134,6 +136,7 @@ pub mod natives {
                 }
             }
         };
+
         run.extension::<Clusters>().adopt(run, &source)
     }
 

@@ -103,6 +103,7 @@ pub(super) fn status_json(status: Server) -> JsonMap<String, Value> {
     let port = status.url.rsplit(':').next().and_then(|port| port.parse::<u16>().ok());
     // the pid of a stopped process may have been reused
     let pid = status.pid.filter(|_| status.state != State::Stopped);
+
     let properties = [
         ("arguments", status.arguments.into()),
         ("data_dir", to_lossy(status.data_dir)),

@@ -65,6 +65,7 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
         "arangods": instances.iter().map(of_instance).collect::<Value>(),
         "tcpdump": null,
     });
+
     let mut snapshot = merge(own, &common);
     mask_secrets(&mut snapshot, with_secrets);
     Ok(snapshot)
@@ -82,6 +83,7 @@ fn leader(cluster: &Cluster, agents: &[&Server]) -> String {
     if agents.iter().all(|agent| agent.state != State::Running) {
         return String::new();
     }
+
     let leader = cluster.agency().ok().and_then(|agency| agency.leader().ok());
     let instance = leader.and_then(|leader| {
         agents

@@ -119,6 +119,7 @@ impl RunningTool {
         if self.wait(run, Some(STOP_TIMEOUT))?.is_none() {
             self.process.kill();
         }
+
         let exit = self.process.exit().map_err(io_error)?;
         self.result(exit.unwrap_or_default(), true)
     }

@@ -144,6 +144,7 @@ impl Observation<'_> {
     /// A shard has a leader, and as many healthy replicas in sync as it should have.
     pub(super) fn check_in_sync(&self, shard: &Shard<'_>) -> Verdict {
         self.check_leader(shard)?;
+
         let replicas = replicas_of(shard);
         for id in &replicas {
             self.check_server(id)?;
@@ -151,6 +152,7 @@ impl Observation<'_> {
                 return Err(format!("{} is not in sync", self.name(id)));
             }
         }
+
         if shard.running_job().is_some() {
             return Err("a job is changing it".to_owned());
         }
@@ -163,6 +165,7 @@ impl Observation<'_> {
             .collection
             .replication_factor()
             .filter(|factor| *factor > 0);
+
         let count = replicas.len() as u64;
         match factor {
             Some(factor) if count > factor || count < factor.min(usable) => {
@@ -178,6 +181,7 @@ impl Observation<'_> {
         if let Some(agent) = agents.find(|agent| agent.state != State::Running) {
             return Err(format!("{} is {}", agent.name, agent.state));
         }
+
         for server in MemberRole::ALL
             .into_iter()
             .flat_map(|role| self.tree.planned_servers(role))
@@ -191,6 +195,7 @@ impl Observation<'_> {
                 format!("shard {} of {collection}: {missing}; {replicas}", shard.name)
             })?;
         }
+
         match Job::all_open(&self.tree).next() {
             Some(job) => Err(format!("a job of the type {} is open", job.kind())),
             None => Ok(()),

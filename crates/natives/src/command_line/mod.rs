@@ -28,16 +28,19 @@ impl CommandLine {
     /// `argument.invalid` or `argument.type` (number 10).
     pub fn from_declaration(declaration: &Map) -> Result<Self> {
         let options = CallOptions::new(declaration.clone(), KEYS)?;
+
         let arguments = maps(&options, "arguments")?.into_iter().map(Parameter::argument);
         let named = maps(&options, "options")?.into_iter().map(Parameter::option);
         let parameters = arguments.chain(named).collect::<Result<Vec<_>>>()?;
         parameter::check_parameters(&parameters)?;
+
         let exit_codes = options.map("exit_codes")?.unwrap_or_default();
         let mut exit_codes: Vec<(String, String)> = exit_codes
             .into_iter()
             .map(|(code, meaning)| (code.to_string(), meaning.to_string()))
             .collect();
         exit_codes.sort_by_key(|(code, _)| code.parse::<u16>().unwrap_or(u16::MAX));
+
         Ok(Self {
             about: options.string("about")?,
             details: options.string("details")?,
@@ -56,6 +59,7 @@ impl CommandLine {
                 command = command.long_about(format!("{about}\n\n{details}"));
             }
         }
+
         let arguments = self.parameters.iter().enumerate();
         command.args(arguments.map(|(position, parameter)| parameter.as_clap(position)))
     }
@@ -74,6 +78,7 @@ impl CommandLine {
             let lines = self.examples.iter().map(|example| format!("\n  {usage} {example}"));
             parts.push(format!("Examples:{}", lines.collect::<String>()));
         }
+
         if !self.exit_codes.is_empty() {
             let lines = self
                 .exit_codes
@@ -81,6 +86,7 @@ impl CommandLine {
                 .map(|(code, meaning)| format!("\n  {code:>3}  {meaning}"));
             parts.push(format!("Exit codes:{}", lines.collect::<String>()));
         }
+
         parts.join("\n\n")
     }
 }
@@ -120,6 +126,7 @@ pub(super) mod natives {
     /// ```
     fn parse(ctx: &Call, run: &Run, declaration: Map, words: Option<Array>) -> Result<Dynamic> {
         let line = CommandLine::from_declaration(&declaration)?;
+
         let script = run.invocation().script.unwrap_or_default();
         let name = script
             .file_name()
@@ -129,10 +136,12 @@ pub(super) mod natives {
             .bin_name(&usage)
             .disable_help_subcommand(true);
         let command = line.add_to(command.no_binary_name(true), &usage);
+
         let words = match words {
             Some(words) => words.iter().map(ToString::to_string).collect(),
             None => run.invocation().arguments,
         };
+
         match command.try_get_matches_from(words) {
             Ok(matches) => Ok(line.values(&matches).into()),
             Err(error) if !error.use_stderr() => {

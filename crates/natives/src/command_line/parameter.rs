@@ -27,6 +27,7 @@ impl Parameter {
     pub(super) fn argument(map: Map) -> Result<Self> {
         let options = CallOptions::new(map, &["name", "help", "required", "repeated", "trailing", "kind"])?;
         let parameter = Self::new(&options)?;
+
         let clap = parameter.clap.value_name(parameter.name.to_uppercase());
         let clap = clap.required(options.bool("required", false)?);
         let (clap, repeated) = if options.bool("trailing", false)? {
@@ -34,11 +35,13 @@ impl Parameter {
         } else {
             (clap.allow_negative_numbers(true), parameter.repeated)
         };
+
         let clap = if repeated {
             clap.action(ArgAction::Append).num_args(1..)
         } else {
             clap
         };
+
         Ok(Self {
             clap,
             repeated,
@@ -51,6 +54,7 @@ impl Parameter {
             "name", "short", "help", "value", "default", "values", "kind", "repeated",
         ];
         let options = CallOptions::new(map, known)?;
+
         let Self {
             name,
             value_type,
@@ -59,6 +63,7 @@ impl Parameter {
         } = Self::new(&options)?;
         let short = options.string("short")?.map(|text| letter(&name, &text)).transpose()?;
         let clap = clap.long(name.replace('_', "-")).short(short);
+
         let default = options.value("default")?.map(ToString::to_string);
         let values = options.strings("values")?.unwrap_or_default();
         let Some(placeholder) = options.string("value")? else {
@@ -74,6 +79,7 @@ impl Parameter {
                 repeated,
             });
         };
+
         let is_valid = default.as_ref().is_none_or(|default| match value_type {
             ValueType::Text => values.is_empty() || values.contains(default),
             ValueType::Integer => default.parse::<i64>().is_ok(),
@@ -83,6 +89,7 @@ impl Parameter {
             let default = default.unwrap_or_default();
             bail!("option '{name}' cannot have the default '{default}'");
         }
+
         let mut clap = clap.value_name(placeholder);
         if value_type == ValueType::Text && !values.is_empty() {
             clap = clap.value_parser(PossibleValuesParser::new(values));
@@ -93,6 +100,7 @@ impl Parameter {
         if let Some(default) = default {
             clap = clap.default_value(default);
         }
+
         Ok(Self {
             clap,
             name,
@@ -109,6 +117,7 @@ impl Parameter {
             name.starts_with(|letter: char| letter.is_ascii_lowercase()) && name.chars().all(is_valid),
             "invalid name '{name}': use lower-case letters, digits and _"
         );
+
         // the colon avoids clashes with options of the program itself
         let clap = Arg::new(format!("script:{name}"));
         let clap = clap.help(options.string("help")?.unwrap_or_default());
@@ -118,6 +127,7 @@ impl Parameter {
             Some("number") => (ValueType::Number, clap.value_parser(value_parser!(f64))),
             Some(other) => bail!("unknown kind '{other}', expected text, integer or number"),
         };
+
         let clap = clap.allow_negative_numbers(value_type != ValueType::Text);
         Ok(Self {
             name,
@@ -138,6 +148,7 @@ impl Parameter {
         if matches!(self.clap.get_action(), ArgAction::SetTrue) {
             return matches.get_flag(id).into();
         }
+
         let mut values: Vec<Dynamic> = match self.value_type {
             ValueType::Text => all::<String>(matches, id),
             ValueType::Integer => all::<i64>(matches, id),
@@ -185,6 +196,7 @@ pub(super) fn check_parameters(parameters: &[Parameter]) -> Result<()> {
         );
         before = Some(one);
     }
+
     Ok(())
 }
 

@@ -14,6 +14,7 @@ fn parsed(declaration: &str, words: &[&str]) -> Result<serde_json::Value, String
         output: Some(output),
         ..NativeContextBuilder::default()
     };
+
     let mut engine = rhai::Engine::new();
     register(&mut engine, run.build());
     let mut scope = Scope::new();
@@ -43,6 +44,7 @@ fn every_parameter_has_a_value() {
     let given = parsed(WHOLE, &["Plan"]).unwrap();
     let expected = serde_json::json!({"path": "Plan", "more": [], "words": [], "all": false, "sort_by": "id", "limit": null, "with": []});
     assert_eq!(given, expected);
+
     let words = "-a Plan -3 x --limit -4 --sort-by name --with 1 --with 2 -- run --all".split(' ');
     let given = parsed(WHOLE, &words.collect::<Vec<_>>()).unwrap();
     let expected = serde_json::json!({"path": "Plan", "more": ["-3", "x"], "words": ["run", "--all"], "all": true, "sort_by": "name", "limit": -4, "with": ["1", "2"]});

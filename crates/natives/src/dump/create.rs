@@ -82,6 +82,7 @@ fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: O
         folder,
         stem: cluster_dump_stem(number),
     };
+
     let mut dump = DumpOptions {
         format,
         number: Some(number),
@@ -127,12 +128,14 @@ impl DumpSource {
             member("cluster").or_else(|| member("agency"))
         });
         let value = inner.unwrap_or_else(|| value.clone());
+
         if let Some(cluster) = value.read_lock::<Cluster>() {
             return Ok(Self::Cluster(cluster.clone()));
         }
         let Some(client) = value.read_lock::<AgencyClient>().map(|client| client.clone()) else {
             return Err(wrong_type("the first argument", "a Cluster or an Agency", &value));
         };
+
         // prefer the run's cluster, which also knows the server processes
         match run.extension::<Clusters>().current() {
             Ok(cluster) if is_client_of(cluster, &client) => Ok(Self::Cluster(cluster.clone())),
@@ -249,6 +252,7 @@ pub mod natives {
             "test_failed" => options.string("test")?.unwrap_or_default(),
             _ => bail!("the reason must be shutdown, test_failed or forced, not '{reason}'"),
         };
+
         let source = DumpSource::from_dynamic(run, &agency)?;
         let of_cluster = source.options();
         let is_enabled = |key| options.bool(key, of_cluster.get(key).and_then(Value::as_bool).unwrap_or(true));
@@ -258,9 +262,11 @@ pub mod natives {
         {
             return Ok(Dynamic::UNIT);
         }
+
         let test_timeout = options.duration("one_test_timeout")?.unwrap_or(DEFAULT_TEST_TIMEOUT);
         let mut dump = dump_options(run, &options, &source, Some(reason.to_owned()))?;
         dump.total_timeout = failure_dump_timeout(test_timeout);
+
         // the script's deadline is often the reason for the dump: only that of the run applies
         run.deadline.check_run()?;
         let timeout = run

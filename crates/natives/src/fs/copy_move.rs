@@ -23,6 +23,7 @@ fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> 
     if !source.metadata().map_err(failed)?.is_file() {
         return Err(fs_error("not_file", 10, "copying", from, "not a regular file"));
     }
+
     let target = if to.is_dir() {
         entry(run, to, from.file_name().unwrap_or_default())?
     } else {
@@ -33,6 +34,7 @@ fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> 
         ErrorKind::AlreadyExists => fs_error("exists", 10, "copying to", &target, "already exists"),
         _ => failed(error),
     })?;
+
     copy_content(&source, &copy, &run.deadline).map_err(|error| {
         // a partial file could be mistaken for a complete one
         let _ = target.remove_file();
@@ -47,6 +49,7 @@ fn copy_content(source: &File, mut copy: &File, deadline: &Deadline) -> io::Resu
             break;
         }
     }
+
     let metadata = source.metadata()?;
     copy.set_permissions(metadata.permissions())?;
     copy.set_modified(metadata.modified()?)
@@ -59,6 +62,7 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     if to.symlink_metadata().is_ok() {
         return Err(fs_error("exists", 10, "copying to", to, "already exists"));
     }
+
     if metadata.is_symlink() {
         let target = fs::read_link(from).map_err(io_error("copying", from))?;
         return to.create_symlink(target).map_err(io_error("linking", to));
@@ -76,6 +80,7 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
             "lies inside the directory to copy",
         ));
     }
+
     to.create_dir().map_err(io_error("creating directory", to))?;
     for name in entry_names(from, &run.deadline)? {
         copy_dir(&entry(run, from, &name)?, &entry(run, to, &name)?, run)?;
@@ -102,10 +107,12 @@ fn remove_dir_all(path: &Path, within: Option<&Path>, run: &Run) -> Result<()> {
     check_is_directory(path)?;
     let failed = io_error(REMOVING_DIRECTORY, path);
     let real = path.canonicalize().map_err(&failed)?;
+
     if within.is_some_and(|within| real == within || !real.starts_with(within)) {
         let message = "not below the temporary directory and not forced";
         return Err(fs_error("outside_temp", 10, REMOVING_DIRECTORY, path, message));
     }
+
     let real = run.permitted_path(&real, FinalSymlink::Keep)?;
     run_until_deadline(&run.deadline, "fs-remove", move || real.remove_dir_all()).map_err(failed)
 }
@@ -167,10 +174,12 @@ pub(crate) mod natives {
         if to.is_dir() {
             return Err(fs_error("exists", 10, "moving to", to, "is a directory"));
         }
+
         match from.rename(to) {
             Err(error) if error.kind() == ErrorKind::CrossesDevices => {}
             result => return result.map_err(io_error("moving", from)),
         }
+
         // an existing file at `to` stays until the copy is complete
         #[expect(clippy::disallowed_methods, reason = "the directory lies beside a permitted file")]
         let staging = tempfile::Builder::new()
@@ -179,6 +188,7 @@ pub(crate) mod natives {
         let copy = entry(run, staging.path(), "moved")?;
         super::copy_dir(from, &copy, run)?;
         copy.rename(to).map_err(io_error("moving to", to))?;
+
         if metadata.is_dir() {
             super::remove_dir_all(from, None, run)
         } else {
@@ -339,6 +349,7 @@ pub(crate) mod natives {
             let message = "the path of the temporary directory is too short to remove trees in it";
             return Err(NativeError::arango("fs.outside_temp", 10, message).with_context("path", path.to_owned()));
         }
+
         super::remove_dir_all(&target, within.as_deref(), run)
     }
 }

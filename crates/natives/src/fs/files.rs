@@ -70,6 +70,7 @@ impl<'d> DeadlineFile<'d> {
         let failed = io_error("reading", path);
         let file = open_non_blocking(path).map_err(&failed)?;
         let metadata = file.metadata().map_err(&failed)?;
+
         let can_block = !metadata.is_file() && !metadata.is_dir();
         Ok(Self {
             file: DeadlineReader::new(file, deadline),
@@ -130,6 +131,7 @@ pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], deadline: &Dea
             opened => break opened.map_err(&failed)?,
         }
     };
+
     let mut remaining = content;
     while !remaining.is_empty() {
         wait_until_ready(&pipe, PollFlags::POLLOUT, deadline).map_err(&failed)?;
@@ -139,6 +141,7 @@ pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], deadline: &Dea
             Err(error) => return Err(failed(error)),
         }
     }
+
     Ok(())
 }
 
@@ -158,6 +161,7 @@ impl StagedFile {
             // a device, for example, must not be replaced
             return Err(io::Error::new(ErrorKind::InvalidInput, "not a regular file"));
         }
+
         let file = tempfile::Builder::new()
             // before the umask, as for any new file
             .permissions(Permissions::from_mode(0o666))
@@ -192,6 +196,7 @@ impl StagedFile {
                 .map(drop)
                 .map_err(|error| error.error)
         };
+
         persisted.map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists | ErrorKind::IsADirectory => exists(action, &target),
             _ => cannot_write(action, &target)(error),

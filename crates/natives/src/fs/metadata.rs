@@ -17,11 +17,13 @@ pub(super) fn entry_names(path: &PermittedPath, deadline: &Deadline) -> Result<V
         ErrorKind::NotADirectory => fs_error("not_directory", 10, "listing", path, "not a directory"),
         _ => io_error("listing", path)(error),
     })?;
+
     let mut names = Vec::new();
     for entry in entries {
         deadline.check_run()?;
         names.push(entry.map_err(io_error("listing", path))?.file_name());
     }
+
     names.sort_unstable();
     Ok(names)
 }
@@ -102,6 +104,7 @@ pub(crate) mod natives {
         if metadata.is_dir() {
             return Err(fs_error("not_found", 14, "measuring", path, "is a directory"));
         }
+
         Ok(INT::try_from(metadata.len()).unwrap_or(INT::MAX))
     }
 
@@ -145,6 +148,7 @@ pub(crate) mod natives {
         if missing_ok && fs::metadata(path).is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             return Ok(Array::new());
         }
+
         let names = entry_names(path, &run.deadline)?;
         Ok(names
             .iter()
@@ -178,6 +182,7 @@ pub(crate) mod natives {
                 }
             }
         }
+
         paths.sort_unstable();
         Ok(paths.into_iter().map(Dynamic::from).collect())
     }

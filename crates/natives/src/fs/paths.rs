@@ -18,6 +18,7 @@ pub(super) fn parse_mode(mode: &Dynamic) -> Result<u32> {
         }
         _ => None,
     };
+
     bits.filter(|bits| *bits <= 0o7777).ok_or_else(|| {
         let message = format!("'{mode}' is not a file mode: 1 to 5 octal digits");
         NativeError::without_number("fs.bad_mode", ErrorName::TypeError, message)
@@ -60,6 +61,7 @@ pub(crate) mod natives {
         let others = [second, third, fourth, fifth, sixth, seventh, eighth]
             .into_iter()
             .flatten();
+
         let mut strings = Vec::new();
         for segment in first.into_iter().chain(others) {
             let string = segment.read_lock::<ImmutableString>().ok_or_else(|| {
@@ -71,6 +73,7 @@ pub(crate) mod natives {
                 strings.push(string.to_string());
             }
         }
+
         Ok(normalize(&strings.join("/")))
     }
 

@@ -33,6 +33,7 @@ fn read_all(action: &str, path: &Path, reader: impl Read, expected_bytes: u64) -
         .take(MAX_FILE_BYTES + 1)
         .read_to_end(&mut bytes)
         .map_err(io_error(action, path))?;
+
     if bytes.len() as u64 > MAX_FILE_BYTES {
         Err(too_large(action, path))
     } else {

@@ -47,6 +47,7 @@ fn reader_builder(options: &CallOptions) -> Result<ReaderBuilder> {
     if let Some(separator) = options.string("separator")? {
         builder.delimiter(ascii_character("separator", &separator)?);
     }
+
     match options.string("quote")?.as_deref() {
         None => {}
         Some("") => {
@@ -56,6 +57,7 @@ fn reader_builder(options: &CallOptions) -> Result<ReaderBuilder> {
             builder.quote(ascii_character("quote", quote)?);
         }
     }
+
     Ok(builder)
 }
 
@@ -108,10 +110,12 @@ pub(crate) mod natives {
         while reader.read_byte_record(&mut record).map_err(failed)? {
             run.deadline.check_run()?;
             reader.get_mut().record_bytes = 0;
+
             let fields = record.iter().map(|field| String::from_utf8_lossy(field).into_owned());
             let row: Array = fields.map(Dynamic::from).collect();
             call_with_record(ctx, &f, row.into(), &mut row_number)?;
         }
+
         Ok(())
     }
 
@@ -136,6 +140,7 @@ pub(crate) mod natives {
         let file = DeadlineFile::open(path, &run.deadline)?;
         let reader = RecordReader { file, record_bytes: 0 };
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, reader);
+
         let mut line = Vec::new();
         let (mut line_number, mut value_number): (INT, INT) = (0, 0);
         loop {
@@ -144,6 +149,7 @@ pub(crate) mod natives {
             if reader.read_until(b'\n', &mut line).map_err(io_error("reading", path))? == 0 {
                 return Ok(());
             }
+
             line_number += 1;
             run.deadline.check_run()?;
             if line.trim_ascii().is_empty() {

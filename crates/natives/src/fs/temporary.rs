@@ -51,6 +51,7 @@ pub(crate) mod natives {
         directory
             .create_dir_all()
             .map_err(io_error("creating directory", &directory))?;
+
         // also in a simulation: runs with the same seed may share the directory
         let random = format!("{:016x}", rand::random::<u64>());
         let path = directory.join(format!("tmp-{}-{random}", std::process::id()));

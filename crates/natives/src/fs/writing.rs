@@ -35,6 +35,7 @@ fn write_to(mut file: &File, content: &[u8], sync: bool, deadline: &Deadline) ->
         deadline.check_run().map_err(io::Error::other)?;
         file.write_all(chunk)?;
     }
+
     if sync {
         sync_to_disk(file.try_clone()?, deadline)
     } else {
@@ -69,9 +70,11 @@ pub(crate) mod natives {
         let path = &resolve_non_empty(run, path)?;
         let content = &bytes(&content, "content")?;
         let deadline = &run.deadline;
+
         if is_named_pipe(path) {
             return write_to_pipe(path, content, deadline);
         }
+
         let written = if atomic {
             write_staged(path, content, sync, deadline)
         } else {
@@ -100,6 +103,7 @@ pub(crate) mod natives {
         if is_named_pipe(path) {
             return write_to_pipe(path, content, &run.deadline);
         }
+
         let file = path.open(OpenOptions::new().append(true).create(true));
         file.and_then(|file| write_to(&file, content, false, &run.deadline))
             .map_err(io_error("appending to", path))

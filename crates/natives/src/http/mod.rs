@@ -163,14 +163,17 @@ pub(super) mod natives {
         ensure!(!path.is_empty(), "the path of the file must not be empty");
         let target = &resolve(run, path)?;
         let (request, client) = prepare_request(run, "GET", url, &options)?;
+
         let overwrite = options.bool("overwrite", false)?;
         if !overwrite && target.symlink_metadata().is_ok() {
             return Err(exists(DOWNLOADING, target));
         }
+
         let mut staged = StagedFile::create_for(target).map_err(cannot_write(DOWNLOADING, target))?;
         let keep_errors = options.bool("body_on_error", false)?;
         let mut keep = false;
         let url = request.url.clone();
+
         let sent = client.send_to(request, &run.deadline, |status| {
             keep = keep_errors || (200..300).contains(&status);
             keep.then_some(staged.file() as &mut dyn Write)
@@ -181,6 +184,7 @@ pub(super) mod natives {
             }
             Ok(response)
         });
+
         let response = match sent {
             Err(HttpError::Sink { source, .. }) => {
                 return Err(cannot_write(DOWNLOADING, target)(source));

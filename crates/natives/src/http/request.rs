@@ -77,19 +77,23 @@ pub(super) fn prepare_request(
         "unknown method '{method}': use {}",
         HTTP_METHODS.join(", ")
     );
+
     let (url, user) = parse_url(run, url)?;
     run.check_send(&method, &url)?;
+
     let mut request = Request::new(method, url);
     append_query(&mut request.url, options.map("query")?);
     for (name, value) in options.map("headers")?.into_iter().flatten() {
         request.headers.push((name.to_string(), value.to_string()));
     }
+
     request.auth = auth(options)?.or(user);
     request.timeout = Some(options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT));
     let max_redirects = u32::try_from(options.int("max_redirects")?.unwrap_or(5))
         .map_err(|_| NativeError::bad_parameter("option 'max_redirects' must not be negative"))?;
     let follow = options.bool("follow_redirects", true)? && run.may_follow_redirects(&request.method);
     request.max_redirects = if follow { max_redirects } else { 0 };
+
     if let Some(agent) = options.string("user_agent")? {
         request
             .headers
@@ -104,6 +108,7 @@ pub(super) fn prepare_request(
         options.string("min_tls")?.is_none_or(|version| version == "1.2"),
         "option 'min_tls' must be \"1.2\": TLS 1.2 and 1.3 are supported"
     );
+
     let ca_file = options
         .string("ca_file")?
         .map(|file| resolve_ca_file(run, &file))
@@ -132,6 +137,7 @@ fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
         let current = run.extension::<ArangoTarget>().current(&run.deadline)?;
         return Ok((format!("{}{url}", current.endpoint().url()), None));
     }
+
     let (scheme, rest) = url
         .split_once("://")
         .ok_or_else(|| bad("is not a URL: it must begin with http:// or https://"))?;
@@ -140,6 +146,7 @@ fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
         "https" | "h2s" => "https",
         _ => return Err(bad("is not an HTTP URL; `http::endpoint_to_url` converts an endpoint")),
     };
+
     let (user, rest) = split_credentials(rest);
     let url = format!("{scheme}://{rest}");
     match Endpoint::split_url(&url) {
@@ -156,6 +163,7 @@ fn split_credentials(rest: &str) -> (Option<Auth>, String) {
     let Some((user, host)) = authority.rsplit_once('@') else {
         return (None, rest.to_owned());
     };
+
     let (username, password) = user.split_once(':').unwrap_or((user, ""));
     let decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
     let auth = Auth::Basic {
@@ -188,6 +196,7 @@ fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions
             _ => bail!("the body is given twice"),
         }
     }
+
     if let Some(json) = options.value("json")? {
         ensure!(request.body.is_empty(), "give either a body or option 'json', not both");
         let text = serde_json::to_vec(&to_json(json)?);
@@ -202,6 +211,7 @@ fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions
                 .push(("content-type".to_owned(), "application/json".to_owned()));
         }
     }
+
     ensure!(
         request.body.is_empty() || !matches!(request.method.as_str(), "GET" | "HEAD"),
         "a {} request has no body",
@@ -233,6 +243,7 @@ pub(super) fn request(
     let body_on_error = options.bool("body_on_error", true)?;
     let as_blob = options.bool("as_blob", false)?;
     let url = request.url.clone();
+
     let sent = client.send(request, &run.deadline).and_then(|mut response| {
         let body = std::mem::take(&mut response.body);
         if !body_on_error && !(200..300).contains(&response.status) {
@@ -246,6 +257,7 @@ pub(super) fn request(
         };
         Ok((response, body))
     });
+
     let (mut map, body) = match sent {
         Ok((response, body)) => (response_map(response), body),
         Err(error) => (failure(error, &url)?, Dynamic::UNIT),

@@ -24,11 +24,13 @@ pub(super) fn to_json(response: &Response, body: Vec<u8>, deadline: &Deadline) -
     if body.is_empty() || !is_velocypack(response) {
         return Ok(body);
     }
+
     let endpoint = response.url.clone();
     let converted = deadline.run_detached(move || {
         let value = vpack::decode(&body).map_err(|error| error.to_string())?;
         serde_json::to_vec(&value).map_err(|error| error.to_string())
     });
+
     match converted {
         Ok(json) => json.map_err(|reason| HttpError::Protocol { endpoint, reason }),
         Err(stop) if stop.ends_run() => Err(HttpError::Stopped(stop)),
@@ -45,6 +47,7 @@ pub(super) fn file_to_json(response: &Response, file: &mut File, deadline: &Dead
     if !is_velocypack(response) {
         return Ok(());
     }
+
     let failed = |source| HttpError::Sink {
         endpoint: response.url.clone(),
         source,
@@ -53,6 +56,7 @@ pub(super) fn file_to_json(response: &Response, file: &mut File, deadline: &Dead
     file.rewind()
         .and_then(|()| file.read_to_end(&mut body))
         .map_err(failed)?;
+
     let json = to_json(response, body, deadline)?;
     let emptied = file.rewind().and_then(|()| file.set_len(0));
     emptied.and_then(|()| file.write_all(&json)).map_err(failed)

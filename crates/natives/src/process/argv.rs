@@ -15,6 +15,7 @@ fn push_option(argv: &mut Vec<String>, name: &str, value: &Dynamic, equals: bool
         argv.push(format!("--{name}"));
         return Ok(());
     }
+
     let value = scalar_to_string(value, &format!("the value of '{name}'"))?;
     if equals {
         argv.push(format!("--{name}={value}"))
@@ -38,6 +39,7 @@ fn insert_nested(map: &mut Map, keys: &str, name: &str, value: &str) -> Result<(
         insert_value(map, keys, typed(value));
         return Ok(());
     };
+
     let inner = map.entry(key.into()).or_insert_with(|| Map::new().into());
     let mut inner = inner.as_map_mut().map_err(|_| {
         NativeError::bad_parameter(format!(
@@ -122,6 +124,7 @@ pub(crate) mod natives {
                 (_, None) => push_option(&mut argv, key, value, equals)?,
             }
         }
+
         Ok(argv.into_iter().map(Dynamic::from).collect())
     }
 
@@ -143,6 +146,7 @@ pub(crate) mod natives {
             .iter()
             .map(|one| scalar_to_string(one, "each argument"))
             .collect::<Result<_>>()?;
+
         let mut map = Map::new();
         let (mut switches, mut positional) = (Array::new(), Array::new());
         let mut argv = argv.into_iter().peekable();
@@ -160,6 +164,7 @@ pub(crate) mod natives {
                 positional.push(argument.into());
             }
         }
+
         for (key, arguments) in [(SWITCHES, switches), (POSITIONAL, positional)] {
             if !arguments.is_empty() {
                 map.insert(key.into(), arguments.into());

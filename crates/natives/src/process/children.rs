@@ -97,6 +97,7 @@ impl Child {
                 Err(_) => self.state = ChildState::Unknown,
             }
         }
+
         if !had_ended {
             self.close_pipes();
         }
@@ -221,6 +222,7 @@ impl Drop for Children {
         if let Some(watcher) = lock(&self.watcher).take() {
             let _ = watcher.join();
         }
+
         self.lock().update_states();
     }
 }
@@ -229,6 +231,7 @@ impl Drop for Children {
 pub fn kill_children(run: &Run) -> Vec<String> {
     let children = run.extension::<Children>();
     let mut table = children.lock();
+
     let running = table.iter().filter(|child| !child.state.has_ended());
     let killed = running.map(|child| {
         // ignore ESRCH: the child has already exited
@@ -236,6 +239,7 @@ pub fn kill_children(run: &Run) -> Vec<String> {
         format!("{} (process {})", child.argv.join(" "), child.pid)
     });
     let killed = killed.chain(crate::cluster::tools::kill_tools(run)).collect();
+
     while table.update_states() {
         std::thread::sleep(POLL_INTERVAL);
     }
@@ -267,6 +271,7 @@ mod tests {
             pid,
             ..Child::default()
         });
+
         let state = children.with_child(pid.into(), |child| child.state);
         assert_eq!(state, Some(ChildState::Unknown));
         assert!(

@@ -112,10 +112,12 @@ pub(super) mod natives {
         let timeout = options.duration("timeout")?;
         let waits = timeout.is_some() || options.bool("wait", false)?;
         run.deadline.check().map_err(with_pid(pid))?;
+
         if waits {
             let ended = Communication::default().wait_for_end(run, pid, timeout);
             return ended.map_err(with_pid(pid));
         }
+
         let status = run.extension::<Children>().with_child(pid, Child::report_status);
         Ok(status.unwrap_or_else(|| unknown_child_status(pid)))
     }

@@ -43,6 +43,7 @@ impl OutputPipe {
         if self.bytes.len() < length && self.pipe.is_some() {
             return None;
         }
+
         let rest = self.bytes.split_off(length.min(self.bytes.len()));
         let bytes = std::mem::replace(&mut self.bytes, rest);
         Some(String::from_utf8_lossy(&bytes).into_owned())
@@ -131,6 +132,7 @@ pub(crate) mod natives {
         let children = run.extension::<Children>();
         let output = children.with_child(pid, |child| child.output.clone()).flatten();
         let output = output.ok_or_else(|| no_pipe(pid))?;
+
         let mut output = lock(&output);
         loop {
             if let Some(text) = output.take(max) {
@@ -161,12 +163,14 @@ pub(crate) mod natives {
         run.require(Permission::Processes)?;
         run.deadline.check().map_err(with_pid(pid))?;
         let bytes = bytes(&text, "text")?;
+
         let children = run.extension::<Children>();
         let stdin = match children.with_child(pid, |child| (child.stdin.clone(), child.state.has_ended())) {
             Some((Some(stdin), _)) => stdin,
             Some((None, true)) => return Ok(false),
             _ => return Err(no_pipe(pid)),
         };
+
         let mut remaining = bytes.as_slice();
         while !remaining.is_empty() {
             run.deadline.check().map_err(with_pid(pid))?;
@@ -176,6 +180,7 @@ pub(crate) mod natives {
                 None => return Ok(false),
             }
         }
+
         Ok(true)
     }
 

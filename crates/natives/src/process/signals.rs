@@ -142,12 +142,14 @@ impl SignalTarget {
             if grace.take_if(|grace| elapsed >= *grace).is_some() {
                 self.send(Some(Signal::SIGKILL))?;
             }
+
             if elapsed >= timeout {
                 break;
             }
             let next = grace.unwrap_or(timeout).min(timeout);
             std::thread::sleep(next.saturating_sub(elapsed).min(poll_interval(started)));
         }
+
         Ok(())
     }
 
@@ -159,6 +161,7 @@ impl SignalTarget {
             _ => return,
         };
         let Self::Child(children, pid) = self else { return };
+
         let started = Instant::now();
         while started.elapsed() < STATE_CHANGE_TIMEOUT {
             let state = children.with_child(*pid, |child| child.state);
@@ -176,6 +179,7 @@ fn send_job_control(run: &Run, pid: INT, signal: Signal) -> Result<bool> {
     let Some(target) = SignalTarget::find(run, pid)? else {
         return Ok(false);
     };
+
     let is_sent = target.send(Some(signal))?;
     target.wait_for_state_change(Some(signal));
     Ok(is_sent)
@@ -212,6 +216,7 @@ pub(crate) mod natives {
         let Some(target) = target else {
             return Ok(unknown_process_status(pid));
         };
+
         target.send(signal)?;
         if waits {
             // signal 0 only asks whether the process exists
@@ -220,6 +225,7 @@ pub(crate) mod natives {
         } else {
             target.wait_for_state_change(signal);
         }
+
         Ok(target.report_status())
     }
 

@@ -65,6 +65,7 @@ impl SpawnRequest {
         if !std::fs::metadata(directory).map_err(failed)?.is_dir() {
             return Err(failed(io::ErrorKind::NotADirectory.into()));
         }
+
         // the working directory and signal mask of the thread end with it
         std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().name("agencysh-start".to_owned());
@@ -111,6 +112,7 @@ impl SpawnRequest {
                 },
             }
         }
+
         let message = format!("'{}' cannot be started", self.program);
         Err(spawn_error(&message, self.program.clone(), &failure))
     }
@@ -119,6 +121,7 @@ impl SpawnRequest {
         if self.program.contains('/') {
             return vec![self.program.as_str().into()];
         }
+
         let path = self.environment.get(OsStr::new("PATH"));
         let path = path.map_or(OsStr::new(DEFAULT_PATH), OsString::as_os_str);
         let directories =
@@ -152,12 +155,14 @@ impl SpawnRequest {
             attributes.set_pgroup(Pid::from_raw(0))?;
         }
         attributes.set_flags(flags)?;
+
         let mut actions = PosixSpawnFileActions::init()?;
         for (stream, fd) in self.stdio.iter().zip(0..) {
             if let Some(stream) = stream {
                 actions.add_dup2(stream.as_raw_fd(), fd)?;
             }
         }
+
         Ok(posix_spawn(path, &actions, &attributes, argv, envp)?.as_raw())
     }
 

@@ -58,11 +58,13 @@ fn spawn(
         stdio: [None, None, None],
         new_group: options.bool("new_group", false)?,
     };
+
     let children = run.extension::<Children>();
     children.start_watcher()?;
     let mut pipes = StdioPipes::open(run, stdio, separate_stderr)?;
     request.stdio = std::mem::take(&mut pipes.child);
     let pid = request.spawn(run)?;
+
     let argv = std::iter::once(request.program).chain(request.arguments).collect();
     children.insert(Child {
         pid,
@@ -136,6 +138,7 @@ fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, Os
     } else {
         return Err(wrong_type("option 'env'", "a map or an array", changes));
     }
+
     Ok(environment)
 }
 
@@ -157,6 +160,7 @@ impl StdioTarget {
         let Some(value) = options.value(key)? else {
             return Ok(default);
         };
+
         if let Some(file) = value.read_lock::<Map>() {
             let file = CallOptions::new(file.clone(), &["file", "append"])?;
             let Some(path) = file.string("file")? else {
@@ -167,6 +171,7 @@ impl StdioTarget {
                 append: file.bool("append", false)?,
             });
         }
+
         let subject = format!("option '{key}'");
         let expected = "\"inherit\", \"pipe\", \"null\" or a map with a file";
         match value.clone().into_immutable_string() {
@@ -188,6 +193,7 @@ impl StdioTarget {
             Self::Inherit | Self::Pipe => return Ok(None),
         };
         let failed = io_error("opening", &path);
+
         // without the flag, opening a named pipe would wait for its other end; the child expects a blocking file
         let file = path
             .open(options.custom_flags(nix::libc::O_NONBLOCK))
@@ -285,6 +291,7 @@ pub(crate) mod natives {
             StdioTarget::read(&options, "stdout", StdioTarget::Inherit)?,
             StdioTarget::read(&options, "stderr", StdioTarget::Inherit)?,
         ];
+
         let (pid, pipes) = spawn(run, program, &args, &options, &stdio, false)?;
         store_pipes(&run.extension::<Children>(), pid, pipes);
         Ok(status_map(pid, "RUNNING", None))
@@ -313,6 +320,7 @@ pub(crate) mod natives {
     fn run(run: &Run, program: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         run.deadline.check()?;
+
         let capture = options.bool("capture", false)?;
         let timeout = options.duration("timeout")?;
         let input = options
@@ -323,6 +331,7 @@ pub(crate) mod natives {
             input.is_none() || options.value("stdin")?.is_none(),
             "'input' cannot be used with 'stdin'"
         );
+
         let stdin = if input.is_some() {
             StdioTarget::Pipe
         } else {
@@ -338,13 +347,16 @@ pub(crate) mod natives {
             StdioTarget::read(&options, "stdout", output.clone())?,
             StdioTarget::read(&options, "stderr", output)?,
         ];
+
         let (pid, pipes) = spawn(run, program, &args, &options, &stdio, capture)?;
         let mut communication = Communication::new(pipes, input, capture);
         let status = communication.wait_for_end(run, pid, timeout);
         let Communication { pipes, captured, .. } = communication;
+
         // the child may still be running after a timeout or an error
         store_pipes(&run.extension::<Children>(), pid, pipes);
         let mut map = status.map_err(with_pid(pid))?;
+
         for (key, output) in ["stdout", "stderr"].into_iter().zip(captured) {
             if let Some(output) = output {
                 map.insert(key.into(), String::from_utf8_lossy(&output).into_owned().into());

@@ -117,6 +117,7 @@ impl Communication {
                 self.pipes.stdin = None;
             }
         }
+
         let [stdout, stderr] = &mut self.captured;
         capture(&mut self.pipes.stdout, stdout)?;
         capture(&mut self.pipes.stderr, stderr)
@@ -134,6 +135,7 @@ impl Communication {
             let pipe = pipe.as_ref().filter(|_| captured.is_some())?;
             Some(PollFd::new(pipe.as_fd(), PollFlags::POLLIN))
         });
+
         let mut pipes: Vec<PollFd<'_>> = stdin.into_iter().chain(outputs).collect();
         !pipes.is_empty() && poll_files(&mut pipes, timeout).is_ok()
     }
@@ -148,5 +150,6 @@ fn capture(pipe: &mut Option<PipeReader>, captured: &mut Option<Vec<u8>>) -> Res
         let message = format!("the process writes more than {max} MiB; redirect its output to a file");
         return Err(NativeError::arango("process.too_much_output", 3, message));
     }
+
     Ok(())
 }

@@ -52,6 +52,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             has_failed: false,
             fatal: None,
         };
+
         sequence::run_suite(&mut this, suite.tests.len());
         if let Some(error) = this.fatal {
             return Err(error);
@@ -70,6 +71,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         if self.fatal.is_some() {
             return (None, 0.0);
         }
+
         let environment = self.run.deadline.environment();
         let begin = environment.now();
         let result = function.call_within_context::<Dynamic>(self.ctx, arguments);
@@ -81,6 +83,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             self.fatal = Some(error);
             return (None, seconds);
         }
+
         let error = match error.unwrap_inner() {
             EvalAltResult::ErrorRuntime(value, _) => value.clone(),
             other => other.to_string().into(),
@@ -107,6 +110,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         if self.fatal.is_some() {
             return;
         }
+
         let skip_reason = failures.first().and_then(skip_reason);
         if skip_reason.is_some() {
             failures.remove(0);

@@ -51,6 +51,7 @@ pub fn run_suite(suite: &mut impl Suite, count: usize) -> usize {
             last.map_or(count, |index| index + 1)
         }
     };
+
     suite.tear_down_all();
     ended
 }

@@ -51,6 +51,7 @@ fn calls() -> Vec<(String, usize)> {
             .iter()
             .any(|doc| doc.namespace == namespace && doc.name == name && doc.is_method)
     };
+
     for (namespace, manifest) in NAMESPACES {
         for native in manifest.functions() {
             if EXCLUDED.contains(&native.name()) || ["fs", "http", "agency"].contains(namespace) {
@@ -63,6 +64,7 @@ fn calls() -> Vec<(String, usize)> {
             calls.push((format!("{namespace}::{}", native.name()), native.num_params()));
         }
     }
+
     calls
 }
 
@@ -77,6 +79,7 @@ proptest! {
         let (name, arity) = at.get(&calls);
         let arguments: Vec<&str> = picks.iter().take(*arity).map(|pick| *pick.get(VALUES)).collect();
         let script = format!("{name}({})", arguments.join(", "));
+
         if let Err(error) = TestEngine::new().try_eval(&script) {
             prop_assert!(!error.to_string().contains(&format!("Function not found: {name}")), "{script}: {error}");
         }

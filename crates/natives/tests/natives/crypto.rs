@@ -239,12 +239,15 @@ fn c1_a_long_key_derivation_ends_with_the_run() {
     let limit = std::time::Duration::from_millis(100);
     let deadline = agencysh_client::deadline::Deadline::after(Some(limit));
     let engine = TestEngine::with(|builder| builder.deadline(deadline));
+
     let begin = std::time::Instant::now();
     let error = engine
         .try_eval("crypto::pbkdf2(\"s\", \"p\", 100000000, 65536)")
         .unwrap_err();
+
     assert!(matches!(*error, rhai::EvalAltResult::ErrorTerminated(..)), "{error}");
     assert!(begin.elapsed() < std::time::Duration::from_secs(10));
+
     for bad in ["0, 1", "1, 0", "-1, 1", "100000001, 1", "1, 65537"] {
         assert_eq!(
             TestEngine::new().error_num(&format!("crypto::pbkdf2(\"s\", \"p\", {bad})")),
@@ -261,6 +264,7 @@ fn r1_bytes_and_salts_have_the_right_length_and_alphabet() {
     for length in ["-1", "65537", "9223372036854775807"] {
         assert_eq!(engine.error_num(&format!("random::bytes({length})")), 10);
     }
+
     let salt = engine.eval_string("random::salt(65536)");
     let seen: std::collections::BTreeSet<char> = salt.chars().collect();
     let punctuation = "!@#$%^&*(){}[]:;<>,.?/|";
@@ -308,6 +312,7 @@ fn r5_a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
             "random::seed(7); let a = random::{secret}; random::seed(7); a != random::{secret}"
         ));
     }
+
     engine.assert_true(
         "let l = [1, 2, 3, 4, 5]; random::shuffle(l); random::sample(l, 2); random::choose(l); l == [1, 2, 3, 4, 5]",
     );
@@ -380,10 +385,12 @@ fn c1_rsa_signatures_are_verified_with_their_key_only() {
     let bytes = base64::engine::general_purpose::STANDARD.decode(signature).unwrap();
     let signature = base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(bytes);
     let key = jsonwebtoken::DecodingKey::from_rsa_pem(public).unwrap();
+
     let verified =
         |message: &[u8]| jsonwebtoken::crypto::verify(&signature, message, &key, jsonwebtoken::Algorithm::RS256);
     assert!(verified(b"message").unwrap());
     assert!(!verified(b"massage").unwrap_or(false));
+
     for bad in ["", "text", include_str!("../../../client/src/auth/tests/ec.pem")] {
         assert_eq!(engine.error_num(&format!("crypto::rsa_sign(`{bad}`, \"message\")")), 1);
     }

@@ -9,6 +9,7 @@ fn e1_a_caught_error_is_a_map_with_the_function_name() {
     assert_eq!(error["name"].to_string(), "ArangoError");
     assert_eq!(error["error_num"].as_int(), Ok(14));
     assert_eq!(error["kind"].to_string(), "fs.not_found");
+
     let context = error["context"].read_lock::<rhai::Map>().unwrap();
     assert_eq!(context["func"].to_string(), "fs::read");
     assert_eq!(context["path"].to_string(), "/no/such");
@@ -76,6 +77,7 @@ fn e8_error_names_and_numbers_can_be_looked_up() {
     engine.assert_true(r#"errors::number_of("HTTP_PRECONDITION_FAILED") == 412"#);
     engine.assert_true(r#"errors::message_of(36) == "disabled" && errors::message_of(98765) == ()"#);
     engine.assert_true("errors::BAD_PARAMETER == 10 && errors::DISABLED == 36");
+
     for (name, number) in [
         ("HTTP_NOT_FOUND", 404),
         ("ARANGO_DATABASE_NOT_FOUND", 1228),
@@ -121,6 +123,7 @@ fn e1_all_errors_of_functions_have_all_members_and_a_position() {
         for key in ["kind", "name", "error_num", "code", "message", "context"] {
             assert!(error.contains_key(key), "{script}: no {key}");
         }
+
         let context = error["context"].read_lock::<rhai::Map>().unwrap();
         assert_eq!(context["func"].to_string(), func, "{script}");
     }
@@ -154,6 +157,7 @@ fn e6_wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
         assert_eq!(error["error_num"].as_int(), Ok(10), "{script}");
         assert_eq!(error["kind"].to_string(), "argument.type", "{script}: {error:?}");
     }
+
     engine.assert_true("random::digits(5.0).len == 5 && random::range(2.0, 2) == 2");
     engine.assert_true(
         "json::stringify([1], 2.0) == json::stringify([1], 2) && errors::message_of(36.0) == \"disabled\"",

@@ -73,6 +73,7 @@ fn f11_temp_dir_is_constant_and_removed_when_empty() {
     let path = engine.eval_string("fs::temp_dir()");
     assert_eq!(path, engine.eval_string("fs::temp_dir()"));
     assert!(!path.ends_with('/') && std::path::Path::new(&path).is_dir());
+
     drop(engine);
     assert!(!std::path::Path::new(&path).exists());
 }
@@ -170,6 +171,7 @@ fn f2_write_rejects_an_empty_path_and_a_directory() {
     for call in ["fs::write(\"\", \"\")", "fs::append(\"\", \"\")"] {
         assert_eq!(engine.error(call)["name"].to_string(), "TypeError");
     }
+
     for options in ["", ", #{ atomic: true }"] {
         assert_eq!(engine.error_num(&format!("fs::write(dir, \"x\"{options})")), 2);
         assert_eq!(
@@ -192,6 +194,7 @@ fn f3_an_atomic_write_keeps_mode_and_link() {
         "fs::is_symlink(dir + \"/l\") && fs::read(dir + \"/a\") == \"2\" && fs::list(dir) == [\"a\", \"l\"]",
     );
     assert_eq!(mode(&engine, "a"), 0o666);
+
     // a new file has the default mode
     engine.exec("fs::write(dir + \"/b\", \"\", #{ atomic: true }); fs::write(dir + \"/c\", \"\")");
     assert_eq!(mode(&engine, "b"), mode(&engine, "c"));
@@ -322,6 +325,7 @@ fn d4_reading_an_empty_pipe_ends_at_the_deadline() {
     let engine = TestEngine::new();
     let pipe = engine.directory.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
+
     for call in [
         "fs::read(dir + \"/pipe\")",
         "fs::read_lines(dir + \"/pipe\")",
@@ -337,12 +341,14 @@ fn d4_reading_an_empty_pipe_ends_at_the_deadline() {
         assert!(begin.elapsed() < std::time::Duration::from_secs(10), "{call}");
         engine.exec("time::clear_deadline()");
     }
+
     let writer = std::thread::spawn({
         let pipe = pipe.clone();
         move || std::fs::write(pipe, "x".repeat(200_000)).unwrap()
     });
     engine.assert_true("fs::read(dir + \"/pipe\").len == 200000");
     writer.join().unwrap();
+
     let reader = std::thread::spawn(move || std::fs::read(pipe).unwrap().len());
     engine.exec("let t = \"\"; t.pad(200000, 'x'); fs::write(dir + \"/pipe\", t)");
     assert_eq!(reader.join().unwrap(), 200_000);

@@ -105,9 +105,11 @@ fn f17_the_correct_password_is_required() {
         assert_eq!(error["error_num"].as_int(), Ok(4));
         engine.assert_true("fs::list(dir + \"/o\", #{ missing_ok: true }) == []");
     }
+
     engine.assert_true(
         "fs::unzip(dir + \"/z\", dir + \"/o\", #{ password: \"right\" }); fs::read(dir + \"/o/x\") == \"top secret\"",
     );
+
     // an unneeded password is ignored
     engine.assert_true("fs::zip(dir + \"/y\", dir, [\"x\"]); fs::unzip(dir + \"/y\", dir + \"/p\", #{ password: \"p\" }); fs::exists(dir + \"/p/x\")");
 }
@@ -142,6 +144,7 @@ fn f18_members_that_leave_the_target_are_rejected_before_anything_is_unpacked() 
             assert_eq!(engine.error_num(&call), 10, "{name:?} {options}");
         }
     }
+
     craft(&archive, |writer| {
         add(writer, "good", b"1");
         writer
@@ -206,6 +209,7 @@ fn f18_an_existing_file_raises_16_without_overwrite() {
         engine.error_num("fs::unzip(dir + \"/z\", dir + \"/o\", #{ over_write: true })"),
         10
     );
+
     // a directory is never replaced by a file
     engine.exec("fs::create_dir_all(dir + \"/q/x\")");
     assert!([15, 16].contains(&engine.error_num("fs::unzip(dir + \"/z\", dir + \"/q\", #{ overwrite: true })")));
@@ -228,6 +232,7 @@ fn f18_archives_with_false_sizes_are_rejected_and_leave_no_partial_file() {
         assert_eq!(engine.error_num("fs::unzip(dir + \"/z\", dir + \"/o\")"), 4, "{size}");
         engine.assert_true("fs::list(dir + \"/o\") == []");
     }
+
     let whole = craft(&archive, |writer| add(writer, "x", &[b'a'; 100_000]));
     let mut damaged = whole.clone();
     damaged[60] ^= 0xff;

@@ -54,6 +54,7 @@ fn d4_blocked_pipes_end_at_deadlines_and_interrupts() {
     let pipe = engine.directory.path().join("pipe");
     let create = || nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
     create();
+
     for call in BLOCKING_CALLS {
         for cause in StopCause::ALL {
             // a new pipe each time, as the previous call may still be closing its end
@@ -62,6 +63,7 @@ fn d4_blocked_pipes_end_at_deadlines_and_interrupts() {
             cause.assert_stops(call, &deadline, || assert_stopped(&engine, call));
         }
     }
+
     // a writer that keeps the pipe open and writes nothing
     let writer = std::fs::OpenOptions::new().read(true).write(true).open(&pipe).unwrap();
     for cause in StopCause::ALL {
@@ -77,6 +79,7 @@ fn d4_pipes_are_rejected_where_a_regular_file_is_needed() {
     let engine = TestEngine::new();
     let pipe = engine.directory.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
+
     for call in [
         "fs::copy_file(dir + \"/pipe\", dir + \"/x\")",
         "fs::copy_dir(dir + \"/pipe\", dir + \"/x\")",
@@ -97,10 +100,12 @@ fn d4_long_operations_end_with_the_run_and_leave_no_partial_file() {
         let file = std::fs::File::create(engine.directory.path().join(name)).unwrap();
         file.set_len(size).unwrap();
     }
+
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     gzip.write_all(&[0; 1 << 20]).unwrap();
     let gzip = gzip.finish().unwrap().repeat(4096);
     std::fs::write(engine.directory.path().join("gzip"), gzip).unwrap();
+
     for call in LONG_CALLS {
         for cause in [StopCause::RunDeadline, StopCause::Interrupt] {
             cause.assert_stops(call, &deadline, || assert_stopped(&engine, call));
@@ -115,6 +120,7 @@ fn d4_directory_operations_end_with_the_run() {
     let engine = engine_with(&deadline);
     engine.exec("fs::create_dir_all(dir + \"/t/a/b\"); fs::write(dir + \"/t/a/b/x\", \"\"); fs::zip(dir + \"/y\", dir, [\"t/a\"])");
     deadline.interrupt();
+
     for call in [
         "fs::list(dir + \"/t\")",
         "fs::list_tree(dir + \"/t\")",
@@ -125,6 +131,7 @@ fn d4_directory_operations_end_with_the_run() {
     ] {
         assert_stopped(&engine, call);
     }
+
     deadline.clear_interrupt();
     engine.assert_true("fs::list_tree(dir) == [\"t\", \"t/a\", \"t/a/b\", \"t/a/b/x\", \"y\"]");
 }

@@ -29,6 +29,7 @@ fn csv_separator_and_quote_are_configurable() {
         rows("a\t\"b\n", "#{ separator: \"\\t\", quote: \"\" }"),
         r#"[["a","\"b"]]"#
     );
+
     let engine = TestEngine::new();
     engine.exec("fs::write(dir + \"/c\", \"a\")");
     for options in [
@@ -41,6 +42,7 @@ fn csv_separator_and_quote_are_configurable() {
         let error = engine.error(&format!("fs::each_csv_row(dir + \"/c\", |r| (), #{{ {options} }})"));
         assert_eq!(error["name"].to_string(), "TypeError", "{options}");
     }
+
     assert_eq!(
         engine.error_num("fs::each_csv_row(dir + \"/c\", |r| (), #{ separator: 5 })"),
         10

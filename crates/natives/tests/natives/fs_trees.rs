@@ -113,12 +113,14 @@ fn f15_a_copy_keeps_mode_and_time_even_when_read_only() {
     file.set_modified(then).unwrap();
     engine.assert_true("fs::copy_file(dir + \"/a\", dir + \"/b\"); fs::mtime(dir + \"/b\") == 1000000000.0");
     assert_eq!(mode(&engine, "b"), 0o440);
+
     for call in [
         "copy_file(dir + \"/none\", dir + \"/x\")",
         "copy_file(dir, dir + \"/x\")",
     ] {
         assert_eq!(engine.error_num(&format!("fs::{call}")), 10, "{call}");
     }
+
     assert_eq!(
         engine.error_num("fs::symlink(\"nowhere\", dir + \"/l\"); fs::copy_file(dir + \"/a\", dir + \"/l\")"),
         10
@@ -174,6 +176,7 @@ fn f16_a_failed_move_across_file_systems_changes_nothing() {
     engine.exec("fs::create_dir(dir + \"/d\"); fs::write(dir + \"/d/a\", \"1\")");
     let pipe = engine.directory.path().join("d/pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
+
     assert_eq!(
         engine.error_num(&format!("fs::rename(dir + \"/d\", \"{shown}/d\")")),
         10

@@ -17,6 +17,7 @@ fn n1_a_port_is_free_once_its_listener_closes() {
         "!net::port_free({port}) && !net::port_free(\"tcp://127.0.0.1:{port}\") && net::can_connect({port})"
     ));
     drop(listener);
+
     // another test may have the port for a while, or be starting a program with a copy of the socket
     let is_free = format!("net::port_free({port}) && !net::can_connect({port}, 1)");
     wait_until("the free port", || engine.eval(&is_free).as_bool() == Ok(true));
@@ -134,12 +135,14 @@ fn v1_every_json_value_round_trips_through_velocypack() {
         r#"[1,[2,{"":[null]}],"x"]"#,
         r#"{"a":{"b":{"c":[1.0,1]}},"new":1,"z":"é"}"#,
     ];
+
     for text in texts {
         engine.assert_true(&format!(
             "let value = json::parse(`{text}`); let found = vpack::decode(vpack::encode(value)); \
              type_of(found) == type_of(value) && json::stringify(found) == json::stringify(value)"
         ));
     }
+
     // 2^64 - 1
     engine.assert_true("type_of(vpack::decode(blob(1, 0x2f) + blob(8, 0xff))) == \"f64\"");
     engine.assert_true("type_of(vpack::encode(1)) == \"blob\"");
@@ -173,6 +176,7 @@ fn v3_invalid_velocypack_raises_10_with_the_offset() {
     );
     let error = engine.error("vpack::decode(blob(1, 0x31) + blob(1, 0x1d))");
     assert_eq!(error["kind"].to_string(), "vpack.trailing");
+
     let error = engine.error("vpack::decode(blob(1, 0x13) + blob(1, 4) + blob(1, 0xc0) + blob(1, 1))");
     assert_eq!(error["kind"].to_string(), "vpack.no_json_form");
     let message = error["message"].to_string();
@@ -201,6 +205,7 @@ fn v4_any_top_level_value_is_parsed_and_invalid_json_raises_37_with_its_location
     assert_eq!(error["error_num"].as_int(), Ok(37));
     let message = error["message"].to_string();
     assert!(message.contains("line 2") && message.contains("column"), "{message}");
+
     let deep = "[".repeat(100_000);
     assert_eq!(engine.error_num(&format!("json::parse(`{deep}`)")), 37);
 }
@@ -291,6 +296,7 @@ fn v4_json_accepts_extreme_values_and_rejects_invalid_ones() {
             "{bad}: {error:?}"
         );
     }
+
     let nested = |levels: usize| format!("{}{}", "[".repeat(levels), "]".repeat(levels));
     engine.assert_true(&format!("json::stringify(json::parse(`{0}`)) == `{0}`", nested(200)));
     assert_eq!(engine.error_num(&format!("json::parse(`{}`)", nested(201))), 37);
@@ -347,9 +353,11 @@ fn n2_the_whole_range_is_used_and_exhaustion_is_an_error() {
     let listener = TcpListener::bind("0.0.0.0:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     assert_eq!(engine.error_num(&format!("net::find_free_port({port}, {port})")), 4);
+
     for bad in ["0, 5", "5, 70000", "-1, 5", "5, 4"] {
         assert_eq!(engine.error_num(&format!("net::find_free_port({bad})")), 10, "{bad}");
     }
+
     engine.assert_true(&format!("net::udp_port_free({port})"));
     let socket = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
     let port = socket.local_addr().unwrap().port();

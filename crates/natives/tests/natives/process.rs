@@ -127,6 +127,7 @@ fn p5_run_does_not_wait_for_unread_input_or_grandchildren() {
         "let text = \"\"; text.pad(1000000, 'x'); \
          process::run(\"true\", [], #{ input: text }).exit == 0",
     );
+
     // the grandchild keeps the pipe open
     let begin = Instant::now();
     engine.assert_true(
@@ -201,12 +202,14 @@ fn p8_env_and_cwd_only_apply_to_the_child() {
          && said.call([\"AGENCYSH_P8=own=x\", \"AGENCYSH_P8B=\"]) == \"own=x,,path\\n\" \
          && said.call(#{ AGENCYSH_P8: () }) == \",,path\\n\" && env::get(\"AGENCYSH_P8\") == \"host\"",
     );
+
     let here = std::env::current_dir().unwrap();
     engine.assert_true(
         "fs::create_dir(dir + \"/there\"); \
          process::run(\"pwd\", [], #{ capture: true, cwd: dir + \"/there\" }).stdout.ends_with(\"/there\\n\")",
     );
     assert_eq!(std::env::current_dir().unwrap(), here);
+
     for bad in [
         "#{ \"\": 1 }",
         "#{ \"a=b\": 1 }",
@@ -236,6 +239,7 @@ fn z1_a_set_variable_is_visible_to_children() {
 fn p8_the_program_is_searched_in_the_path_of_the_child() {
     let engine = TestEngine::new();
     let program = engine.directory.path().join("agencysh-p8");
+
     // written by a child: children of other tests would inherit a descriptor of this process, and keep the file busy
     engine.exec(
         "process::run(\"sh\", [\"-c\", \"cat > agencysh-p8\"], #{ cwd: dir, input: \"#!/bin/sh\\necho found\\n\" })",
@@ -256,6 +260,7 @@ fn p9_the_child_has_no_stdin_default_signal_handlers_and_an_empty_mask() {
         blocked.add(signal);
     }
     blocked.thread_block().unwrap();
+
     let engine = TestEngine::new();
     engine.assert_true("process::run(\"cat\", [], #{ capture: true, timeout: 20 }).stdout == \"\"");
     for options in ["#{ capture: true }", "#{ capture: true, cwd: dir }"] {
@@ -277,6 +282,7 @@ fn p9_the_child_inherits_no_descriptors() {
     engine.exec("process::start(\"cat\", [], #{ stdin: \"pipe\", stdout: \"pipe\" })");
     let own = own_sockets_and_pipes();
     assert!(own.len() > 2, "{own:?}");
+
     for options in ["#{ capture: true }", "#{ capture: true, cwd: dir }"] {
         let open = engine.eval_string(&format!(
             "process::run(\"ls\", [\"-l\", \"/proc/self/fd\"], {options}).stdout"
@@ -319,6 +325,7 @@ fn p10_a_child_that_ignores_sigterm_is_killed_after_the_grace_period() {
          end.status == \"ABORTED\" && end.signal == 9"
     ));
     let lasted = begin.elapsed();
+
     // the default grace period is 13 s
     assert!(
         lasted >= Duration::from_millis(300) && lasted < Duration::from_secs(12),
@@ -352,6 +359,7 @@ fn p11_signals_that_do_not_terminate_return_immediately() {
          process::read_pipe(child.pid, 6); process::kill(child.pid, 1).status == \"RUNNING\"",
     );
     assert!(begin.elapsed() < Duration::from_secs(12));
+
     let engine = TestEngine::new();
     let pid = engine.eval(&format!("{RUNNING_CHILD} child.pid")).as_int().unwrap();
     let becomes = |status: &str| {
@@ -384,11 +392,13 @@ fn p12_process_groups_are_rejected_and_exited_processes_not_found() {
         }
         assert_eq!(engine.error_num(&format!("process::set_priority({group}, 1)")), 11);
     }
+
     engine.assert_true(
         "let child = process::start(\"true\", []); process::status(child.pid, #{ wait: true }); \
          let gone = process::kill(child.pid); \
          gone.status == \"NOT-FOUND\" && gone.error_message.len > 0 && !process::suspend(child.pid) && !process::resume(child.pid)",
     );
+
     for missing in ["2147483647", "9223372036854775807"] {
         engine.assert_true(&format!(
             "process::kill({missing}).status == \"NOT-FOUND\" && !process::suspend({missing})"
@@ -417,6 +427,7 @@ fn p12_a_foreign_process_is_signalled_but_not_awaited() {
     engine.assert_true(&format!(
         "process::resume({pid}) && process::kill({pid}).status == \"TERMINATED\""
     ));
+
     assert_eq!(
         other.wait().unwrap().signal(),
         Some(15),
@@ -460,6 +471,7 @@ fn set_priority_changes_the_nice_value() {
          process::run(\"ps\", [\"-o\", \"ni=\", \"-p\", child.pid], #{{ capture: true }}).stdout.contains(\"15\") \
          || fs::read(`/proc/${{child.pid}}/stat`).split(\" \")[18] == \"15\""
     ));
+
     for bad in ["20", "-21", "9223372036854775807", "1.5"] {
         assert_eq!(
             engine.error_num(&format!("process::set_priority(1, {bad})")),
@@ -467,6 +479,7 @@ fn set_priority_changes_the_nice_value() {
             "{bad}"
         );
     }
+
     assert_eq!(engine.error_num("process::set_priority(2147483647, 1)"), 1203);
 }
 
@@ -493,6 +506,7 @@ fn p17_written_data_is_echoed_and_closing_stdin_ends_the_child() {
         "let child = process::start(\"yes\", [], #{ stdout: \"pipe\" }); process::read_pipe(child.pid, 100000).len == 100000 \
          && process::close_pipe(child.pid, \"read\") == () && process::status(child.pid, #{ wait: true }).signal == 13",
     );
+
     for (call, number) in [
         ("read_pipe(1)", 1203),
         ("write_pipe(1, \"\")", 1203),
@@ -504,6 +518,7 @@ fn p17_written_data_is_echoed_and_closing_stdin_ends_the_child() {
     ] {
         assert_eq!(engine.error_num(&format!("process::{call}")), number, "{call}");
     }
+
     assert_eq!(
         engine.error_num("let c = process::start(\"true\", []); process::read_pipe(c.pid)"),
         1203
@@ -546,6 +561,7 @@ fn streams_can_be_redirected_to_files() {
     engine.assert_true(
         "process::run(\"sh\", [\"-c\", \"echo a; echo b >&2\"], #{ capture: true, stdout: \"null\" }).stderr == \"b\\n\"",
     );
+
     for bad in [
         "#{ stdout: \"nul\" }",
         "#{ stdout: 5 }",
@@ -572,6 +588,7 @@ fn streams_can_be_redirected_to_files() {
         engine.error_num("process::run(\"true\", [], #{ stdout: #{ file: dir } })"),
         2
     );
+
     let closed = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Files)));
     assert_eq!(
         closed.error_num("process::run(\"true\", [], #{ stdout: #{ file: dir + \"/x\" } })"),
@@ -619,6 +636,7 @@ fn p18_without_the_process_permission_all_but_four_functions_raise_11() {
         assert_eq!(error["error_num"].as_int(), Ok(11), "{call}");
         assert_eq!(error["kind"].to_string(), "permission.processes", "{call}");
     }
+
     engine.assert_true(
         "process::id() > 0 && process::to_argv(#{}) == [] && process::parse_argv([]) == #{} && process::SIGHUP == 1",
     );

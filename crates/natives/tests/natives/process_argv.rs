@@ -17,6 +17,7 @@ fn p15_to_argv_returns_arguments() {
         "process::to_argv(#{ a: 1, commandSwitches: [\"x\", \"long\", \"y\"], flatCommands: [\"f\", 2] }) \
          == [\"--a\", \"1\", \"long\", \"xy\", \"f\", \"2\"]",
     );
+
     for bad in [
         "#{ a: #{} }",
         "#{ a: [[]] }",

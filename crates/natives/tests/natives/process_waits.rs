@@ -64,6 +64,7 @@ fn d8_a_wait_without_timeout_raises_36_at_the_scripts_deadline() {
             });
         assert!(has_pid, "{hanging}");
     }
+
     kill_all(&engine);
 }
 
@@ -90,6 +91,7 @@ fn the_deadline_of_the_run_ends_every_wait() {
         let deadline = Deadline::default();
         let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
         let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
+
         deadline.set_run_timeout(Some(Duration::from_millis(100)));
         let begin = Instant::now();
         let error = engine
@@ -100,6 +102,7 @@ fn the_deadline_of_the_run_ends_every_wait() {
             "{hanging}: {error}"
         );
         assert!(begin.elapsed() < MAX_DURATION, "{hanging}: {:?}", begin.elapsed());
+
         deadline.set_run_timeout(None);
         kill_all(&engine);
     }
@@ -129,6 +132,7 @@ fn an_interrupt_ends_every_wait() {
             "{hanging}: {error}"
         );
         assert!(begin.elapsed() < MAX_DURATION, "{hanging}");
+
         interrupter.join().unwrap();
         deadline.clear_interrupt();
         kill_all(&engine);
@@ -140,6 +144,7 @@ fn d4_process_functions_check_the_deadline_except_for_cleanup() {
     let engine = TestEngine::new();
     let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
     engine.exec("time::set_deadline(0.01); try { sleep(60); } catch { }");
+
     for checked in [
         "process::start(\"true\", [])",
         "process::run(\"true\", [])",
@@ -152,6 +157,7 @@ fn d4_process_functions_check_the_deadline_except_for_cleanup() {
     ] {
         assert_eq!(engine.error_num(checked), 36, "{checked}");
     }
+
     engine.assert_true(&format!(
         "process::suspend({pid}); process::resume({pid}); process::statistics({pid}); process::children(); \
          process::close_pipe({pid}, \"read\"); process::kill({pid}).signal == 15"
@@ -244,6 +250,7 @@ fn p19_two_monitored_children_trigger_once_each() {
          sleep(0.2); sleep(0); \
          first.ends_with(` - ${one}`) && second.ends_with(` - ${two}`) && passed && !time::deadline_reached()",
     );
+
     // both exit in any order relative to these calls
     for _ in 0..20 {
         engine.exec(

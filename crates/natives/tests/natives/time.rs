@@ -138,6 +138,7 @@ fn an_interrupt_ends_a_sleep() {
         std::thread::sleep(Duration::from_millis(100));
         deadline.interrupt();
     });
+
     assert!(matches!(
         *engine.try_eval("try { sleep(60) } catch { 1 }").unwrap_err(),
         EvalAltResult::ErrorTerminated(..)
@@ -157,6 +158,7 @@ fn timestamps_round_trip_through_iso8601() {
     for short in ["2024-01-02T04:04:00+0100", "2024-01-02T03:04Z", "2024-01-02 01:04-02"] {
         engine.assert_true(&format!("time::parse_iso8601(\"{short}\") == 1704164640.0"));
     }
+
     assert_eq!(
         engine.error("time::parse_iso8601(\"soon\")")["name"].to_string(),
         "SyntaxError"
@@ -257,11 +259,13 @@ fn timestamps_out_of_range_are_rejected() {
         assert_eq!(engine.error_num(&format!("time::iso8601({odd})")), 10, "{odd}");
         assert_eq!(engine.error_num(&format!("time::local({odd})")), 10, "{odd}");
     }
+
     assert_eq!(
         engine.eval_string("time::iso8601(253402300799)"),
         "9999-12-31T23:59:59.000Z"
     );
     assert_eq!(engine.eval_string("time::iso8601(-0.5)"), "1969-12-31T23:59:59.500Z");
+
     engine.exec("time::local(-62135596800); time::local(253402300799)");
     for bad in ["", "2024-01-32", "2024-13-01T00:00:00Z", "2024-01-02T03:04:05"] {
         assert_eq!(

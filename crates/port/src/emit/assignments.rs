@@ -39,6 +39,7 @@ impl<'a> Emitter<'a> {
                 this.assign(target, value);
                 return this.variable(id);
             }
+
             let value = this.value(value);
             let value = this.temporary("value", value);
             this.destructure(target, value.clone(), Mode::Assign);
@@ -66,6 +67,7 @@ impl<'a> Emitter<'a> {
         let Some((object, key)) = self.object_and_key(target) else {
             return self.reject_assignment(target.span);
         };
+
         if let Some(args) = self.appended(target, value) {
             let args = self.operands(value, args).after([object, key]);
             return self.push(StmtKind::Effect {
@@ -123,6 +125,7 @@ impl<'a> Emitter<'a> {
         {
             return None;
         }
+
         match &target.kind {
             ExprKind::Member { object, name, .. } => Some((self.value(object), rhai::Expr::string(name))),
             ExprKind::Index { object, index, .. } => Some((self.value(object), self.operand(index))),
@@ -154,6 +157,7 @@ impl<'a> Emitter<'a> {
             Some(name) if Path::global(name).is_none() => (js("globals", []), rhai::Expr::string(name)),
             _ => self.object_and_key(target)?,
         };
+
         let is_repeatable = target.is_simple()
             && target.link().is_none_or(|(object, _)| !self.has_effects(object))
             && value.is_none_or(|value| !self.target_depends_on(target, value));
@@ -167,6 +171,7 @@ impl<'a> Emitter<'a> {
         } else {
             self.temporary("key", key)
         };
+
         Some(object.index(key))
     }
 
@@ -280,6 +285,7 @@ impl<'a> Emitter<'a> {
             self.push_assign(place.clone(), value);
             return place;
         }
+
         let value = self.temporary("value", value);
         self.push_assign(place, value.clone());
         value

@@ -65,6 +65,7 @@ impl<'a> Emitter<'a> {
                 start: Vec::new(),
             };
         };
+
         let mut head = self.head(list, (element, collection), Mode::Declare);
         if let Some(index) = callback.params.get(1).filter(|index| self.is_used(index)) {
             let (name, start) = self.loop_variable(index, "index", Mode::Declare);
@@ -130,6 +131,7 @@ impl<'a> Emitter<'a> {
             && !collection.is_spread()
             && !collection.is_optional_chain()
             && (collection.root().is_none() || !self.is_mutated_in(collection, callback.span));
+
         is_loop.then_some(Iteration {
             collection,
             callback,

@@ -79,6 +79,7 @@ impl<'a> Emitter<'a> {
                 .unwrap_or_else(|| js("property", [receiver.clone(), this.key(method)]));
             js("apply", [method, receiver, this.argument_list(call, args)])
         });
+
         self.at.evaluated.truncate(outer);
         value
     }
@@ -143,6 +144,7 @@ impl<'a> Emitter<'a> {
         if self.is_plain_list(object) {
             return self.plain_method(receiver, call, name, args);
         }
+
         // Rhai evaluates all arguments of a chain before its first object
         let may_throw_first = self.at.is_in_try && object.link().is_some() && self.scopes.path(object).is_none();
         let is_out_of_order = args
@@ -182,6 +184,7 @@ impl<'a> Emitter<'a> {
                 [receiver, rhai::Expr::string(name), rhai::Expr::Array(args)],
             );
         }
+
         receiver.link(
             Link::Method {
                 name: name.to_owned(),
@@ -212,11 +215,13 @@ impl<'a> Emitter<'a> {
         if matches!(object.kind, ExprKind::Super) {
             return Some(self.super_call(call, name, args));
         }
+
         if let ("hasOwnProperty", [key]) = (name, args)
             && let Some(answer) = self.has_global(object, key)
         {
             return Some(answer);
         }
+
         // `[].slice.call(arguments)`: methods are members of the prototype only
         if let Some((
             Expr {
@@ -236,6 +241,7 @@ impl<'a> Emitter<'a> {
                 [method, rhai::Expr::string(name), self.argument_list(call, args)],
             ));
         }
+
         if let ("call", Some((this, rest))) = (name, args.split_first())
             && !needs_list(args)
             && !self.scopes.methods.contains(name)
@@ -244,6 +250,7 @@ impl<'a> Emitter<'a> {
             let first = [self.operand(this), self.value(object)];
             return Some(js("call_on", self.operands(call, rest).after(first)));
         }
+
         if is_missing_method(name) && !self.scopes.methods.contains(name) {
             return Some(self.unsupported(call.span, &format!("the method {name}"), "rewrite it with a loop"));
         }

@@ -123,6 +123,7 @@ impl<'a> Emitter<'a> {
         let Parent::Expr(user) = self.scopes.parent(expr) else {
             return None;
         };
+
         let (first, end) = match &user.kind {
             ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => (
                 if std::ptr::eq(&**callee, expr) {
@@ -143,6 +144,7 @@ impl<'a> Emitter<'a> {
             ExprKind::Member { object, .. } => (&**object, self.scopes.call_of(user)?.0.span.end),
             _ => return None,
         };
+
         std::ptr::eq(first, expr).then_some(Span {
             start: expr.span.end,
             end,
@@ -156,6 +158,7 @@ impl<'a> Emitter<'a> {
         let Parent::Expr(user) = self.scopes.parent(link) else {
             return false;
         };
+
         let is_open = || variable.is_none_or(|id| self.access(id).is_open);
         match (&user.kind, self.scopes.call_of(user)) {
             (ExprKind::Member { name, .. }, Some((call, args))) => {
@@ -210,6 +213,7 @@ impl<'a> Emitter<'a> {
             let references = binding.references.iter();
             let closures =
                 references.flat_map(|reference| self.scopes.functions_between(reference.function, binding.function));
+
             for closure in closures.filter(|closure| !self.is_called_at_once(*closure)) {
                 let function = self.scopes.functions[closure].function;
                 let only_called = function.filter(|function| self.scopes.call_exprs(function).is_some());
@@ -228,6 +232,7 @@ impl<'a> Emitter<'a> {
                 }
             }
         }
+
         access
     }
 

@@ -38,6 +38,7 @@ impl<'a> Emitter<'a> {
             (false, true) => "field ",
             (false, false) => "",
         };
+
         let value = member
             .value
             .as_ref()
@@ -76,6 +77,7 @@ impl<'a> Emitter<'a> {
                 "give the parent class a name that no variable hides here",
             );
         };
+
         let first = [self.class_value(parent), rhai::Expr::string(name), self.this()];
         if needs_list(args) {
             return js(
@@ -83,6 +85,7 @@ impl<'a> Emitter<'a> {
                 Items::from([self.argument_list(call, args)]).after(first),
             );
         }
+
         js("call_super", self.operands(call, args).after(first))
     }
 

@@ -40,6 +40,7 @@ impl<'a> Emitter<'a> {
             .iter()
             .find(is_code)
             .map_or(self.source.text.len(), |first| first.span.start);
+
         let comments = self.source.program.comments.iter().map(|comment| comment.span.start);
         let starts = comments.take_while(|start| *start < first).chain([first]);
         let last_paragraph = starts.filter(|start| self.source.follows_blank(*start)).last();
@@ -136,6 +137,7 @@ fn lines_of(comment: &Comment) -> Vec<String> {
 
     let lines = text.strip_suffix("*/").unwrap_or(text).split(['\n', '\r']);
     let lines: Vec<String> = lines.map(without_star).collect();
+
     let start = lines.iter().position(|line| !line.is_empty()).unwrap_or(lines.len());
     let end = lines
         .iter()

@@ -108,6 +108,7 @@ impl<'a> Emitter<'a> {
             .references
             .iter()
             .filter_map(|reference| Some((statement_at(body, reference.at)?, reference)));
+
         if !declares(&body[own], binding.at) {
             // a `var` belongs to the whole function, and keeps its value from one round of a loop to the next
             let is_local = binding
@@ -216,6 +217,7 @@ impl<'a> Emitter<'a> {
         else {
             return;
         };
+
         let binding = &self.scopes.bindings[id];
         if binding
             .references
@@ -276,11 +278,13 @@ impl<'a> Emitter<'a> {
             (true, false) => "const",
             (false, false) => "let",
         };
+
         self.push(rhai::StmtKind::Declare {
             keywords,
             name: name.clone(),
             value,
         });
+
         for export in exports.into_iter().filter(|export| *export != name) {
             self.push(rhai::StmtKind::Export {
                 local: name.clone(),

@@ -180,6 +180,7 @@ impl<'a> Emitter<'a> {
                 _ => break,
             }
         }
+
         self.scopes.is_written(expr)
     }
 }

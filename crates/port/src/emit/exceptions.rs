@@ -54,6 +54,7 @@ impl<'a> Emitter<'a> {
         if jumps.is_empty() {
             return self.push_effect(call);
         }
+
         let note = self.temporary("outcome", call);
         self.pass_on(&jumps, &note);
     }
@@ -67,6 +68,7 @@ impl<'a> Emitter<'a> {
         else {
             return self.braces(body, span, Tail::Nothing);
         };
+
         let was_in_try = std::mem::replace(&mut self.at.is_in_try, true);
         let body = self.block(|this| this.braces(body, span, Tail::Nothing));
         self.at.is_in_try = was_in_try;

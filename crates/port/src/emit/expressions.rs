@@ -133,6 +133,7 @@ impl<'a> Emitter<'a> {
                 _ => {}
             }
         }
+
         js("current_module", []).member("exports")
     }
 
@@ -165,6 +166,7 @@ impl<'a> Emitter<'a> {
                 ..
             })
         );
+
         match name {
             "module" => js("current_module", []),
             "__dirname" => js("script_dir", []),
@@ -241,6 +243,7 @@ impl<'a> Emitter<'a> {
                 this.chain(chain),
             )
         });
+
         self.at.evaluated.truncate(outer);
         value
     }
@@ -310,6 +313,7 @@ impl<'a> Emitter<'a> {
         let may_differ =
             optional || self.may_be_primitive(object) || is_rhai_property && !self.types.expr(object).is(OBJECT);
         let needs_js = has_odd_key || may_differ && !is_length;
+
         let (holder, key) = (self.value(object), self.key(expr));
         if needs_js {
             js("property", [holder, key])
@@ -322,6 +326,7 @@ impl<'a> Emitter<'a> {
         if name == "length" && self.is_plain_list(object) {
             return Some(self.value(object).member("len"));
         }
+
         if let ("length", Some(function)) = (name, self.scopes.function_in(object)) {
             let required = function
                 .params
@@ -343,6 +348,7 @@ impl<'a> Emitter<'a> {
         {
             return Some(self.value(iterator).index(rhai::Expr::integer(0)));
         }
+
         self.missing_handle_member(expr, object, name)
     }
 
@@ -360,6 +366,7 @@ impl<'a> Emitter<'a> {
             .references
             .iter()
             .filter_map(|reference| self.scopes.member_of(reference.expr?));
+
         matches!(binding.sources[0], Source::Caught)
             && self.scopes.thrown.iter().any(|value| self.may_throw_primitive(value))
             || members.any(|member| self.is_built_in_method(member, STRING_METHODS))

@@ -26,6 +26,7 @@ impl<'a> Emitter<'a> {
             binding.function == self.scopes.id_of(function) && !binding.references.is_empty()
         });
         let Some(own) = own else { return self.closure(function) };
+
         self.block_value(|this| {
             this.push_let(this.plan.name(own), rhai::Expr::Unit);
             let closure = this.closure(function);

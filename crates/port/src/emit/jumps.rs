@@ -195,6 +195,7 @@ impl<'a> Emitter<'a> {
         if jump == Jump::Break(target) {
             return self.push(StmtKind::Break);
         }
+
         if let FrameKind::Loop(round) = &self.at.frames[target].kind {
             let round = round.clone();
             self.end_round(&round);

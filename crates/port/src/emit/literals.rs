@@ -97,6 +97,7 @@ impl<'a> Emitter<'a> {
                 (_, span) => self.entries(span.unwrap_or_default(), group),
             });
         }
+
         self.call_builtin("Object.assign", parts.into_iter().collect())
     }
 
@@ -121,6 +122,7 @@ impl<'a> Emitter<'a> {
                 parts = vec![js("chain", parts.into_iter().collect::<Items>())];
             }
         }
+
         js("chain", parts.into_iter().collect::<Items>())
     }
 }

@@ -121,6 +121,7 @@ impl<'a> Emitter<'a> {
             this.out.block.append(&mut start);
             write(this, Tail::Before(Jump::Continue(position)));
         });
+
         self.push_loop(
             rhai::StmtKind::For {
                 element,
@@ -176,6 +177,7 @@ impl<'a> Emitter<'a> {
         let ([Some(key), Some(value)], [object]) = (items.as_slice(), args.as_slice()) else {
             return None;
         };
+
         let is_entries = self.scopes.builtin(callee).as_deref() == Some("Object.entries");
         if !is_entries
             || !self.scopes.accessors.is_empty()
@@ -248,6 +250,7 @@ impl<'a> Emitter<'a> {
                     || binding.kind == BindingKind::Var && binding.function == self.at.function)
                 && binding.references.iter().any(|reference| reference.at >= stmt.span.end)
         });
+
         if is_used_later {
             self.push(rhai::StmtKind::Block(code))
         } else {

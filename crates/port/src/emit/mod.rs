@@ -203,6 +203,7 @@ impl Emitter<'_> {
     fn block(&mut self, write: impl FnOnce(&mut Self)) -> rhai::Block {
         let (outer, line) = (std::mem::take(&mut self.out.block), self.at.line);
         write(self);
+
         self.at.line = line;
         std::mem::replace(&mut self.out.block, outer)
     }

@@ -188,6 +188,7 @@ impl<'a> Emitter<'a> {
             Path::Missing(_) => return self.path_value(path, call.span),
             Path::Global => return self.invoke(js("globals", []), call, args),
         };
+
         self.function_call(module, name, function, call, args)
     }
 
@@ -212,6 +213,7 @@ impl<'a> Emitter<'a> {
             };
             return self.module_call(module, function, [list].into());
         }
+
         if !spreads && !function.has_rest && function.counts.contains(&args.len()) {
             let args = self.arguments(call, args);
             return self.module_call(module, function, args);

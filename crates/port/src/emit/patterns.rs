@@ -73,6 +73,7 @@ impl<'a> Emitter<'a> {
                 let Some(entries) = entries.iter().map(key_of).collect::<Option<Vec<_>>>() else {
                     return false;
                 };
+
                 for (key, part) in entries {
                     let member = self.scopes.member_path(path, key);
                     if !member

@@ -26,6 +26,7 @@ impl<'a> Emitter<'a> {
         let Some(values) = flat_values(literal) else {
             return false;
         };
+
         let references = match self.only_variable(literal) {
             Some(id) => self.scopes.bindings[id]
                 .references
@@ -46,6 +47,7 @@ impl<'a> Emitter<'a> {
         });
         let elements = values.into_iter().chain(pushed.clone());
         let elements: Type = elements.map(|value| self.types.expr(value)).collect();
+
         uses.iter().all(|usage| match usage {
             PlainUse::Read | PlainUse::Push(_) => true,
             PlainUse::Loop(span) => !pushed.clone().any(|value| span.contains(value.span.start)),

@@ -43,6 +43,7 @@ impl<'a> Emitter<'a> {
         for (at, (part, position)) in parts.into_iter().zip(hoisting.positions).enumerate() {
             ordered.push(((position, if position == at { 2 } else { 1 }), part));
         }
+
         ordered.sort_by_key(|(place, _)| *place);
         self.out.block.extend(ordered.into_iter().flat_map(|(_, part)| part));
     }

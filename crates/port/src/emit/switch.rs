@@ -60,6 +60,7 @@ impl<'a> Emitter<'a> {
                 }
             }
         }
+
         self.out.block.len() > count
     }
 

@@ -44,6 +44,7 @@ impl Reader<'_> {
         let field = |name| self.optional(node.child_by_field_name(name));
         let boxed = |name| Box::new(field(name));
         let optional = node.child_by_field_name("optional_chain").is_some();
+
         match node.kind() {
             "identifier" | "shorthand_property_identifier" => match self.text(node) {
                 name if name == "undefined" => ExprKind::Undefined,
@@ -248,6 +249,7 @@ impl Reader<'_> {
                 _ => parts.push(Part::Str(text)),
             }
         }
+
         parts
     }
 }
@@ -275,6 +277,7 @@ pub(super) fn with_holes<'t>(node: Node<'t>) -> Vec<Option<Node<'t>>> {
             pending = true;
         }
     }
+
     items
 }
 

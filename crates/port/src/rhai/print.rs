@@ -26,6 +26,7 @@ pub(crate) fn print(script: &[Stmt], has_shebang: bool) -> (String, Vec<Line>) {
         printer.text.push_str("#!/usr/bin/env agencysh\n");
         printer.lines.push(1);
     }
+
     // only probes stop
     let _ = printer.statements(script);
     (printer.text, printer.lines)
@@ -92,6 +93,7 @@ impl Printer {
         if self.is_probe || self.is_flat {
             return true;
         }
+
         let column = self.column.max(self.depth * INDENT.len());
         let mut probe = Self {
             column,
@@ -99,6 +101,7 @@ impl Printer {
             lines: vec![0],
             ..Self::default()
         };
+
         match print(&mut probe) {
             Ok(()) => probe.column + self.reserved <= MAX_WIDTH,
             Err(stop) => matches!(stop, Stop::EndOfLine),
@@ -132,6 +135,7 @@ impl Printer {
             self.trailing_comment(stmt.comment.as_deref())?;
             self.end_line()?;
         }
+
         Ok(())
     }
 
@@ -244,6 +248,7 @@ impl Printer {
     fn if_statement(&mut self, test: &Expr, then: &[Stmt], otherwise: &[Stmt]) -> Printed {
         self.head("if ", test)?;
         self.block(" ", then)?;
+
         match otherwise {
             [] => Ok(()),
             [
@@ -267,6 +272,7 @@ impl Printer {
         self.head("switch ", value)?;
         self.write(" {")?;
         self.end_line()?;
+
         for (values, body) in cases {
             self.nested(1, 0, |this| {
                 this.write(if values.is_empty() { "_" } else { "" })?;
@@ -278,6 +284,7 @@ impl Printer {
                 this.end_line()
             })?;
         }
+
         self.write("}")
     }
 
@@ -354,6 +361,7 @@ impl Printer {
         if (self.is_flat || !starts_line) && self.fits(|probe| print(probe, " ")) {
             return print(self, " ");
         }
+
         self.end_line()?;
         self.nested(1, self.reserved, |this| print(this, ""))
     }
@@ -463,6 +471,7 @@ impl Printer {
                 }
             }
         }
+
         self.verbatim("`")
     }
 
@@ -515,6 +524,7 @@ impl Printer {
             self.write(if at == 0 { padding } else { ", " })?;
             self.nested(0, self.reserved + close.len() + padding.len(), |this| this.item(item))?;
         }
+
         self.write(padding)?;
         self.write(close)
     }
@@ -553,6 +563,7 @@ impl Printer {
                 this.trailing_comment(item.comment_after.as_deref())?;
                 is_line_full = item.comment_after.is_some();
             }
+
             this.end_line()?;
             this.comment_lines(&items.last_comments)
         })?;

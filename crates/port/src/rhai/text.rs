@@ -13,6 +13,7 @@ pub(super) fn quoted(text: &str) -> String {
             _ => token.push(letter),
         }
     }
+
     token + "\""
 }
 

@@ -59,6 +59,7 @@ impl<'a> Types<'a> {
             for id in 0..scopes.bindings.len() {
                 types.bindings[id] = types.binding_type(id);
             }
+
             if before.0 == types.bindings && before.1 == types.results {
                 return types;
             }

@@ -339,6 +339,7 @@ impl File {
                 exports.set_script_fn(Shared::clone(gateway));
             }
         }
+
         for (_, value, aliases) in scope {
             // a constant that stayed shared with its closures would be locked while one of them runs as its method
             let value = if value.is_read_only() { value.flatten() } else { value };
@@ -346,6 +347,7 @@ impl File {
                 exports.set_var(alias.as_str(), value.clone());
             }
         }
+
         for variable in lock(&self.variables).iter_mut() {
             variable.value = exports.get_var(&variable.name).unwrap_or_default().flatten();
         }

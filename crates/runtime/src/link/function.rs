@@ -77,6 +77,7 @@ impl<'a> LinkedFunction<'a> {
             caller,
             gateways,
         } = self;
+
         let function = file.function(number);
         let all = pointer.curry().iter().cloned().chain(arguments);
         let all = all.chain(std::iter::repeat(Dynamic::UNIT));
@@ -121,6 +122,7 @@ pub fn call_new_gateway(
     let Some(resolver) = NativeContext::resolver_in(context.tag()) else {
         return Ok(None);
     };
+
     let count = arguments.len().saturating_sub(usize::from(is_method));
     let has_gateway = lock(&resolver.linker.files)
         .owner(name)
@@ -132,6 +134,7 @@ pub fn call_new_gateway(
     if !has_gateway || file_number(context.global_runtime_state()).is_none() {
         return Ok(None);
     }
+
     resolver.linker.refresh(context.global_runtime_state_mut());
 
     // the caller's cache may remember that the function is missing

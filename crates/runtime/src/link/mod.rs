@@ -363,6 +363,7 @@ fn event_of(statement: &Stmt) -> Option<Event> {
         Stmt::Export(names, _) => (&names.0, &names.1),
         _ => return None,
     };
+
     let position = statement.position();
     Some(Event::Export {
         variable: variable.name.clone(),

@@ -38,9 +38,11 @@ pub(super) fn resolve_symlinks(path: &Path, last: FinalSymlink) -> io::Result<Pa
             Some(Component::CurDir) | None => continue,
             _ => real.push(&part),
         }
+
         if remaining.is_empty() && last == FinalSymlink::Keep && !has_trailing_slash {
             break;
         }
+
         let is_link = std::fs::symlink_metadata(&real).is_ok_and(|data| data.is_symlink());
         if is_link {
             links += 1;
@@ -52,6 +54,7 @@ pub(super) fn resolve_symlinks(path: &Path, last: FinalSymlink) -> io::Result<Pa
             push(&mut remaining, &target);
         }
     }
+
     Ok(real)
 }
 
@@ -119,6 +122,7 @@ mod tests {
         symlink("../../secret", tree.path("root/sub/relative")).unwrap();
         symlink(tree.path("not-there"), tree.path("root/dangling")).unwrap();
         symlink(tree.folder.path(), tree.path("root/up")).unwrap();
+
         for name in [
             "root/link",
             "root/sub/relative",
@@ -140,6 +144,7 @@ mod tests {
         let found = tree
             .run
             .permitted_path(&tree.path("root/alias/file"), FinalSymlink::Follow);
+
         assert_eq!(
             *found.unwrap(),
             tree.path("root/sub/file")
@@ -153,6 +158,7 @@ mod tests {
         let tree = tree();
         symlink("b", tree.path("root/a")).unwrap();
         symlink("a", tree.path("root/b")).unwrap();
+
         let error = tree
             .run
             .permitted_path(&tree.path("root/a"), FinalSymlink::Follow)

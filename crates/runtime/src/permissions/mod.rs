@@ -198,6 +198,7 @@ impl Permissions {
         if !real.is_dir() {
             return Err(failed(io::ErrorKind::NotADirectory.into()));
         }
+
         self.granted.insert(Permission::Files);
         Arc::make_mut(self.files.get_or_insert_default()).push(real);
         Ok(self)
@@ -296,17 +297,21 @@ impl NativeContext {
 
     fn path_in_roots(&self, path: &Path, last: FinalSymlink) -> Result<PathBuf> {
         self.require(Permission::Files)?;
+
         // an empty path fails when it is used
         let roots = self.permissions.files.as_ref().filter(|_| !path.as_os_str().is_empty());
         let Some(roots) = roots else { return Ok(path.to_owned()) };
+
         let real = resolve_symlinks(path, last).map_err(|error| {
             let message = format!("{error}: while following {}", path.display());
             NativeError::arango("fs.failed", 2, message).with_context("path", path.to_string_lossy().into_owned())
         })?;
+
         let temporary = self.extension::<TempDirectory>().path();
         if roots.iter().chain(&temporary).any(|root| real.starts_with(root)) {
             return Ok(real);
         }
+
         let path = path.to_string_lossy();
         Err(Permission::Files
             .denied(Some(&path))
@@ -319,6 +324,7 @@ impl NativeContext {
         if !is_restricted || !resolve_symlinks(path, last).is_ok_and(|real| is_environ(&real)) {
             return Ok(());
         }
+
         let path = path.to_string_lossy();
         Err(Permission::Environment
             .denied(Some(&path))
@@ -358,6 +364,7 @@ impl NativeContext {
         if !self.permissions.includes(Permission::Processes) && !is_safe_method(method) && controls() {
             return Err(Permission::Processes.denied(Some(target)));
         }
+
         if !self.permissions.includes(Permission::AgencyWrites) && !is_read_only_request(method, target) {
             Err(Permission::AgencyWrites.denied(Some(target)))
         } else {
@@ -434,6 +441,7 @@ fn may_match_path(url: &str, segments: &[&str]) -> bool {
         .split(['/', '\\'])
         .filter(|segment| !matches!(*segment, "" | "."))
         .collect();
+
     let mut resolved = Vec::new();
     for segment in &raw {
         match *segment {
@@ -441,6 +449,7 @@ fn may_match_path(url: &str, segments: &[&str]) -> bool {
             segment => resolved.push(segment),
         }
     }
+
     [raw, resolved]
         .iter()
         .any(|path| path.windows(segments.len()).any(|part| part == segments))
@@ -467,6 +476,7 @@ mod tests {
     fn a_trailing_star_matches_any_suffix() {
         let permissions = Permissions::none().variable("HOME").variable("ARANGO*");
         let run = NativeContext::builder().permissions(permissions).build();
+
         assert!(run.can_read_variable("HOME"));
         assert!(!run.can_read_variable("HOMES"));
         assert!(run.can_read_variable("ARANGOTEST_ROOT_DIR"));
@@ -500,11 +510,14 @@ mod tests {
             assert!(reads.check_send("post", &url).is_err(), "{path}");
             assert!(starts_nothing.check_send("post", &url).is_ok(), "{path}");
         }
+
         for path in ["/_api/agency/read", "/hook", ""] {
             assert!(reads.check_send("POST", &format!("http://h:1{path}")).is_ok(), "{path}");
         }
+
         assert!(reads.check_send("GET", "http://h:1/_api/database").is_ok());
         assert!(reads.check_send_to_arangodb("POST", "/service").is_err());
+
         for path in ["/_admin/shutdown", "/_db/x/_admin/./execute", "/_admin/debug/crash"] {
             assert!(starts_nothing.check_send("DELETE", path).is_err(), "{path}");
             assert!(starts_nothing.check_send("GET", path).is_ok(), "{path}");

@@ -40,8 +40,10 @@ impl TempDirectory {
             std::fs::create_dir_all(path)?;
             return Ok(path.clone());
         }
+
         static REMOVE_ABANDONED: Once = Once::new();
         REMOVE_ABANDONED.call_once(|| remove_abandoned(&std::env::temp_dir()));
+
         let prefix = format!("{PREFIX}{}_", own_identity().unwrap_or_default());
         let path = tempfile::Builder::new()
             .prefix(&prefix)
@@ -88,6 +90,7 @@ pub fn temp_directory(run: &Run) -> Result<PathBuf> {
     if let Some(path) = directory.path() {
         run.permitted_path(&path, FinalSymlink::Follow)?;
     }
+
     directory
         .get()
         .map_err(|error| NativeError::internal("fs.no_temp", format!("no temporary directory: {error}")))

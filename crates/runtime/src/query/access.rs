@@ -218,6 +218,7 @@ impl jaq_core::ValT for JqValue {
                     None if position < length => drop(items.remove(position)),
                     None => {}
                 }
+
                 Ok(Self::array(items, depth))
             }
             (list @ Self::Array(..), Self::Object(..)) => {
@@ -239,6 +240,7 @@ impl jaq_core::ValT for JqValue {
             Self::Array(items, depth) => (Arc::unwrap_or_clone(items), depth),
             other => return opt.fail(other, |other| Error::typ(other, "array").into()),
         };
+
         let range = slice_range(&range, items.len())?;
         let old = Self::array(items[range.clone()].to_vec(), depth.saturating_sub(1));
         let new = f(old).next().transpose()?.unwrap_or_else(|| Self::array(Vec::new(), 0));
@@ -246,6 +248,7 @@ impl jaq_core::ValT for JqValue {
             Self::Array(new, depth) => (Arc::unwrap_or_clone(new), depth),
             other => return Err(Error::typ(other, "array").into()),
         };
+
         items.splice(range, new);
         Ok(Self::array(items, depth.max(new_depth).saturating_sub(1)))
     }

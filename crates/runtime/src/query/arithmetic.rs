@@ -50,6 +50,7 @@ impl Add for JqValue {
                 if text.len() + more.len() > MAX_STRING_BYTES {
                     return Err(string_too_long());
                 }
+
                 text += &more;
                 budget::check_size("a string", text.len(), |limits| limits.string_size);
                 Ok(Self::Text(text))
@@ -60,6 +61,7 @@ impl Add for JqValue {
                     let message = format!("an array would have more than {MAX_ELEMENTS} elements");
                     return Err(Error::str(message));
                 }
+
                 items.extend_from_slice(&more);
                 Ok(Self::array(items, depth.max(more_depth).saturating_sub(1)))
             }
@@ -123,10 +125,12 @@ fn repeat(text: &str, times: f64) -> Value {
     if times.is_nan() || times <= 0.0 {
         return Ok(JqValue::Null);
     }
+
     #[allow(clippy::cast_precision_loss, reason = "an approximate size is enough")]
     if text.len() as f64 * times > MAX_STRING_BYTES as f64 {
         return Err(string_too_long());
     }
+
     #[allow(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,

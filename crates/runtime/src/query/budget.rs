@@ -57,6 +57,7 @@ pub(super) fn count_step() -> bool {
         {
             budget.error.get_or_insert_with(|| stop.into());
         }
+
         if budget.stack_top.abs_diff(stack_pointer) > STACK_BYTES - STACK_RESERVE {
             budget
                 .error

@@ -42,6 +42,7 @@ where
 {
     let own = own_filters().into_vec();
     let replaced: Vec<&str> = own.iter().map(|(name, ..)| *name).chain(EXCLUDED_FILTERS).collect();
+
     let theirs = jaq_core::funs().chain(jaq_std::funs());
     let theirs = theirs.filter(move |(name, ..)| !replaced.contains(name));
     theirs.chain(own.into_iter().map(run)).chain([check_filter()])
@@ -56,6 +57,7 @@ fn check_filter<D: for<'a> DataT<V<'a> = JqValue>>() -> Fun<D> {
             Err(Exn::halt(1))
         })
     }
+
     let filter = Native::new(|cv| checked(cv.1)).with_paths(|cv| checked(cv.1));
     let filter = filter.with_update(|cv, f| {
         if budget::count_step() {
@@ -118,6 +120,7 @@ fn from_json(value: JqValue) -> Value {
     let JqValue::Text(text) = &value else {
         return Err(Error::typ(value, "string"));
     };
+
     let deadline = budget::current_deadline();
     parse_lenient(text.as_bytes(), &cancel_check(&deadline))
         .map(|value| JqValue::new(value, 0))
@@ -177,6 +180,7 @@ pub(super) fn indices(value: &JqValue, part: &JqValue) -> Value {
             if part.is_empty() {
                 return Ok(JqValue::Null);
             }
+
             let windows = values.windows(part.len()).enumerate();
             let found = windows.filter(|(_, window)| budget::count_step() && *window == part);
             Ok(found.map(|(index, _)| index.into()).collect())
@@ -221,6 +225,7 @@ fn build_regex(regex: &str, flags: &str) -> Result<Regex, Error> {
             other => return Err(Error::str(format!("invalid regex flag: {other}"))),
         }
     }
+
     builder
         .build()
         .map_err(|error| Error::str(format!("invalid regex: {error}")))
@@ -245,6 +250,7 @@ where
         if found.is_empty() && flags.contains('n') {
             continue;
         }
+
         // matches are in order: each character is counted once
         characters += text[counted..found.start()].chars().count();
         counted = found.start();
@@ -259,6 +265,7 @@ where
             break;
         }
     }
+
     if output != RegexOutput::Matches {
         parts.push(JqValue::text(&text[end..]));
     }

@@ -35,6 +35,7 @@ pub(super) fn run(value: &Dynamic, program: &str) -> NativeResult<Array> {
         args: Vec::new(),
         body: parse(program)?,
     });
+
     let arena = Arena::default();
     let modules = Loader::new(definitions)
         .load(
@@ -101,6 +102,7 @@ fn definitions<'s>() -> Vec<Def<&'s str>> {
             *body = Term::BinOp(Box::new(check), BinaryOp::Pipe(None), body_after);
         }
     }
+
     let own = load::parse(filters::JQ_DEFINITIONS, |parser| parser.defs()).unwrap_or_default();
     definitions.extend(own);
     definitions
@@ -117,6 +119,7 @@ fn check_size(program: &str) -> NativeResult<()> {
             program.len()
         )));
     }
+
     let mut depth = 0_usize;
     for byte in program.bytes() {
         match byte {
@@ -128,6 +131,7 @@ fn check_size(program: &str) -> NativeResult<()> {
             return Err(syntax(format!("brackets nest at most {MAX_DEPTH} deep")));
         }
     }
+
     Ok(())
 }
 
@@ -169,6 +173,7 @@ fn add_checks(tokens: Vec<Token<&str>>) -> Vec<Token<&str>> {
             checked.extend([Token(CHECK_FILTER, Tok::Word), Token("|", Tok::Sym)]);
         }
     }
+
     checked
 }
 

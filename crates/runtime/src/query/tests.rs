@@ -188,9 +188,11 @@ fn errors_describe_the_cause() {
     assert_eq!(failed("3", ".[]"), "cannot use 3 as iterable (array or object)");
     assert_eq!(failed("3", "error(\"mine\")"), "\"mine\"");
     assert!(failed("[1]", "{(.): 1}").contains("key of an object"));
+
     let long = format!("[{}1]", "1,".repeat(1000));
     assert!(failed(&long, ".a").len() < 200, "{}", failed(&long, ".a"));
     assert!(failed("null", "\"x\" * 1e12").contains("longer than 67108864 bytes"));
+
     let doubled = failed("[1]", "reduce range(40) as $i (.; . + .)");
     assert!(doubled.contains("more than 16777216 elements"), "{doubled}");
 }
@@ -201,6 +203,7 @@ fn invalid_programs_are_syntax_errors_with_a_position() {
     assert!(reason(".a |\n  )").contains("line 2"), "{}", reason(".a |\n  )"));
     assert_eq!(reason("1 | nosuch(2)"), "unknown filter nosuch at line 1 column 5");
     assert_eq!(reason("$x"), "unknown variable $x at line 1 column 1");
+
     for program in [
         "",
         "(",
@@ -215,6 +218,7 @@ fn invalid_programs_are_syntax_errors_with_a_position() {
     ] {
         assert!(!reason(program).is_empty(), "{program}");
     }
+
     assert!(reason(&"[".repeat(100_000)).contains("at most 8192 bytes"));
 }
 

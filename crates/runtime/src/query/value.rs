@@ -43,10 +43,12 @@ pub(super) fn input_json(value: &Dynamic) -> Json {
             .map(|(key, value)| (key.as_str().into(), input_json(value)));
         return Json::Object(members.collect());
     }
+
     // JSON has no NaN and no infinities, but jq has
     if let Ok(number) = value.as_float() {
         return Json::Double(number);
     }
+
     to_json(value).map(Json::from).unwrap_or_else(|error| {
         budget::fail(failed(error.message()));
         Json::Null
@@ -297,6 +299,7 @@ impl fmt::Display for JqValue {
         let is_complete = serde_json::to_writer(&mut rest, self).is_ok();
         let unused = rest.len();
         let text = String::from_utf8_lossy(&buffer[..buffer.len() - unused]);
+
         match text.char_indices().nth(MAX_MESSAGE_CHARS) {
             Some((end, _)) => write!(out, "{}...", &text[..end]),
             None if is_complete => out.write_str(&text),

@@ -83,6 +83,7 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
     if context.limits.memory > 0 {
         context.deadline.limit_memory(context.limits.memory);
     }
+
     let exit = ExitRequest::clone(&context.extension());
     let checks = RuntimeChecks::new(context.deadline.clone(), exit, context.extension(), &context.limits);
     register_run_hooks(&mut engine, context, Arc::new(checks), Arc::clone(&resolver.linker));
@@ -146,6 +147,7 @@ fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_i
     let deadline = context.deadline.clone();
     let operands = context.extension::<Operands>();
     let tokens = AtomicU32::new(0);
+
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_parse_token(move |token, position, _| {
         let number = tokens.fetch_add(1, Ordering::Relaxed);

@@ -211,6 +211,7 @@ pub fn split_causes(
     let Some(serde_json::Value::Array(causes)) = context.remove("causes") else {
         return (message, None);
     };
+
     let causes: Vec<String> = causes
         .iter()
         .filter_map(|cause| cause.as_str().map(str::to_owned))
@@ -260,6 +261,7 @@ impl ScriptError {
                 _ => calls.push(FoldedFrame { frame, folded: 0 }),
             }
         }
+
         calls.reverse();
         calls
     }

@@ -34,6 +34,7 @@ impl Interpreter {
         let resolver = Arc::new(Resolver::new(search, Arc::clone(&context), repl_input.clone()));
         context.resolver.get_or_init(|| Arc::downgrade(&resolver));
         let engine = engine::build(&context, &resolver);
+
         // `errors::text` finds locations in the sources
         Self {
             engine,
@@ -50,6 +51,7 @@ impl Interpreter {
         if !Linker::is_needed(&ast) {
             return Ok(ast);
         }
+
         let ast = self.prepare(ast, scope, name, text)?;
         self.resolver.linker.link_script(&self.engine, &ast)
     }

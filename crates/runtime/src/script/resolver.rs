@@ -178,12 +178,14 @@ impl Resolver {
         let Ok(module) = self.locate(Some(importer), path) else {
             return Ok(());
         };
+
         self.check_not_loading(&module)?;
         // modules of the standard library import only each other, without cycles
         if module.name.starts_with(stdlib::SOURCE_PREFIX) || !seen.insert(module.id.clone()) {
             return Ok(());
         }
         let Ok(text) = self.read(&module) else { return Ok(()) };
+
         let name = module.name.clone();
         lock(&self.loading).push(module);
         let inner = imports(&text);
@@ -213,6 +215,7 @@ impl Resolver {
         {
             return Ok(ModuleSource::text(format!("<{name}>"), text));
         }
+
         let files = self.file_names(importer, path);
         let beside = importer
             .filter(|importer| !importer.starts_with('<'))
@@ -222,6 +225,7 @@ impl Resolver {
         let candidates: Vec<PathBuf> = folders
             .flat_map(|folder| files.iter().map(|file| folder.join(file)))
             .collect();
+
         for candidate in &candidates {
             if let (Some(hook), Some(importer)) = (&self.search.on_import, importer) {
                 hook(Path::new(importer), candidate);
@@ -231,6 +235,7 @@ impl Resolver {
                 return Ok(ModuleSource::file(candidate.clone()));
             }
         }
+
         if self.search.namespaces.contains(&name) {
             let message = format!("'{name}' needs no import: {name}::… can be called directly");
             return Err(
@@ -315,6 +320,7 @@ impl Resolver {
         {
             return Ok(());
         }
+
         self.context.permitted_path(file, FinalSymlink::Follow).map(drop)
     }
 

@@ -203,6 +203,7 @@ impl RuntimeChecks {
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
             return None;
         }
+
         let now = if self.is_simulated() {
             u64::from(self.total_operations.load(Ordering::Relaxed) / OPERATIONS_PER_MILLISECOND)
         } else {
@@ -222,6 +223,7 @@ impl RuntimeChecks {
     #[cold]
     fn check_variables(&self, context: &EvalContext) -> Result<(), Box<EvalAltResult>> {
         self.is_due.store(false, Ordering::Relaxed);
+
         if self.deadline.is_stopped()
             && self
                 .deadline
@@ -230,6 +232,7 @@ impl RuntimeChecks {
         {
             return Err(TimeoutTrace::error(Position::NONE));
         }
+
         if self.used_grace().is_some_and(|used| used >= GRACE_PERIOD) {
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
             let stop = Stop::ScriptDeadline {
@@ -237,6 +240,7 @@ impl RuntimeChecks {
             };
             return Err(NativeError::from(stop).into_engine_error(Position::NONE));
         }
+
         if self.deadline.take_memory_excess() {
             return Err(out_of_memory(format!(
                 "the script takes more than {} bytes",

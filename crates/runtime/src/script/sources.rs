@@ -79,6 +79,7 @@ impl Sources {
         if !repl_inputs.iter().any(|one| one == name) {
             return None;
         }
+
         let texts = lock(&self.texts);
         let defines = |one: &&String| {
             texts

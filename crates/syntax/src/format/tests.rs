@@ -12,12 +12,14 @@ fn meaning(text: &str) -> Result<Vec<String>, String> {
     let tokens = Arc::clone(&seen);
     let mut engine = rhai::Engine::new();
     engine.set_max_expr_depths(0, 0);
+
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_parse_token(move |token, _, _| {
         tokens.lock().unwrap().push(format!("{token:?}"));
         token
     });
     engine.compile(text).map_err(|error| error.to_string())?;
+
     let comments = tokenize(text);
     let comments = comments.iter().filter(|one| one.kind == TokenKind::Comment);
     // the engine has one token for `()`
@@ -64,6 +66,7 @@ fn blanks_with_a_meaning_stay() {
         let expected = text.replace("{ }", "{}");
         assert_eq!(format(text).as_ref(), Ok(&expected));
     }
+
     // the string continues at the column of its quote
     let text = "        x(\"a \\\n              b\")";
     assert_eq!(format(text).unwrap(), "x(\"a \\\n      b\")\n");

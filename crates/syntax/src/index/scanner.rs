@@ -96,12 +96,14 @@ impl Scanner {
             if self.text(at) != "fn" || !self.is_name(name) {
                 continue;
             }
+
             let mut parameters = Vec::new();
             let mut next = name + 2;
             while self.is_name(next) {
                 parameters.push(self.text(next).to_owned());
                 next += if self.text(next + 1) == "," { 2 } else { 1 };
             }
+
             let is_private = at > 0 && self.text(at - 1) == "private";
             let start = self.range(at - usize::from(is_private)).start;
             let declaration = self.declare(name, DeclarationKind::Function { parameters, is_private });
@@ -130,6 +132,7 @@ impl Scanner {
             lines.push(content);
             start = comment.start;
         }
+
         lines.reverse();
         lines.join("\n")
     }
@@ -196,6 +199,7 @@ impl Scanner {
                 visible.retain(|one| *one != declaration);
             }
         }
+
         if self.function != scope.outer_function
             && let Some(function) = self.function
         {
@@ -236,6 +240,7 @@ impl Scanner {
             let declared = &mut self.index.declarations[declaration];
             declared.full_range.end = self.index.text.trim_end().len();
         }
+
         // the cursor at the end of unfinished code is in its scopes
         let end = self.index.text.len() + 1;
         while !self.scopes.is_empty() {
@@ -250,6 +255,7 @@ impl Scanner {
         if token.closes_interpolation(&self.index.text) {
             self.close(at);
         }
+
         match token.kind {
             TokenKind::Word => return self.word(at),
             TokenKind::Open => self.open_bracket(at),
@@ -272,6 +278,7 @@ impl Scanner {
             },
             _ => {}
         }
+
         if token.opens_interpolation(&self.index.text) {
             self.open.push(at);
         }
@@ -284,6 +291,7 @@ impl Scanner {
         if self.text(at) != "{" {
             return;
         }
+
         let offset = self.range(at).end;
         let pending = self.pending_blocks.pop_if(|one| one.depth == depth);
         let pending = pending.unwrap_or(PendingBlock {
@@ -299,6 +307,7 @@ impl Scanner {
         let Some(open) = self.open.pop() else { return };
         self.index.brackets.push((open, at));
         let depth = self.open.len();
+
         if self
             .scopes
             .last()
@@ -349,6 +358,7 @@ impl Scanner {
             (declarations, next) = self.declare_parameters(next);
             next += usize::from(self.text(next) == "|");
         }
+
         let depth = self.open.len();
         let block = PendingBlock {
             depth,
@@ -370,6 +380,7 @@ impl Scanner {
             // the previous statement may lack its semicolon
             self.end_statement(depth, at);
         }
+
         match self.text(at) {
             _ if is_member => {}
             "fn" => {
@@ -404,6 +415,7 @@ impl Scanner {
             word if KEYWORDS.contains(&word) => return at + 1,
             _ => {}
         }
+
         self.name(at, is_member)
     }
 
@@ -417,6 +429,7 @@ impl Scanner {
         if !is_string || is_computed {
             return at + 1;
         }
+
         let path = self.text(at + 1).trim_matches(['"', '`']).to_owned();
         self.use_name(self.range(at + 1), Target::ModulePath(path.clone()));
         if self.text(at + 2) == "as" && self.is_name(at + 3) {
@@ -425,6 +438,7 @@ impl Scanner {
             self.show(import, self.range(at + 3).end);
             return at + 4;
         }
+
         at + 2
     }
 
@@ -475,6 +489,7 @@ impl Scanner {
             None if is_function => Target::Function(name),
             None => Target::Unknown(name),
         };
+
         self.use_name(self.range(at), target);
         at + 1
     }

@@ -23,6 +23,7 @@ pub fn report(run: &TestRun) -> String {
         let failures = file.failures_outside_tests();
         text.extend(failures.map(|failure| line("error", &file.display_name(), &file.name(), failure)));
     }
+
     text
 }
 

@@ -22,12 +22,14 @@ fn suite(file: &FileResult, render: RenderError) -> TestSuite {
     let mut suite = TestSuite::new(name.as_str());
     suite.set_time(file.duration);
     suite.add_test_cases(file.tests.iter().map(|test| case(&name, test, render)));
+
     for failure in file.failures_outside_tests() {
         let status = failed_status(std::slice::from_ref(failure), failure_text(failure, render));
         let mut case = TestCase::new(failure.phase.name(), status);
         case.set_classname(name.as_str());
         suite.add_test_case(case);
     }
+
     if !file.output.is_empty() {
         suite.set_system_out(file.output.as_str());
     }
@@ -43,6 +45,7 @@ fn case(file: &str, test: &TestResult, render: RenderError) -> TestCase {
     if test.verdict == Verdict::Skipped {
         status.set_message(test.skip_reason.as_deref().unwrap_or_default());
     }
+
     if test.verdict == Verdict::Flaky {
         status.add_reruns(test.failures.iter().map(|failure| {
             let mut rerun = TestRerun::new(kind(failure));
@@ -52,6 +55,7 @@ fn case(file: &str, test: &TestResult, render: RenderError) -> TestCase {
             rerun
         }));
     }
+
     let mut case = TestCase::new(test.name.as_str(), status);
     case.set_classname(file);
     case.set_time(test.total_duration());

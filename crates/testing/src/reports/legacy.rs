@@ -53,19 +53,23 @@ fn result_tree(run: &TestRun, render: RenderError) -> Value {
         "testDuration": run.duration.as_secs_f64(),
         "shutdownTime": 0.0,
     });
+
     for file in &run.files {
         suite[file.display_name()] = file_tree(file, render);
     }
+
     let crashes = crashes(run);
     let mut tree = json!({
         "status": run.succeeded(), "crashed": !crashes.is_empty(), (SUITE): suite,
     });
+
     if !crashes.is_empty() {
         let report = failures_text(crashes, render);
         let all = json!({"status": false, "message": report});
         tree["crashreport"] = report.into();
         tree["crash"] = json!({"status": false, "failed": 1, "crash_report": {"all": all}});
     }
+
     tree
 }
 
@@ -102,13 +106,16 @@ fn file_tree(file: &FileResult, render: RenderError) -> Value {
         tree["skipped"] = true.into();
         tree["message"] = reason.as_str().into();
     }
+
     for test in &file.tests {
         tree[&test.name] = test_tree(test, render);
     }
+
     let isolation = file
         .failures_outside_tests()
         .find(|failure| failure.phase == Phase::Isolation);
     let Some(failure) = isolation else { return tree };
+
     // the framework replaces all results of the file by such a failure
     let check = failure
         .error
@@ -130,6 +137,7 @@ fn test_tree(test: &TestResult, render: RenderError) -> Value {
         tree["skipped"] = true.into();
         tree["message"] = reason.as_str().into();
     }
+
     tree["duration"] = millis(test.duration);
     tree["setUpDuration"] = millis(test.set_up);
     tree["tearDownDuration"] = millis(test.tear_down);
@@ -159,6 +167,7 @@ fn failures(run: &TestRun, render: RenderError) -> String {
             text += &format!("  - {} failed: {}\n", failure.phase, failure_text(failure, render));
         }
     }
+
     text
 }
 
@@ -184,6 +193,7 @@ fn xml_document(file: &FileResult, render: RenderError) -> String {
         .failures_outside_tests()
         .map(|one| failure_text(one, render))
         .collect();
+
     let failures = file.count(Verdict::Failed);
     let tests = file.tests.len() + usize::from(!own.is_empty());
     let mut text = format!(
@@ -193,6 +203,7 @@ fn xml_document(file: &FileResult, render: RenderError) -> String {
         attribute(&xml_name(file)),
         file.duration.as_secs_f64(),
     );
+
     let prefix = prefix(file);
     if !own.is_empty() {
         let title = format!("{prefix}whole testsuite {} failed", file.display_name());

@@ -21,6 +21,7 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
             text += &diagnostics(failures, render);
         }
     };
+
     for file in &run.files {
         let name = file.display_name();
         for test in &file.tests {
@@ -34,6 +35,7 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
             let passed = test.verdict != Verdict::Failed;
             line(passed, &format!("{name}::{}", test.name), &directive, &test.failures);
         }
+
         for failure in file.failures_outside_tests() {
             let name = format!("{name} ({})", failure.phase);
             line(false, &name, "", std::slice::from_ref(failure));

@@ -57,6 +57,7 @@ pub fn planned<'a>(tree: &'a Value, database: &str) -> Option<(&'a String, Vec<(
 /// and all servers in sync the same documents as their leader.
 pub fn violations(cluster: &Cluster, expected: &Expected) -> Vec<String> {
     let tree = cluster.agency().unwrap().get("/arango").unwrap().unwrap();
+
     let mut violations = Vec::new();
 
     for database in DATABASES {

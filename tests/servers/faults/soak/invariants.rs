@@ -41,6 +41,7 @@ impl LogObserver {
             (self.tree, self.index) = (Store::from_value(Node::from(snapshot)), Some(poll.commit_index));
             self.check();
         }
+
         for entry in poll.log {
             if let Node::Object(operations) = Node::from(entry.operations) {
                 self.tree.apply(&operations).unwrap();
@@ -104,6 +105,7 @@ pub fn violations(cluster: &Cluster, states: &[Value], workload: &Workload, has_
     let tree = cluster.agency().unwrap().read(&["/faults", APPLIED]).unwrap();
     record_read(&workload.history, 0, &tree, begin);
     let events = workload.history.events();
+
     let mut violations = audit::violations(states, &events);
 
     let (whole_log, events) = renumber(tree.pointer(APPLIED).and_then(Value::as_array), events);
@@ -120,6 +122,7 @@ pub fn violations(cluster: &Cluster, states: &[Value], workload: &Workload, has_
 
     violations.extend(documents::violations(cluster, &workload.documents.lock().unwrap()));
     violations.append(&mut workload.observer.lock().unwrap().violations);
+
     let acknowledged = workload.acknowledged.lock().unwrap();
     let durable = acknowledged
         .iter()

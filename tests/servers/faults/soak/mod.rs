@@ -64,6 +64,7 @@ fn run(seed: u64) -> Result<Value, String> {
     for _ in 0..steps {
         nemesis.step();
     }
+
     nemesis.repair_all();
     cluster.deadline().sleep(Duration::from_secs(1)).unwrap();
     workload.stop(&cluster);

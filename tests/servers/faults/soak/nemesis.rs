@@ -74,6 +74,7 @@ impl<'a> Nemesis<'a> {
         for server in self.cluster.servers().unwrap() {
             self.revive(&server);
         }
+
         for server in self.cluster.servers_with(Role::DbServer).unwrap() {
             self.cluster
                 .request(&server.name, "DELETE", FAILURE_POINTS, None, Duration::from_secs(10))
@@ -198,6 +199,7 @@ impl<'a> Nemesis<'a> {
         if self.random.random_bool(0.4) {
             group.push("coordinator1".to_owned());
         }
+
         group.sort();
         group.dedup();
         self.inject(Fault::Partition(vec![group]));
@@ -237,6 +239,7 @@ impl<'a> Nemesis<'a> {
             }
             Ok::<_, agencysh::client::ClientError>(Some(entry))
         });
+
         self.note(format!(
             "edit {choice} of log {}, acknowledged: {}",
             log.id,

@@ -119,6 +119,7 @@ impl Workload {
         for agent in &agents {
             simulation.spawn(client().read_agent(simulation.transport(), agent.clone()));
         }
+
         let coordinator = cluster.servers_with(Role::Coordinator).unwrap().remove(0).url;
         for log in LOGS {
             simulation.spawn(client().insert(simulation.transport(), coordinator.clone(), log));
@@ -159,6 +160,7 @@ fn create_logs(cluster: &Cluster) {
         });
         agency.set(&log_path("Target", log.id), target).unwrap();
     }
+
     for log in LOGS {
         let version = format!("{}/supervision/targetVersion", log_path("Current", log.id));
         while agency.get(&version).unwrap() != Some(json!(1)) {

@@ -82,12 +82,14 @@ pub(super) fn run(tree: &Json, transaction: &Json) -> (Verdict, Json) {
     if elements.len() > 3 {
         return same(Verdict::OperationFailed);
     }
+
     if operations
         .keys()
         .any(|key| key.find(".agency").is_some_and(|offset| offset <= 1))
     {
         return same(Verdict::Forbidden);
     }
+
     match elements.get(1).map(Json::as_object) {
         None => {}
         Some(None) => return same(Verdict::Structural),
@@ -97,9 +99,11 @@ pub(super) fn run(tree: &Json, transaction: &Json) -> (Verdict, Json) {
             Some(paths) => return same(Verdict::PreconditionFailed(paths)),
         },
     }
+
     if operations.is_empty() || elements.get(2).is_some_and(|id| !id.is_string()) {
         return same(Verdict::Malformed);
     }
+
     match apply(tree, operations) {
         Ok(after) => (Verdict::Applied, after),
         Err(Failure::Failed) => same(Verdict::OperationFailed),
@@ -113,6 +117,7 @@ pub(super) fn failing(tree: &Json, preconditions: &Json) -> Option<Vec<String>> 
     if !conditions.values().all(is_valid) {
         return None;
     }
+
     let mut paths: Vec<String> = conditions.keys().cloned().collect();
     paths.retain(|path| !holds(node(tree, path).as_ref(), &conditions[path]));
     paths.sort();
@@ -130,6 +135,7 @@ fn apply(tree: &Json, operations: &Map<String, Json>) -> Result<Json, Failure> {
             Change::Removed => without(&tree, &keys(path)),
         };
     }
+
     Ok(tree)
 }
 
@@ -154,6 +160,7 @@ fn change(node: Option<&Json>, operation: &Json) -> Result<Change, Failure> {
     let Some(op) = op.as_str() else {
         return Err(Failure::Structural);
     };
+
     let required = |name: &str| operation.get(name).ok_or(Failure::Failed);
     let array = |elements: Vec<Json>| Ok(Change::Becomes(Json::Array(elements)));
     let mut elements = node.and_then(Json::as_array).cloned().unwrap_or_default();
@@ -226,6 +233,7 @@ fn change(node: Option<&Json>, operation: &Json) -> Result<Change, Failure> {
 
 fn locked(op: &str, by: &Json, node: Option<&Json>) -> Result<Change, Failure> {
     let free = node.is_none() || node == Some(&json!({}));
+
     match (op, node) {
         ("read-lock", _) if free => Ok(Change::Becomes(json!([by]))),
         ("read-lock", Some(Json::Array(readers)))
@@ -381,6 +389,7 @@ pub(super) fn read(tree: &Json, paths: &[String]) -> Json {
     let mut ordered: Vec<&String> = paths.iter().filter(|path| !path.is_empty()).collect();
     ordered.sort();
     ordered.dedup();
+
     let mut result = json!({});
     for path in &ordered {
         let keys = keys(path);
@@ -396,6 +405,7 @@ pub(super) fn read(tree: &Json, paths: &[String]) -> Json {
             }
         }
     }
+
     if ordered.iter().any(|path| path.starts_with('.') || path.contains("/.")) {
         result
     } else {

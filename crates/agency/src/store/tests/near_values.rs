@@ -108,6 +108,7 @@ fn every_operator_does_what_the_model_does() {
             ("nonsense", "new", none, json!({})),
         ],
     );
+
     operators_agree(
         &elements(),
         &[
@@ -154,11 +155,14 @@ fn every_condition_holds_where_it_holds_in_the_model() {
     let equalities = ["", "old", "oldNot", "in", "notin", "intersectionEmpty"];
     conditions_agree(&nodes(), &equalities, any);
     conditions_agree(&elements(), &["in", "notin"], any);
+
     let mut lists = elements();
     lists.truncate(12);
     conditions_agree(&lists, &["old"], any);
+
     let locks = ["is-write-locked", "is-read-locked", "can-write-lock", "can-read-lock"];
     conditions_agree(&nodes(), &locks, Json::is_string);
     conditions_agree(&elements(), &locks, Json::is_string);
+
     conditions_agree(&nodes(), &["oldEmpty", "isArray", "rev"], Json::is_boolean);
 }

@@ -136,12 +136,14 @@ fn w47_push_and_prepend_on_every_kind_of_node() {
             Some(json!([{"a": 1}])),
         );
     }
+
     becomes(Some(json!([1])), &json!({"op": "push", "new": 2}), Some(json!([1, 2])));
     becomes(
         Some(json!([1])),
         &json!({"op": "prepend", "new": null}),
         Some(json!([null, 1])),
     );
+
     for op in ["push", "prepend"] {
         rejects(Some(json!([1])), &json!({"op": op}));
         rejects(None, &json!({"op": op}));
@@ -156,6 +158,7 @@ fn w48_pop_and_shift_leave_an_array_everywhere() {
         }
         becomes(Some(json!([])), &json!({"op": op}), Some(json!([])));
     }
+
     becomes(Some(json!([1, 2, 3])), &json!({"op": "pop"}), Some(json!([1, 2])));
     becomes(Some(json!([1, 2, 3])), &json!({"op": "shift"}), Some(json!([2, 3])));
 }
@@ -217,6 +220,7 @@ fn w52_replace_replaces_all_occurrences() {
     for node in other_nodes() {
         becomes(Some(node), &replace(json!(1), json!(2)), Some(json!([])));
     }
+
     rejects(Some(json!([1])), &json!({"op": "replace", "val": 1}));
     rejects(Some(json!([1])), &json!({"op": "replace", "new": 1}));
 }
@@ -231,6 +235,7 @@ fn w53_push_queue_keeps_the_last_len() {
     becomes(Some(json!([0, 0, 0, 1])), &queue(json!(1)), Some(json!([3])));
     becomes(Some(json!([1, 2])), &queue(json!(0)), Some(json!([])));
     becomes(Some(json!("s")), &queue(json!(2)), Some(json!([3])));
+
     for operation in [
         json!({"op": "push-queue", "len": 2}),
         json!({"op": "push-queue", "new": 3}),
@@ -287,6 +292,7 @@ fn w56_locks_fail_on_foreign_values_and_without_holder() {
         }
         rejects(Some(node), &json!({"op": "read-unlock", "by": "b"}));
     }
+
     rejects(Some(json!([])), &json!({"op": "write-lock", "by": "a"}));
     rejects(Some(json!("a")), &json!({"op": "read-lock", "by": "b"}));
     for op in ["read-lock", "read-unlock", "write-lock", "write-unlock"] {
@@ -299,6 +305,7 @@ fn w56_locks_fail_on_foreign_values_and_without_holder() {
             rejects(Some(json!({})), &operation);
         }
     }
+
     fails(
         &json!({}),
         &json!({"a": {"op": "write-lock", "by": "x"}, "b": {"op": "write-lock"}}),

@@ -212,6 +212,7 @@ fn p13_conditions_are_anded() {
         &json!({"isArray": true, "in": 1, "oldEmpty": false})
     ));
     assert!(!holds(Some(&node), &json!({"isArray": true, "in": 3})));
+
     let tree = json!({"a": 1, "b": 2});
     let failing = |preconditions: Json| {
         let preconditions = Value::from(preconditions);
@@ -232,6 +233,7 @@ fn p14_lock_conditions() {
             (None, json!("a"), false),
         ],
     );
+
     table(
         "is-read-locked",
         &[
@@ -242,6 +244,7 @@ fn p14_lock_conditions() {
             (None, json!("a"), false),
         ],
     );
+
     table(
         "can-write-lock",
         &[
@@ -254,6 +257,7 @@ fn p14_lock_conditions() {
             (Some(json!("b")), json!("a"), false),
         ],
     );
+
     table(
         "can-read-lock",
         &[
@@ -291,6 +295,7 @@ fn p16_a_non_boolean_argument_is_no_condition() {
             let (outcome, tree) = outcome(&json!({}), &json!([{"a": 1}, preconditions]));
             assert_eq!(outcome, TransactionOutcome::PreconditionFailed { paths: vec![] });
             assert_eq!(tree, json!({}));
+
             let preconditions = Value::from(preconditions);
             let error = store(&json!({})).check(preconditions.as_object().unwrap()).unwrap_err();
             assert_eq!(error.to_string(), "Expecting type Bool");
@@ -303,6 +308,7 @@ fn p17_preconditions_come_before_the_operations_of_their_transaction() {
     let transaction = json!([{"a": 2}, {"a": 1}]);
     let (applied, tree) = outcome(&json!({"a": 1}), &transaction);
     assert!(matches!(applied, TransactionOutcome::Applied { .. }));
+
     let (again, tree) = outcome(&tree, &transaction);
     assert_eq!(
         again,

@@ -133,6 +133,7 @@ fn operation() -> impl Strategy<Value = Json> {
         json!("nonsense"),
         json!(7),
     ]);
+
     let usually = |strategy| prop::option::weighted(0.8, strategy);
     let operator = (
         op,
@@ -160,6 +161,7 @@ fn operation() -> impl Strategy<Value = Json> {
             }
             operation
         });
+
     prop_oneof![1 => stored(), 3 => operator]
 }
 
@@ -249,6 +251,7 @@ fn transaction((operations, conditions): &Draft, tree: &Json) -> Json {
             used.insert(path.clone(), operation.clone());
         }
     }
+
     let conditions: Map<String, Json> = conditions
         .iter()
         .map(|(path, condition)| (path.clone(), condition.on(tree, path)))
@@ -265,6 +268,7 @@ proptest! {
         let (mut store, mut model) = (original.clone(), tree);
         let mut log = Vec::new();
         let mut copies = Vec::new();
+
         for draft in &drafts {
             let transaction = transaction(draft, &model);
             copies.push((store.clone(), model.clone()));
@@ -280,9 +284,11 @@ proptest! {
             }
             model = after;
         }
+
         for (copy, before) in copies {
             prop_assert_eq!(Json::from(copy.root()), before);
         }
+
         // a replay of the log results in the same tree
         let mut again = original;
         for operations in &log {

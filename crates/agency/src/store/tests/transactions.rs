@@ -50,10 +50,12 @@ fn w5_malformed_transactions() {
             "{transaction}: {outcome:?}"
         );
     }
+
     assert_eq!(
         rejected(&json!([{"a": 1}, {}, "id", 0])),
         TransactionOutcome::OperationFailed
     );
+
     let message = "Expecting type String".to_owned();
     assert_eq!(
         rejected(&json!([{"a": 1}, {}, 7])),

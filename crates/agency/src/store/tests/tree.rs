@@ -15,6 +15,7 @@ fn w20_a_failing_operation_rolls_back_its_transaction() {
         &json!({"z": 1}),
         &json!({"a/b/c": 2, "q": {"op": "push", "new": 1}, "y": {"op": "set"}}),
     );
+
     for before in [
         json!({"a": {"b": [1], "c": {"d": 1}}, "s": 7}),
         json!({}),
@@ -34,14 +35,17 @@ fn w20_a_failing_operation_rolls_back_its_transaction() {
 fn w21_operations_are_applied_in_byte_order_of_their_paths() {
     let tree = after(&json!({}), &json!({"/a/b": 1, "/a": {"c": 2}}));
     assert_eq!(tree, json!({"a": {"b": 1, "c": 2}}));
+
     // the root comes first, however it is written
     for root in ["", "/", "//"] {
         let tree = after(&json!({"old": 1}), &json!({"a": 1, root: {"b": 2}}));
         assert_eq!(tree, json!({"a": 1, "b": 2}));
     }
+
     // a trailing slash sorts after the path without it
     let tree = after(&json!({}), &json!({"/a/": 1, "a": {"op": "increment"}}));
     assert_eq!(tree, json!({"a": 1}));
+
     // '-' comes before '/', so /a-b is set before /a/b
     let tree = after(&json!({}), &json!({"a/b": 1, "a-b": 2, "a": {}}));
     assert_eq!(tree, json!({"a": {"b": 1}, "a-b": 2}));
@@ -89,6 +93,7 @@ fn w25_a_slash_in_a_nested_key_is_rejected_but_not_in_arrays() {
         assert_eq!(outcome, TransactionOutcome::Structural { message });
         assert_eq!(tree, json!({}));
     }
+
     let array = json!([{"a/b": 1}]);
     assert_eq!(after(&json!({}), &json!({"v": array})), json!({"v": array}));
     let pushed = after(&json!({}), &json!({"v": {"op": "push", "new": {"a/b": 1}}}));
@@ -152,6 +157,7 @@ fn recorded_operations_of_older_lines_are_applied_as_they_were() {
         "c": {"d/e": 1, "d": {"f": {"": 0, "/g/": 2}}},
         "t": {"op": "set", "new": 1, "ttl": 3600},
     });
+
     let recorded = Value::from(recorded);
     store.apply_legacy(recorded.as_object().unwrap()).unwrap();
     let expected = json!({"a": 1, "c": {"d": {"e": 1, "f": {"": 0, "g": 2}}}, "t": 1});
@@ -167,8 +173,10 @@ fn a_copy_of_a_store_stays_as_it_was() {
         .unwrap();
     let copy = original.clone();
     let before = serde_json::Value::from(copy.root());
+
     let change = Value::from(json!({"wide/k7": -1, "wide/new/deep": 1, "wide/k8": {"op": "delete"}}));
     original.apply(change.as_object().unwrap()).unwrap();
+
     assert_eq!(serde_json::Value::from(copy.root()), before);
     assert_ne!(original, copy);
 }

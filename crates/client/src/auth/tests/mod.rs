@@ -35,6 +35,7 @@ fn a_private_key_signs_and_its_public_key_verifies() {
             let claims = verify(&token, &[secret(b"shared"), secret(key)]).unwrap();
             assert_eq!(claims.server_id, "me");
         }
+
         let others = [
             secret(EC_PUBLIC),
             secret(RSA_PUBLIC),
@@ -72,6 +73,7 @@ fn a_public_key_is_never_a_shared_secret() {
                 let token = jsonwebtoken::encode(&Header::new(algorithm), &claims, &key).unwrap();
                 let result = verify(&token, &[secret(pem)]);
                 assert_eq!(result, Err(TokenError::Invalid), "{algorithm:?}");
+
                 // nor with the other algorithm in the header
                 let (_, rest) = token.split_once('.').unwrap();
                 for name in ["ES256", "RS256", "PS256", "none", "HS256"] {
@@ -111,6 +113,7 @@ fn other_keys_are_rejected_and_never_used_as_shared_secret() {
         Err(JwtSecretError::Key(error)) => error,
         other => panic!("{other:?}"),
     };
+
     for pem in [
         include_bytes!("ec-p384.pem").as_slice(),
         include_bytes!("ed25519.pem"),
@@ -121,6 +124,7 @@ fn other_keys_are_rejected_and_never_used_as_shared_secret() {
     ] {
         assert_eq!(key_error(pem), KeyError::Unsupported);
     }
+
     assert_eq!(key_error(include_bytes!("rsa-1024.pem")), KeyError::TooShort);
     assert!(!format!("{:?}", secret(EC)).contains("BEGIN"));
 }

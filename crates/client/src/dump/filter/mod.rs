@@ -150,6 +150,7 @@ impl Masker {
         if self.is_text {
             return self.process_text(data, secrets, is_end);
         }
+
         let mut chunk = Chunk {
             data,
             secrets,
@@ -159,6 +160,7 @@ impl Masker {
             may_have_keys: memchr::memmem::find(data, PRIVATE_KEY).is_some(),
             has_control: data.iter().any(|byte| *byte < b' '),
         };
+
         let is_json = loop {
             match self.token(&mut chunk, is_end) {
                 Ok(true) => {}
@@ -166,6 +168,7 @@ impl Masker {
                 Err(NotJson) => break false,
             }
         };
+
         let used = chunk.at;
         self.copy_until(&mut chunk, used);
         self.is_text = !is_json || std::str::from_utf8(&data[..used]).is_err();
@@ -201,9 +204,11 @@ impl Masker {
         while matches!(chunk.data.get(chunk.at), Some(b' ' | b'\n' | b'\r' | b'\t')) {
             chunk.at += 1;
         }
+
         let Some(byte) = chunk.data.get(chunk.at).copied() else {
             return Ok(false);
         };
+
         let container = self.open.last().copied();
         match (byte, self.expected) {
             (b'"', Expected::Key | Expected::KeyOrEnd) => self.string(chunk, true, is_end),
@@ -246,6 +251,7 @@ impl Masker {
         if self.take_is_secret() {
             self.secret_depth.get_or_insert(self.open.len());
         }
+
         self.is_operator_next = false;
         self.open.push(byte);
         chunk.at += 1;
@@ -274,6 +280,7 @@ impl Masker {
         if self.credentials_depth == Some(self.open.len()) {
             self.credentials_depth = None;
         }
+
         self.expected = if self.open.is_empty() {
             Expected::End
         } else {
@@ -289,16 +296,19 @@ impl Masker {
         if length == rest.len() && length <= MAX_SCALAR_BYTES && !is_end {
             return Ok(false);
         }
+
         let scalar = &rest[..length];
         let is_literal = matches!(scalar, b"true" | b"false" | b"null");
         if length > MAX_SCALAR_BYTES || !is_literal && !is_number(scalar) {
             return Err(NotJson);
         }
+
         let end = chunk.at + length;
         let is_secret = self.take_is_secret() || chunk.may_have_secrets && chunk.secrets.may_occur(scalar);
         if is_secret && !is_literal {
             self.replace(chunk, end, &quoted(MASK));
         }
+
         self.is_operator_next = false;
         chunk.at = end;
         self.end_value(chunk)
@@ -313,6 +323,7 @@ impl Masker {
         if chunk.has_control && content.iter().any(|byte| *byte < b' ') {
             return Err(NotJson);
         }
+
         let is_secret = if is_key {
             self.key(content);
             false
@@ -322,6 +333,7 @@ impl Masker {
             let is_private_key = || chunk.may_have_keys && memchr::memmem::find(content, PRIVATE_KEY).is_some();
             self.take_is_secret() && !is_operator || is_private_key()
         };
+
         if is_secret {
             self.replace(chunk, end, &quoted(MASK));
         } else if chunk.may_have_secrets
@@ -329,6 +341,7 @@ impl Masker {
         {
             self.replace(chunk, end, &quoted(&masked));
         }
+
         chunk.at = end;
         if is_key {
             self.expected = Expected::Colon;
@@ -354,6 +367,7 @@ impl Masker {
         } else {
             content
         };
+
         if names::holds_credentials(name) {
             self.credentials_depth.get_or_insert(self.open.len());
         }
@@ -366,6 +380,7 @@ impl Masker {
         if self.member.is_some() && !self.in_member && !self.open.is_empty() {
             return data.len();
         }
+
         self.member = None;
         let retained = if is_end { 0 } else { secrets.max_len.saturating_sub(1) };
         let (masked, used) = secrets.mask(data, data.len().saturating_sub(retained), false);
@@ -384,9 +399,11 @@ impl<W: Write> Write for Filter<W> {
             data.drain(..used);
             self.min_input_bytes = 2 * data.len();
             self.rest = data;
+
             self.out.write_all(&self.masker.output)?;
             self.masker.output.clear();
         }
+
         Ok(bytes.len())
     }
 
@@ -410,6 +427,7 @@ fn string_length(content: &[u8]) -> Result<Option<usize>, NotJson> {
         if content[at] == b'"' {
             return Ok(Some(at));
         }
+
         let end = at + escape_length(&content[at..]);
         let is_valid = match &content[at..end.min(content.len())] {
             [_] | [_, b'"' | b'\\' | b'/' | b'b' | b'f' | b'n' | b'r' | b't'] => true,

@@ -28,10 +28,12 @@ impl SecretMasker {
     pub fn new(secrets: impl IntoIterator<Item = Vec<u8>>) -> Self {
         let secrets = secrets.into_iter().filter(|secret| secret.len() >= MIN_SECRET_BYTES);
         let secrets: Vec<Vec<u8>> = secrets.collect();
+
         let texts = secrets.iter().filter_map(|secret| std::str::from_utf8(secret).ok());
         let json: Vec<Vec<u8>> = texts.flat_map(json_encodings).collect();
         let all = [json.clone(), secrets].concat();
         let max_len = all.iter().map(Vec::len).max().unwrap_or_default();
+
         Self {
             json: finder(&json),
             text: finder(&all),
@@ -58,6 +60,7 @@ impl SecretMasker {
                 secrets.push(password.clone().into_bytes());
             }
         }
+
         Ok(Self::new(secrets))
     }
 
@@ -85,9 +88,11 @@ impl SecretMasker {
             done = found.end();
             from = done;
         }
+
         if done == 0 {
             return (None, end);
         }
+
         let used = done.max(end);
         masked.extend_from_slice(&text[done..used]);
         (Some(masked), used)

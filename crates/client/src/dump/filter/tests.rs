@@ -119,6 +119,7 @@ fn long_strings_are_masked_in_parts() {
             assert!(seen.is_json);
         }
     }
+
     let text = format!("{{\"password\":\"{filling}\",\"b\":\"c\"}}");
     let (found, seen) = run(text.as_bytes(), &[], None, 100_000);
     assert_eq!(String::from_utf8(found).unwrap(), r#"{"password":"***","b":"c"}"#);
@@ -137,6 +138,7 @@ fn a_member_is_picked_with_its_secrets_masked() {
         );
         assert!(seen.has_member && seen.is_json);
     }
+
     for scalar in ["7", "\"x\"", "null", "{}"] {
         let text = format!("{{\"a\": 1, \"read_db\": {scalar}}}");
         assert_eq!(run(text.as_bytes(), &[], Some("read_db"), 3).0, scalar.as_bytes());
@@ -180,6 +182,7 @@ fn text_that_is_not_json_is_recognised_and_copied() {
     assert!(!seen.is_json);
     assert_eq!(found, b"[\"\xff\"]");
     assert!(!run(&b"[".repeat(20_000), &[], None, 100).1.is_json);
+
     for text in [
         "1",
         " [ ] ",

@@ -37,6 +37,7 @@ impl Read for LimitedReader<'_> {
         if (self.cancel)().is_break() {
             return Err(io::Error::other("cancelled"));
         }
+
         let length = self.inner.read(buffer)?;
         let rest = self.allowance.get().checked_sub(length as u64);
         self.allowance
@@ -84,6 +85,7 @@ fn read_archive(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Result<
         allowance,
         cancel,
     });
+
     for entry in archive.entries().map_err(not_a_dump(path))? {
         let entry = entry.map_err(not_a_dump(path))?;
         let is_sparse = entry.header().entry_type().is_gnu_sparse();

@@ -54,5 +54,6 @@ fn compare(
             after: after.cloned(),
         }),
     }
+
     Ok(())
 }

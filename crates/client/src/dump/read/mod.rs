@@ -56,6 +56,7 @@ impl Dump {
             manifest: None,
             agents: Vec::new(),
         };
+
         if let Some(text) = dump.source.text(manifest::MANIFEST_FILE, cancel)? {
             let manifest: Manifest = serde_json::from_slice(&text).map_err(|error| DumpError::NotADump {
                 path: path.to_owned(),
@@ -66,6 +67,7 @@ impl Dump {
         } else {
             dump.agents = dump.agents_from_file_names(cancel)?;
         }
+
         Ok(dump)
     }
 
@@ -164,6 +166,7 @@ impl Dump {
         if let Some(response) = self.source.response() {
             return extract(response).ok_or_else(|| self.missing(part));
         }
+
         let agent = self.agent(agent)?;
         for name in files.iter().filter_map(|kind| file(agent, kind)) {
             if let Some(found) = extract(&self.parsed(name, cancel)?) {
@@ -193,6 +196,7 @@ impl Dump {
             let Some(("agencyConfig" | "agencyState" | "agencyPlan", label)) = parts else {
                 continue;
             };
+
             let record = FileRecord {
                 name: name.clone(),
                 bytes: 0,
@@ -207,6 +211,7 @@ impl Dump {
                 }),
             }
         }
+
         for agent in &mut agents {
             let Some(name) = file(agent, "Config") else { continue };
             // an invalid configuration only means that the id is unknown
@@ -218,6 +223,7 @@ impl Dump {
             agent.leader = id.map(|id| leader == Some(id));
             agent.id = id.map(str::to_owned);
         }
+
         Ok(agents)
     }
 }

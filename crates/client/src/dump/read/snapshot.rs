@@ -63,6 +63,7 @@ impl Dump {
         if let Some(ended) = self.time_ended() {
             return Ok(Some(ended));
         }
+
         let log = if_present(self.log(None, cancel))?;
         Ok(log.and_then(|log| RecordedEntry::from_element(log.as_array()?.last()?).ok()?.time()))
     }

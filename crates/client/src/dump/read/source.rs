@@ -51,6 +51,7 @@ impl DumpSource {
         if may_read(path) && path.is_dir() {
             return Self::open_folder(path, may_read, cancel);
         }
+
         let content = read_path(path, &may_read, cancel)?;
         let is_zip = [b"PK\x03\x04", b"PK\x05\x06"]
             .iter()
@@ -69,11 +70,13 @@ impl DumpSource {
                 other => other,
             })?)
         };
+
         if let SourceContent::Response(response) = &content
             && !matches!(response, Value::Object(_) | Value::Array(_))
         {
             return Err(not_a_dump(path)(NO_DUMP_FILES));
         }
+
         Ok(Self {
             path: path.to_owned(),
             names,
@@ -89,6 +92,7 @@ impl DumpSource {
         let names: io::Result<Vec<String>> = entries.map(name).collect();
         let mut names = names.map_err(unreadable(path))?;
         names.sort_unstable();
+
         if names.iter().any(|name| is_dump_file(name)) {
             return Ok(Self {
                 path: path.to_owned(),
@@ -97,6 +101,7 @@ impl DumpSource {
                 may_read,
             });
         }
+
         match &find_dumps(path, &names)[..] {
             [] => Err(not_a_dump(path)(NO_DUMP_FILES)),
             [one] => Self::open(&path.join(one), may_read, cancel),
@@ -121,6 +126,7 @@ impl DumpSource {
         if !self.names.iter().any(|found| found == name) {
             return Ok(None);
         }
+
         Ok(match &self.content {
             SourceContent::Zip(archive, folder) => {
                 Some(zip_member(&self.path, archive, &format!("{folder}{name}"), cancel)?)
@@ -236,6 +242,7 @@ fn read_path(path: &Path, may_read: &PathCheck, cancel: CancelCheck<'_>) -> Resu
     if path != Path::new("-") && path != Path::new("/dev/stdin") {
         return read_all(path, File::open(path).map_err(unreadable(path))?, cancel);
     }
+
     let stdin = io::stdin();
     if stdin.is_terminal() {
         let error = io::Error::other("the standard input is a terminal, not a dump");

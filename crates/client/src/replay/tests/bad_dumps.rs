@@ -36,6 +36,7 @@ fn a_file_that_cannot_be_read_is_named() {
         "replay.unreadable",
         &["cannot be read"],
     );
+
     std::fs::create_dir(&missing).unwrap();
     check(
         &RecordedLog::read(&missing, None).unwrap_err(),
@@ -134,8 +135,10 @@ fn a_gap_is_named_by_the_indices_around_it() {
     let mut document = state();
     document["log"].as_array_mut().unwrap().remove(2);
     assert_rejected_document(&document, "replay.gap", &["1 is followed by 3"]);
+
     // the entries before it can be replayed
     assert_eq!(dump(&document).unwrap().replay(Some(1)).unwrap().entries, 2);
+
     let document = json!({
         "compaction": {"_key": "5", "readDB": [{}]},
         "log": [entry(8, &json!({"a": 1}))],
@@ -173,6 +176,7 @@ fn two_entries_with_one_index_are_rejected() {
 fn an_index_beyond_the_log_is_rejected() {
     let error = dump(&state()).unwrap().replay(Some(4)).unwrap_err();
     check(&error, "replay.out_of_range", &["index 4", "0 to 3"]);
+
     let last = json!({"_key": u64::MAX.to_string(), "request": {}});
     let document = json!({"log": [entry(1, &json!({})), last]});
     assert_rejected_document(&document, "replay.gap", &[&u64::MAX.to_string()]);
@@ -183,6 +187,7 @@ fn too_deep_trees_are_rejected() {
     let long = "a/".repeat(100_000);
     let nested = format!("{}1{}", "{\"a\":".repeat(120), "}".repeat(120));
     let nested: Json = serde_json::from_str(&nested).unwrap();
+
     for request in [
         json!({&long: 1}),
         json!({"a": {&long: 1}}),
@@ -195,6 +200,7 @@ fn too_deep_trees_are_rejected() {
             &["element 0", "500 levels"],
         );
     }
+
     let deep = json!({"agency": {}, "log": [entry(1, &json!({"a/".repeat(300): nested}))]});
     let dump = dump(&deep).unwrap();
     assert_eq!(dump.replay(None).unwrap().differences(&dump).unwrap().len(), 1);

@@ -66,6 +66,7 @@ fn an_edited_tree_differs_at_the_edited_paths() {
         .iter()
         .map(|d| (d.path.as_str(), d.after.is_some()))
         .collect();
+
     let mut expected = vec![("/arango/Plan/Collections/_system/10011/replicationFactor", true)];
     expected.extend(
         [

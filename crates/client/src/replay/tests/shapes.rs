@@ -34,6 +34,7 @@ fn the_order_of_the_elements_and_repeated_ones_do_not_matter() {
     let log = document["log"].as_array_mut().unwrap();
     log.reverse();
     log.push(log[0].clone());
+
     let (dump, replayed) = replayed(&document, None);
     assert_eq!(replayed.differences(&dump).unwrap(), []);
     assert_eq!(replayed.entries, 4);
@@ -50,6 +51,7 @@ fn wrappers_and_a_log_alone_are_accepted() {
         let (dump, replayed) = replayed(&document, None);
         assert_eq!(replayed.differences(&dump).unwrap(), [], "{document}");
     }
+
     let log = state()["log"].take();
     let (dump, replayed) = replayed(&log, None);
     assert_eq!(tree(&replayed), json!({"a": {"b": 2}, "list": ["x"], ".hidden": true}));
@@ -65,6 +67,7 @@ fn names_from_before_line_3_6_are_understood() {
             {"index": 2, "query": {"a": {"op": "increment"}}},
         ],
     });
+
     let (dump, replayed) = replayed(&document, None);
     assert_eq!(replayed.differences(&dump).unwrap(), []);
     assert_eq!(dump.entries[0].client_id.as_deref(), Some("c"));
@@ -93,10 +96,12 @@ fn a_log_that_begins_late_starts_from_the_snapshot() {
             entry(11, &json!({"n": {"op": "increment"}})), entry(12, &json!({"n": {"op": "increment"}})),
         ],
     });
+
     let (recorded, whole) = replayed(&document, None);
     assert_eq!(whole.differences(&recorded).unwrap(), []);
     assert_eq!(whole.entries, 2);
     assert_eq!(tree(&replayed(&document, Some(10)).1), json!({"n": 10, "old": true}));
+
     let error = recorded.replay(Some(9)).unwrap_err();
     assert_eq!(error.kind(), "replay.out_of_range");
     assert!(
@@ -166,6 +171,7 @@ fn an_entry_that_fails_changes_nothing_and_is_counted() {
             entry(3, &json!({"c": 1})),
         ],
     });
+
     let (dump, replayed) = replayed(&document, None);
     assert_eq!(replayed.differences(&dump).unwrap(), []);
     assert_eq!(replayed.entries, 3);

@@ -35,6 +35,7 @@ pub(super) async fn config(agent: &Agent, mut request: ApiRequest) -> ApiResult 
             }
         }
     }
+
     Ok(response::ok(&describe(agent)))
 }
 
@@ -67,15 +68,18 @@ pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> 
         let message = "an endpoint begins with tcp:// or ssl:// and has a port";
         return Err(ApiError::internal(message));
     }
+
     agent.pool.update_endpoints(&json!({ "pool": { id: endpoint } }));
     let RaftRole::Leader { term } = agent.role() else {
         return Ok(());
     };
+
     // not logged yet after a failed attempt, or if this agent was no leader when it adopted the endpoint
     let committed = agent.machine.read(|state| state.store());
     if committed.get("/.agency/pool").map(Json::from) == Some(agent.pool.to_json()) {
         return Ok(());
     }
+
     let logged = agent.write_speculatively(term, |store, _| {
         // read here, so that the last of several announcements has the endpoints of all
         let configuration = agent.current_config().to_json(agent.restarted, agent.pool.version());
@@ -93,6 +97,7 @@ pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> 
             (),
         ))
     })?;
+
     agent.wait_for_commit(logged.depends_on_index, Some(term)).await?;
     Ok(())
 }
@@ -107,6 +112,7 @@ fn describe(agent: &Agent) -> Json {
             state.next_compaction_after(),
         )
     });
+
     let mut body = json!({
         "term": agent.term(),
         "leaderId": role.leader_id(&agent.config.id),

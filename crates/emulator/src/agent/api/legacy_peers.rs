@@ -80,7 +80,9 @@ pub(super) async fn gossip(agent: &Agent, mut request: ApiRequest) -> ApiResult 
     if !agent.config.pool.iter().any(|(member, _)| *member == id) {
         return Err(ApiError::forbidden("agency pool is complete"));
     }
+
     super::config::change_endpoint(agent, &id, &endpoint).await?;
+
     let incarnation = agent.config.incarnations.get(&id);
     let is_starting = incarnation.is_some() && incarnations.get(&id) == incarnation;
     Ok(response::ok(&json!(GossipMessage {

@@ -54,6 +54,7 @@ async fn respond_authenticated(agent: Arc<Agent>, request: Request<Body>) -> Res
     if !known_methods.contains(&request.method().as_str()) {
         return response::reject(request, ApiError::UnknownMethod);
     }
+
     let max_body_bytes = agent.config.limits.max_body_bytes;
     service::respond(request, max_body_bytes, |request| handle(agent, request)).await
 }

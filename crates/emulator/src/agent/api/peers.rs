@@ -41,6 +41,7 @@ pub(super) async fn install_snapshot(agent: &Agent, request: ApiRequest) -> ApiR
     check_address(agent, &request)?;
     let decoded = body::decode(request.body()?, decode_state::<SnapshotHeader>).await?;
     let (header, state) = decoded.map_err(|_| ApiError::BadParameter)?;
+
     let snapshot = Snapshot {
         meta: header.meta,
         snapshot: Box::new(Arc::new(state)),

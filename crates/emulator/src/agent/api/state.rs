@@ -20,6 +20,7 @@ pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
     if needs_leader && agent.config.size() > 1 {
         leader_term(agent, request)?;
     }
+
     let term = agent.term();
     let (index, tree, entries, snapshot) = agent.machine.read(|state| {
         let first = state.first_index();
@@ -27,6 +28,7 @@ pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
         let entries: Vec<CommittedEntry> = state.entries_from(0).cloned().collect();
         (state.commit_index(), state.store().root().clone(), entries, oldest)
     });
+
     let mut body = response::object([
         ("index", index.into()),
         ("term", term.into()),
@@ -132,6 +134,7 @@ pub(super) async fn poll(agent: &Agent, request: ApiRequest) -> ApiResult {
         if role.borrow_and_update().leader_term() != Some(term) {
             return Err(ApiError::LeaderResigned);
         }
+
         tokio::select! {
             biased;
             _ = progress.changed() => {}
@@ -171,6 +174,7 @@ fn log_response(commit_index: u64, first_index: Option<u64>, log: Vec<Value>) ->
     if let Some(index) = first_index {
         result.ensure_object().insert("firstIndex".into(), index.into());
     }
+
     let body = response::object([
         ("error", Value::Bool(false)),
         ("code", Value::Int(200)),

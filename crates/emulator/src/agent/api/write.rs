@@ -50,6 +50,7 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let transactions = parse_transactions(&mut request).await?;
     let in_progress = agent.writes_in_progress.register(&transactions);
     let term = serving_term(agent, &request).await?;
+
     let mut results = Vec::with_capacity(transactions.len());
     let mut depends_on_index = 0;
     for chunk in transactions.chunks(agent.config.transactions_per_batch()) {
@@ -61,15 +62,18 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
         depends_on_index = evaluated.depends_on_index;
     }
     drop(in_progress);
+
     let mode = WaitMode::from_request(&request);
     if mode == WaitMode::NoWait {
         return Ok(response::ok(&serde_json::json!({})));
     }
+
     // whether a transaction is forbidden depends on no other write
     let all_forbidden = results.iter().all(|result| *result == TransactionResult::Forbidden);
     if mode == WaitMode::Committed && !all_forbidden {
         agent.wait_for_commit(depends_on_index, Some(term)).await?;
     }
+
     let status = if results.contains(&TransactionResult::Forbidden) {
         StatusCode::FORBIDDEN
     } else if results.contains(&TransactionResult::PreconditionFailed) {
@@ -77,6 +81,7 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     } else {
         StatusCode::OK
     };
+
     let indices: Vec<Value> = results.iter().map(|result| result.index().into()).collect();
     Ok(response::value(
         status,
@@ -132,6 +137,7 @@ impl WriteItem<'_> {
         if has_too_deep_path(self.operations) {
             return Err(ApiError::agency_bad_request(PATH_TOO_DEEP));
         }
+
         if let Some(preconditions) = self.optional.first() {
             let preconditions = preconditions.as_object();
             let preconditions = preconditions.ok_or_else(|| ApiError::agency_bad_request("Expecting Object slice"))?;
@@ -143,6 +149,7 @@ impl WriteItem<'_> {
                 return Ok(Some(store.read(&paths)));
             }
         }
+
         match store.apply(self.operations) {
             Ok(()) => Ok(None),
             Err(OperationError::Failed { .. }) => Ok(Some(Value::Object(Object::new()))),
@@ -170,6 +177,7 @@ pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResul
     if elements.iter().any(is_forbidden) {
         return Err(ApiError::forbidden("forbidden"));
     }
+
     let mut results = Vec::new();
     let mut status = StatusCode::OK;
     let mut depends_on_index = 0;
@@ -178,6 +186,7 @@ pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResul
         if position % ITEMS_PER_YIELD == ITEMS_PER_YIELD - 1 {
             tokio::task::yield_now().await;
         }
+
         let (result, index) = match Item::parse(element)? {
             Item::Ignored => continue,
             Item::Read(paths) => {
@@ -198,10 +207,12 @@ pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResul
                 (evaluated.results.unwrap_or_else(|| index.into()), index)
             }
         };
+
         results.push(result);
         depends_on_index = depends_on_index.max(index);
     }
     drop(in_progress);
+
     if has_writes {
         agent.wait_for_commit(depends_on_index, Some(term)).await?;
     }
@@ -212,6 +223,7 @@ pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResul
 pub(super) async fn transient(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let elements = parse_transactions(&mut request).await?;
     serving_term(agent, &request).await?;
+
     let mut results = Vec::new();
     let mut transient = lock(&agent.transient);
     for element in elements.iter() {
@@ -224,6 +236,7 @@ pub(super) async fn transient(agent: &Agent, mut request: ApiRequest) -> ApiResu
         }
     }
     drop(transient);
+
     Ok(response::value(StatusCode::OK, &results.into()))
 }
 
@@ -231,6 +244,7 @@ pub(super) async fn transient(agent: &Agent, mut request: ApiRequest) -> ApiResu
 pub(super) async fn read(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let body = request.parse_body().await?.map_err(ApiError::agency_bad_request)?;
     serving_term(agent, &request).await?;
+
     let Some(Value::Array(queries)) = body else {
         return Err(ApiError::agency_bad_request(
             "Expecting array of arrays as body for reads",
@@ -241,6 +255,7 @@ pub(super) async fn read(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     {
         return Err(ApiError::NotAQuery);
     }
+
     let store = agent.machine.read(|state| state.store());
     let queries = queries.iter().filter_map(Value::as_array);
     let results: Result<Vec<Value>, _> = queries.map(|paths| run_query(&store, paths)).collect();
@@ -266,8 +281,10 @@ pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult
     };
     let ids: Option<Vec<&str>> = ids.iter().map(Value::as_str).collect();
     let ids = ids.ok_or_else(|| ApiError::agency_internal_error("Expecting type String"))?;
+
     wait_until_logged(agent, &request, term, &ids).await?;
     let waits = WaitMode::from_request(&request) == WaitMode::Committed;
+
     let mut indices = agent.indices_of_clients(&ids);
     if waits && indices.contains(&0) {
         // The client repeats a write whose index is 0. So entries that an earlier leader accepted must be
@@ -279,6 +296,7 @@ pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult
         wait_until_logged(agent, &request, term, &ids).await?;
         indices = agent.indices_of_clients(&ids);
     }
+
     let highest = indices.iter().copied().max().unwrap_or(0);
     let is_uncommitted = highest > agent.machine.read(|state| state.commit_index());
     if waits {
@@ -288,11 +306,13 @@ pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult
             return Err(ApiError::LeadershipLost);
         }
     }
+
     let status = if indices.contains(&0) {
         StatusCode::NOT_FOUND
     } else {
         StatusCode::OK
     };
+
     let results = indices.into_iter().map(Value::from).collect::<Vec<_>>().into();
     let mut body = response::object([("results", results), ("inquired", Value::Bool(true))]);
     if is_uncommitted && !waits {

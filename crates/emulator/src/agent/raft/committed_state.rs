@@ -107,6 +107,7 @@ impl CommittedState {
             };
             self.snapshots = VecDeque::from([snapshot]);
         }
+
         self.next_compaction_after = self.last_compaction_at() + rule.step;
         let client_id = |e: &CommittedEntry| Some((e.entry.client_id.clone()?, e.index));
         self.client_ids = self.log.iter().filter_map(client_id).collect();
@@ -157,10 +158,12 @@ impl CommittedState {
         for command in commands {
             log.extend(position.advance(command));
         }
+
         // otherwise entries are missing in between
         if position != self.position() {
             return;
         }
+
         let first = self.first_index();
         let first_retained_index = self.last_compaction_at().saturating_sub(self.rule.keep);
         log.retain(|entry| first_retained_index <= entry.index && entry.index < first);
@@ -185,6 +188,7 @@ impl CommittedState {
             let _ = store.apply(operations);
             self.tree = store.root().clone();
         }
+
         if let Some(id) = &entry.client_id {
             self.client_ids.insert(id.clone(), *index);
         }
@@ -196,12 +200,14 @@ impl CommittedState {
         if self.rule.step == 0 || index < self.next_compaction_after {
             return;
         }
+
         self.snapshots.push_back(AgencySnapshot {
             index,
             term,
             tree: self.tree.clone(),
         });
         self.next_compaction_after = index + self.rule.step;
+
         let first_retained_index = index.saturating_sub(self.rule.keep);
         while self.log.len() > 1 && self.first_index() < first_retained_index {
             if let Some(dropped) = self.log.pop_front()
@@ -275,6 +281,7 @@ impl CommittedState {
         if index >= self.commit_index() {
             return self.store();
         }
+
         let (base, mut store) = match self.snapshots.back() {
             Some(snapshot) => (snapshot.index, Store::from_value(snapshot.tree.clone())),
             None => (0, Store::default()),
@@ -348,6 +355,7 @@ impl AgencyLogPosition {
             } if *term == self.term && *first_index == self.index + 1 => entries,
             RaftCommand::Write { .. } => &[],
         };
+
         let first = self.index + 1;
         self.index += entries.len() as u64;
         let entries = entries.iter().cloned().zip(first..);
@@ -397,10 +405,12 @@ mod tests {
             write(1, 6, &["of a leader replaced"]),
             write(2, 6, &["c"]),
         ];
+
         let expected = state.pending_client_ids(&uncommitted);
         for command in &uncommitted {
             state.apply(command);
         }
+
         assert_eq!(expected, state.client_ids);
         assert_eq!(expected.get("a"), Some(&4));
         assert_eq!(expected.get("c"), Some(&6));

@@ -9,6 +9,7 @@ pub async fn run(raft: Raft, machine: StateMachine) {
     loop {
         let snapshot = metrics.borrow_and_update().snapshot;
         let due = machine.snapshot_due(snapshot);
+
         // openraft does not report whether it ignored a request, so it may have to be repeated
         if due.is_some() && (due > requested || requested <= snapshot) {
             requested = due;
@@ -16,6 +17,7 @@ pub async fn run(raft: Raft, machine: StateMachine) {
                 return;
             }
         }
+
         let purgeable = machine.purgeable_index(snapshot);
         if purgeable > purged {
             purged = purgeable;
@@ -25,6 +27,7 @@ pub async fn run(raft: Raft, machine: StateMachine) {
                 return;
             }
         }
+
         if metrics.changed().await.is_err() {
             return;
         }

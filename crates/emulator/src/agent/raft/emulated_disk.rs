@@ -40,6 +40,7 @@ impl AgentDisk {
         let mut restarted = false;
         self.0
             .send_modify(|disk| restarted = std::mem::replace(&mut disk.is_used, true));
+
         let disk = self.0.borrow();
         let log = RaftLog::on_disk(disk.vote, node_id(id), disk.log.clone(), writer);
         let snapshot = disk.snapshot.clone();

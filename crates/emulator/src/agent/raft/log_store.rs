@@ -70,6 +70,7 @@ impl RaftLog {
             Some(other) if other != own_id => vote,
             _ => Vote::new(vote.leader_id.term, own_id),
         });
+
         let state = RaftLogState {
             log,
             vote,
@@ -180,6 +181,7 @@ impl RaftLogReader<TypeConfig> for RaftLog {
             }
             taken.push(entry.clone());
         }
+
         Ok(taken)
     }
 }
@@ -242,6 +244,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
                 .extend(entries.iter().map(|e| (e.log_id.index, e.clone())));
             request
         };
+
         match &self.writer {
             None => flushed.log_io_completed(Ok(())),
             Some(writer) => {
@@ -253,6 +256,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
                 }
             }
         }
+
         if let Some((outboxes, request)) = request {
             outboxes.replicate_early(request);
         }

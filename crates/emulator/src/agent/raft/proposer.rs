@@ -43,6 +43,7 @@ pub async fn run(raft: Raft, mut batches: mpsc::UnboundedReceiver<Batch>) {
             None => batches.recv().await,
         };
         let Some(mut batch) = next else { return };
+
         while let Ok(next) = batches.try_recv() {
             if !batch.can_append(&next) {
                 postponed = Some(next);
@@ -50,6 +51,7 @@ pub async fn run(raft: Raft, mut batches: mpsc::UnboundedReceiver<Batch>) {
             }
             batch.entries.extend(next.entries);
         }
+
         let Batch {
             term,
             first_index,

@@ -241,6 +241,7 @@ impl AppliedState {
     ) -> Self {
         let SnapshotDescription { meta, checkpoints } = description;
         let mut committed = snapshot.clone().restore_skipped_fields(rule);
+
         // first entry that the log still has, and its position in the agency's log
         let first = match log.last_purged_index() {
             None => Some((0, AgencyLogPosition::default())),
@@ -249,11 +250,13 @@ impl AppliedState {
                 checkpoint.map(|c| (c.raft.index + 1, c.agency))
             }
         };
+
         if let (Some((first, position)), Some(last)) = (first, meta.last_log_id)
             && first <= last.index
         {
             committed.restore_entries(position, &log.commands_in(first..=last.index));
         }
+
         let mut state = Self::new(committed);
         state.reset_to_snapshot(&meta, Arc::new(snapshot));
         state.checkpoints = checkpoints.into();
@@ -279,6 +282,7 @@ impl AppliedState {
         {
             return;
         }
+
         if let Some(raft) = self.last_applied {
             let agency = self.committed.position();
             self.checkpoints.push_back(CompactionPosition { raft, agency });
@@ -360,6 +364,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                     state.membership = StoredMembership::new(Some(entry.log_id), membership);
                 }
             }
+
             if state.indices.len() == MAX_INDEX_PAIRS {
                 state.indices.pop_front();
             }
@@ -398,6 +403,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             };
             snapshots.write(description, (*snapshot).clone()).await?;
         }
+
         let mut state = lock(&self.0.state);
         state.committed = committed;
         state.reset_to_snapshot(meta, *snapshot);

@@ -108,6 +108,7 @@ fn ds1_a_single_db_server_suffices_after_a_timeout_unless_the_factor_is_configur
             first_server_seen: None,
         };
         let serving = ["a", "b", "c"].map(ServerId::from)[..servers].to_vec();
+
         let replicas = [start, late].map(|now| Some(placement.choose(serving.clone(), now)?.len()));
         assert_eq!(
             replicas,

@@ -143,6 +143,7 @@ fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
         .child(shard);
     let indexes: Vec<Json> = report.at("indexes").elements().iter().map(Json::from).collect();
     let has_error = report.at("error").is_true();
+
     let mut body = json!({
         "id": collection.id,
         "name": collection.name,
@@ -173,9 +174,11 @@ fn responsible_servers(tree: &Tree, body: &Json) -> ApiResult {
         if !is_shard_name(name) {
             return Err(bad_request(message));
         }
+
         let leader = tree.find_shard(name).and_then(|shard| shard.leader());
         leaders.insert(name.to_owned(), json!(leader.ok_or_else(|| not_found(1203, message))?));
     }
+
     plain(leaders.into())
 }
 
@@ -193,6 +196,7 @@ fn responsible_shard(tree: &Tree, request: &ApiRequest, document: &Value) -> Api
     if !is_complete && !sharding.has_all_keys(document) {
         return Err(bad_request("the document lacks a shard key"));
     }
+
     plain(json!({
         "shardId": sharding.shard_of(document),
         "usesDefaultShardingAttributes": sharding.is_by_key(),

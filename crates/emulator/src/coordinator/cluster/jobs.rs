@@ -37,6 +37,7 @@ impl Coordinator {
     /// Adds jobs to `Target/ToDo` and returns the id of the first one.
     pub(super) async fn create_jobs(&self, jobs: Vec<Json>) -> ApiResult<String> {
         let first = self.unique_ids(jobs.len() as u64).await?;
+
         let mut transaction = Transaction::new();
         for (id, mut job) in (first..).zip(jobs) {
             job["jobId"] = json!(id.to_string());
@@ -45,6 +46,7 @@ impl Coordinator {
             let path = paths::job("ToDo", id.to_string());
             transaction = transaction.set(&*path, job).when_missing(path);
         }
+
         if self.write(transaction).await? {
             Ok(first.to_string())
         } else {
@@ -63,6 +65,7 @@ impl Coordinator {
         let id = request.parameter("id").ok_or_else(|| bad_request("'id' is missing"))?;
         let tree = self.view().tree();
         let (state, job) = find_job(&tree, &id)?;
+
         let mut body = object(job.into());
         body.extend(object(json!({ "error": false, "job": id, "status": state })));
         Ok(response::ok(&body.into()))
@@ -72,6 +75,7 @@ impl Coordinator {
     pub(super) async fn cancel_job(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let id = body.required_string("id")?;
+
         let tree = self.view().tree();
         let (state, job) = find_job(&tree, id)?;
         if !matches!(child_str(job, "type"), Some("moveShard" | "cleanOutServer")) {
@@ -80,11 +84,13 @@ impl Coordinator {
         if !matches!(state, "ToDo" | "Pending") {
             return Err(bad_request(format!("job {id} has ended: it is in {state}")));
         }
+
         let path = paths::job(state, id);
         let transaction = Transaction::new().set(format!("{path}/abort"), true).when_exists(path);
         if !self.write(transaction).await? {
             return Err(precondition_failed(format!("job {id} is no longer in {state}")));
         }
+
         Ok(response::ok(&json!({ "error": false, "job": id, "status": "aborted" })))
     }
 
@@ -95,6 +101,7 @@ impl Coordinator {
         self.check_database(database)?;
         let name = body.required_string("collection")?;
         let shard = body.required_string("shard")?;
+
         let tree = self.view().tree();
         let from = db_server_id(&tree, body.required_string("fromServer")?)?;
         let to = db_server_id(&tree, body.required_string("toServer")?)?;
@@ -105,10 +112,12 @@ impl Coordinator {
         let Some(servers) = servers else {
             return Err(not_found(404, format!("collection '{name}' has no shard '{shard}'")));
         };
+
         if collection.distribute_shards_like(&tree).is_some() {
             let message = format!("'{name}' has distributeShardsLike: move the other collection");
             return Err(ApiError::forbidden(message));
         }
+
         let is_leader = servers.first().and_then(Value::as_str) == Some(&*from);
         self.create_job(json!({
             "type": "moveShard",
@@ -156,6 +165,7 @@ mod tests {
                 (status, &response),
                 (202, &json!({"error": false, "code": 202, "id": id}))
             );
+
             let mut job = cluster.json(&format!("/arango/Target/ToDo/{id}"));
             let created = job["timeCreated"].take();
             assert!(agencysh_model::timestamp::parse_timestamp(created.as_str().unwrap()).is_some());
@@ -166,6 +176,7 @@ mod tests {
                     "server": "PRMR-a", "undoMoves": undo.unwrap_or(true),
                 })
             );
+
             let query = format!("GET /_admin/cluster/queryAgencyJob?id={id}");
             for state in ["ToDo", "Pending", "Finished", "Failed"] {
                 cluster.set(
@@ -178,6 +189,7 @@ mod tests {
                     "error": false, "job": id, "status": state});
                 assert_eq!((status, body), (200, expected));
             }
+
             let map = json!({"PRMR-a": {"ShortName": "DBServer0001"}});
             cluster.set("/arango/Target/MapUniqueToShortID", map);
         }
@@ -204,21 +216,25 @@ mod tests {
         let coordinator = cluster.coordinator("CRDN-1");
         let query = "GET /_admin/cluster/queryAgencyJob?id=7";
         assert_eq!(coordinator.status(query, None).await, 404);
+
         for state in ["ToDo", "Finished", "Failed", "Pending"] {
             let job = json!({"type": "reconfigureReplicatedLog", "jobId": "7", "logId": 1});
             cluster.set(&format!("/arango/Target/{state}/7"), job);
             assert_eq!(coordinator.send(query, None).await.1["status"], state);
         }
+
         assert_eq!(
             coordinator.status("GET /_admin/cluster/queryAgencyJob", None).await,
             400
         );
+
         cluster.set("/arango/Target/ToDo/9", json!("garbage"));
         let (status, body) = coordinator.send("GET /_admin/cluster/queryAgencyJob?id=9", None).await;
         assert_eq!(
             (status, body),
             (200, json!({"error": false, "job": "9", "status": "ToDo"}))
         );
+
         let inside = "GET /_admin/cluster/queryAgencyJob?id=7/type";
         assert_eq!(coordinator.status(inside, None).await, 404);
     }
@@ -236,8 +252,10 @@ mod tests {
         ] {
             let job = json!({"type": kind, "jobId": "7"});
             cluster.set("/arango/Target", json!({ state: { "7": job } }));
+
             let cancel = "POST /_admin/cluster/cancelAgencyJob";
             let (code, body) = coordinator.send(cancel, Some(json!({"id": "7"}))).await;
+
             assert_eq!(code, status, "{state} {kind}");
             let aborted = cluster.json(&format!("/arango/Target/{state}/7/abort"));
             assert_eq!(aborted == json!(true), status == 200, "{state} {kind}");
@@ -245,9 +263,11 @@ mod tests {
                 assert_eq!(body, json!({"error": false, "job": "7", "status": "aborted"}));
             }
         }
+
         let cancel = "POST /_admin/cluster/cancelAgencyJob";
         assert_eq!(coordinator.status(cancel, Some(json!({"id": "8"}))).await, 404);
         assert_eq!(coordinator.status(cancel, Some(json!({"id": "7/type"}))).await, 404);
+
         for body in [None, Some(json!([])), Some(json!({})), Some(json!({"id": 7}))] {
             assert_eq!(coordinator.status(cancel, body).await, 400);
         }
@@ -260,6 +280,7 @@ mod tests {
         cluster.set("/arango/Target/ToDo/7", json!({"type": "moveShard", "jobId": "7"}));
         cluster.freeze();
         cluster.delete("/arango/Target/ToDo/7");
+
         let cancel = "POST /_admin/cluster/cancelAgencyJob";
         assert_eq!(coordinator.status(cancel, Some(json!({"id": "7"}))).await, 412);
         assert!(!cluster.has("/arango/Target/ToDo/7"));
@@ -285,6 +306,7 @@ mod tests {
                 );
             }
         }
+
         let body = json!({"server": "PRMR-a", "undoMoves": "yes"});
         let resign = "POST /_admin/cluster/resignLeadership";
         assert_eq!(coordinator.status(resign, Some(body)).await, 400);
@@ -303,6 +325,7 @@ mod move_shard_tests {
         cluster.add_database("d", "1");
         let entry = |name: &str| json!({"id": "7", "name": name, "type": 2, "shards": {"s1": ["PRMR-a", "PRMR-b"]}});
         cluster.set("/arango/Plan/Collections/d/7", entry("c"));
+
         let mut follower = entry("like");
         follower["id"] = json!("8");
         follower["distributeShardsLike"] = json!("7");
@@ -333,10 +356,12 @@ mod move_shard_tests {
                 .coordinator("CRDN-1")
                 .send(MOVE, Some(request_body(change.clone())))
                 .await;
+
             assert_eq!(status, 202, "{change} {body}");
             let job = cluster.json(&format!("/arango/Target/ToDo/{}", body["id"].as_str().unwrap()));
             assert_eq!((&job["type"], &job["database"]), (&json!("moveShard"), &json!("d")));
             assert_eq!((&job["collection"], &job["shard"]), (&json!("7"), &json!("s1")));
+
             let from = change.get("fromServer").cloned().unwrap_or(json!("PRMR-a"));
             assert_eq!((&job["fromServer"], &job["toServer"]), (&from, &json!("PRMR-c")));
             assert_eq!(
@@ -369,6 +394,7 @@ mod move_shard_tests {
                 "{change}"
             );
         }
+
         assert_eq!(cluster.json("/arango/Target/ToDo"), json!({}));
     }
 }

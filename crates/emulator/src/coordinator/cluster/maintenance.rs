@@ -60,7 +60,9 @@ impl Coordinator {
                 )
             }
         };
+
         self.write(transaction).await?;
+
         let message = "timeout: the supervision has not changed its mode";
         let has_mode = |tree: &Tree| tree.string(SUPERVISION_MODE) == Some(mode);
         self.wait_until(message, has_mode).await?;
@@ -85,10 +87,12 @@ impl Coordinator {
             "normal" => false,
             other => return Err(bad_request(format!("invalid mode '{other}'"))),
         };
+
         let seconds = body.number("timeout")?.unwrap_or(DEFAULT_MAINTENANCE_SECONDS);
         if !(1..=MAX_SECONDS).contains(&seconds) {
             return Err(bad_request("'timeout' must be a number of seconds"));
         }
+
         let server = db_server_id(&self.view().tree(), name)?;
         let path = format!("/arango/Target/MaintenanceDBServers/{server}");
         let transaction = if begins {
@@ -103,6 +107,7 @@ impl Coordinator {
         {
             return Err(precondition_failed(format!("the status of '{name}' is not GOOD")));
         }
+
         let message = "timeout: the supervision has not changed the server's mode";
         let has_mode = |tree: &Tree| current_maintenance(tree, &server).is_some() == begins;
         self.wait_until(message, has_mode).await?;
@@ -135,6 +140,7 @@ mod tests {
         let coordinator = cluster.coordinator("CRDN-1");
         let (get, normal) = ("GET /_admin/cluster/maintenance", json!("Normal"));
         assert_eq!(coordinator.send(get, None).await.1["result"], normal);
+
         for (body, seconds) in [
             (json!("on"), 3600),
             (json!(60), 60),
@@ -145,6 +151,7 @@ mod tests {
             let (status, response) = cluster.simulating(supervision, request).await;
             assert_eq!((status, &response["error"]), (200, &json!(false)), "{body}");
             assert!(response["warning"].is_string());
+
             let until = cluster.json(MAINTENANCE);
             let until = timestamp::parse_timestamp(until.as_str().unwrap()).unwrap();
             let left = until
@@ -154,6 +161,7 @@ mod tests {
             assert!((seconds - 10..=seconds).contains(&left), "{body}: {left}");
             assert_eq!(coordinator.send(get, None).await.1["result"], "Maintenance");
         }
+
         let request = coordinator.send(CLUSTER, Some(json!("off")));
         assert_eq!(cluster.simulating(supervision, request).await.0, 200);
         assert!(!cluster.has(MAINTENANCE));
@@ -166,6 +174,7 @@ mod tests {
         let coordinator = cluster.impatient_coordinator("CRDN-1");
         assert_eq!(coordinator.status(CLUSTER, Some(json!("on"))).await, 408);
         assert!(cluster.has(MAINTENANCE));
+
         for body in [
             json!("maybe"),
             json!(0),
@@ -179,6 +188,7 @@ mod tests {
         ] {
             assert_eq!(coordinator.status(CLUSTER, Some(body.clone())).await, 400, "{body}");
         }
+
         assert_eq!(coordinator.status(CLUSTER, None).await, 400);
     }
 
@@ -205,16 +215,19 @@ mod tests {
         );
         let done = json!({"error": false, "code": 200});
         assert_eq!(coordinator.send(get, None).await, (200, done.clone()));
+
         let request = coordinator.send(put, Some(json!({"mode": "maintenance", "timeout": 100})));
         assert_eq!(cluster.simulating(copy_entries, request).await, (200, done.clone()));
         let entry = coordinator.send(get, None).await.1["result"].clone();
         assert_eq!(entry["Mode"], "maintenance");
+
         let until = timestamp::parse_timestamp(entry["Until"].as_str().unwrap()).unwrap();
         let left = until
             .duration_since(environment::system_now())
             .unwrap_or_default()
             .as_secs();
         assert!((90..=100).contains(&left), "{left}");
+
         let request = coordinator.send(put, Some(json!({"mode": "normal"})));
         assert_eq!(cluster.simulating(copy_entries, request).await, (200, done));
         assert!(!cluster.has("/arango/Target/MaintenanceDBServers/PRMR-a"));
@@ -227,16 +240,19 @@ mod tests {
         let put = "PUT /_admin/cluster/maintenance/PRMR-a";
         let body = || Some(json!({"mode": "maintenance"}));
         assert_eq!(coordinator.status(put, body()).await, 408);
+
         for status in ["BAD", "FAILED"] {
             cluster.set("/arango/Supervision/Health/PRMR-a/Status", json!(status));
             assert_eq!(coordinator.status(put, body()).await, 412);
         }
+
         for server in ["PRMR-x", "CRDN-1", "x%2Fy"] {
             for method in ["GET", "PUT"] {
                 let request = format!("{method} /_admin/cluster/maintenance/{server}");
                 assert_eq!(coordinator.status(&request, body()).await, 404, "{request}");
             }
         }
+
         for body in [
             json!("on"),
             json!({}),

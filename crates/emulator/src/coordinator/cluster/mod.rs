@@ -107,6 +107,7 @@ impl Coordinator {
     async fn ask_server(&self, request: &ApiRequest, parameter: &str, target: &str) -> ApiResult {
         let name = request.parameter(parameter);
         let name = name.ok_or_else(|| bad_request(format!("'{parameter}' is missing")))?;
+
         let tree = self.view().tree();
         let endpoint = tree.endpoint(&server_id(&tree, &name));
         let endpoint = endpoint.ok_or_else(|| not_found(404, format!("server '{name}' not found")))?;
@@ -127,6 +128,7 @@ mod tests {
     async fn c8_wrong_methods_and_unknown_paths() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
+
         for (request, status) in [
             ("POST /_admin/cluster/health", 405),
             ("GET /_admin/cluster/removeServer", 405),

@@ -73,6 +73,7 @@ impl Coordinator {
         if !(1..=ID_BLOCK_SIZE).contains(&count) {
             return Err(bad_request(format!("'number' must be from 1 to {ID_BLOCK_SIZE}")));
         }
+
         let smallest = match request.number("minimum")? {
             None => self.unique_ids(count).await?,
             Some(minimum) => self.unique_ids_at_least(count, minimum).await?,
@@ -104,6 +105,7 @@ impl Coordinator {
                 transaction = transaction.set(path, body.number(name)?);
             }
         }
+
         if body.has_field("cleanedServers") {
             let servers = body.strings("cleanedServers")?;
             let servers = servers.ok_or_else(|| bad_request("'cleanedServers' must be an array"))?;
@@ -111,6 +113,7 @@ impl Coordinator {
             let ids: Vec<_> = servers.into_iter().map(|name| server_id(&tree, name)).collect();
             transaction = transaction.set(CLEANED_SERVERS, ids);
         }
+
         self.write(transaction).await?;
         ok(json!({}))
     }
@@ -183,6 +186,7 @@ fn agent_health(agents: &[AgentDetails]) -> impl Iterator<Item = (String, Json)>
         if let Some(seconds) = last_acked[id].get("lastAckedTime") {
             entry["LastAckedTime"] = seconds.clone();
         }
+
         (id.clone(), entry)
     })
 }
@@ -198,10 +202,12 @@ mod tests {
         let registered = json!({"endpoint": "tcp://in:1", "advertisedEndpoint": "tcp://out:1"});
         cluster.set("/arango/Current/ServersRegistered/CRDN-2", registered);
         cluster.set("/arango/Current/ServersRegistered/CRDN-3", json!("garbage"));
+
         let (status, body) = cluster
             .coordinator("CRDN-1")
             .send("GET /_api/cluster/endpoints", None)
             .await;
+
         let endpoints = json!([
             {"endpoint": "tcp://CRDN-1:1"},
             {"endpoint": "tcp://out:1", "internal": "tcp://in:1"},
@@ -243,6 +249,7 @@ mod tests {
         let high = range("?minimum=5000000000&number=3").await;
         assert_eq!(high, (5_000_000_000, 5_000_000_002));
         assert!(range("").await.0 > high.1);
+
         for query in [
             "?number=0",
             "?number=1000001",
@@ -273,6 +280,7 @@ mod tests {
             coordinator.send(get, None).await,
             (200, shown(json!(null), json!(null), json!([])))
         );
+
         for (body, after) in [
             (json!({}), shown(json!(null), json!(null), json!([]))),
             (json!({"numberOfDBServers": 3}), shown(json!(3), json!(null), json!([]))),
@@ -289,6 +297,7 @@ mod tests {
             assert_eq!(response, (200, json!({"error": false, "code": 200})), "{body}");
             assert_eq!(coordinator.send(get, None).await.1, after, "{body}");
         }
+
         for body in [
             json!([]),
             json!("3"),
@@ -302,6 +311,7 @@ mod tests {
         ] {
             assert_eq!(coordinator.status(path, Some(body.clone())).await, 400, "{body}");
         }
+
         assert_eq!(coordinator.status(path, None).await, 400);
         assert_eq!(cluster.json(NUMBER_OF_DB_SERVERS), Json::Null);
     }
@@ -325,6 +335,7 @@ mod health_tests {
         for id in ["PRMR-b", "CRDN-2"] {
             cluster.set(&format!("/arango/Supervision/Health/{id}/Status"), json!("FAILED"));
         }
+
         let coordinator = cluster.coordinator("CRDN-1");
         let (status, body) = coordinator.send("GET /_admin/cluster/health", None).await;
         assert_eq!(
@@ -332,6 +343,7 @@ mod health_tests {
             (200, &json!(false), &json!(200))
         );
         assert_eq!(body["ClusterId"], cluster.json("/arango/Cluster"));
+
         let health = &body["Health"];
         assert_eq!(health.as_object().unwrap().len(), 7);
         assert_eq!(
@@ -342,6 +354,7 @@ mod health_tests {
                 "Role": "DBServer", "CanBeDeleted": false,
             })
         );
+
         let deletable = |id: &str| (health[id]["Role"].clone(), health[id]["CanBeDeleted"].clone());
         assert_eq!(deletable("PRMR-b"), (json!("DBServer"), json!(true)));
         assert_eq!(deletable("CRDN-2"), (json!("Coordinator"), json!(true)));
@@ -370,6 +383,7 @@ mod health_tests {
         cluster.set("/arango/Supervision/Health/PRMR-x", json!("garbage"));
         cluster.set("/arango/Supervision/Health/who", json!({}));
         cluster.set_pool(json!({"AGNT-x": 7}));
+
         let (_, body) = cluster
             .coordinator("CRDN-1")
             .send("GET /_admin/cluster/health", None)

@@ -118,6 +118,7 @@ impl Distribution {
                 }));
             }
         }
+
         Self {
             shards,
             servers: available_db_servers(tree),
@@ -224,6 +225,7 @@ impl Distribution {
                 "database": shard.database, "isLeader": is_leader,
             }));
         }
+
         moves
     }
 }
@@ -247,12 +249,14 @@ impl Coordinator {
     /// `POST rebalance` computes moves, `PUT rebalance` also creates the jobs for them.
     pub(super) async fn rebalance(&self, request: &ApiRequest) -> ApiResult {
         let options = RebalanceOptions::parse(&JsonBody::read(request).await?)?;
+
         let mut distribution = Distribution::read(&self.view().tree());
         let before = distribution.imbalance();
         let moves = distribution.balance(&options);
         if request.method == Method::PUT {
             self.create_move_jobs(&moves).await?;
         }
+
         let after = distribution.imbalance();
         http_json::result(json!({ "imbalanceBefore": before, "imbalanceAfter": after, "moves": moves }))
     }
@@ -301,6 +305,7 @@ mod tests {
         let cluster = TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("d", "1");
+
         let servers = json!(["PRMR-a", "PRMR-b"]);
         let shards = json!({"s1": servers, "s2": servers, "s3": servers, "s4": servers});
         cluster.set("/arango/Plan/Collections/d/7", json!({"name": "c", "shards": shards}));

@@ -20,10 +20,12 @@ impl Coordinator {
         let name = body.as_str().or_else(|| body.get("server")?.as_str());
         let name = name.ok_or_else(|| bad_request("the body must name a server"))?;
         let server = server_id(&self.view().tree(), name);
+
         for attempt in 0..self.timing.max_removal_attempts {
             if attempt > 0 {
                 tokio::time::sleep(self.timing.removal_retry_delay).await;
             }
+
             let tree = self.view().tree();
             if child_at(&tree, "/arango/Supervision/Health", &server).is_none() {
                 return Err(not_found(404, format!("server '{name}' not found")));
@@ -34,6 +36,7 @@ impl Coordinator {
                 return Ok(Response::new(Body::empty()));
             }
         }
+
         let message = format!("server '{name}' is still responsible for data, or has not failed");
         Err(precondition_failed(message))
     }
@@ -81,6 +84,7 @@ fn has_shard(tree: &Tree, server: &str) -> bool {
     let current = collections("/arango/Current/Collections")
         .flat_map(values)
         .filter_map(|shard| shard.get("servers"));
+
     planned
         .chain(current)
         .any(|servers| server_ids(servers).iter().any(|id| **id == *server))
@@ -148,8 +152,10 @@ mod tests {
             cluster.add_database("two", "2");
             cluster.set("/arango/Plan/ReplicatedLogs/two/4", led_by("PRMR-b"));
             let versions = cluster.versions();
+
             let coordinator = cluster.coordinator("CRDN-1");
             assert_eq!(coordinator.send(REMOVE, Some(name.clone())).await, (200, Json::Null));
+
             for key in [
                 "Plan/DBServers",
                 "Current/ServersRegistered",
@@ -164,6 +170,7 @@ mod tests {
                     "{key}"
                 );
             }
+
             let removed = cluster.json("/arango/Target/RemovedServers/PRMR-a");
             assert!(agencysh_model::timestamp::parse_timestamp(removed.as_str().unwrap()).is_some());
             assert_eq!(cluster.versions(), versions);
@@ -180,10 +187,12 @@ mod tests {
         cluster.set("/arango/Plan/ReplicatedLogs/two/4", led_by("PRMR-a"));
         let coordinator = cluster.coordinator("CRDN-1");
         assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 412);
+
         let mut leaderless = led_by("PRMR-a");
         leaderless["currentTerm"].as_object_mut().unwrap().remove("leader");
         cluster.set("/arango/Plan/ReplicatedLogs/two/4", leaderless);
         assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 412);
+
         let failover = async {
             tokio::time::sleep(std::time::Duration::from_millis(3)).await;
             cluster.set("/arango/Plan/ReplicatedLogs/two/4", led_by("PRMR-b"));
@@ -198,6 +207,7 @@ mod tests {
         let coordinator = cluster.coordinator("CRDN-1");
         let endpoints = || coordinator.send("GET /_api/cluster/endpoints", None);
         assert_eq!(endpoints().await.1["endpoints"].as_array().unwrap().len(), 2);
+
         fail(&cluster, "CRDN-2");
         assert_eq!(coordinator.status(REMOVE, Some(json!("Coordinator0002"))).await, 200);
         assert_eq!(
@@ -215,6 +225,7 @@ mod tests {
         fail(&cluster, "PRMR-a");
         cluster.set("/arango/Supervision/DBServers/PRMR-a", json!("job"));
         assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 412);
+
         for body in [
             None,
             Some(json!(7)),
@@ -224,6 +235,7 @@ mod tests {
         ] {
             assert_eq!(coordinator.status(REMOVE, body.clone()).await, 400, "{body:?}");
         }
+
         assert_eq!(coordinator.status(REMOVE, Some(json!("a/../PRMR-a"))).await, 404);
         assert!(cluster.has("/arango/Plan/DBServers/PRMR-a"));
     }
@@ -252,6 +264,7 @@ mod tests {
     fn c8_1_a_server_with_a_shard_or_the_leader_of_a_log_is_responsible() {
         let planned = |servers: Json| json!({"7": {"shards": {"s1": servers}}});
         let current = |servers: Json| json!({"7": {"s1": {"servers": servers}}});
+
         for (path, value, expected) in [
             ("Plan/Collections/one", planned(json!(["PRMR-y", "PRMR-x"])), true),
             ("Plan/Collections/one", planned(json!(["_PRMR-x", "PRMR-y"])), true),

@@ -71,6 +71,7 @@ pub(super) fn statistics(tree: &Tree, server: Option<&str>) -> Json {
                 if !shard.servers.iter().any(|id| is_counted(&id)) {
                     continue;
                 }
+
                 databases.insert(database);
                 collections.insert(collection.id.clone());
                 shards += 1;
@@ -82,6 +83,7 @@ pub(super) fn statistics(tree: &Tree, server: Option<&str>) -> Json {
             }
         }
     }
+
     let mut statistics = json!({
         "databases": databases.len(), "collections": collections.len(), "shards": shards,
         "leaders": leaders, "realLeaders": real_leaders, "followers": followers,

@@ -62,6 +62,7 @@ impl ReplicationFactor {
         if (1..=max).contains(&write_concern) {
             return Ok(());
         }
+
         Err(bad_request(format!(
             "'writeConcern' must be from 1 to the replication factor, {max}"
         )))
@@ -122,11 +123,13 @@ impl CreateCollection {
         if !(DOCUMENT_COLLECTION..=EDGE_COLLECTION).contains(&collection_type) {
             return Err(bad_request("'type' must be 2 for documents or 3 for edges"));
         }
+
         let is_system = body.bool("isSystem")?.unwrap_or(false);
         if !is_valid_name(name, 256, is_system) {
             let message = format!("illegal name: '{name}'");
             return Err(ApiError::numbered(StatusCode::BAD_REQUEST, 1208, message));
         }
+
         let factor = body
             .get("replicationFactor")
             .map(ReplicationFactor::from_json)
@@ -137,17 +140,20 @@ impl CreateCollection {
             ReplicationFactor(number) => defaults.write_concern.min(number),
         });
         factor.check_write_concern(write_concern)?;
+
         let number_of_shards = number_of_shards(body, policy)?;
         let has_one_shard = factor == ReplicationFactor::SATELLITE || defaults.one_shard;
         if number_of_shards > 1 && has_one_shard {
             return Err(bad_request("'numberOfShards' must be 1 here"));
         }
+
         let like = body.string("distributeShardsLike")?.filter(|like| !like.is_empty());
         let is_smart = body.bool("isSmart")?.unwrap_or(false);
         let mut avoid_servers = body.strings("avoidServers")?.unwrap_or_default();
         if factor == ReplicationFactor::SATELLITE {
             avoid_servers.clear();
         }
+
         Ok(Self {
             name: name.to_owned(),
             number_of_shards,
@@ -254,6 +260,7 @@ pub(super) fn parse_property(name: &str, value: &Json) -> ApiResult<Json> {
 /// Validates an element of `computedValues`, and adds its defaults.
 fn computed_value(value: &Json) -> ApiResult<Json> {
     const OPERATIONS: [&str; 3] = ["insert", "update", "replace"];
+
     let given = JsonBody(object(value.clone()));
     given.required_string("name")?;
     given.required_string("expression")?;
@@ -305,17 +312,20 @@ fn properties(body: &JsonBody, collection_type: u64, is_system: bool, is_smart: 
             properties.insert(name.to_owned(), parse_property(name, value)?);
         }
     }
+
     if let Some(keys) = body.strings("shardKeys")? {
         if keys.is_empty() || keys.len() > 8 || keys.iter().any(|key| key.is_empty()) {
             return Err(bad_request("'shardKeys' must be 1 to 8 names of attributes"));
         }
         properties.insert("shardKeys".to_owned(), json!(keys));
     }
+
     for name in ["shardingStrategy", "smartGraphAttribute", "smartJoinAttribute"] {
         if let Some(value) = body.string(name)?.filter(|value| !value.is_empty()) {
             properties.insert(name.to_owned(), json!(value));
         }
     }
+
     Ok(properties)
 }
 
@@ -340,6 +350,7 @@ mod tests {
             ),
             (1, ReplicationFactor(1), 1)
         );
+
         let collections = request.collections(7);
         assert_eq!(collections.len(), 1);
         assert_eq!(
@@ -379,12 +390,14 @@ mod tests {
             names,
             [("_local_e", "7"), ("_from_e", "8"), ("_to_e", "9"), ("e", "10")]
         );
+
         let visible = Json::Object(collections[3].entry.clone());
         assert_eq!(visible["shadowCollections"], json!(["7", "8", "9"]));
         assert_eq!(
             (&visible["numberOfShards"], &visible["isSmart"]),
             (&json!(0), &json!(true))
         );
+
         let local = Json::Object(collections[0].entry.clone());
         assert_eq!(
             (&local["isSmartChild"], &local["isSystem"]),
@@ -427,6 +440,7 @@ mod tests {
         ] {
             assert!(parse(json.clone()).is_err(), "{json}");
         }
+
         assert!(parse(json!({"name": "_a", "isSystem": true})).is_ok());
         let satellite = parse(json!({"name": "c", "replicationFactor": "satellite"})).unwrap();
         assert_eq!(

@@ -209,12 +209,14 @@ impl Coordinator {
     pub(super) fn show_shards(&self, request: &ApiRequest, name: &str) -> ApiResult {
         let tree = self.view().tree();
         let collection = find_collection(&tree, &request.database, name)?;
+
         let shards = object(collection.entry.get("shards").map(Json::from).unwrap_or_default());
         let shards = if request.flag("details", false) {
             Json::Object(shards)
         } else {
             shards.into_iter().map(|(shard, _)| shard).collect()
         };
+
         let mut properties = properties(&tree, &collection);
         properties.insert("shards".to_owned(), shards);
         ok(properties.into())
@@ -235,6 +237,7 @@ fn summary(collection: &PlannedCollection) -> Json {
 pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<String, Json> {
     let mut properties = object(summary(collection));
     properties.insert("statusString".to_owned(), json!("loaded"));
+
     let mut insert = |name: &str, value: Option<&Value>| {
         properties.extend(value.map(|value| (name.to_owned(), Json::from(value))));
     };
@@ -242,6 +245,7 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
     for name in PLAN_PROPERTIES {
         insert(name, own(name));
     }
+
     // with replication version 2, the group has these properties
     let group = collection.group(tree);
     let attributes = |kind: &str| group?.target.get("attributes")?.get(kind);
@@ -249,6 +253,7 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
         let value = attributes("mutable").map_or_else(|| own(name), |mutable| mutable.get(name));
         insert(name, value);
     }
+
     // a collection with hidden collections has `numberOfShards: 0` in its own entry
     let number_of_shards = own("numberOfShards");
     let in_group = || attributes("immutable")?.get("numberOfShards");
@@ -259,6 +264,7 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
     if let Some(write_concern) = properties.get("writeConcern").cloned() {
         properties.insert("minReplicationFactor".to_owned(), write_concern);
     }
+
     if let Some(like) = collection.distribute_shards_like(tree) {
         let collections = all_collections(tree, &collection.database);
         let name = collections
@@ -267,6 +273,7 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
             .map(|other| other.name);
         properties.insert("distributeShardsLike".to_owned(), json!(name.unwrap_or(like)));
     }
+
     properties
 }
 
@@ -310,6 +317,7 @@ mod tests {
         ] {
             assert_eq!(id(name).as_deref(), expected, "{name}");
         }
+
         assert!(find_collection(&tree, "nope", "a").is_err());
     }
 
@@ -358,6 +366,7 @@ mod show_tests {
             "mutable": {"writeConcern": 2, "replicationFactor": 3, "waitForSync": true},
             "immutable": {"numberOfShards": 2}}}),
         );
+
         let basics = json!({"id": "7", "name": "c", "status": 3, "type": 3, "isSystem": false,
             "globallyUniqueId": "c7/"});
         let names = async |request: &str| {
@@ -371,10 +380,12 @@ mod show_tests {
         };
         assert_eq!(names("GET /_db/d/_api/collection").await, ["_s", "c"]);
         assert_eq!(names("GET /_db/d/_api/collection?excludeSystem=true").await, ["c"]);
+
         let (_, list) = coordinator
             .send("GET /_db/d/_api/collection?excludeSystem=true", None)
             .await;
         assert_eq!(list["result"], json!([basics]));
+
         let with = |more: Json| {
             let mut shown = basics.clone();
             shown["error"] = json!(false);
@@ -382,6 +393,7 @@ mod show_tests {
             shown.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
             shown
         };
+
         let properties = json!({"statusString": "loaded", "schema": null, "shardKeys": ["x"],
             "writeConcern": 2, "minReplicationFactor": 2, "replicationFactor": 3, "waitForSync": true,
             "numberOfShards": 2});
@@ -389,6 +401,7 @@ mod show_tests {
         details["shards"] = shards;
         let mut names = properties.clone();
         names["shards"] = json!(["s11", "s12"]);
+
         for (path, expected) in [
             ("c", with(json!({}))),
             ("7", with(json!({}))),
@@ -408,6 +421,7 @@ mod show_tests {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.set("/arango/Plan/Collections/d/7", json!({"name": "c"}));
+
         for (request, status, number) in [
             ("GET /_db/d/_api/collection/c/figures", 501, 9),
             ("GET /_db/d/_api/collection/x/count", 404, 1203),

@@ -34,6 +34,7 @@ fn parse(body: &JsonBody) -> ApiResult<Json> {
     if matches!(kind, "primary" | "edge") || !INDEX_TYPES.contains(&kind) {
         return Err(bad_request(format!("an index of type '{kind}' cannot be created")));
     }
+
     let fields = body
         .get("fields")
         .and_then(Json::as_array)
@@ -41,10 +42,12 @@ fn parse(body: &JsonBody) -> ApiResult<Json> {
     if fields.is_none() {
         return Err(bad_request("'fields' must be an array that is not empty"));
     }
+
     let mut index = body.0.clone();
     for ignored in ["id", "inBackground", "isNewlyCreated"] {
         index.remove(ignored);
     }
+
     for name in ["unique", "sparse"] {
         index.insert(name.to_owned(), json!(body.bool(name)?.unwrap_or(false)));
     }
@@ -116,6 +119,7 @@ impl Coordinator {
             new["name"] = json!(format!("idx_{id}"));
         }
         new["id"] = json!(id);
+
         let (collection, index) = self
             .change_indexes(request, name, |indexes| {
                 if let Some(known) = indexes.iter().find(|index| is_same(index, &new)) {
@@ -128,6 +132,7 @@ impl Coordinator {
                 Ok(new.clone())
             })
             .await?;
+
         let is_new = index["id"] == new["id"];
         let mut fields = object(to_response(&collection, &index));
         fields.insert("isNewlyCreated".to_owned(), json!(is_new));
@@ -215,11 +220,13 @@ mod tests {
             (status, &created["isNewlyCreated"], &created["name"]),
             (201, &json!(true), &json!("by_x"))
         );
+
         let (status, again) = coordinator.send(create, Some(index)).await;
         assert_eq!(
             (status, &again["isNewlyCreated"], &again["id"]),
             (200, &json!(false), &created["id"])
         );
+
         let (_, listed) = coordinator.send(list, None).await;
         assert_eq!(listed["indexes"].as_array().unwrap().len(), 2);
         let id = created["id"].as_str().unwrap();
@@ -233,6 +240,7 @@ mod tests {
                 .await,
             200
         );
+
         for (request, body, status, number) in [
             ("DELETE /_db/d/_api/index/c/by_x", json!(null), 404, 1212),
             ("DELETE /_db/d/_api/index/c/0", json!(null), 403, 11),

@@ -42,6 +42,7 @@ pub(super) fn plan_entries(
         let shards: Map<String, Json> = shards
             .map(|(servers, number)| (format!("s{number}"), json!(servers)))
             .collect();
+
         let mut entry = collection.entry.clone();
         entry.extend(object(json!({
             "numberOfShards": shards.len(),
@@ -79,6 +80,7 @@ pub(super) fn begin_creation(
         let path = paths::plan_collection(database, id);
         transaction = transaction.set(&*path, entry).when_missing(path);
     }
+
     transaction
         .increment(paths::PLAN_VERSION)
         .when_equal(paths::PLAN_VERSION, plan_version)

@@ -87,6 +87,7 @@ impl Group<'_> {
             .get("version")
             .and_then(|value| from_value::<u64>(value).ok());
         let next = version.unwrap_or(0).saturating_add(1);
+
         let key = format!("{}/version", self.path());
         let transaction = Transaction::new().set(&*key, next);
         match version {
@@ -134,6 +135,7 @@ impl Group<'_> {
             let path = format!("{}/attributes/mutable/{name}", self.path());
             transaction = transaction.set(path, value);
         }
+
         for id in collections {
             let entry = paths::target_collection(self.database, id);
             for (name, value) in properties {
@@ -141,6 +143,7 @@ impl Group<'_> {
             }
             transaction = transaction.when_exists(entry);
         }
+
         (transaction, version)
     }
 }

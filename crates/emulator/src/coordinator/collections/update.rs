@@ -32,6 +32,7 @@ impl UpdateProperties {
             let value = body.get(name).cloned().unwrap_or_default();
             own_properties.push((name, parse_property(name, &value)?));
         }
+
         let factor = body
             .get("replicationFactor")
             .map(ReplicationFactor::from_json)
@@ -53,6 +54,7 @@ impl UpdateProperties {
                            collection has distributeShardsLike";
             return Err(bad_request(message));
         }
+
         let current = properties(tree, collection);
         let factor = current.get("replicationFactor");
         let factor = factor.and_then(|value| ReplicationFactor::from_json(value).ok());
@@ -68,6 +70,7 @@ impl UpdateProperties {
             requested.check_limits(policy)?;
             check_server_count(requested.0, available_db_servers(tree).len())?;
         }
+
         let write_concern = current.get("writeConcern").and_then(Json::as_u64).unwrap_or(1);
         requested.check_write_concern(self.write_concern.unwrap_or(write_concern))
     }
@@ -83,6 +86,7 @@ impl UpdateProperties {
                 changes.extend(self.own_properties.clone());
                 changes.extend(self.wait_for_sync.map(|wait| ("waitForSync", json!(wait))));
             }
+
             if is_requested || like.is_some_and(|like| ids.contains(&&*like)) {
                 let factor = self.replication_factor.map(ReplicationFactor::to_json);
                 changes.extend(factor.map(|factor| ("replicationFactor", factor)));
@@ -90,11 +94,13 @@ impl UpdateProperties {
                     changes.extend(self.write_concern.map(|number| (name, json!(number))));
                 }
             }
+
             let path = paths::plan_collection(database, &collection.id);
             for (name, value) in changes {
                 transaction = transaction.set(format!("{path}/{name}"), value).when_exists(&*path);
             }
         }
+
         transaction.increment(paths::PLAN_VERSION)
     }
 }
@@ -131,6 +137,7 @@ impl Coordinator {
             let is_done = |tree: &Tree| replication2::has_reached_version(tree, database, group, version);
             self.wait_until(message, is_done).await?;
         }
+
         let tree = self.view().tree();
         ok(properties(&tree, &find_collection(&tree, database, &id)?).into())
     }
@@ -215,16 +222,20 @@ mod tests {
         };
         send(CREATE, json!({"name": "a"})).await;
         send(CREATE, json!({"name": "b", "distributeShardsLike": "a"})).await;
+
         let body = json!({"replicationFactor": 3, "writeConcern": 2, "waitForSync": true, "cacheEnabled": true,
             "schema": {"rule": {}, "level": "new"}});
         let (status, response) = send(CHANGE, body.clone()).await;
         assert_eq!(status, 200, "{response}");
+
         for (name, value) in body.as_object().unwrap() {
             assert_eq!(response[name], *value, "{name}");
         }
+
         let groups = cluster.json("/arango/Target/CollectionGroups/d");
         let group = groups.as_object().unwrap().values().next().unwrap();
         assert_eq!(group["version"], 3);
+
         let mutable = json!({"replicationFactor": 3, "waitForSync": true, "writeConcern": 2});
         assert_eq!(group["attributes"]["mutable"], mutable);
         let other = send(
@@ -237,6 +248,7 @@ mod tests {
         assert_eq!((other.0, &other.1["replicationFactor"]), (200, &json!(3)));
         let (_, response) = send(CHANGE, json!({"schema": null})).await;
         assert_eq!(response["schema"], Json::Null);
+
         let coordinator = cluster.impatient_coordinator("CRDN-1");
         assert_eq!(
             coordinator.status(CHANGE, Some(json!({"waitForSync": false}))).await,
@@ -255,10 +267,12 @@ mod tests {
         };
         send(CREATE, json!({"name": "a"})).await;
         send(CREATE, json!({"name": "b", "distributeShardsLike": "a"})).await;
+
         let [_, plan, _] = cluster.versions();
         let body = json!({"replicationFactor": 2, "writeConcern": 2, "waitForSync": true});
         let (status, response) = send(CHANGE, body.clone()).await;
         assert_eq!((status, cluster.versions()[1]), (200, plan + 1), "{response}");
+
         for (name, value) in body.as_object().unwrap() {
             assert_eq!(response[name], *value, "{name}");
         }
@@ -280,6 +294,7 @@ mod tests {
             let create = coordinator.send(CREATE, Some(json!({"name": "a"})));
             cluster.simulating(play, create).await;
             let before = cluster.json("/arango");
+
             for body in [
                 json!([]),
                 json!({"replicationFactor": 11}),
@@ -296,9 +311,11 @@ mod tests {
             ] {
                 assert_eq!(coordinator.status(CHANGE, Some(body.clone())).await, 400, "{body}");
             }
+
             let (status, body) = coordinator.send(CHANGE, Some(json!({"replicationFactor": 4}))).await;
             assert_eq!((status, &body["errorNum"]), (500, &json!(1487)));
             assert_eq!(cluster.json("/arango"), before);
+
             let nope = "PUT /_db/d/_api/collection/nope/properties";
             assert_eq!(coordinator.status(nope, Some(json!({}))).await, 404);
         }
@@ -322,8 +339,10 @@ mod drop_tests {
         let create = "POST /_db/d/_api/collection";
         let (_, a) = send(create, Some(json!({"name": "a"}))).await;
         send(create, Some(json!({"name": "b", "distributeShardsLike": "a"}))).await;
+
         let (status, body) = send("DELETE /_db/d/_api/collection/a", None).await;
         assert_eq!((status, &body["errorNum"]), (403, &json!(1485)));
+
         let (status, _) = send("DELETE /_db/d/_api/collection/b", None).await;
         assert_eq!(status, 200);
         let groups = cluster.json("/arango/Target/CollectionGroups/d");
@@ -334,6 +353,7 @@ mod drop_tests {
             (&json!(3), &json!({id: {}}))
         );
         assert_eq!(cluster.json("/arango/Target/CollectionNames/d"), json!({"a": {}}));
+
         let (status, body) = send(&format!("DELETE /_db/d/_api/collection/{id}"), None).await;
         assert_eq!((status, body), (200, json!({"error": false, "code": 200, "id": id})));
         let groups = cluster.json("/arango/Target/CollectionGroups/d");
@@ -353,14 +373,17 @@ mod drop_tests {
         send(create, Some(json!({"name": "a"}))).await;
         send(create, Some(json!({"name": "b", "distributeShardsLike": "a"}))).await;
         send(create, Some(json!({"name": "_s", "isSystem": true}))).await;
+
         let [_, plan, _] = cluster.versions();
         assert_eq!(send("DELETE /_db/d/_api/collection/a", None).await.0, 403);
         assert_eq!(send("DELETE /_db/d/_api/collection/_s", None).await.0, 403);
         assert_eq!(cluster.versions()[1], plan);
+
         for request in ["b", "a", "_s?isSystem=true"] {
             let (status, _) = send(&format!("DELETE /_db/d/_api/collection/{request}"), None).await;
             assert_eq!(status, 200, "{request}");
         }
+
         assert_eq!(cluster.versions()[1], plan + 3);
         assert_eq!(cluster.json("/arango/Plan/Collections/d"), json!({}));
         assert_eq!(send("DELETE /_db/d/_api/collection/a", None).await.0, 404);

@@ -42,6 +42,7 @@ fn require_system_database(request: &ApiRequest) -> ApiResult<()> {
     if request.database == SYSTEM_DATABASE {
         return Ok(());
     }
+
     let message = "operation only allowed in system database";
     Err(ApiError::numbered(StatusCode::FORBIDDEN, 1230, message))
 }
@@ -51,6 +52,7 @@ impl Coordinator {
         let tree = self.view().tree();
         let database = database(&tree, &request.database).ok_or(ApiError::DatabaseNotFound)?;
         let is_system = request.database == SYSTEM_DATABASE;
+
         let mut body = json!({ "name": request.database, "path": "none", "isSystem": is_system });
         for key in [
             "id",
@@ -63,6 +65,7 @@ impl Coordinator {
                 body[key] = value.into();
             }
         }
+
         Ok(body)
     }
 
@@ -71,6 +74,7 @@ impl Coordinator {
         if name == SYSTEM_DATABASE {
             return Err(ApiError::forbidden("the system database cannot be dropped"));
         }
+
         let exists = complete_database(&self.view().tree(), name).is_some();
         let plan = paths::plan_database(name);
         let removal = Transaction::new().delete_database(name).when_exists(&*plan);
@@ -80,6 +84,7 @@ impl Coordinator {
 
         self.wait_for(DROP_REPORT_TIMEOUT, |tree| is_gone(tree, name).then_some(()))
             .await;
+
         // Servers that are not running have not removed their reports. Those of a new database with this name stay.
         let removal = CURRENT_KEYS.iter().fold(Transaction::new(), |removal, key| {
             removal.delete(format!("/arango/Current/{key}/{name}"))
@@ -108,10 +113,12 @@ impl Coordinator {
             let message = format!("duplicate name: database '{name}' exists");
             return Err(ApiError::numbered(StatusCode::CONFLICT, 1207, message));
         }
+
         if let Err(error) = self.complete_creation(name, &entry, &building).await {
             self.cancel_creation(name, building.into()).await;
             return Err(error);
         }
+
         self.add_database_users(request, name, &body).await?;
         Ok(success(StatusCode::CREATED, json!({ "result": true })))
     }
@@ -150,6 +157,7 @@ impl Coordinator {
         let message = format!("timeout: not all DB-servers have created '{name}'");
         self.wait_for_result(message, result).await?;
         self.create_system_collections(name).await?;
+
         let path = paths::plan_database(name);
         let finish = Transaction::new()
             .set(&*path, entry)
@@ -216,6 +224,7 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy) -> ApiResult<Ma
     {
         return Err(bad_request("'users' must be an array of objects"));
     }
+
     let options = body.object("options")?.unwrap_or_default();
     let sharding = match options.string("sharding")? {
         None | Some("" | "flexible") if policy.force_one_shard => "single",
@@ -223,19 +232,23 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy) -> ApiResult<Ma
         Some("single") => "single",
         Some(other) => return Err(bad_request(format!("invalid sharding '{other}'"))),
     };
+
     let factor = options.get("replicationFactor").map(ReplicationFactor::from_json);
     let replication_factor = factor
         .transpose()?
         .unwrap_or(ReplicationFactor(policy.default_replication_factor));
     replication_factor.check_limits(policy)?;
+
     let default_write_concern = policy.write_concern.min(replication_factor.0).max(1);
     let write_concern = options.number("writeConcern")?.unwrap_or(default_write_concern);
     replication_factor.check_write_concern(write_concern)?;
+
     let default_version = if policy.default_to_replication2 { "2" } else { "1" };
     let version = options.string("replicationVersion")?.unwrap_or(default_version);
     if !matches!(version, "1" | "2") {
         return Err(bad_request(format!("invalid replicationVersion '{version}'")));
     }
+
     Ok(object(json!({
         "id": id.to_string(),
         "name": name,
@@ -279,12 +292,14 @@ mod tests {
         assert_eq!(coordinator.send("GET /_api/database", None).await, names);
         assert_eq!(coordinator.send("GET /_api/database/user", None).await, names);
         assert_eq!(coordinator.send("GET /_db/d/_api/database/user", None).await, names);
+
         let shown = json!({"name": "d", "path": "none", "isSystem": false, "id": "77", "sharding": "",
             "replicationFactor": 2, "writeConcern": 1, "replicationVersion": "2"});
         assert_eq!(
             coordinator.send("GET /_db/d/_api/database/current", None).await,
             done(shown)
         );
+
         let system = coordinator.send("GET /_api/database/current", None).await.1["result"].clone();
         assert_eq!((&system["isSystem"], &system["id"]), (&json!(true), &json!("1")));
     }
@@ -294,6 +309,7 @@ mod tests {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("d", "2");
+
         for (request, status, number) in [
             ("GET /_db/d/_api/database", 403, 1230),
             ("POST /_db/d/_api/database", 403, 1230),
@@ -335,6 +351,7 @@ mod create_tests {
                 }
             }
         }
+
         supervision(tree)
     }
 
@@ -348,6 +365,7 @@ mod create_tests {
             .simulating(other_servers, coordinator.send(CREATE, Some(body)))
             .await;
         assert_eq!(response, (201, json!({"error": false, "code": 201, "result": true})));
+
         let mut entry = cluster.json("/arango/Plan/Databases/d");
         assert!(entry["id"].take().as_str().unwrap().parse::<u64>().is_ok());
         assert_eq!(
@@ -360,12 +378,15 @@ mod create_tests {
             json!({"revision": 0, "buildingRevision": 0})
         );
         assert_eq!(cluster.versions()[1], plan + 2);
+
         let groups = cluster.json("/arango/Target/CollectionGroups/d");
         let groups = groups.as_object().unwrap();
         assert_eq!(groups.len(), 1);
+
         let group = groups.values().next().unwrap();
         assert_eq!(group["collections"].as_object().unwrap().len(), 8);
         assert_eq!(group["attributes"]["mutable"]["replicationFactor"], 2);
+
         let list = coordinator.send("GET /_db/d/_api/collection", None).await.1;
         let list = list["result"].as_array().unwrap();
         assert!(list.len() == 8 && list.iter().all(|collection| collection["isSystem"] == true));
@@ -378,6 +399,7 @@ mod create_tests {
         let body = json!({"name": "d", "options": {"sharding": "single", "replicationFactor": 2}});
         let creating = coordinator.send(CREATE, Some(body));
         assert_eq!(cluster.simulating(other_servers, creating).await.0, 201);
+
         let collections = cluster.json("/arango/Plan/Collections/d");
         let shard_servers: std::collections::BTreeSet<String> = collections
             .as_object()
@@ -386,6 +408,7 @@ mod create_tests {
             .map(|c| json!(c["shards"].as_object().unwrap().values().collect::<Vec<_>>()).to_string())
             .collect();
         assert_eq!((collections.as_object().unwrap().len(), shard_servers.len()), (8, 1));
+
         let own = coordinator.send("POST /_db/d/_api/collection", Some(json!({"name": "c"})));
         let (status, response) = cluster.simulating(other_servers, own).await;
         assert_eq!((status, &response["distributeShardsLike"]), (200, &json!("_graphs")));
@@ -404,10 +427,12 @@ mod create_tests {
             let report = json!({"error": true, "errorMessage": "disk full"});
             (!tree.has(path)).then(|| Transaction::new().set(path, report))
         };
+
         let creating = coordinator.send(CREATE, Some(json!({"name": "d"})));
         let (status, body) = cluster.simulating(fails, creating).await;
         assert_eq!(status, 500);
         assert!(body["errorMessage"].as_str().unwrap().contains("disk full"));
+
         let begun = begun.into_inner().unwrap();
         assert_eq!(
             (
@@ -419,6 +444,7 @@ mod create_tests {
         );
         assert!(!cluster.has("/arango/Plan/Databases/d"));
         assert_eq!(coordinator.status(CREATE, Some(json!({"name": "d"}))).await, 500);
+
         cluster.delete("/arango/Current/Databases/d");
         let coordinator = cluster.impatient_coordinator("CRDN-1");
         assert_eq!(coordinator.status(CREATE, Some(json!({"name": "d"}))).await, 408);
@@ -440,6 +466,7 @@ mod create_tests {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("d", "1");
+
         for (body, status, number) in [
             (json!({"name": "d"}), 409, 1207),
             (json!({"name": "_system"}), 400, 1229),
@@ -452,6 +479,7 @@ mod create_tests {
             let (code, response) = coordinator.send(CREATE, Some(body.clone())).await;
             assert_eq!((code, &response["errorNum"]), (status, &json!(number)), "{body}");
         }
+
         assert_eq!(coordinator.status(CREATE, None).await, 400);
     }
 
@@ -462,6 +490,7 @@ mod create_tests {
             json!({"id": "7", "name": "d", "isBuilding": true, "coordinator": coordinator,
                 "coordinatorRebootId": reboot_id})
         };
+
         for (name, entry) in [
             ("own", building("CRDN-1", 0)),
             ("now", building("CRDN-1", 1)),
@@ -471,6 +500,7 @@ mod create_tests {
             cluster.set(&format!("/arango/Plan/Databases/{name}"), entry);
             cluster.set(&format!("/arango/Target/CollectionNames/{name}"), json!({"c": {}}));
         }
+
         cluster.coordinator("CRDN-1").remove_unfinished_databases().await;
         for (name, there) in [("own", false), ("now", true), ("other", true), ("done", true)] {
             assert_eq!(cluster.has(&format!("/arango/Plan/Databases/{name}")), there, "{name}");
@@ -528,6 +558,7 @@ mod create_tests {
             entry(json!({"name": "d", "users": [{"username": "root"}], "options": {}})),
             plain
         );
+
         let full = entry(json!({"name": "D_-1", "options": {"sharding": "single",
             "replicationFactor": 3, "writeConcern": 2, "replicationVersion": "2"}}));
         assert_eq!(
@@ -535,6 +566,7 @@ mod create_tests {
             json!({"id": "5", "name": "D_-1", "isSystem": false, "sharding": "single",
                 "replicationFactor": 3, "writeConcern": 2, "replicationVersion": "2"})
         );
+
         let satellite = entry(json!({"name": "d", "options": {"replicationFactor": "satellite"}}));
         assert_eq!(satellite["replicationFactor"], "satellite");
     }
@@ -599,6 +631,7 @@ mod drop_tests {
             cluster.set(&format!("/arango/{key}/d"), json!({"1": {}}));
             cluster.set(&format!("/arango/{key}/e"), json!({"1": {}}));
         }
+
         cluster.set(
             "/arango/Current/Databases/d",
             json!({"PRMR-a": {}, "PRMR-b": {}, "PRMR-gone": {}}),
@@ -612,13 +645,16 @@ mod drop_tests {
         };
         assert_eq!(coordinator.status("DELETE /_api/database/_system", None).await, 403);
         assert_eq!(coordinator.status("DELETE /_api/database/nope", None).await, 404);
+
         let dropping = coordinator.send("DELETE /_api/database/d", None);
         let response = cluster.simulating(servers, dropping).await;
         assert_eq!(response, (200, json!({"error": false, "code": 200, "result": true})));
+
         for key in DATABASE_KEYS.into_iter().chain(["Plan/Databases"]) {
             assert!(!cluster.has(&format!("/arango/{key}/d")), "{key}");
             assert!(cluster.has(&format!("/arango/{key}/e")), "{key}");
         }
+
         assert_eq!((cluster.versions()[1], cluster.versions()[2]), (plan + 1, current + 1));
         assert_eq!(coordinator.status("DELETE /_api/database/d", None).await, 404);
     }

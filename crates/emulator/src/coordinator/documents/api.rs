@@ -134,6 +134,7 @@ impl Coordinator {
             }
             return self.write_one(request, &collection, kind, body, options).await;
         };
+
         let outcomes = self.write_documents(&collection, kind, elements, options).await?;
         let status = self.write_status(&collection, kind, options);
         Ok(list_response(status, outcomes, request.flag("silent", false)))
@@ -182,6 +183,7 @@ impl Coordinator {
         } else {
             Json::from(counts.iter().filter_map(Json::as_u64).sum::<u64>())
         };
+
         let mut properties = properties(&self.view().tree(), &collection);
         properties.insert("count".to_owned(), count);
         ok(properties.into())
@@ -215,6 +217,7 @@ impl Coordinator {
         if !sharding.has_all_keys(&document) {
             return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1468));
         }
+
         ok(json!({ "shardId": sharding.shard_of(&document) }))
     }
 }
@@ -231,6 +234,7 @@ fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
     {
         return Err(not_emulated("external versioning (versionAttribute)"));
     }
+
     let overwrite_mode = match request.parameter("overwriteMode") {
         Some(name) => OverwriteMode::named(&name).ok_or_else(|| {
             bad_request(format!(

@@ -255,6 +255,7 @@ fn inserted(
         Some(Value::String(key)) if is_valid_key(key) => key.clone(),
         Some(_) => return Err(DocumentError::InvalidKey),
     };
+
     Ok(Item {
         key,
         revision: None,

@@ -38,6 +38,7 @@ impl Sharding {
         if keys.is_empty() {
             keys.push("_key".into());
         }
+
         if keys
             .iter()
             .any(|key| key.contains('.') || key.starts_with(':') || key.ends_with(':'))

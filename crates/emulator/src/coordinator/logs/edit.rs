@@ -24,6 +24,7 @@ impl Coordinator {
             None => self.unique_id().await?,
         };
         let wait_for_ready = body.bool("waitForReady")?.unwrap_or(true);
+
         let path = paths::target_log(&request.database, id);
         let transaction = Transaction::new()
             .set(&*path, target(&body, id, &servers, leader)?)
@@ -33,12 +34,14 @@ impl Coordinator {
         if !self.write(transaction).await? {
             return Err(precondition_failed(format!("replicated log {id} already exists")));
         }
+
         if wait_for_ready {
             let message = format!("timeout: replicated log {id} is not ready");
             let current = paths::current_log(&request.database, id);
             let is_ready = |tree: &Tree| tree.target_version(&current) >= Some(1);
             self.wait_until(message, is_ready).await?;
         }
+
         http_json::result(json!({ "id": id, "servers": servers }))
     }
 
@@ -59,6 +62,7 @@ impl Coordinator {
         if self.write(transaction).await? {
             return http_json::result(json!({}));
         }
+
         Err(precondition_failed(format!(
             "'{server}' is not a participant of log {}",
             log.log
@@ -78,6 +82,7 @@ impl Coordinator {
         let tree = self.view().tree();
         let (old, new) = (server_key(&tree, old)?, server_key(&tree, new)?);
         let target = log.target();
+
         let mut rejected = None;
         loop {
             let index = self.view().index();
@@ -89,9 +94,11 @@ impl Coordinator {
                     log.log
                 )));
             }
+
             if self.write(replacement(&target, leader.as_ref(), &old, &new)).await? {
                 return http_json::result(json!({}));
             }
+
             rejected = Some(leader);
             self.wait_for_newer_tree(index).await;
         }
@@ -129,6 +136,7 @@ fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Optio
             servers.push(id);
         }
     }
+
     let given = (!servers.is_empty()).then_some(servers.len() as u64);
     let requested = body.number("numberOfServers")?.or(given);
     let leader = body.string("leader")?.map(|name| server_key(tree, name)).transpose()?;
@@ -143,6 +151,7 @@ fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Optio
     if number > max {
         return Err(bad_request(format!("{number} servers requested, {max} available")));
     }
+
     others.truncate((number as usize).saturating_sub(servers.len()));
     servers.extend(others);
     if servers.is_empty() {
@@ -156,10 +165,12 @@ fn target(body: &JsonBody, id: u64, servers: &[ServerId], leader: Option<ServerI
     let number = servers.len() as u64;
     let write_concern = config.number("writeConcern")?;
     let soft_write_concern = config.number("softWriteConcern")?.unwrap_or(number);
+
     let spec = body.get("spec").cloned();
     let spec = Value::from(spec.unwrap_or_else(|| json!({"type": "black-hole", "parameters": {}})));
     let implementation: LogImplementation =
         from_value(&spec).map_err(|error| bad_request(format!("invalid 'spec': {error}")))?;
+
     Ok(LogTarget {
         id,
         version: Some(1),
@@ -218,6 +229,7 @@ mod tests {
             target
         };
         let (a, b) = (Some("PRMR-a"), json!({"forced": true}));
+
         for (request, before, status, after) in [
             (
                 "POST /_db/d/_api/log/4/leader/PRMR-b",
@@ -280,6 +292,7 @@ mod tests {
         ] {
             let cluster = cluster();
             cluster.set(TARGET, target(before));
+
             let (code, seen, grown) = edited(&cluster, request).await;
             assert_eq!((code, seen), (status, after), "{request}");
             assert_eq!(grown, if status == 200 { [1, 0, 0] } else { [0, 0, 0] }, "{request}");
@@ -296,6 +309,7 @@ mod tests {
             let cluster = cluster();
             cluster.set(TARGET, target(before));
             cluster.freeze();
+
             cluster.set(TARGET, target(meanwhile));
             let request = "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-c";
             let (status, after, _) = edited(&cluster, request).await;
@@ -309,6 +323,7 @@ mod tests {
         cluster.set(TARGET, target(None));
         cluster.freeze();
         cluster.set(TARGET, target(Some("PRMR-a")));
+
         let coordinator = cluster.coordinator("CRDN-1");
         let request = "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-c";
         let thawing = async {
@@ -336,6 +351,7 @@ mod tests {
         cluster.set(TARGET, target(None));
         cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(Some("PRMR-a")));
         cluster.set("/arango/Current/ReplicatedLogs/d/4", json!({"localStatus": {}}));
+
         for _ in 0..2 {
             let before = cluster.versions();
             let response = coordinator.send("DELETE /_db/d/_api/log/4", None).await;
@@ -382,15 +398,18 @@ mod create_tests {
         let body = json!({"id": 12});
         assert_eq!(coordinator.status(CREATE, Some(body)).await, 408);
         assert_eq!(cluster.versions(), [target + 1, plan, current]);
+
         let (status, body) = create(&cluster, json!({})).await;
         let id = body["result"]["id"].as_u64().unwrap();
         assert_eq!(
             (status, &body["error"], &body["code"]),
             (200, &json!(false), &json!(200))
         );
+
         let mut servers: Vec<String> = serde_json::from_value(body["result"]["servers"].clone()).unwrap();
         servers.sort();
         assert_eq!(servers, ["PRMR-a", "PRMR-b", "PRMR-c"]);
+
         let flags = json!({"forced": false, "allowedInQuorum": true, "allowedAsLeader": true});
         assert_eq!(
             cluster.json(&paths::target_log("d", id)),
@@ -410,6 +429,7 @@ mod create_tests {
         let body = json!({"id": 7, "waitForReady": false});
         let (status, response) = coordinator.send(CREATE, Some(body.clone())).await;
         assert_eq!((status, &response["result"]["id"]), (200, &json!(7)));
+
         let before = cluster.json("/arango/Target");
         assert_eq!(coordinator.status(CREATE, Some(body)).await, 412);
         assert_eq!(cluster.json("/arango/Target"), before);
@@ -467,6 +487,7 @@ mod create_tests {
             let cluster = cluster();
             let (status, response) = create(&cluster, body.clone()).await;
             assert_eq!(status, 200, "{body} {response}");
+
             let id = response["result"]["id"].as_u64().unwrap();
             let tree = cluster.tree();
             let target: LogTarget = tree.read(&paths::target_log("d", id)).unwrap().unwrap();
@@ -475,9 +496,11 @@ mod create_tests {
             if let Some(participants) = participants {
                 assert_eq!(keys(&target.participants), participants, "{body}");
             }
+
             assert_eq!(Some(config[1]), target.config.soft_write_concern, "{body}");
             assert_eq!(target.config.write_concern, config[0], "{body}");
             assert_eq!(target.leader.as_deref(), leader, "{body}");
+
             let wanted = body["config"]["waitForSync"].as_bool().unwrap_or(false);
             assert_eq!(target.config.wait_for_sync, wanted, "{body}");
             let kind = body["spec"]["type"].as_str().unwrap_or("black-hole");
@@ -490,6 +513,7 @@ mod create_tests {
         let cluster = cluster();
         let before = cluster.json("/arango/Target");
         let coordinator = cluster.coordinator("CRDN-1");
+
         for body in [
             json!([]),
             json!("x"),
@@ -514,6 +538,7 @@ mod create_tests {
         ] {
             assert_eq!(coordinator.status(CREATE, Some(body.clone())).await, 400, "{body}");
         }
+
         assert_eq!(cluster.json("/arango/Target"), before);
         let empty = TestCluster::bootstrapped();
         empty.add_database("d", "2");

@@ -34,6 +34,7 @@ impl Coordinator {
         if request.body()?.len() > MAX_INSERT_BYTES {
             return Err(ApiError::BodyTooLarge);
         }
+
         let body = request.value().await?;
         // Inserts arrive here with a possibly stale Plan.
         let stale = planned_log(&self.view().tree(), log).ok().cloned();
@@ -46,6 +47,7 @@ impl Coordinator {
         if Some(planned_log(&self.view().tree(), log)?) == stale.as_ref() {
             return Err(no_leader());
         }
+
         self.send_to_leader(request, log, call, body.as_ref())
             .await?
             .ok_or_else(no_leader)
@@ -65,12 +67,14 @@ impl Coordinator {
         let Some(leader) = plan.leader().and_then(|leader| tree.endpoint(&leader.server_id)) else {
             return Ok(None);
         };
+
         let query = request
             .query
             .as_deref()
             .map(|query| format!("?{query}"))
             .unwrap_or_default();
         let target = database_path(&log.database, &format!("{}{query}", request.path.text));
+
         let timeout = self.timing.forward_timeout;
         let sending = self.backend.send(leader, &request.method, &target, body, timeout);
         let response = tokio::select! {
@@ -78,6 +82,7 @@ impl Coordinator {
             response = sending => response,
             () = self.term_ended(log, plan.term()) => return Err(no_leader()),
         };
+
         match response {
             Ok((status, body)) if is_not_leader(&plan, call, status, &body) => Ok(None),
             Ok((status, body)) => Ok(Some(response::value(status, &body))),
@@ -124,6 +129,7 @@ mod tests {
             )
         });
         let coordinator = cluster.coordinator("CRDN-1");
+
         for (request, body) in [
             ("GET /_api/log/4/head?limit=3", None),
             ("GET /_api/log/4/tail", None),
@@ -195,6 +201,7 @@ mod tests {
             cluster.thaw();
             std::future::pending().await
         };
+
         tokio::select! {
             biased;
             status = coordinator.status(request, Some(json!(1))) => status,
@@ -226,6 +233,7 @@ mod tests {
             next["currentTerm"]["term"] = json!(4);
             cluster.set("/arango/Plan/ReplicatedLogs/d/4", next);
         };
+
         let ((status, body), ()) = tokio::join!(polling, failover);
         assert_eq!((status, &body["errorNum"]), (503, &json!(1422)));
     }
@@ -251,6 +259,7 @@ mod tests {
         let body = json!({"error": true, "code": 403, "errorNum": 403, "errorMessage": "x"});
         cluster.serve("tcp://PRMR-a:1", move |_, _| (403, body.clone()));
         let coordinator = cluster.coordinator("CRDN-1");
+
         for (request, status) in [
             ("POST /_db/d/_api/log/4/insert", 403),
             ("POST /_db/d/_api/log/4/multi-insert", 403),

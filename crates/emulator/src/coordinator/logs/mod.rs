@@ -161,6 +161,7 @@ mod testing {
         if let Some(leader) = leader {
             term["leader"] = json!({"serverId": leader, "rebootId": 1});
         }
+
         json!({
             "id": 4, "owner": "target", "currentTerm": term,
             "participantsConfig": {
@@ -184,11 +185,13 @@ mod tests {
         let coordinator = cluster.coordinator("CRDN-1");
         let list = "GET /_db/d/_api/log";
         assert_eq!(coordinator.send(list, None).await.1["result"], json!({}));
+
         cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(Some("PRMR-b")));
         cluster.set("/arango/Plan/ReplicatedLogs/d/5", plan(None));
         cluster.set("/arango/Plan/ReplicatedLogs/d/6", json!({"garbage": true}));
         let (status, body) = coordinator.send(list, None).await;
         assert_eq!(status, 200);
+
         let lists = json!({"4": ["PRMR-b", "PRMR-a", "PRMR-c"], "5": ["PRMR-a", "PRMR-b", "PRMR-c"]});
         assert_eq!(body, json!({"error": false, "code": 200, "result": lists}));
     }
@@ -200,6 +203,7 @@ mod tests {
         cluster.add_database("one", "1");
         cluster.add_database("making", "2");
         cluster.set("/arango/Plan/Databases/making/isBuilding", json!(true));
+
         for (request, status, number) in [
             ("GET /_api/log", 403, 403),
             ("POST /_db/one/_api/log", 403, 403),

@@ -20,6 +20,7 @@ impl Coordinator {
     pub(super) async fn global_status(&self, log: &LogName, is_cached: bool) -> ApiResult<Json> {
         let tree = self.view().tree();
         let planned = planned_log(&tree, log)?;
+
         // An invalid entry is part of the status, too.
         let plan: Option<LogPlan> = from_value(planned).ok();
         let source = if is_cached { "LocalCache" } else { "RemoteAgency" };
@@ -33,6 +34,7 @@ impl Coordinator {
         if let Some(leader) = plan.as_ref().and_then(LogPlan::leader) {
             status["leaderId"] = json!(&*leader.server_id);
         }
+
         let mut participants = Map::new();
         let mut servers = Vec::new();
         for id in plan
@@ -47,10 +49,12 @@ impl Coordinator {
                 }
             }
         }
+
         let target = database_path(&log.database, &format!("/_api/log/{}/local-status", log.log));
         for (id, _, response) in self.probe_all(servers, &target).await {
             participants.insert(id, participant_status(response));
         }
+
         status["participants"] = Json::Object(participants);
         Ok(status)
     }
@@ -66,16 +70,19 @@ impl Coordinator {
         members.retain(|member| member.group_id() == Some(group));
         members.sort_by(|a, b| a.name.cmp(&b.name));
         let shard_logs = tree.shard_logs(database, &collection.id);
+
         let mut logs = Map::new();
         for (_, id) in &shard_logs {
             let log = LogName {
                 database: database.into(),
                 log: *id,
             };
+
             // Fails if the log was deleted meanwhile.
             let Ok(status) = self.global_status(&log, false).await else {
                 continue;
             };
+
             let shards = members.iter().flat_map(|member| tree.shard_logs(database, &member.id));
             let shards = shards.filter(|(_, other)| other == id).map(|(shard, _)| shard);
             let entry = json!({
@@ -153,6 +160,7 @@ mod tests {
         let gone = json!({"error": true, "code": 404, "errorNum": 1418, "errorMessage": "no log"});
         cluster.serve("tcp://PRMR-b:1", move |_, _| (404, gone.clone()));
         let coordinator = cluster.coordinator("CRDN-1");
+
         for (request, source) in [
             ("GET /_db/d/_api/log/4", "RemoteAgency"),
             ("GET /_db/d/_api/log/4/global-status", "RemoteAgency"),
@@ -174,6 +182,7 @@ mod tests {
             });
             assert_eq!(body["result"], expected, "{request}");
         }
+
         let sent = "tcp://PRMR-b:1 GET /_db/d/_api/log/4/local-status";
         assert!(cluster.sent().iter().any(|request| request == sent));
     }
@@ -185,9 +194,11 @@ mod tests {
         cluster.set("/arango/Plan/ReplicatedLogs/d/5", json!({"id": "x"}));
         cluster.delete("/arango/Current/ServersRegistered/PRMR-c");
         let coordinator = cluster.coordinator("CRDN-1");
+
         let (status, body) = coordinator.send("GET /_db/d/_api/log/4", None).await;
         assert_eq!((status, body["result"].get("leaderId")), (200, None));
         assert_eq!(body["result"]["supervision"], json!({"connection": {"errorCode": 0}}));
+
         let unknown = &body["result"]["participants"]["PRMR-c"]["connection"];
         assert_eq!(unknown["errorCode"], 1465);
         let (status, body) = coordinator.send("GET /_db/d/_api/log/5", None).await;
@@ -218,8 +229,10 @@ mod tests {
             json!({
             "PRMR-a": {"snapshotAvailable": true}, "PRMR-b": 3}),
         );
+
         let (status, body) = coordinator.send(request, None).await;
         assert_eq!(status, 200);
+
         let result = &body["result"];
         assert_eq!(
             (&result["groupId"], &result["collectionShards"]),

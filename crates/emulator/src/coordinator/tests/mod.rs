@@ -54,10 +54,12 @@ fn coordinator_futures_are_send_and_unknown_paths_are_not_handled() {
         fn sendable<T: Send>(future: T) -> T {
             future
         }
+
         let (_agent, _client, coordinator) = cluster(&environment).await;
         for request in ["GET /_api/version", "GET /", "GET /_admin/server/id", "GET /_api"] {
             assert_eq!(sendable(coordinator.status(request, None)).await, 501, "{request}");
         }
+
         let tasks = BackgroundTasks::default();
         tasks.spawn(async move { coordinator.remove_unfinished_databases().await });
         tasks.shutdown.cancel();
@@ -71,11 +73,13 @@ fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
     let driver = Environment::simulated(Arc::clone(&simulation));
     let deadline = Deadline::in_environment(agencysh_client::Environment::simulated(simulation));
     let environment = driver.environment().clone();
+
     let start_drawing = async move {
         let (_agent, client, coordinator) = cluster(&environment).await;
         coordinator
             .wait_for(Duration::from_secs(10), |tree| tree.has("/arango").then_some(()))
             .await;
+
         let mut drawing = JoinSet::new();
         for _ in 0..20 {
             let coordinator = Arc::clone(&coordinator);
@@ -117,9 +121,11 @@ fn s60_s61_and_s12_in_a_real_agency() {
         for id in ["Current/DBServers/PRMR-a", "Current/DBServers/PRMR-b"] {
             write(id, json!("none")).await;
         }
+
         let entry = json!({"id": "7", "name": "d", "replicationVersion": "2"});
         let index = write("Plan/Databases/d", entry).await;
         coordinator.view().wait_for_index(index).await;
+
         let ready = async {
             let there = |tree: &Tree| tree.has("/arango/Target/ReplicatedLogs/d/4").then_some(());
             coordinator.wait_for(Duration::from_secs(10), there).await.unwrap();
@@ -131,6 +137,7 @@ fn s60_s61_and_s12_in_a_real_agency() {
             (status, &body["result"]),
             (200, &json!({"id": 4, "servers": ["PRMR-a"]}))
         );
+
         assert_eq!(send("POST /_db/d/_api/log/4/leader/PRMR-a", None).await.0, 200);
         let replace = "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-b";
         assert_eq!(send(replace, None).await.0, 200);
@@ -140,6 +147,7 @@ fn s60_s61_and_s12_in_a_real_agency() {
             (&json!("PRMR-b"), &json!({"PRMR-b": {}}))
         );
         assert_eq!(send(replace, None).await.0, 412);
+
         assert_eq!(send("DELETE /_db/d/_api/log/4", None).await.0, 200);
         assert_eq!(read("Target/ReplicatedLogs/d/4").await, None);
         assert_eq!(read("Current/ReplicatedLogs/d/4").await, None);
@@ -163,6 +171,7 @@ fn c8_2_a_real_agency_reports_its_agents_and_its_state() {
             (&json!("Agent"), &json!(agent.id()))
         );
         assert!(health["LastAckedTime"].is_number() && health["Version"].is_string());
+
         let (status, dump) = coordinator.send("GET /_api/cluster/agency-dump", None).await;
         assert_eq!((status, &dump["agency"]["arango"]["InitDone"]), (200, &json!(true)));
         assert!(dump["log"].as_array().is_some_and(|log| !log.is_empty()));
@@ -276,6 +285,7 @@ async fn invalid_values_in_the_tree_cause_no_crashes() {
         ("POST /_db/d/_api/log/4/leader/PRMR-a", json!(null)),
         ("DELETE /_db/d/_api/log/4/leader", json!(null)),
     ];
+
     for path in paths {
         for value in invalid_values() {
             let cluster = TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1"]);
@@ -283,6 +293,7 @@ async fn invalid_values_in_the_tree_cause_no_crashes() {
             let entry = json!({"id": "4", "name": "c", "groupId": 9, "shards": {"s1": ["PRMR-a"]}});
             cluster.set("/arango/Plan/Collections/d/4", entry);
             cluster.set(&format!("/arango/{path}"), value.clone());
+
             let coordinator = cluster.impatient_coordinator("CRDN-1");
             for (request, body) in &requests {
                 let (status, _) = coordinator.send(request, Some(body.clone())).await;
@@ -303,9 +314,11 @@ async fn c8_2_concurrent_requests_read_the_agency_once() {
             coordinator.status("GET /_api/cluster/endpoints", None).await
         });
     }
+
     assert!(sending.join_all().await.into_iter().all(|status| status == 200));
     // Each request to an agency that does not respond takes the whole timeout.
     assert!(cluster.commit_index_reads() <= 2, "{}", cluster.commit_index_reads());
+
     coordinator.status("GET /_api/cluster/endpoints", None).await;
     assert!(cluster.commit_index_reads() <= 3, "{}", cluster.commit_index_reads());
 }

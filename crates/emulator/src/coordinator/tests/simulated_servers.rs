@@ -46,11 +46,13 @@ fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {
             return Some(Transaction::new().set(format!("{plan}/{id}"), planned));
         }
     }
+
     for (id, entry) in object(tree, &plan) {
         if entry.get("groupId").is_some() && !tree.has(&format!("{target}/{id}")) {
             return Some(Transaction::new().delete(format!("{plan}/{id}")));
         }
     }
+
     let groups = format!("/arango/Target/CollectionGroups/{database}");
     for (id, group) in object(tree, &groups) {
         let reached = format!("/arango/Current/CollectionGroups/{database}/{id}/supervision/targetVersion");
@@ -58,6 +60,7 @@ fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {
             return Some(Transaction::new().set(reached, &group["version"]));
         }
     }
+
     None
 }
 
@@ -85,6 +88,7 @@ fn maintain(tree: &Tree, database: &str) -> Option<Transaction> {
             }
         }
     }
+
     let gone = object(tree, &current)
         .into_iter()
         .find(|(id, _)| !tree.has(&format!("{plan}/{id}")));

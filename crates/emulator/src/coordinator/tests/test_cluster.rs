@@ -114,6 +114,7 @@ impl TestCluster {
             forward_timeout: Duration::from_millis(500),
             ..MemberTiming::default()
         };
+
         let defaults = MemberConfig::new(MemberRole::Coordinator, "", Vec::new());
         let config = MemberConfig {
             timing,
@@ -242,6 +243,7 @@ impl TestCluster {
                 }
             }
         };
+
         tokio::select! {
             biased;
             done = future => done,
@@ -297,6 +299,7 @@ impl CoordinatorBackend for TestCluster {
         if lock(&self.0.suspended).contains(endpoint) {
             return Box::pin(std::future::pending());
         }
+
         let body = body.map(Json::from).unwrap_or_default();
         let response = match lock(&self.0.servers).get(endpoint) {
             Some(server) => {
@@ -327,6 +330,7 @@ impl Coordinator {
         let response = self.respond(parse_request(request, body)).await;
         let response = response.unwrap_or_else(ApiError::into_response);
         let response = response::encode(response, BodyFormat::Json);
+
         let status = response.status().as_u16();
         let body = response.into_body().collect().await.unwrap().to_bytes();
         let body = if body.is_empty() {
@@ -334,6 +338,7 @@ impl Coordinator {
         } else {
             serde_json::from_slice(&body).unwrap()
         };
+
         let code = body.get("code").and_then(Json::as_u64);
         assert!(code.is_none_or(|code| code == u64::from(status)), "{request}: {body}");
         (status, body)

@@ -31,6 +31,7 @@ pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResul
             let batch = BatchResponse {
                 responses: server.engine.append(messages).await?,
             };
+
             let body = serde_json::to_vec(&batch).map_err(|error| ApiError::internal(error.to_string()))?;
             Ok(response::raw_json(body))
         }

@@ -65,6 +65,7 @@ pub(super) async fn slice(server: &DbServer, request: &ApiRequest, log: LogName)
     let stop = request
         .number("stop")?
         .unwrap_or(start.saturating_add(DEFAULT_LIMIT + 1));
+
     entries(server, log, move |state| {
         state
             .from(start)
@@ -79,10 +80,12 @@ pub(super) async fn slice(server: &DbServer, request: &ApiRequest, log: LogName)
 pub(super) async fn poll(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let first = request.number("first")?.unwrap_or(0);
     let end = first.saturating_add(request.number("limit")?.unwrap_or(DEFAULT_LIMIT));
+
     let commit = server
         .engine
         .with_log(log.clone(), move |running| running.wait_for_commit(first));
     let committed = committed(server, commit.await?).await?.commit_index;
+
     entries(server, log, move |state| {
         let requested = state.from(first).take_while(|entry| entry.index < end);
         requested
@@ -98,6 +101,7 @@ pub(super) async fn entry(server: &DbServer, log: LogName, index: &str) -> ApiRe
     let index: u64 = index
         .parse()
         .map_err(|_| ApiError::invalid_request(format!("invalid log index '{index}'")))?;
+
     let entry = server.engine.with_log(log, move |running| {
         Ok(running.participant.persisted.get(index).cloned())
     });

@@ -55,6 +55,7 @@ async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) 
         Ok(log.execute(shard.shard, &operation, has_write_concern))
     });
     let (outcomes, commit) = executing.await.map_err(|_| Refusal::NotLeader)??;
+
     if let Some(commit) = commit
         && !matches!(commit.await, Ok(Ok(_)))
     {

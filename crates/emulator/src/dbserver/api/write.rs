@@ -23,6 +23,7 @@ async fn body(request: &ApiRequest) -> ApiResult<Option<Value>> {
     if request.body()?.len() > MAX_INSERT_BYTES {
         return Err(ApiError::BodyTooLarge);
     }
+
     let value = request.value().await?;
     if value.as_ref().is_some_and(|value| is_deeper(value, MAX_DEPTH)) {
         let message = format!("an entry is nested more than {MAX_DEPTH} levels deep");
@@ -43,6 +44,7 @@ pub(super) async fn multi_insert(server: &DbServer, request: &ApiRequest, log: L
         Some(Value::Array(payloads)) if !payloads.is_empty() => payloads,
         _ => return Err(ApiError::invalid_request("the body must be an array of entries")),
     };
+
     check_writable(server, &log).await?;
     let contents = payloads.iter().cloned().map(EntryContent::Payload).collect();
     append(server, request, log, contents, |indices| ("indexes", json!(indices))).await
@@ -92,9 +94,11 @@ async fn append(
         .with_log(log, move |running| running.insert(contents, sync));
     let (inserted, commit) = inserted.await?;
     let (name, indices) = indices(&inserted);
+
     if request.flag("dontWaitForCommit", false) {
         return result(StatusCode::ACCEPTED, json!({ name: indices }));
     }
+
     let committed = committed(server, commit).await?;
     result(StatusCode::CREATED, json!({ name: indices, "result": committed }))
 }
@@ -103,6 +107,7 @@ async fn append(
 pub(super) async fn release(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let index = request.number("index")?;
     let index = index.ok_or_else(|| ApiError::invalid_request("'index' is missing"))?;
+
     check_writable(server, &log).await?;
     server
         .engine
@@ -114,6 +119,7 @@ pub(super) async fn release(server: &DbServer, request: &ApiRequest, log: LogNam
 /// Compacts the log on this server; on the leader, also on all followers.
 pub(super) async fn compact(server: &DbServer, log: LogName) -> ApiResult {
     internal::compact(server, log.clone()).await?;
+
     let followers = server
         .engine
         .with_log(log.clone(), |running| Ok(running.participant.followers()));
@@ -122,6 +128,7 @@ pub(super) async fn compact(server: &DbServer, log: LogName) -> ApiResult {
         let request = compact_follower(server, follower.clone(), log.clone());
         environment::spawn_in(&mut requests, async move { (follower, request.await) });
     }
+
     let own = (server.member.id.clone(), Ok(()));
     let results = requests.join_all().await.into_iter().chain([own]).map(|(id, outcome)| {
         let outcome = match outcome {
@@ -141,6 +148,7 @@ fn compact_follower(
     let endpoint = server.member.view.tree().endpoint(&to).map(str::to_owned);
     let peers = server.member.peers.clone();
     let request = internal::CompactRequest { to, log };
+
     async move {
         let endpoint = endpoint.ok_or("the server is not registered")?;
         let path = internal::COMPACT_PATH;

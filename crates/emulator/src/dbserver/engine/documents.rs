@@ -66,6 +66,7 @@ impl RunningLog {
     ) -> Result<(Vec<Outcome>, Option<CommitReceiver>), Refusal> {
         // only with an entry of its own term does a leader know what is committed
         self.participant.commit_state().ok_or(Refusal::NotLeader)?;
+
         let Some(write_id) = operation.write_id() else {
             return Ok((operation.evaluate(&self.committed_replica(&shard)).0, None));
         };

@@ -90,6 +90,7 @@ impl LogEngine {
         let mut changes = self.member.view.changes();
         changes.mark_changed();
         let mut next_refresh = Instant::now() + self.timing.refresh_interval;
+
         loop {
             let mut commands = Vec::new();
             let mut tree_changed = false;
@@ -105,9 +106,11 @@ impl LogEngine {
                 Some(Ok(command)) = self.tasks.join_next() => commands.push(command),
                 () = tokio::time::sleep_until(wake_up) => {}
             }
+
             while let Some(Ok(command)) = self.tasks.try_join_next() {
                 commands.push(command);
             }
+
             let now = Instant::now();
             if now >= next_refresh {
                 next_refresh = now + self.timing.refresh_interval;
@@ -115,14 +118,17 @@ impl LogEngine {
                 self.reports.mark_all(&self.tree);
                 tree_changed = true;
             }
+
             // after the completed tasks are known, so that their reports are in the tree
             if tree_changed || changes.has_changed().unwrap_or(false) {
                 changes.borrow_and_update();
                 self.apply_tree_changes(now);
             }
+
             for command in commands {
                 command(&mut self);
             }
+
             let due = self
                 .logs
                 .iter()
@@ -154,14 +160,17 @@ impl LogEngine {
         for name in &dirty {
             self.record_changes(name);
         }
+
         let records = std::mem::take(&mut self.records);
         self.store.write(records, std::mem::take(&mut self.sync)).await?;
         for reply in self.replies.drain(..) {
             reply();
         }
+
         for name in dirty {
             self.publish_log(name, now);
         }
+
         self.send_batches(now);
         self.report_databases_and_shards();
         Ok(())
@@ -186,10 +195,12 @@ impl LogEngine {
         let Some(running) = self.logs.get_mut(&name) else {
             return;
         };
+
         running.notify_committed();
         if running.participant.start_state_machine() {
             self.dirty.insert(name.clone());
         }
+
         for follower in running.participant.followers_due(now) {
             self.peers
                 .entry(follower)
@@ -197,6 +208,7 @@ impl LogEngine {
                 .pending_logs
                 .insert(name.clone());
         }
+
         let in_sync = running.participant.in_sync();
         if in_sync != running.in_sync {
             running.in_sync = in_sync;
@@ -306,6 +318,7 @@ mod tests {
                 inserted.await.unwrap().0
             })
         };
+
         let last = |running: &RunningLog| running.participant.persisted.last().index;
         let reading = {
             let (handle, log) = (handle.clone(), log.clone());
@@ -316,12 +329,15 @@ mod tests {
             let command = engine.commands.recv().await.unwrap();
             command(&mut engine);
         }
+
         for _ in 0..10 {
             tokio::task::yield_now().await;
         }
+
         assert_eq!((inserting.is_finished(), reading.is_finished()), (false, false));
         assert!(!all.is_finished());
         assert_eq!(engine.store.get(&log), None);
+
         engine.store_and_publish(now).await.unwrap();
         assert_eq!(engine.store.get(&log).unwrap().last().index, 2);
         assert_eq!(inserting.await.unwrap(), [2]);

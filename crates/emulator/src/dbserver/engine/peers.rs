@@ -72,6 +72,7 @@ impl LogEngine {
             }
             return;
         };
+
         let mut batch = AppendBatch {
             to: to.clone(),
             messages: Vec::new(),
@@ -88,9 +89,11 @@ impl LogEngine {
                 batch.messages.push(BatchedAppend { log, append });
             }
         }
+
         if batch.messages.is_empty() {
             return;
         }
+
         peer.is_busy = true;
         let peers = self.member.peers.clone();
         environment::spawn_in(&mut self.tasks, async move {
@@ -115,6 +118,7 @@ impl LogEngine {
         let now = Instant::now();
         let Some(peer) = self.peers.get_mut(to) else { return };
         peer.is_busy = false;
+
         let responses = match response {
             Ok((StatusCode::OK, batch)) if batch.responses.len() == sent.len() => {
                 batch.responses.into_iter().map(Some).collect()

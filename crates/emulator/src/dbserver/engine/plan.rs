@@ -21,10 +21,12 @@ impl LogEngine {
         if self.member.view.index() == 0 || self.member.reboot_id() == 0 {
             return;
         }
+
         let known = reboot_ids(&tree);
         if let Some(own) = known.get(&self.member.id) {
             self.member.adopt_reboot_id(*own);
         }
+
         let is_first = self.reboot_id == 0;
         let is_restarted = self.member.reboot_id() != self.reboot_id;
         self.reboot_id = self.member.reboot_id();
@@ -61,6 +63,7 @@ impl LogEngine {
         if is_first {
             affected.extend(self.store.names());
         }
+
         for name in affected {
             self.apply_plan(&name, now);
         }
@@ -83,6 +86,7 @@ impl LogEngine {
                 return;
             }
         };
+
         self.invalid_plans.remove(name);
         let is_participant = |plan: &LogPlan| plan.participants_config.participants.contains_key(&self.member.id);
         let Some(plan) = plan.filter(is_participant) else {
@@ -103,6 +107,7 @@ impl LogEngine {
             reboot_id: self.reboot_id,
         };
         self.dirty.insert(name.clone());
+
         match self.logs.get_mut(name) {
             None => {
                 let persisted = self.store.get(name);
@@ -113,6 +118,7 @@ impl LogEngine {
                     };
                     self.records.push(record);
                 }
+
                 let persisted = persisted.unwrap_or_default();
                 let participant = Participant::start(me, assignment, persisted, 0, now);
                 let is_writable = plan.properties.implementation.kind == "black-hole";
@@ -135,6 +141,7 @@ impl LogEngine {
         } else if self.store.get(name).is_none() {
             return;
         }
+
         self.reports.mark_log(name);
         self.records.push(LogRecord {
             log: name.clone(),

@@ -34,12 +34,14 @@ impl LogEngine {
         if running.is_reporting && !running.is_reboot_unreported {
             return;
         }
+
         running.is_reboot_unreported = false;
         let current = self.tree.get(&name.current());
         let delay = self.timing.commit_warning_delay;
         let report = running.participant.report(name, current, delay, now);
         running.is_reporting = report.is_some();
         let Some(report) = report else { return };
+
         let log = name.clone();
         self.write_report(report, move |engine| {
             if let Some(running) = engine.logs.get_mut(&log) {
@@ -54,6 +56,7 @@ impl LogEngine {
         if self.reboot_id == 0 {
             return;
         }
+
         let logs = &self.logs;
         let in_sync = |log: &LogName| {
             let participant = &logs.get(log)?.participant;

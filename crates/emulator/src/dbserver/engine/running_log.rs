@@ -99,6 +99,7 @@ impl RunningLog {
         let Some(committed) = self.participant.commit_state() else {
             return;
         };
+
         let (ready, waiting): (VecDeque<_>, _) = std::mem::take(&mut self.waiters)
             .into_iter()
             .partition(|(index, _)| *index <= committed.commit_index);
@@ -157,6 +158,7 @@ pub(super) mod tests {
             },
             participants: [(me.server_id.clone(), Default::default())].into(),
         };
+
         let reboot_ids = BTreeMap::from([(me.server_id.clone(), 1)]);
         let plan = PlannedConfig {
             term: &term,
@@ -175,6 +177,7 @@ pub(super) mod tests {
             drop(running.wait_for_commit(7).unwrap());
             running.notify_committed();
         }
+
         assert_eq!(running.waiters.len(), 1);
         drop(waiting);
         running.notify_committed();

@@ -132,11 +132,13 @@ impl CommitRule {
                 num_participants: eligible as u64,
             };
         }
+
         let quorum_index = self.quorum_index().unwrap_or(0);
         let lags = |last: TermIndex| last.term != self.term || last.index < quorum_index;
         if let Some((who, _)) = self.forced().find(|(_, voter)| lags(voter.acknowledged)) {
             return CommitStatus::ForcedParticipantNotInQuorum { who: who.clone() };
         }
+
         if eligible >= self.required_count() {
             let lagging = self
                 .voters
@@ -150,11 +152,13 @@ impl CommitRule {
                 };
                 (id.clone(), participant)
             });
+
             return CommitStatus::QuorumSizeNotReached {
                 who: lagging.collect(),
                 spearhead: newest,
             };
         }
+
         let candidates = self.voters.iter();
         let candidates = candidates.filter_map(|(id, v)| Some((id.clone(), self.ineligible(v)?)));
         CommitStatus::NonEligibleServerRequiredForQuorum {

@@ -25,6 +25,7 @@ impl Participant {
             ParticipantRole::Follower(follower) => follower.leader.as_ref() == Some(&message.leader),
             ParticipantRole::Leader(_) => false,
         };
+
         // A participant that has not noticed its new reboot id yet will start again, and would
         // forget the entries.
         let is_current = message.incarnation <= self.me.reboot_id;
@@ -40,6 +41,7 @@ impl Participant {
         if let AppendResult::Stored(up_to) = result {
             self.update_indices(message, up_to);
         }
+
         AppendResponse {
             term: message.term,
             sequence: message.sequence,
@@ -56,6 +58,7 @@ impl Participant {
             // A delayed message: keeps later entries.
             return AppendResult::Stored(snapshot.last);
         }
+
         if !snapshot.complete {
             // Keeps the own entries until the snapshot arrives: others may have lost them.
             if self.persisted.last().index == 0 {
@@ -63,6 +66,7 @@ impl Participant {
             }
             return AppendResult::Stored(TermIndex::default());
         }
+
         self.apply(LogChange::Reset(snapshot.last));
         self.apply(LogChange::Snapshot(true));
         self.commit_index = snapshot.last.index;
@@ -78,6 +82,7 @@ impl Participant {
         if previous.index >= base.index && self.persisted.term_at(previous.index) != Some(previous.term) {
             return self.conflict(previous.index);
         }
+
         for entry in &message.entries {
             match self.persisted.term_at(entry.index) {
                 Some(term) if term == entry.term => {}
@@ -107,6 +112,7 @@ impl Participant {
         if index <= base {
             return self.reset_log();
         }
+
         let term = self.persisted.term_at(index);
         let mut before = index - 1;
         while before > base && self.persisted.term_at(before) == term {
@@ -130,6 +136,7 @@ impl Participant {
         if let ParticipantRole::Follower(follower) = &mut self.role {
             follower.knows_commit |= message.commit_index > 0;
         }
+
         let released = message.released.min(self.commit_index);
         if released > self.persisted.released_index() {
             self.apply(LogChange::Release(released));

@@ -116,11 +116,13 @@ impl LeaderState {
         for (id, progress) in &mut self.followers {
             progress.restarted |= self.active.reboot_ids.get(id) != configuration.reboot_ids.get(id);
         }
+
         for id in participants.keys().filter(|id| **id != self.me) {
             self.followers
                 .entry(id.clone())
                 .or_insert_with(|| FollowerProgress::new(index));
         }
+
         self.active = Arc::clone(&configuration);
         self.pending_configurations.push_back((index, configuration));
     }
@@ -155,6 +157,7 @@ impl Participant {
         if !self.persisted.snapshot_available() {
             self.apply(LogChange::Snapshot(true));
         }
+
         let configuration = Arc::new(Configuration::new(&self.me, plan));
         self.role = ParticipantRole::Leader(Box::new(LeaderState {
             me: self.me.server_id.clone(),
@@ -187,6 +190,7 @@ impl Participant {
         if !newer && next.reboot_ids == active.reboot_ids {
             return;
         }
+
         let update = MetaPayload::UpdateInnerTermConfig {
             participants: next.config.clone(),
             safe_reboot_ids: next.reboot_ids.clone(),
@@ -220,16 +224,19 @@ impl Participant {
         let ParticipantRole::Leader(leader) = &mut self.role else {
             return;
         };
+
         let rule = leader.commit_rule(self.term, last);
         let Some(index) = rule.committable_index().filter(|index| *index > self.commit_index) else {
             return;
         };
+
         self.commit_index = index;
         leader.quorum = Quorum {
             index,
             term: self.term,
             quorum: rule.quorum(index, &leader.me),
         };
+
         while leader.uncommitted.pop_front_if(|(entry, _)| *entry <= index).is_some() {}
         let pending = &mut leader.pending_configurations;
         while let Some((_, configuration)) = pending.pop_front_if(|(entry, _)| *entry <= index) {
@@ -278,6 +285,7 @@ impl Participant {
         if progress.retry.is_some_and(|time| time > now) || !self.has_updates_for(progress) {
             return None;
         }
+
         let indices = self.published_indices();
         let base = self.persisted.last_compacted();
         let next = progress.next;
@@ -309,12 +317,14 @@ impl Participant {
         let ParticipantRole::Leader(leader) = &mut self.role else {
             return None;
         };
+
         leader.sequence = leader.sequence.wrapping_add(1);
         let sequence = leader.sequence;
         let incarnation = leader.active.reboot_ids.get(to).copied().unwrap_or(0);
         let progress = leader.followers.get_mut(to)?;
         progress.in_flight = Some(InFlight { sequence, indices });
         progress.retry = None;
+
         Some(AppendEntries {
             leader: leader.me.clone(),
             term: self.term,

@@ -53,6 +53,7 @@ impl Participant {
         let is_leader = plan.term.leader.as_ref() == Some(&me);
         let leader = plan.term.leader.as_ref().map(|leader| leader.server_id.clone());
         let commit_index = commit_index.clamp(persisted.last_compacted().index, persisted.last().index);
+
         let mut participant = Self {
             me,
             term: plan.term.term,

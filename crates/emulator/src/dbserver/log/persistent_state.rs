@@ -143,6 +143,7 @@ pub(crate) mod tests {
         for index in 1..=5 {
             assert!(persisted.apply(&LogChange::Append(entry(1, index))));
         }
+
         assert!(persisted.apply(&LogChange::Compact(2)));
         let before = persisted.clone();
         for wrong in [
@@ -164,6 +165,7 @@ pub(crate) mod tests {
         for index in 1..=9 {
             persisted.apply(&LogChange::Append(entry(1 + index / 4, index)));
         }
+
         persisted.apply(&LogChange::Release(6));
         persisted.apply(&LogChange::Compact(4));
         persisted.apply(&LogChange::Truncate(9));

@@ -24,6 +24,7 @@ impl Participant {
                 status
             }
         };
+
         let recovering = self.leader().is_some_and(|leader| !leader.is_established());
         status["term"] = json!(self.term);
         status["lowestIndexToKeep"] = json!(self.lowest_index_to_keep());
@@ -95,6 +96,7 @@ impl Participant {
         let mut report = Transaction::new();
         let local = self.local_status();
         let reported: Option<LocalStatus> = read_at(current, &["localStatus", &self.me.server_id]);
+
         // The spearhead alone is not reported. A wrong reboot id would block elections.
         let is_reported = reported.is_some_and(|reported| {
             (
@@ -107,20 +109,24 @@ impl Participant {
         if !is_reported {
             report = report.set(format!("{path}/localStatus/{}", self.me.server_id), local);
         }
+
         if let Some(leader) = self.leader_report(warning_delay, now)
             && read_at(current, &["leader"]).as_ref() != Some(&leader)
         {
             report = report.set(format!("{path}/leader"), leader);
         }
+
         // reboot ids of servers that have all committed entries
         if let Some(committed) = self.leader().and_then(|leader| leader.committed.as_ref())
             && read_at(current, &["safeRebootIds"]).as_ref() != Some(&committed.reboot_ids)
         {
             report = report.set(format!("{path}/safeRebootIds"), &committed.reboot_ids);
         }
+
         if report.is_empty() {
             return None;
         }
+
         let term = format!("{}/currentTerm/term", log.plan());
         Some(report.increment(paths::CURRENT_VERSION).when_equal(term, self.term))
     }
@@ -131,6 +137,7 @@ impl Participant {
             .uncommitted_since()
             .is_some_and(|since| since + warning_delay <= now);
         let commit_status = overdue.then(|| serde_json::to_value(self.commit_status()));
+
         Some(CurrentLeader {
             server_id: self.me.server_id.clone(),
             term: self.term,

@@ -20,6 +20,7 @@ pub(super) fn reports(
     if !tree.has(&planned) {
         return removal(tree, database, id, me).into_iter().collect();
     }
+
     let mut reports = Vec::new();
     for (shard, log) in tree.shard_logs(database, id) {
         let name = LogName {
@@ -46,6 +47,7 @@ pub(super) fn reports(
         };
         reports.push((path, report));
     }
+
     reports
 }
 
@@ -82,6 +84,7 @@ fn removal(tree: &Tree, database: &str, id: &str, me: &str) -> Option<(String, T
         let mut servers = servers.and_then(Value::as_array).unwrap_or_default().iter();
         servers.any(|server| server.as_str().is_some_and(|s| server_id(s) == me))
     });
+
     let report = Transaction::new()
         .delete(&*path)
         .increment(CURRENT_VERSION)

@@ -30,6 +30,7 @@ pub(super) fn reports(tree: &Tree, me: &str) -> Vec<(String, Transaction)> {
             }
         }
     }
+
     reports
 }
 
@@ -41,6 +42,7 @@ fn creation(tree: &Tree, name: &str, me: &str) -> Option<(String, Transaction)> 
     if tree.get(&path).map(Json::from).as_ref() == Some(&entry) {
         return None;
     }
+
     let report = Transaction::new().set(&*path, entry).increment(CURRENT_VERSION);
     Some((path, report.when_equal(planned_id, id)))
 }

@@ -77,6 +77,7 @@ impl ReportTracker {
         if std::mem::take(&mut self.databases) {
             reports.extend(databases::reports(tree, &self.me));
         }
+
         for (database, id) in std::mem::take(&mut self.collections) {
             for (_, log) in tree.shard_logs(&database, &id) {
                 let log = LogName {

@@ -71,6 +71,7 @@ fn c6_1_databases_are_reported_and_removed() {
         (agency.work("b", &[]), agency.json("/arango/Current/Version")),
         (1, json!(3))
     );
+
     for key in ["Collections", "ReplicatedLogs", "CollectionGroups"] {
         agency.set(&format!("{CURRENT}/{key}/shop/1"), json!({}));
     }
@@ -94,6 +95,7 @@ fn c6_1_a_late_report_does_not_resurrect_a_database() {
     let late = agency.due("a", &[]);
     agency.delete("/arango/Plan/Databases/shop");
     assert!(late.iter().all(|transaction| !agency.run(transaction)));
+
     agency.set("/arango/Plan/Databases/shop", json!({"id": "8"}));
     assert!(
         late.iter().all(|transaction| !agency.run(transaction)),
@@ -184,6 +186,7 @@ fn a_report_is_not_repeated_before_it_is_visible() {
     let tree = agency.tree();
     let led = |_: &LogName| Some((3, vec!["a".into()]));
     reports.mark_changes(&Tree::default(), &tree);
+
     let due = reports.pending_reports(&tree, led);
     assert_eq!(due.len(), 3);
     reports.mark_all(&tree);
@@ -201,6 +204,7 @@ fn c6_5_collections_that_are_gone_take_no_room() {
     reports.mark_all(&agency.tree());
     reports.pending_reports(&agency.tree(), |_| None);
     assert_eq!(reports.by_log.len(), 2);
+
     agency.delete("/arango/Plan/Collections/shop/2000");
     reports.mark_all(&agency.tree());
     reports.pending_reports(&agency.tree(), |_| None);

@@ -66,6 +66,7 @@ impl Shard {
         if message.is_catch_up() && self.context.member.view.index() < message.index {
             return None;
         }
+
         if matches!(*role, Role::Leader(_)) {
             *role = Role::default();
         }

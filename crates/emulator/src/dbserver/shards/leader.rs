@@ -193,6 +193,7 @@ impl Shard {
                 (shard.send(&id, follower, step).await, id)
             });
         }
+
         while let Some(confirmation) = confirmations.join_next().await {
             if let (None, id) = confirmation.map_err(|_| Refusal::NotLeader)? {
                 tracing::warn!(shard = %self.name.shard, "dropping the follower {id}: it has not confirmed a write");
@@ -284,6 +285,7 @@ impl Shard {
         if placement.is_resigning {
             servers[0].insert(0, '_');
         }
+
         let candidates: Vec<String> = all.filter(is_candidate).map(ToString::to_string).collect();
         shard_entry(tree, &self.name.planned_collection(), &servers, &candidates)
     }

@@ -56,6 +56,7 @@ impl Shards {
             timing,
             failures,
         });
+
         Self {
             context,
             failures: Mutex::new(Some(receiver)),
@@ -73,6 +74,7 @@ impl Shards {
 
         // before the first poll, every collection would seem to be dropped
         view.wait_for_index(1).await;
+
         let mut next_refresh = Instant::now();
         loop {
             tokio::select! {

@@ -40,6 +40,7 @@ impl Journal {
     pub(super) fn open<T: Stored>(directory: &Path) -> Result<(Self, Contents<T>)> {
         fs::create_dir_all(directory).map_err(io_error("create", directory))?;
         let lock = DirectoryLock::acquire(directory, &format!("{}.lock", T::FILE_STEM))?;
+
         let path = directory.join(format!("{}.journal", T::FILE_STEM));
         let bytes = match fs::read(&path) {
             Ok(bytes) => bytes,

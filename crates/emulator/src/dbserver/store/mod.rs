@@ -100,6 +100,7 @@ impl<T: Stored> Store<T> {
                 return writing.await.unwrap_or(Err(StoreError::WriterStopped));
             }
         }
+
         self.apply(records);
         Ok(())
     }

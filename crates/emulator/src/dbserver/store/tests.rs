@@ -54,6 +54,7 @@ async fn written_records_are_restored_after_a_restart() {
     written(path, vec![gone, cut, append(3, 1..=1)]).await;
     let store = LogStore::on_disk(path).unwrap();
     assert_eq!(store.names(), [name(2), name(3)]);
+
     let persisted = store.get(&name(2)).unwrap();
     assert_eq!((persisted.last_compacted().index, persisted.last().index), (5, 7));
     assert!(!persisted.snapshot_available());
@@ -84,6 +85,7 @@ async fn a_torn_record_at_the_end_is_truncated() {
     let before = fs::read(&path).unwrap().len();
     written(directory.path(), vec![append(1, 3..=3)]).await;
     let whole = fs::read(&path).unwrap();
+
     for end in before..whole.len() {
         // Truncated, and extended by the file system without data.
         for zeros in [0, 1, 40] {
@@ -92,6 +94,7 @@ async fn a_torn_record_at_the_end_is_truncated() {
             fs::write(&path, &torn).unwrap();
             let store = LogStore::on_disk(directory.path()).unwrap();
             assert_eq!(last(&store, 1), Some(2), "{end} {zeros}");
+
             store.write(vec![append(1, 3..=5)], true).await.unwrap();
             drop(store);
             assert_eq!(last(&LogStore::on_disk(directory.path()).unwrap(), 1), Some(5));
@@ -105,6 +108,7 @@ async fn a_damaged_journal_is_rejected_with_a_suggested_fix() {
     written(directory.path(), vec![append(1, 1..=1), append(1, 2..=2)]).await;
     let path = directory.path().join("replicated-logs.journal");
     let whole = fs::read(&path).unwrap();
+
     for bit in 0..whole.len() * 8 {
         let mut bad = whole.clone();
         bad[bit / 8] ^= 1 << (bit % 8);
@@ -130,6 +134,7 @@ async fn a_journal_with_mostly_obsolete_records_is_rewritten() {
     let path = directory.path().join("replicated-logs.journal");
     let store = LogStore::on_disk(directory.path()).unwrap();
     store.write(vec![append(7, 1..=2)], false).await.unwrap();
+
     let mut longest = 0;
     for round in 0..40 {
         let gone = LogRecord {
@@ -140,7 +145,9 @@ async fn a_journal_with_mostly_obsolete_records_is_rewritten() {
         longest = longest.max(fs::metadata(&path).unwrap().len());
         assert!(longest < 6 << 20, "round {round}: {longest}");
     }
+
     assert!(longest > 3 << 20, "{longest}");
+
     drop(store);
     let store = LogStore::on_disk(directory.path()).unwrap();
     assert_eq!((last(&store, 7), last(&store, 1)), (Some(2), Some(3000)));

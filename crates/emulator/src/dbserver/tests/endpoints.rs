@@ -49,6 +49,7 @@ fn s57_s58_entries_are_added_and_read() {
         let (status, body) = cluster.get("PRMR-a", "/_api/log/1/head").await;
         assert_eq!((status, body["result"].as_array().unwrap().len()), (StatusCode::OK, 1));
         assert_eq!(body["result"][0]["meta"]["type"], "FirstEntryOfTerm");
+
         cluster.suspend("PRMR-b");
         let (status, body) = cluster.post("PRMR-a", "/_api/log/1/insert", json!({"a": 1})).await;
         assert_eq!(
@@ -59,6 +60,7 @@ fn s57_s58_entries_are_added_and_read() {
         assert_eq!(body["result"]["result"]["commitIndex"], 2);
         let quorum = json!({"index": 2, "term": 1, "quorum": ["PRMR-a", "PRMR-c"]});
         assert_eq!(body["result"]["result"]["quorum"], quorum);
+
         cluster.resume("PRMR-b");
         let (status, body) = cluster
             .post("PRMR-a", "/_api/log/1/multi-insert", json!([3, null]))
@@ -67,10 +69,12 @@ fn s57_s58_entries_are_added_and_read() {
             (status, &body["result"]["indexes"]),
             (StatusCode::CREATED, &json!([3, 4]))
         );
+
         let (status, body) = cluster
             .post("PRMR-a", "/_api/log/1/insert?dontWaitForCommit=true", json!("x"))
             .await;
         assert_eq!((status, &body["result"]), (StatusCode::ACCEPTED, &json!({"index": 5})));
+
         let (status, body) = cluster
             .post("PRMR-a", "/_api/log/1/ping", json!({"message": "hi"}))
             .await;
@@ -92,6 +96,7 @@ fn s57_s58_entries_are_added_and_read() {
             let (status, body) = cluster.get("PRMR-a", &format!("/_api/log/1/{query}")).await;
             assert_eq!((status, indices(&body)), (StatusCode::OK, expected), "{query}");
         }
+
         let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/4").await;
         assert_eq!(body["result"], json!({"logIndex": 4, "logTerm": 1, "payload": null}));
         let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/6").await;
@@ -129,6 +134,7 @@ fn c4_12_a_poll_returns_the_requested_number_of_entries_from_its_first_index() {
                 json!([2, 3, 4, 5, 6, 7, 8, 9, 10]),
             )
             .await;
+
         for (query, first, last) in [
             ("poll", 1, 9),
             ("poll?limit=2", 1, 1),
@@ -177,6 +183,7 @@ fn c4_12_released_entries_are_compacted_on_all_servers() {
             .await;
         let (status, _) = cluster.post("PRMR-a", "/_api/log/1/release?index=3", json!({})).await;
         assert_eq!(status, StatusCode::ACCEPTED);
+
         let end = Instant::now() + super::TEST_TIMEOUT;
         for server in ABC {
             loop {
@@ -191,6 +198,7 @@ fn c4_12_released_entries_are_compacted_on_all_servers() {
                 assert!(Instant::now() < end, "{body}");
             }
         }
+
         // A new participant needs the compacted entries.
         let four = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"];
         let mut cluster = cluster;
@@ -222,6 +230,7 @@ fn c5_2_local_status_of_leader_and_follower() {
             leader["committedParticipantsConfig"]
         );
         assert_eq!(leader["safeRebootIds"], json!({"PRMR-a": 1, "PRMR-b": 1, "PRMR-c": 1}));
+
         let mut followers: Vec<_> = leader["follower"].as_object().unwrap().keys().collect();
         followers.sort();
         assert_eq!(followers, ABC);
@@ -229,6 +238,7 @@ fn c5_2_local_status_of_leader_and_follower() {
             leader["follower"]["PRMR-a"]["spearhead"],
             json!({"term": 1, "index": 1})
         );
+
         for key in [
             "spearhead",
             "commitIndex",
@@ -239,6 +249,7 @@ fn c5_2_local_status_of_leader_and_follower() {
         ] {
             assert!(leader["local"].get(key).is_some(), "{key}");
         }
+
         let (_, all) = cluster.get("PRMR-b", "/_api/log").await;
         let (_, one) = cluster.get("PRMR-b", "/_api/log/1/local-status").await;
         assert_eq!(all["result"]["1"], one["result"]);
@@ -277,6 +288,7 @@ fn s59_inserts_fail_without_a_leader() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         cluster.post("PRMR-a", "/_api/log/1/insert", json!("kept")).await;
+
         // This insert never gets a quorum.
         cluster.suspend("PRMR-b");
         cluster.suspend("PRMR-c");
@@ -289,11 +301,13 @@ fn s59_inserts_fail_without_a_leader() {
                 }
             }
         };
+
         let ((status, body), ()) = tokio::join!(waiting, ending);
         assert_eq!(
             (status, &body["errorNum"]),
             (StatusCode::SERVICE_UNAVAILABLE, &json!(1422))
         );
+
         for path in ["insert", "ping", "release?index=1"] {
             let (status, body) = cluster.post("PRMR-a", &format!("/_api/log/1/{path}"), json!(1)).await;
             assert_eq!(
@@ -301,8 +315,10 @@ fn s59_inserts_fail_without_a_leader() {
                 (StatusCode::SERVICE_UNAVAILABLE, &json!(1422))
             );
         }
+
         let (status, _) = cluster.get("PRMR-a", "/_api/log/1/poll?first=1").await;
         assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE);
+
         cluster.resume("PRMR-b");
         cluster.resume("PRMR-c");
         cluster.plan(1, plan(1, 3, Some(("PRMR-a", 1)), 2, &ABC)).await;
@@ -326,6 +342,7 @@ fn c4_12_rejected_requests() {
             .await;
         let deep = (0..190).fold(json!(1), |inside, _| json!([inside]));
         let big = Json::String("x".repeat(9 << 20));
+
         for (server, method, path, body, status, number) in [
             ("PRMR-a", "GET", "9", json!(1), 404, 1418),
             ("PRMR-a", "GET", "9/local-status", json!(1), 404, 1418),
@@ -379,6 +396,7 @@ fn c4_12_rejected_requests() {
                 "{description}"
             );
         }
+
         let (status, _) = cluster.post("PRMR-a", "/_api/log/1/insert", deep).await;
         assert_eq!(status, StatusCode::BAD_REQUEST);
         let (status, response) = cluster.get("PRMR-a", "/_api/other").await;

@@ -25,11 +25,13 @@ fn s10_a_log_that_only_the_plan_has_is_led_and_forgotten() {
         assert_eq!(current["leader"]["serverId"], "PRMR-b");
         assert_eq!(current["safeRebootIds"], json!({"PRMR-a": 1, "PRMR-b": 1, "PRMR-c": 1}));
         assert!(current.get("supervision").is_none());
+
         let flags = &current["leader"]["committedParticipantsConfig"]["participants"]["PRMR-a"];
         assert_eq!(
             *flags,
             json!({"forced": false, "allowedInQuorum": true, "allowedAsLeader": true})
         );
+
         // A new generation, then a term with another leader.
         cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 2, &ABC)).await;
         cluster
@@ -61,6 +63,7 @@ fn s10_a_log_without_a_leader_stays_connecting_until_it_gets_one_in_another_term
             })
             .await;
         assert!(current(&cluster.tree().await, 1).get("leader").is_none());
+
         cluster.plan(1, plan(1, 2, Some(("PRMR-a", 1)), 1, &ABC)).await;
         cluster
             .wait_until("leadership", |t| is_operational(t, 1, 2, 1, &ABC))
@@ -89,6 +92,7 @@ fn s22_a_follower_that_restarts_becomes_safe_again() {
             current(&tree, 1)["leader"]["committedParticipantsConfig"]["generation"],
             1
         );
+
         // The supervision may increment the reboot id of a running server.
         let bump = Transaction::new().increment(paths::reboot_id("PRMR-b"));
         cluster.write(bump).await;
@@ -122,6 +126,7 @@ fn s24_a_suspended_server_sends_nothing_until_it_is_resumed() {
             })
             .await;
         assert!(is_operational(&tree, 1, 1, 1, &ABC), "generation 2 is not committed");
+
         cluster.resume("PRMR-c");
         cluster
             .wait_until("generation 2", |tree| {
@@ -142,6 +147,7 @@ fn a_restarted_server_reports_the_spearheads_of_its_stored_logs() {
         for id in ABC {
             cluster.launch(id).await;
         }
+
         cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
         cluster.plan(2, plan(2, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
         cluster
@@ -153,6 +159,7 @@ fn a_restarted_server_reports_the_spearheads_of_its_stored_logs() {
         for id in ABC {
             cluster.kill(id).await;
         }
+
         // Deletes one log, and starts a term without a leader for the other one.
         let gone = Transaction::new().delete(paths::plan_log(DATABASE, "2"));
         cluster.write(gone).await;
@@ -162,6 +169,7 @@ fn a_restarted_server_reports_the_spearheads_of_its_stored_logs() {
             .stores
             .insert("PRMR-a".into(), LogStore::on_disk(directory.path()).unwrap());
         assert_eq!(cluster.stores["PRMR-a"].names().len(), 2);
+
         cluster.launch("PRMR-a").await;
         let tree = cluster
             .wait_until("a report", |tree| {
@@ -215,6 +223,7 @@ fn invalid_values_in_the_tree_do_not_affect_other_logs() {
             .set("/arango/Current/ServersKnown/PRMR-z", "x")
             .set("/arango/Current/Databases", json!({DATABASE: 1, "gone": "x"}));
         cluster.write(write).await;
+
         cluster.plan(7, plan(7, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
         cluster
             .wait_until("leadership", |t| is_operational(t, 7, 1, 1, &ABC))
@@ -245,6 +254,7 @@ fn c5_1_absurd_numbers_are_numbers_like_others() {
         "effectiveWriteConcern": MAX, "numParticipants": 3});
         let is_reported = |t: &agencysh_model::Tree| current(t, 2)["leader"]["commitStatus"] == reason;
         cluster.wait_until("the reason", is_reported).await;
+
         cluster.plan(3, plan(3, 1, Some(("PRMR-b", 1)), 1, &[])).await;
         cluster.plan(3, plan(3, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
         cluster

@@ -68,6 +68,7 @@ impl DbServerCluster {
         let address = self.environment.reserve_address().unwrap();
         let listener = self.environment.listen(&address).unwrap();
         let endpoint = address.endpoint().to_owned();
+
         let registered = format!("/arango/Current/ServersRegistered/{id}");
         let register = Transaction::new()
             .set(registered, json!({"endpoint": &endpoint}))

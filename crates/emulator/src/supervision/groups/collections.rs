@@ -35,6 +35,7 @@ pub(super) fn add_or_drop(group: &Group, plan: &GroupPlan, ids: &mut IdPool) -> 
             collection,
         });
     }
+
     // An empty id cannot be dropped, as no path can name it.
     let mut planned = plan.collections.keys().filter(|id| !id.is_empty());
     let dropped = planned.find(|id| !group.target.collections.contains_key(*id))?;
@@ -103,6 +104,7 @@ pub(super) fn update_shards(group: &Group) -> Option<GroupAction> {
         .iter()
         .map(|log| log.plan.as_ref().map(servers_in_plan))
         .collect();
+
     let changed = group.collections.iter().filter_map(|(id, collection)| {
         let plan = collection.plan.as_ref()?;
         let shards = collection.shards().iter().zip(&servers).filter_map(|(shard, servers)| {
@@ -116,6 +118,7 @@ pub(super) fn update_shards(group: &Group) -> Option<GroupAction> {
         };
         (changed != *plan).then(|| (id.clone(), [plan.clone(), changed]))
     });
+
     let changed: BTreeMap<_, _> = changed.collect();
     (!changed.is_empty()).then_some(GroupAction::ChangeCollections(changed))
 }
@@ -165,6 +168,7 @@ pub(super) fn create_group(
     if candidates.is_empty() {
         return None;
     }
+
     let placement = distribute(&candidates, shards, replica_count(attributes, servers));
     let logs = placement.iter().enumerate().map(|(index, servers_of_log)| {
         let parameters = json!({ "databaseName": database, "groupId": target.id, "shardSheafIndex": index });
@@ -223,6 +227,7 @@ pub(super) fn plan_collection(
         shards.insert(shard.clone(), servers);
         shard_order.push(shard);
     }
+
     Some(CollectionEntry {
         shard_order: Some(shard_order),
         shards: Some(shards),

@@ -49,10 +49,12 @@ pub(super) fn decide(
     let Some(plan) = &group.plan else {
         return collections::create_group(database, group, servers, ids, random);
     };
+
     let attributes = &group.target.attributes.mutable;
     if *attributes != plan.attributes.mutable {
         return Some(GroupAction::SetAttributes(attributes.clone()));
     }
+
     change_logs(group, servers, random)
         .or_else(|| collections::add_or_drop(group, plan, ids))
         .or_else(|| collections::update_properties(group))
@@ -133,8 +135,10 @@ fn next_target(
         // does not increment the version
         return Some(LogTarget { config, ..log.clone() });
     }
+
     let mut next = log.with_next_version();
     let replicas = replica_count(attributes, servers);
+
     // An empty id cannot be removed, as no path can name it.
     let participants = || log.participants.keys().filter(|server| !server.is_empty());
     let is_unknown = |server: &&ServerId| !servers.health.0.contains_key(*server);
@@ -155,6 +159,7 @@ fn next_target(
     } else {
         return None;
     }
+
     Some(next)
 }
 

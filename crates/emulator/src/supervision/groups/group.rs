@@ -61,6 +61,7 @@ impl Group {
         let logs = sheaves
             .map(|sheaf| GroupLog::read(tree, database, target.id, sheaf.replicated_log, errors))
             .collect();
+
         let planned = plan.iter().flat_map(|plan| plan.collections.keys());
         let ids: BTreeSet<_> = target.collections.keys().chain(planned).collect();
         let ids = ids.into_iter().filter(|id| !id.is_empty());
@@ -78,6 +79,7 @@ impl Group {
             collections,
             logs,
         };
+
         if group.max_new_ids() > MAX_NEW_IDS {
             errors.push(format!("{path} would have too many shards"));
             return None;
@@ -116,6 +118,7 @@ impl GroupCollection {
                 ..Self::default()
             });
         }
+
         let path = paths::target_collection(database, id);
         let target = tree
             .read(&path)?
@@ -123,8 +126,10 @@ impl GroupCollection {
         if target.is_none() {
             return Err(format!("{path} is missing or belongs to another group"));
         }
+
         let path = paths::plan_collection(database, id);
         let plan: Option<CollectionEntry> = tree.read(&path)?;
+
         // The names of shards are keys.
         let mut shards = plan.iter().flat_map(|plan| &plan.shard_order).flatten();
         if shards.any(|shard| shard.contains('/')) {
@@ -158,6 +163,7 @@ impl GroupLog {
         if has_other_group || !tree.has(&path) {
             errors.push(format!("{path} is missing or belongs to another group"));
         }
+
         Self {
             id,
             has_other_group,

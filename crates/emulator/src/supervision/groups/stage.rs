@@ -37,6 +37,7 @@ impl GroupSupervisor {
             health: HealthMap::read(&tree),
             cleaned,
         };
+
         // All groups may depend on the health of the servers.
         let before = if servers.health == self.health {
             &self.tree
@@ -45,6 +46,7 @@ impl GroupSupervisor {
         };
         let mut groups = changed_groups(before, &tree);
         groups.append(&mut self.waiting);
+
         let mut transactions = Vec::new();
         for name in groups {
             let Some(group) = self.read(&tree, &name) else { continue };
@@ -52,12 +54,14 @@ impl GroupSupervisor {
                 self.waiting.insert(name);
                 continue;
             }
+
             let (database, id) = name;
             if let Some(action) = decide(&database, &group, &servers, ids, round.random) {
                 tracing::debug!(%database, group = %id, ?action, "collection group");
                 transactions.push(action.transaction(&database, &group.target));
             }
         }
+
         // A precondition fails only if the group has changed, and then it is checked again.
         round.apply_all(&transactions)?;
         (self.tree, self.health) = (tree, servers.health);
@@ -107,6 +111,7 @@ pub(super) fn changed_groups(old: &Tree, new: &Tree) -> BTreeSet<GroupName> {
             }
         }
     }
+
     groups
 }
 
@@ -134,6 +139,7 @@ mod tests {
         }});
         let base = Value::from(base);
         let log = "Current/ReplicatedLogs/shop/4";
+
         for (path, value, groups) in [
             ("Target/CollectionGroups/shop/2/x", json!(1), &["2"][..]),
             ("Target/CollectionGroups/shop", json!("x"), &["1", "2"]),

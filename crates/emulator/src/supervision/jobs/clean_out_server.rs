@@ -31,6 +31,7 @@ pub(super) fn step(context: &JobContext<'_>, random: &mut StdRng) -> StepResult 
     if is_cleanout && job.abort_requested() {
         return Ok(abort(context, "aborted on request"));
     }
+
     if job.state == JobState::ToDo {
         let tree = context.tree;
         check_start(tree, &server)?;
@@ -109,6 +110,7 @@ fn create_subjobs(
             }
             None => continue,
         };
+
         let job = json!({
             "fromServer": server, "toServer": new, "isLeader": server_id(shard.servers[0]) == server,
             "remainsFollower": !is_cleanout || shard.collection.is_satellite(),
@@ -116,6 +118,7 @@ fn create_subjobs(
         });
         start.add_shard_subjob("moveShard", &shard, job);
     }
+
     Ok(())
 }
 
@@ -204,6 +207,7 @@ pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> 
     {
         failed = failed.erase(TO_BE_CLEANED_SERVERS, server);
     }
+
     let mut aborted = context.abort_subjobs(reason);
     aborted.push(failed);
     aborted
@@ -227,6 +231,7 @@ fn server_to_remove(tree: &Tree) -> Option<&str> {
     let has_no_jobs = |state: JobState| tree.children(&state.path()).next().is_none();
     let available: Vec<_> = available_servers(tree).collect();
     let exceeds = |number: u64| available.len() as u64 > number;
+
     // ordered by cost
     let is_needed = exceeds(requested.max(1))
         && has_no_jobs(JobState::ToDo)
@@ -293,6 +298,7 @@ mod tests {
         cluster.agency.set("/arango/Target/NumberOfDBServers", json!(2));
         cluster.run(30.0);
         assert_eq!(cluster.jobs("cleanOutServer"), []);
+
         cluster.agency.delete("/arango/Target/MaintenanceDBServers/PRMR-b");
         cluster.run(1.0);
         let jobs = cluster.jobs("cleanOutServer");

@@ -34,6 +34,7 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     if !tree.server(server).is_failed() {
         return Err("the status of the server is not FAILED".into());
     }
+
     let lock = tree.server(server).lock();
     if lock != Lock::Free {
         let holders = lock.holders().iter().filter_map(|id| Job::find_open(tree, id));
@@ -42,6 +43,7 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
         let reason = "the server has failed";
         return Ok(aborted.flat_map(|job| context.abort_other(&job, reason)).collect());
     }
+
     tracing::info!(server, job = job.id, "starting the failover of a server");
     let mut start = JobStart::new(context);
     for shard in prototype_shards(tree) {
@@ -91,6 +93,7 @@ pub(super) fn replace_leader(context: &JobContext<'_>, rng: &mut StdRng) -> Step
     if is_too_old(context) {
         return Err("timeout after 77 minutes".into());
     }
+
     let shard = parameters.shard.find(context.tree)?;
     if context.job.state == JobState::ToDo {
         return start_replacement(context, &parameters, &shard, rng);
@@ -128,6 +131,7 @@ fn start_replacement(
     if tree.server(from).is_good() {
         return Err("the server is GOOD again".into());
     }
+
     if let Lock::Exclusive(holder) = shard.lock()
         && let Some(holder) = Job::find_open(tree, holder).filter(|job| job.kind() == "moveShard")
     {
@@ -140,6 +144,7 @@ fn start_replacement(
     let mut planned = vec![new];
     planned.extend(servers.iter().skip(1).filter(|server| **server != new));
     planned.push(from);
+
     let replication_factor = shard.collection.replication_factor().unwrap_or(0);
     if parameters.adds_follower && planned.len() as u64 <= replication_factor {
         planned.extend(choose_random(group.new_followers(), rng));
@@ -175,6 +180,7 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
     let parameters: FailedFollower = job.parameters()?;
     let from = &*parameters.from_server;
     let mut shard = parameters.shard.find(tree)?;
+
     let index = shard.servers.iter().position(|server| server_id(server) == from);
     let index = index.ok_or(EarlyExit::Finish("the server has no replica"))?;
     if index == 0 {
@@ -186,6 +192,7 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
     if is_too_old(context) {
         return Err("timeout after 77 minutes".into());
     }
+
     context.wait_until(&parameters.not_before)?;
     context.wait_for_shard(&shard)?;
 
@@ -197,6 +204,7 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
         follower = new,
         "replacing a failed follower"
     );
+
     shard.servers[index] = new;
     Ok(vec![
         context

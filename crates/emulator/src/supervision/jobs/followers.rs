@@ -98,6 +98,7 @@ fn change<'a>(
     ) else {
         return Err(EarlyExit::Finish("the collection has no replication factor of its own"));
     };
+
     context.wait_for_shard(&shard)?;
     let servers = decide(&shard, replication_factor).ok_or(EarlyExit::Wait)?;
     if servers == shard.servers {
@@ -135,10 +136,12 @@ pub(crate) fn enforce_replication_factor(round: &mut Round<'_>, ids: &mut IdPool
     let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
         return Ok(());
     };
+
     let needed = needed_jobs(&tree);
     if needed.is_empty() {
         *checked = tree.clone();
     }
+
     let jobs = needed.iter().map_while(|(kind, shard)| {
         let mut job = json!({
             "type": kind, "database": shard.collection.database,
@@ -149,6 +152,7 @@ pub(crate) fn enforce_replication_factor(round: &mut Round<'_>, ids: &mut IdPool
         }
         Some(Transaction::new().create_job(JobState::ToDo, ids.next_id()?, round.now, job))
     });
+
     let jobs: Vec<_> = jobs.collect();
     round.apply_all(&jobs)
 }

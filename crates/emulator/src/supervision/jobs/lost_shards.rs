@@ -22,10 +22,12 @@ pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, checke
     let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
         return Ok(());
     };
+
     let lost = lost_shards(&tree);
     if lost.is_empty() {
         *checked = tree.clone();
     }
+
     let now = round.timestamp();
     let removals = lost.iter().map_while(|[database, collection, shard]| {
         let path = format!("{CURRENT}/{database}/{collection}/{shard}");
@@ -39,6 +41,7 @@ pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, checke
             .when_missing(paths::plan_collection(database, collection));
         Some(removal.delete(path).increment(paths::CURRENT_VERSION))
     });
+
     let removals: Vec<_> = removals.collect();
     round.apply_all(&removals)
 }
@@ -51,6 +54,7 @@ fn lost_shards(tree: &Tree) -> Vec<[&str; 3]> {
         if tree.uses_replication2(database) || tree.has(&paths::plan_collection(database, collection)) {
             continue;
         }
+
         let path = paths::current_collection(database, collection);
         for (shard, _) in tree.children(&path) {
             let leader = tree.strings(&format!("{path}/{shard}/servers")).next();
@@ -59,6 +63,7 @@ fn lost_shards(tree: &Tree) -> Vec<[&str; 3]> {
             }
         }
     }
+
     lost
 }
 
@@ -76,11 +81,13 @@ mod tests {
                 json!({"servers": [server]}),
             );
         }
+
         cluster
             .agency
             .set("/arango/Plan/Collections/_system/7", json!({"id": "7", "shards": {}}));
         cluster.run(3.0);
         assert!(cluster.jobs("cleanUpLostCollection").is_empty());
+
         cluster.suspend("PRMR-b");
         cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
         cluster.run(1.0);

@@ -37,20 +37,24 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     if job.abort_requested() {
         return Ok(abort(context, "aborted on request"));
     }
+
     let database = &*parameters.shard.database;
     if job.state == JobState::ToDo {
         check_start(tree, &parameters)?;
     }
+
     if !tree.uses_replication2(database) {
         return match job.state {
             JobState::ToDo => move_shard_replication1::start(context, &parameters),
             _ => move_shard_replication1::advance(context, &parameters),
         };
     }
+
     let mut shards = tree.shard_logs(database, &parameters.shard.collection).into_iter();
     let log = shards.find(|(shard, _)| *shard == parameters.shard.shard);
     let log = log.ok_or("the shard does not exist")?.1.to_string();
     let target = read_target(tree, database, &log)?;
+
     if job.state == JobState::ToDo {
         let changed = moved(&target, &parameters)?;
         let started = job
@@ -59,6 +63,7 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
             .lock_server_shared(&parameters.to_server, &job.id);
         return Ok(vec![started.change_log_target(database, &target, &changed)]);
     }
+
     wait_for_convergence(tree, database, &log, parameters.expected_target_version)?;
     let from_server_has_replica = target.participants.contains_key(&*parameters.from_server);
     Ok(vec![finish_move(context, &parameters, from_server_has_replica)])
@@ -73,6 +78,7 @@ pub(super) fn finish_move(
     if !(parameters.try_undo && parameters.is_leader && from_server_has_replica) {
         return context.finish();
     }
+
     let ShardParameters {
         database,
         collection,
@@ -134,6 +140,7 @@ fn moved(target: &LogTarget, parameters: &MoveShard) -> Result<LogTarget, EarlyE
             changed.participants.insert(to.into(), ParticipantFlags::default());
         }
     }
+
     if parameters.is_leader || target.leader.as_deref() == Some(from) {
         changed.leader = Some(to.into());
     }

@@ -18,6 +18,7 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
     if shard.collection.distribute_shards_like().is_some() {
         return Err("the collection is distributed like another one".into());
     }
+
     let index = shard.servers.iter().position(|server| *server == from);
     let index = index.ok_or("the old server has no replica")?;
     if (index == 0) != parameters.is_leader {
@@ -40,6 +41,7 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
     if group.is_reported(to) {
         return Err("the new server is not planned, but still a failover candidate".into());
     }
+
     let started = start(json!({})).when_reported_as_now(&group);
     shard.servers.push(to);
     Ok(vec![started.plan_servers(&group, &shard.servers)])
@@ -85,13 +87,16 @@ fn next_servers<'a>(
     let is_in_sync = |server: &str| current.iter().all(|current| current.contains(&server));
     let is_leader = |server: &str| current.iter().all(|current| current.first() == Some(&server));
     let without = |removed| servers.iter().copied().filter(move |server| *server != removed);
+
     // a failed follower is not replaced before this job has released the shard
     let all_in_sync = servers.iter().all(|server| is_in_sync(server) || has_failed(server));
     let plan_is_executed = all_in_sync && current.iter().flatten().all(|server| is_planned(server));
     let leader = servers.first().copied().unwrap_or_default();
+
     if !is_planned(to) || (parameters.is_leader && ![from, resigned, to].contains(&leader)) {
         return Err("the planned servers of the shard have been changed".into());
     }
+
     let removes_old = is_planned(from) && !parameters.remains_follower;
     if !parameters.is_leader {
         return match is_planned(from) {
@@ -136,6 +141,7 @@ pub(super) fn revert(transaction: Transaction, context: &JobContext<'_>, paramet
         .map(|server| if server_id(server) == from { from } else { *server })
         .filter(|server| !(is_removed && *server == to))
         .collect();
+
     if !has_old_leader || before == *servers || !before.contains(&from) {
         return transaction;
     }
@@ -186,6 +192,7 @@ mod tests {
             let next = next_servers(&plan, std::slice::from_ref(&current), |_| false, &parameters, "_A");
             assert_eq!(next, step, "{plan:?}");
         }
+
         let parameters = parameters(true, true);
         let done = next_servers(&["D", "B", "A"], &[vec!["D", "A", "B"]], |_| false, &parameters, "_A");
         assert_eq!(done, FINISH);
@@ -196,6 +203,7 @@ mod tests {
         let plan = ["B", "A", "D"];
         let (behind, in_sync) = (vec!["B", "A"], vec!["B", "A", "D"]);
         let parameters = parameters(false, false);
+
         for (plan, current, step) in [
             (&plan[..], vec![in_sync.clone(), behind], WAIT),
             (&plan, vec![in_sync.clone(), in_sync], planned(&["B", "D"])),

@@ -47,9 +47,11 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     let (tree, database) = (context.tree, &*parameters.database);
     let id = parameters.log_id.to_string();
     let target = read_target(tree, database, &id)?;
+
     if context.job.state == JobState::ToDo {
         return start(context, &parameters, &target);
     }
+
     wait_for_convergence(tree, database, &id, parameters.expected_version)?;
     let leader = match parameters.undo_set_leader {
         Some(UndoSetLeader::Server(leader)) => Some(leader),
@@ -59,6 +61,7 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     let Some(leader) = leader else {
         return Ok(vec![context.finish()]);
     };
+
     let reverse = json!({ "database": database, "server": leader });
     let kind = "reconfigureReplicatedLog";
     Ok(vec![finish_and_return_leadership(context, &id, &leader, kind, reverse)])
@@ -78,6 +81,7 @@ fn start(context: &JobContext<'_>, parameters: &ReconfigureLog, target: &LogTarg
             OperationKind::RemoveParticipant => changed.remove_participant(participant),
         }
     }
+
     let mut added = json!({ "expectedVersion": changed.version });
     if let Some(UndoSetLeader::FormerLeader(true)) = parameters.undo_set_leader {
         let planned = || context.tree.planned_leader(&parameters.database, target.id);
@@ -85,6 +89,7 @@ fn start(context: &JobContext<'_>, parameters: &ReconfigureLog, target: &LogTarg
             added["formerLeader"] = json!(leader);
         }
     }
+
     let started = context.job.start(context.now, added);
     Ok(vec![started.change_log_target(&parameters.database, target, &changed)])
 }
@@ -95,6 +100,7 @@ pub(super) fn read_target(tree: &Tree, database: &str, id: &str) -> Result<LogTa
     if !tree.has(&path) {
         return Err("the log does not exist".into());
     }
+
     let target = tree.read(&path).ok().flatten();
     target
         .filter(|target: &LogTarget| target.id.to_string() == id)

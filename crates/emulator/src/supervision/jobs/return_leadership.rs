@@ -60,6 +60,7 @@ pub(super) fn finish_and_return_leadership(
     let Some(reboot_id) = reboot_id.filter(|_| is_valid_key(server)) else {
         return finished;
     };
+
     let entry = json!({
         "timeStamp": timestamp(context.now),
         "removeIfNotStartedBy": timestamp(context.now + RESTART_TIMEOUT),
@@ -92,26 +93,31 @@ pub(crate) fn return_leadership(round: &mut Round<'_>, ids: &mut IdPool) -> Roun
             }
         });
     }
+
     round.apply_all(&transactions)
 }
 
 /// Returns the job that returns the leadership.
 fn next_job(key: &str, entry: &Value, tree: &Tree, now: SystemTime) -> Result<Json, EarlyExit> {
     const OBSOLETE: EarlyExit = EarlyExit::Finish("expired, or nothing to return");
+
     let entry: LeadershipReturn = from_value(entry).map_err(|error| error.to_string())?;
     if entry.started {
         let job = entry.job_id.as_deref().filter(|id| is_valid_key(id));
         let is_open = job.is_some_and(|id| Job::find_open(tree, id).is_some());
         return Err(if is_open { EarlyExit::Wait } else { OBSOLETE });
     }
+
     let (server, job) = match (&entry.reconfigure_replicated_log, &entry.move_shard) {
         (Some(log), None) => (&log.server, log.job(key, tree)),
         (None, Some(shard)) => (&shard.to_server, shard.job(tree)),
         _ => return Err(OBSOLETE),
     };
+
     let has_expired = parse_timestamp(&entry.remove_if_not_started_by).is_none_or(|end| end < now);
     let job = job.filter(|_| !has_expired && is_valid_key(server) && tree.server(server).is_planned());
     let job = job.ok_or(OBSOLETE)?;
+
     let has_restarted = tree.number(&paths::reboot_id(server)) > Some(entry.reboot_id);
     if has_restarted && tree.server(server).is_good() {
         Ok(job)
@@ -159,6 +165,7 @@ impl ShardReturn {
         } else if !tree.has(&paths::plan_collection(database, collection)) {
             return None;
         }
+
         Some(json!({
             "type": "moveShard", "database": database, "collection": collection, "shard": shard,
             "fromServer": self.from_server, "toServer": self.to_server,

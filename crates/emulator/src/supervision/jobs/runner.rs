@@ -45,6 +45,7 @@ impl JobRunner {
         if since.is_some_and(|since| since < RETENTION_INTERVAL) {
             return Ok(());
         }
+
         self.last_retention = Some(round.leadership_age);
         let tree = round.tree()?;
         let removals = [JobState::Finished, JobState::Failed].into_iter();
@@ -68,6 +69,7 @@ fn discard_invalid(round: &mut Round<'_>) -> RoundResult {
             }
         }
     }
+
     round.apply_all(&invalid)
 }
 
@@ -88,6 +90,7 @@ fn execute(round: &mut Round<'_>, state: JobState, matches: impl Fn(&str) -> boo
         let Some(entry) = tree.get(&paths::job(state, id)) else {
             continue;
         };
+
         let job = Job::read(state, id, entry);
         let context = JobContext {
             job: &job,
@@ -102,6 +105,7 @@ fn execute(round: &mut Round<'_>, state: JobState, matches: impl Fn(&str) -> boo
         };
         has_written |= round.agency.write(&transactions)?.contains(&true);
     }
+
     Ok(has_written)
 }
 
@@ -163,6 +167,7 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
     if jobs.len() <= MAX_OLD_JOBS {
         return None;
     }
+
     let pending: HashSet<&str> = tree.children(&JobState::Pending.path()).map(|(id, _)| id).collect();
     let has_pending_parent = |id: &str| id.rsplit_once('-').is_some_and(|(parent, _)| pending.contains(parent));
     let is_old = |job: &Value| match child_str(job, "timeFinished") {
@@ -176,6 +181,7 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
         .collect();
     old.sort();
     old.truncate(old.len().saturating_sub(MAX_OLD_JOBS));
+
     let removal = old.into_iter().fold(Transaction::new(), |transaction, (_, id)| {
         transaction.delete(paths::job(state, id))
     });
@@ -372,11 +378,13 @@ mod tests {
                     )
                 })
                 .collect();
+
             let mut tree = json!({"arango": {"Target": {"Pending": pending}}});
             tree["arango"]["Target"][state.to_string()] = Json::Object(jobs);
             let removed = remove_old(&Tree::from(tree), state, now);
             removed.iter().flat_map(|t| t.operations().keys().cloned()).collect()
         };
+
         assert_eq!(run(JobState::Finished, 1000, 4000, json!({})).len(), 0);
         for state in [JobState::Finished, JobState::Failed] {
             let oldest = ["7-0", "10001"].map(|id| paths::job(state, id));

@@ -109,6 +109,7 @@ impl LogAction {
                 properties: properties.clone(),
             });
         }
+
         let mut plan = plan?.clone();
         let next_term = |term: u64, leader| {
             Some(LogTerm {
@@ -122,6 +123,7 @@ impl LogAction {
             config,
             participants,
         } = &mut plan.participants_config;
+
         match self {
             // These two do not change the configuration.
             Self::WriteEmptyTerm { min_term } => {
@@ -157,6 +159,7 @@ impl LogAction {
             }
             _ => return None,
         }
+
         *generation = generation.saturating_add(1);
         Some(plan)
     }
@@ -246,10 +249,12 @@ pub(super) fn transactions(log: &ReplicatedLog, decision: &Decision, now: &str) 
             None => change.set(log.name.plan(), plan),
         };
     }
+
     change = write_supervision(change, log, decision, now);
     if change.is_empty() {
         return Vec::new();
     }
+
     let trace = action.and_then(|action| trace(log, action, now));
     trace.into_iter().chain([change]).collect()
 }
@@ -292,6 +297,7 @@ fn write_supervision(change: Transaction, log: &ReplicatedLog, decision: &Decisi
     if decision.action.is_none() && decision.reports.is_empty() && before.is_none() {
         return change;
     }
+
     let mut after = before.cloned().unwrap_or(CurrentSupervision {
         assumed_write_concern: 1,
         ..CurrentSupervision::default()
@@ -300,11 +306,13 @@ fn write_supervision(change: Transaction, log: &ReplicatedLog, decision: &Decisi
         action.apply_to_supervision(&mut after);
         after.last_time_modified = Some(now.to_owned());
     }
+
     let reports: Vec<_> = decision.reports.iter().map(StatusReport::entry).collect();
     after.status_report = (!reports.is_empty()).then_some(reports);
     if decision.action.is_none() && before == Some(&after) {
         return change;
     }
+
     let path = format!("{}/supervision", log.name.current());
     change.increment(paths::CURRENT_VERSION).update(&path, before, after)
 }

@@ -129,6 +129,7 @@ pub(super) fn decide(log: &ReplicatedLog, health: &HealthMap, random: &mut StdRn
         random,
         reports,
     };
+
     let action = election::elect_leader(&mut log)
         .or_else(|| election::end_term_of_failed_leader(&log))
         .or_else(|| update_planned_config(&log))
@@ -163,6 +164,7 @@ fn create_log(target: &LogTarget, health: &HealthMap) -> Decision {
         },
         properties: target.properties.clone(),
     };
+
     Decision {
         action: Some(action),
         reports: Vec::new(),
@@ -182,6 +184,7 @@ fn first_leader(target: &LogTarget, health: &HealthMap) -> Option<ServerInstance
     if let Some(requested) = &target.leader {
         return instance(requested);
     }
+
     let allowed = target.participants.iter().filter(|(_, flags)| flags.allowed_as_leader);
     let allowed: Vec<ServerInstance> = allowed.filter_map(|(id, _)| instance(id)).collect();
     let index = target.id.checked_rem(allowed.len() as u64)?;
@@ -222,6 +225,7 @@ fn is_settled(log: &LogContext<'_>) -> bool {
     let (Some(reported), Some(_)) = (log.reported_leader(), log.plan.leader()) else {
         return false;
     };
+
     let has_leader = Some(reported.term) == log.plan.term() || reported.leadership_established;
     let requested = log.target.leader.as_ref().filter(|id| log.health.is_ok(id));
     has_leader
@@ -243,6 +247,7 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     if log.plan.participants_config.participants.len() == target.len() {
         return None;
     }
+
     let (staying, mut leaving): (Vec<_>, Vec<_>) = log.participants().partition(|(id, _)| target.contains_key(*id));
     let needed = log.plan.participants_config.config.effective_write_concern;
     let mut usable = staying.iter().filter(|(id, _)| log.is_usable(id)).count() as u64;
@@ -251,6 +256,7 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
         usable += u64::from(is_needed);
         !is_needed
     });
+
     if usable < needed {
         let readmitted = readmit_to_quorum(log);
         if readmitted.is_none() {
@@ -271,6 +277,7 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     if !log.is_committed() {
         return log.wait(StatusReport::WaitingForConfigCommitted);
     }
+
     // The leader is removed after another participant has become the leader.
     let (participant, flags) = leaving.into_iter().find(|(id, _)| **id != reported.server_id)?;
     Some(if flags.allowed_in_quorum {
@@ -324,6 +331,7 @@ fn update_planned_config(log: &LogContext<'_>) -> Option<LogAction> {
             new_assumed_write_concern: effective.min(log.assumed_write_concern()),
         });
     }
+
     let wait_for_sync = log.target.config.wait_for_sync;
     (wait_for_sync != planned.wait_for_sync).then_some(LogAction::UpdateWaitForSync {
         new_wait_for_sync: wait_for_sync,
@@ -336,12 +344,14 @@ fn update_assumed_config(log: &LogContext<'_>) -> Option<LogAction> {
     if !log.is_committed() {
         return None;
     }
+
     let planned = log.plan.participants_config.config;
     if planned.effective_write_concern != log.assumed_write_concern() {
         return Some(LogAction::SetAssumedWriteConcern {
             new_assumed_write_concern: planned.effective_write_concern,
         });
     }
+
     let wait_for_sync = planned.wait_for_sync;
     (wait_for_sync != log.assumed_wait_for_sync()).then_some(LogAction::SetAssumedWaitForSync {
         new_assumed_wait_for_sync: wait_for_sync,

@@ -73,6 +73,7 @@ pub(super) fn elect_leader(log: &mut LogContext<'_>) -> Option<LogAction> {
     if election.participants_voting < required {
         return log.wait(StatusReport::LeaderElectionQuorumNotReached { election });
     }
+
     log.reports.push(StatusReport::LeaderElectionSuccess {
         election: election.clone(),
     });
@@ -146,6 +147,7 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
     if target.contains_key(leader) {
         return None;
     }
+
     let committed = log.reported_leader()?.committed_participants_config.as_ref();
     let Some(committed) = committed.filter(|_| log.is_committed()) else {
         return log.wait(StatusReport::WaitingForConfigCommitted);
@@ -159,6 +161,7 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
         // The next check switches to the requested leader.
         return None;
     }
+
     let candidates: Vec<(&ServerId, ParticipantFlags, u64)> = committed
         .participants
         .iter()
@@ -196,6 +199,7 @@ pub(super) fn switch_to_requested_leader(log: &mut LogContext<'_>) -> Option<Log
             None => StatusReport::TargetLeaderInvalid,
         },
     };
+
     log.reports.push(obstacle);
     None
 }

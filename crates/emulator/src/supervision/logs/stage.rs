@@ -28,12 +28,14 @@ impl LogSupervisor {
     pub(crate) fn supervise(&mut self, round: &mut Round<'_>) -> RoundResult {
         let tree = round.tree()?;
         let health = HealthMap::read(&tree);
+
         // The log of each transaction, and the transactions.
         let (mut names, mut writes) = (Vec::new(), Vec::new());
         for name in self.logs_to_check(&tree, &health) {
             writes.extend(self.check(&tree, &name, &health, round));
             names.resize(writes.len(), name);
         }
+
         let results = round.agency.write(&writes)?;
         let failed = names.into_iter().zip(results).filter(|(_, is_applied)| !is_applied);
         self.retries = failed.map(|(name, _)| name).collect();
@@ -65,6 +67,7 @@ impl LogSupervisor {
                 return Vec::new();
             }
         };
+
         self.errors.remove(name);
         let Some(log) = log else {
             // Logs that a script has created in the Plan have no such owner, and stay.
@@ -72,6 +75,7 @@ impl LogSupervisor {
             let is_orphaned = owner == Some(TARGET_OWNER);
             return is_orphaned.then(|| removal_transaction(name)).into_iter().collect();
         };
+
         let decision = decide(&log, health, round.random);
         if let Some(action) = &decision.action {
             tracing::debug!(log = %name, ?action, "replicated log");

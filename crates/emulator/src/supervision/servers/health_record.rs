@@ -39,6 +39,7 @@ pub(super) fn health_record(
         "SyncTime": reported("time").unwrap_or(EPOCH),
         "LastAckedTime": timestamp(acknowledged.unwrap_or(SystemTime::UNIX_EPOCH)),
     });
+
     let registration = paths::registered_server(id);
     let is_registered = tree.has(&registration);
     for (recorded, registered) in COPIED_ATTRIBUTES {
@@ -52,6 +53,7 @@ pub(super) fn health_record(
             record[recorded] = json!(value);
         }
     }
+
     record
 }
 
@@ -140,6 +142,7 @@ mod tests {
         );
         let beat = json!({"status": "SERVING", "time": "2025-01-02T03:04:05Z"}).into();
         let at = |seconds| SystemTime::UNIX_EPOCH + Duration::from_secs(seconds);
+
         let record = health_record(
             &tree,
             "PRMR-a",
@@ -149,6 +152,7 @@ mod tests {
             HealthStatus::Good,
             at(1_735_787_046),
         );
+
         assert_eq!(
             record,
             json!({"ShortName": "DBServer0001", "Endpoint": "tcp://h:1", "Host": "node5",
@@ -174,6 +178,7 @@ mod tests {
             is_persisted(&record, Some(&persisted.into()))
         };
         assert!(matches(good.clone()));
+
         for key in [
             "Status",
             "SyncStatus",
@@ -186,6 +191,7 @@ mod tests {
             other[key] = json!("other");
             assert!(!matches(other), "{key}");
         }
+
         for invalid in [json!({}), json!("GOOD"), json!(null)] {
             assert!(!matches(invalid));
         }
@@ -205,6 +211,7 @@ mod tests {
             let age = Some(Duration::from_secs_f64(age));
             assert_eq!(status_by_age(age, &settings), status, "{age:?}");
         }
+
         assert_eq!(status_by_age(None, &settings), Failed);
         let scaled = SupervisionConfig {
             ok_threshold: 0.2,
@@ -249,6 +256,7 @@ mod tests {
             }
             Tree::from(tree)
         };
+
         for (role, before, now, listed, in_maintenance, expected) in [
             (db, Some(Bad), Failed, false, false, StatusEffect::CreateFailedServerJob),
             (db, Some(Bad), Failed, true, false, StatusEffect::None),

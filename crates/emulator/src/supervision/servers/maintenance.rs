@@ -59,6 +59,7 @@ fn copied(tree: &Tree, now: SystemTime) -> Option<Transaction> {
     for (id, _) in tree.children(CURRENT).filter(|(id, _)| end(id).is_none()) {
         transaction = transaction.delete(format!("{CURRENT}/{id}"));
     }
+
     (!transaction.is_empty()).then_some(transaction)
 }
 
@@ -101,6 +102,7 @@ mod tests {
                 "Current": {"MaintenanceDBServers": current}}}));
             copied(&tree, now).map(|transaction| json!(transaction.operations()))
         };
+
         let entry = |until: &str| json!({"X": {"Mode": "maintenance", "Until": until}});
         let (past, soon) = ("2025-01-02T03:04:03Z", "2025-01-02T03:04:09Z");
         let path = "/arango/Current/MaintenanceDBServers/X";
@@ -112,6 +114,7 @@ mod tests {
         assert_eq!(run(entry(past), json!({})), None);
         assert_eq!(run(entry(past), entry(past)), Some(json!({path: {"op": "delete"}})));
         assert_eq!(run(json!({}), entry(soon)), Some(json!({path: {"op": "delete"}})));
+
         for invalid in [json!("x"), json!({"X": 1}), json!({"X": {"Until": 7}}), json!([])] {
             assert_eq!(run(invalid, json!({})), None);
         }
@@ -129,6 +132,7 @@ mod tests {
         assert_eq!(cluster.agency.memory.written.len(), written);
         assert_eq!(cluster.mode(), "Maintenance");
         assert_eq!(cluster.status("PRMR-a"), "GOOD");
+
         cluster.agency.delete(MAINTENANCE);
         cluster.run(3.0);
         assert_eq!((&*cluster.mode(), &*cluster.status("PRMR-a")), ("Normal", "FAILED"));
@@ -142,6 +146,7 @@ mod tests {
         cluster.run(1.0);
         let end = cluster.agency.string(MAINTENANCE).unwrap();
         assert_eq!(end, timestamp(cluster.started + DEFAULT_DURATION));
+
         cluster.run(3650.0);
         assert_eq!(cluster.mode(), "Normal");
         cluster.agency.set(MAINTENANCE, json!("on"));

@@ -67,10 +67,12 @@ impl HealthMonitor {
         if !self.update_ready(round, &tree, &transient) {
             return Ok(());
         }
+
         let now = Acknowledgement {
             leadership_age: round.leadership_age,
             time: round.now,
         };
+
         let mut records = Transaction::new();
         let mut persisted = Vec::new();
         for id in planned_servers(&tree) {
@@ -81,10 +83,12 @@ impl HealthMonitor {
                 }
                 continue;
             };
+
             let role = MemberRole::from_server_id(id);
             if role.is_none() && self.logged.insert(id.into()) {
                 tracing::error!(server = id, "unknown prefix of the server id");
             }
+
             let heartbeat = heartbeat(&transient, id);
             let (is_first, acknowledged) = self.observe(id, heartbeat, now);
             let age = acknowledged.map(|at| round.leadership_age.saturating_sub(at.leadership_age));
@@ -96,12 +100,14 @@ impl HealthMonitor {
             let acknowledged = acknowledged.map(|at| at.time);
             let record = health_record(&tree, id, name, heartbeat, acknowledged, status, round.now);
             records = records.set(paths::health(id), &record);
+
             if !is_first && !is_persisted(&record, tree.get(&paths::health(id))) {
                 tracing::debug!(server = id, ?status, "health has changed");
                 let effect = status_effect(&tree, id, role, before, status);
                 persisted.extend(persist(round, ids, &tree, id, &record, effect));
             }
         }
+
         persisted.extend(self.remove_stale_records(&tree, &transient, &mut records));
         if !records.is_empty() {
             round.agency.write_transient(&records);
@@ -114,6 +120,7 @@ impl HealthMonitor {
         if self.is_ready {
             return true;
         }
+
         let timeout = HEARTBEAT_TIMEOUT_SECONDS.min(HEARTBEAT_TIMEOUT_GRACE_PERIODS * round.settings.grace_period);
         self.is_ready = round.leadership_age.as_secs_f64() > timeout
             || planned_servers(tree).all(|id| heartbeat(transient, id).is_some());
@@ -134,6 +141,7 @@ impl HealthMonitor {
         if leadership_age.as_secs_f64() < next_check || !self.is_ready {
             return Ok(());
         }
+
         self.last_expiry_check = Some(leadership_age);
         let tree = round.tree()?;
         let is_silent = |id: &str| {
@@ -223,6 +231,7 @@ fn persist(
             }
         }
     }
+
     Some(transaction)
 }
 
@@ -258,6 +267,7 @@ fn removal(tree: &Tree, id: &str) -> Option<Transaction> {
     if role == MemberRole::DbServer && has_shards(tree, id) {
         return None;
     }
+
     tracing::info!(server = id, "removing a server without a heartbeat for a long time");
     let timestamp = format!("{}/Timestamp", paths::health(id));
     let transaction = Transaction::new()
@@ -300,6 +310,7 @@ mod tests {
             (is_first, acknowledged.map(|at| at.leadership_age.as_secs()))
         };
         assert_eq!(observe(None, 1), (true, None));
+
         let first = beat();
         assert_eq!(observe(Some(&first), 2), (false, Some(2)));
         assert_eq!(observe(Some(&first.clone()), 3), (false, Some(2)));
@@ -329,10 +340,12 @@ mod tests {
         for id in ["PRMR-a", "PRMR-b", "CRDN-a"] {
             cluster.suspend(id);
         }
+
         cluster.step(100.0, 3000.0);
         assert!(cluster.agency.tree().has("/arango/Plan/DBServers/PRMR-a"));
         cluster.step(100.0, 5000.0);
         let tree = cluster.agency.tree();
+
         for (id, role) in [("PRMR-a", "DBServers"), ("CRDN-a", "Coordinators")] {
             for path in [
                 format!("Supervision/Health/{id}"),
@@ -346,6 +359,7 @@ mod tests {
                 assert!(!tree.has(&format!("/arango/{path}")), "{path}");
             }
         }
+
         for id in ["PRMR-b", "PRMR-c"] {
             assert!(tree.has(&format!("/arango/Plan/DBServers/{id}")), "{id}");
         }

@@ -49,6 +49,7 @@ impl SimulatedCluster {
         if !self.servers.iter().any(|known| known == id) {
             self.servers.push(id.to_owned());
         }
+
         let number = self.servers.len();
         self.agency.apply(
             Transaction::new()
@@ -136,6 +137,7 @@ impl SimulatedCluster {
                 if !leader.is_none_or(can_lead) {
                     continue;
                 }
+
                 let target_version = format!("{}/supervision/targetVersion", paths::current_log(database, id));
                 let mut converged = Transaction::new().set(target_version, &target["version"]);
                 if let Some(leader) = leader {
@@ -144,6 +146,7 @@ impl SimulatedCluster {
                         leader,
                     );
                 }
+
                 self.agency.apply(converged);
             }
         }
@@ -160,6 +163,7 @@ impl SimulatedCluster {
         if self.agency.get("/arango/Plan/Collections/d").is_none() {
             self.agency.set("/arango/Plan/Collections/d", json!({}));
         }
+
         self.agency.set(
             &paths::target_log("d", id),
             json!({"id": id, "version": 1, "leader": leader, "participants": participants,

@@ -68,6 +68,7 @@ impl DbServers {
                 }
             }
         }
+
         for (server, logs) in &mut self.servers {
             if !self.suspended.contains(server) {
                 logs.retain(|id, _| {
@@ -76,6 +77,7 @@ impl DbServers {
                 });
             }
         }
+
         for (log, plan) in &plans {
             self.maintain_log(agency, log, plan);
         }
@@ -85,6 +87,7 @@ impl DbServers {
         let Some(term) = plan.term() else { return };
         let tree = agency.tree();
         let running: Vec<ServerId> = self.running(plan).cloned().collect();
+
         for server in &running {
             let leads = is_leader(&tree, plan, server);
             if self.start(&tree, log, term, server, leads) {
@@ -96,6 +99,7 @@ impl DbServers {
                 self.report_status(agency, log, server, state);
             }
         }
+
         let leader = running.iter().find(|server| is_leader(&tree, plan, server));
         if let Some(leader) = leader {
             self.lead(agency, log, plan, leader);
@@ -113,6 +117,7 @@ impl DbServers {
         let Some(reboot_id) = tree.number(&paths::reboot_id(server)) else {
             return false;
         };
+
         let logs = self.servers.get_mut(server).expect("it runs");
         let before = logs.get(log);
         if before.is_some_and(|it| it.term == term && it.reboot_id == reboot_id) {
@@ -125,6 +130,7 @@ impl DbServers {
                 index: spearhead.index + 1,
             };
         }
+
         logs.insert(
             log.clone(),
             SimulatedParticipant {
@@ -148,6 +154,7 @@ impl DbServers {
             .keys()
             .map(|id| (id.clone(), known(id).unwrap_or(0)))
             .collect();
+
         let own = self.participant(leader, log);
         let configuration = Some((config.generation, reboot_ids.clone()));
         if own.last_configuration != configuration {
@@ -156,6 +163,7 @@ impl DbServers {
             }
             own.last_configuration = configuration;
         }
+
         let spearhead = own.spearhead;
         let acknowledged: Vec<ServerId> = self
             .running(plan)
@@ -182,6 +190,7 @@ impl DbServers {
             }
             return;
         }
+
         if current.safe_reboot_ids.as_ref() != Some(&reboot_ids) {
             let path = format!("{}/safeRebootIds", paths::current_log(&log.0, &log.1));
             report(agency, log, term, Transaction::new().set(path, &reboot_ids));
@@ -191,6 +200,7 @@ impl DbServers {
         }) {
             report_leader(agency, log, leader, term, Some(config.clone()));
         }
+
         for id in acknowledged {
             self.report_status(agency, log, &id, ParticipantState::ServiceOperational);
         }
@@ -218,6 +228,7 @@ impl DbServers {
         if reported.is_some_and(|it| (it.term, it.state, it.reboot_id) == (term, state, reboot_id)) {
             return;
         }
+
         let status = LocalStatus {
             term,
             spearhead,
@@ -225,6 +236,7 @@ impl DbServers {
             snapshot_available: true,
             reboot_id,
         };
+
         let path = format!("{}/localStatus/{server}", paths::current_log(&log.0, &log.1));
         report(agency, log, term, Transaction::new().set(path, &status));
     }

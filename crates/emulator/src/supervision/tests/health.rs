@@ -15,15 +15,18 @@ fn s1_registered_servers_with_heartbeats_become_good_within_a_few_rounds() {
     cluster.run(0.5);
     assert_eq!(cluster.status("PRMR-a"), "");
     assert!(cluster.agency.get_transient(&paths::health("PRMR-a")).is_some());
+
     cluster.run(0.5);
     for id in ["PRMR-a", "PRMR-b", "PRMR-c", "CRDN-a", "CRDN-b"] {
         assert_eq!((&*cluster.status(id), cluster.reboot_id(id)), ("GOOD", 1), "{id}");
     }
+
     assert_eq!(cluster.mode(), "Normal");
     let record = cluster.agency.get(&paths::health("PRMR-a")).unwrap();
     assert_eq!(record["ShortName"], "DBServer0001");
     assert_eq!(record["SyncStatus"], "SERVING");
     assert_eq!(record["Endpoint"], "tcp://PRMR-a:1");
+
     cluster.run(20.0);
     assert_eq!(cluster.agency.get(&paths::health("PRMR-a")).unwrap(), record);
     assert!(cluster.jobs("failedServer").is_empty());
@@ -39,6 +42,7 @@ fn c3_1_the_transient_copy_is_rewritten_each_round() {
         cluster.agency.now.duration_since(time).unwrap().as_secs()
     };
     assert!(age("Timestamp") <= 1 && age("SyncTime") <= 1 && age("LastAckedTime") <= 1);
+
     let persisted = cluster.agency.get(&paths::health("PRMR-a")).unwrap();
     assert_ne!(persisted["LastAckedTime"], record["LastAckedTime"]);
 }
@@ -62,6 +66,7 @@ fn c3_2_a_server_that_never_sends_a_heartbeat_is_failed_at_once_and_without_a_jo
     cluster.suspend("CRDN-x");
     cluster.run(0.5);
     assert_eq!(cluster.status("PRMR-x"), "");
+
     cluster.run(0.5);
     for id in ["PRMR-x", "CRDN-x"] {
         let record = cluster.agency.get(&paths::health(id)).unwrap();
@@ -72,9 +77,11 @@ fn c3_2_a_server_that_never_sends_a_heartbeat_is_failed_at_once_and_without_a_jo
             (&json!(EPOCH), &json!(EPOCH))
         );
     }
+
     cluster.run(20.0);
     assert!(cluster.jobs("failedServer").is_empty());
     assert_eq!((cluster.reboot_id("PRMR-x"), cluster.reboot_id("CRDN-x")), (1, 1));
+
     cluster.resume("PRMR-x");
     cluster.run(1.0);
     assert_eq!(cluster.status("PRMR-x"), "GOOD");
@@ -99,6 +106,7 @@ fn s24_a_suspended_server_becomes_bad_then_failed_and_is_failed_over() {
     let mut cluster = SimulatedCluster::with_servers(3, 1);
     cluster.run(3.0);
     let versions = cluster.agency.tree().number(paths::CURRENT_VERSION).unwrap();
+
     cluster.suspend("PRMR-b");
     let seen = statuses(&mut cluster, "PRMR-b", 15.0);
     let names: Vec<_> = seen.iter().map(|(status, _)| &**status).collect();
@@ -113,6 +121,7 @@ fn s24_a_suspended_server_becomes_bad_then_failed_and_is_failed_over() {
     );
     assert_eq!(cluster.reboot_id("PRMR-b"), 2);
     assert_eq!(cluster.agency.tree().number(paths::CURRENT_VERSION), Some(versions + 1));
+
     let jobs = cluster.jobs("failedServer");
     let (state, job) = &jobs[0];
     assert_eq!((jobs.len(), *state), (1, "Finished"));
@@ -120,9 +129,11 @@ fn s24_a_suspended_server_becomes_bad_then_failed_and_is_failed_over() {
         (&job["server"], &job["creator"]),
         (&json!("PRMR-b"), &json!("supervision"))
     );
+
     for key in ["timeCreated", "timeStarted", "timeFinished", "failedLeaderAddsFollower"] {
         assert!(job.get(key).is_some(), "{key}");
     }
+
     assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
     assert_eq!((&*cluster.status("PRMR-a"), cluster.reboot_id("PRMR-a")), ("GOOD", 1));
 }
@@ -147,6 +158,7 @@ fn s24_a_server_is_bad_before_it_is_failed_even_if_it_has_been_silent_for_long()
     cluster.agency.round();
     assert_eq!(cluster.status("PRMR-b"), "BAD");
     assert!(cluster.jobs("failedServer").is_empty());
+
     cluster.agency.round();
     assert_eq!(cluster.status("PRMR-b"), "FAILED");
 }
@@ -203,9 +215,11 @@ fn c3_2_thresholds_below_a_second_work_with_timestamps_in_whole_seconds() {
     cluster.step(0.05, 3.0);
     assert_eq!(cluster.status("PRMR-b"), "GOOD");
     assert!(cluster.jobs("failedServer").is_empty());
+
     cluster.suspend("PRMR-b");
     cluster.step(0.05, 0.3);
     assert_eq!(cluster.status("PRMR-b"), "BAD");
+
     cluster.step(0.05, 0.3);
     assert_eq!(
         (&*cluster.status("PRMR-b"), &*cluster.status("PRMR-a")),
@@ -226,6 +240,7 @@ fn c3_3_a_failed_coordinator_loses_its_incarnation_and_the_foxxmaster() {
     assert_eq!(cluster.agency.tree().number(paths::CURRENT_VERSION), Some(versions + 1));
     assert_eq!(cluster.agency.get("/arango/Target/FailedServers"), Some(json!({})));
     assert!(cluster.jobs("failedServer").is_empty());
+
     cluster.suspend("CRDN-b");
     cluster.agency.set("/arango/Current/Foxxmaster", json!("CRDN-a"));
     cluster.until(|cluster| cluster.status("CRDN-b") == "FAILED");
@@ -247,6 +262,7 @@ fn c3_5_a_server_in_maintenance_fails_without_a_job() {
     cluster.run(0.5);
     let current = "/arango/Current/MaintenanceDBServers/PRMR-b";
     assert_eq!(cluster.agency.get(current), Some(entry));
+
     cluster.suspend("PRMR-b");
     cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
     cluster.run(5.0);
@@ -276,6 +292,7 @@ fn c3_2_records_of_servers_that_are_no_more_in_plan_are_deleted() {
     assert!(cluster.agency.get(&paths::health("PRMR-b")).is_none());
     assert!(cluster.agency.get_transient(&paths::health("PRMR-b")).is_none());
     assert_eq!(cluster.status("PRMR-a"), "GOOD");
+
     cluster.run(10.0);
     assert!(cluster.agency.get(&paths::health("PRMR-b")).is_none());
 }
@@ -289,6 +306,7 @@ fn c9_a_new_leader_waits_for_heartbeats_for_55_seconds() {
     cluster.run(55.0);
     assert_eq!(cluster.status("PRMR-b"), "GOOD");
     assert!(cluster.agency.get_transient(&paths::health("PRMR-a")).is_none());
+
     cluster.run(5.0);
     assert_eq!(
         (&*cluster.status("PRMR-a"), &*cluster.status("PRMR-b")),
@@ -304,14 +322,17 @@ fn c9_a_new_leader_stops_waiting_after_heartbeats_of_all_servers() {
     cluster.agency.new_leader();
     cluster.run(1.0);
     assert!(cluster.agency.get_transient(&paths::health("PRMR-a")).is_some());
+
     cluster.suspend("PRMR-b");
     cluster.run(15.0);
     assert_eq!(cluster.status("PRMR-b"), "FAILED");
+
     // the heartbeats are lost with the leader, the persisted status is not
     cluster.agency.new_leader();
     cluster.resume("PRMR-b");
     cluster.run(0.5);
     assert_eq!(cluster.status("PRMR-b"), "FAILED");
+
     cluster.run(0.5);
     assert_eq!(cluster.status("PRMR-b"), "GOOD");
 }
@@ -339,6 +360,7 @@ fn invalid_entries_are_ignored() {
         json!([1]),
         json!({"": {"": 1}, "x": 5}),
     ];
+
     for path in [
         "Plan/DBServers",
         "Plan/Coordinators",
@@ -385,6 +407,7 @@ fn invalid_entries_are_ignored() {
             cluster.step(2.0, 4.0);
         }
     }
+
     for value in invalid {
         let mut agency = TestAgency::bootstrapped();
         agency.set_transient("/arango/Sync/ServerStates", json!({"PRMR-a": value.clone()}));

@@ -20,10 +20,12 @@ impl Write for Captured {
 pub(in crate::supervision) fn logged_lines(text: &str, run: impl FnOnce()) -> usize {
     // with a single subscriber, tracing caches that other threads, which have none, are not interested
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
+
     let captured = Captured::default();
     let writer = captured.clone();
     let subscriber = tracing_subscriber::fmt().with_writer(move || writer.clone()).finish();
     tracing::subscriber::with_default(subscriber, run);
+
     let lines = captured.0.lock().unwrap();
     String::from_utf8_lossy(&lines)
         .lines()

@@ -38,6 +38,7 @@ impl Walk {
         for id in [1, 2] {
             cluster.create_log(id, SERVERS[0], &SERVERS[..3]);
         }
+
         let agency = &mut cluster.agency;
         for (group, replication_factor) in [(10, 2), (11, 3), (12, 0)] {
             let collection = (group + 10).to_string();
@@ -54,6 +55,7 @@ impl Walk {
                     "attributes": attributes(replication_factor)}),
             );
         }
+
         for (id, replication_factor) in [("5", json!(2)), ("6", json!("satellite"))] {
             agency.set(
                 &format!("/arango/Plan/Collections/_system/{id}"),
@@ -63,6 +65,7 @@ impl Walk {
                         format!("s{id}2"): ["PRMR-b", "PRMR-c"]}}),
             );
         }
+
         agency.set(
             "/arango/Plan/Collections/_system/7",
             json!({"id": "7", "name": "c7", "replicationFactor": 2, "distributeShardsLike": "5",
@@ -72,6 +75,7 @@ impl Walk {
             "/arango/Plan/Analyzers/d",
             json!({"revision": 0, "buildingRevision": 0}),
         );
+
         let mut walk = Self {
             cluster,
             servers,
@@ -80,6 +84,7 @@ impl Walk {
             history: Vec::new(),
             next_job: 1_000_000_000,
         };
+
         walk.rounds(12);
         walk
     }
@@ -117,6 +122,7 @@ impl Walk {
                         Some(index)
                     })
                     .collect();
+
                 for (shard, servers) in plan["shards"].as_object().into_iter().flatten() {
                     let servers = servers.as_array().cloned().unwrap_or_default();
                     let servers: Vec<&str> = servers.iter().filter_map(Json::as_str).collect();
@@ -133,6 +139,7 @@ impl Walk {
                 }
             }
         }
+
         for (database, _) in tree.children("/arango/Current/Collections") {
             for (id, _) in tree.children(&format!("/arango/Current/Collections/{database}")) {
                 if !tree.has(&format!("/arango/Plan/Collections/{database}/{id}")) {
@@ -141,6 +148,7 @@ impl Walk {
                 }
             }
         }
+
         for (path, report) in reports {
             match report {
                 Some(report) if self.cluster.agency.get(&path).as_ref() != Some(&report) => {
@@ -170,6 +178,7 @@ impl Walk {
                     break;
                 }
             }
+
             let forbidden = ["/arango/Supervision/Maintenance", "/arango/Supervision/Health"];
             if depth >= min_depth && !forbidden.contains(&&*path) {
                 return path;
@@ -206,6 +215,7 @@ impl Walk {
             json!(["a/b"]),
             json!("a/b"),
         ];
+
         match self.random.random_range(0..8) {
             0 => invalid.choose(&mut self.random).unwrap().clone(),
             1 => {
@@ -262,6 +272,7 @@ impl Walk {
             self.history.push(format!("delete {path}"));
             return self.cluster.agency.delete(&path);
         }
+
         let value = self.random_value(&tree, &path);
         self.history.push(format!("{path} = {value}"));
         self.cluster.agency.set(&path, value);
@@ -274,6 +285,7 @@ impl Walk {
         let operation = ["set-leader", "add-participant", "remove-participant"];
         let operation = operation.choose(&mut self.random).unwrap();
         let shards = ["s51", "s52", "s61"];
+
         let mut job = match self.random.random_range(0..7) {
             0 => json!({"type": "cleanOutServer", "server": server}),
             1 => json!({"type": "resignLeadership", "server": server}),
@@ -287,6 +299,7 @@ impl Walk {
                 "toServer": other, "isLeader": self.random.random::<bool>(),
                 "remainsFollower": self.random.random::<bool>(), "tryUndo": true}),
         };
+
         job["jobId"] = json!(self.next_job.to_string());
         job["creator"] = json!("x");
         self.history.push(job.to_string());
@@ -309,6 +322,7 @@ impl Walk {
         };
         let mut index = gone.clone();
         index["id"] = json!("77");
+
         let (path, value) = match self.random.random_range(0..11) {
             0 => (
                 "/arango/Target/NumberOfDBServers",
@@ -352,6 +366,7 @@ impl Walk {
                 json!({"servers": ["PRMR-z"]}),
             ),
         };
+
         self.history.push(format!("{path} = {value}"));
         self.cluster.agency.set(path, value);
     }
@@ -398,6 +413,7 @@ fn c4_10_rounds_stop_writing_whatever_the_tree_contains() {
         for _ in 0..walk.random.random_range(1..25) {
             walk.random_event();
         }
+
         // This takes longest after a leadership change, until all servers have sent a heartbeat.
         walk.rounds(150);
         let (busy, written) = walk.rounds(20);

@@ -20,6 +20,7 @@ impl Cluster {
         base.logs_converge = false;
         let db_servers = DbServers::register(&mut base.agency, &SERVERS);
         let mut cluster = Self { base, db_servers };
+
         cluster.create(7, leader, &["PRMR-a", "PRMR-b", "PRMR-c"]);
         cluster.run(5.0);
         assert!(cluster.get("Current", 7)["leader"]["leadershipEstablished"] == true);
@@ -127,6 +128,7 @@ fn s25_a_suspended_leader_is_replaced_in_the_round_that_detects_the_failure() {
     let mut cluster = Cluster::with_log(None);
     let leader = cluster.leader(7);
     let term = cluster.term(7);
+
     cluster.suspend(&leader);
     let suspended = leader.clone();
     cluster.until("suspended", |cluster| cluster.base.status(&suspended) == "BAD");
@@ -135,15 +137,18 @@ fn s25_a_suspended_leader_is_replaced_in_the_round_that_detects_the_failure() {
     while cluster.base.status(&failed) != "FAILED" {
         cluster.base.run(0.5);
     }
+
     assert_eq!((cluster.term(7), cluster.leader(7)), (term + 1, String::new()));
     assert_eq!(cluster.base.jobs("failedServer")[0].0, "Finished");
     assert_eq!(cluster.base.reboot_id(&leader), 2);
+
     cluster.until("new leader", |cluster| {
         let new = cluster.leader(7);
         new != failed && !new.is_empty() && cluster.has_leader(7, &new)
     });
     assert_eq!(cluster.term(7), term + 2);
     assert!(cluster.participants("Plan", 7).contains(&leader));
+
     // S27
     cluster.resume(&leader);
     cluster.run(5.0);
@@ -151,6 +156,7 @@ fn s25_a_suspended_leader_is_replaced_in_the_round_that_detects_the_failure() {
         (cluster.base.status(&leader), cluster.term(7)),
         ("GOOD".to_owned(), term + 2)
     );
+
     let status = &cluster.get("Current", 7)["localStatus"][&leader];
     assert_eq!(
         (&status["state"], &status["rebootId"]),
@@ -162,8 +168,10 @@ fn s25_a_suspended_leader_is_replaced_in_the_round_that_detects_the_failure() {
 fn s41_a_job_gives_a_log_another_leader() {
     let mut cluster = Cluster::with_log(Some("PRMR-a"));
     let term = cluster.term(7);
+
     cluster.reconfigure("9001", &[("set-leader", "PRMR-b")]);
     cluster.until("finished", |cluster| cluster.base.job("9001").0 == "Finished");
+
     assert!(cluster.has_leader(7, "PRMR-b"));
     assert_eq!(cluster.term(7), term + 1);
     let expected = &cluster.base.job("9001").1["expectedVersion"];
@@ -192,10 +200,12 @@ fn s44_a_job_waits_until_its_log_can_commit_again() {
     for id in ["PRMR-b", "PRMR-c", "PRMR-d"] {
         cluster.suspend(id);
     }
+
     cluster.until("failed", |cluster| cluster.base.status("PRMR-d") == "FAILED");
     cluster.reconfigure("9001", &[("add-participant", "PRMR-d")]);
     cluster.run(60.0);
     assert_eq!(cluster.base.job("9001").0, "Pending");
+
     cluster.resume("PRMR-d");
     cluster.until("finished", |cluster| cluster.base.job("9001").0 == "Finished");
     assert!(cluster.participants("Plan", 7).contains(&"PRMR-d".to_owned()));
@@ -206,12 +216,14 @@ fn s45_a_server_resigns_and_is_leader_again_after_a_restart() {
     let mut cluster = Cluster::with_log(Some("PRMR-a"));
     cluster.create(8, Some("PRMR-a"), &["PRMR-a", "PRMR-b", "PRMR-d"]);
     cluster.run(5.0);
+
     cluster.create_job("9001", json!({"type": "resignLeadership", "server": "PRMR-a"}));
     cluster.until("finished", |cluster| cluster.base.job("9001").0 == "Finished");
     for log in [7, 8] {
         assert_ne!(cluster.leader(log), "PRMR-a");
         assert!(cluster.has_leader(log, &cluster.leader(log)));
     }
+
     cluster
         .base
         .agency
@@ -244,9 +256,11 @@ fn s31_nothing_happens_to_logs_in_maintenance_and_all_catches_up_later() {
     let (leader, term) = (cluster.leader(7), cluster.term(7));
     cluster.base.agency.set("/arango/Supervision/Maintenance", json!("on"));
     cluster.run(1.0);
+
     cluster.suspend(&leader);
     cluster.run(60.0);
     assert_eq!((cluster.term(7), &*cluster.base.status(&leader)), (term, "GOOD"));
+
     cluster.base.agency.delete("/arango/Supervision/Maintenance");
     let old = leader.clone();
     cluster.until("another leader", |cluster| {

@@ -87,6 +87,7 @@ impl ConnectionLimiter {
                 connections.close_one(kind, |_| true);
             }
         }
+
         let id = connections.0.last_key_value().map_or(0, |(last, _)| last + 1);
         let closing = self.shutdown.child_token();
         let state = ConnectionState {
@@ -99,6 +100,7 @@ impl ConnectionLimiter {
             last_activity: Instant::now(),
             closing: closing.clone(),
         };
+
         connections.0.insert(id, state);
         Arc::new(TrackedConnection {
             id,
@@ -160,6 +162,7 @@ impl TrackedConnection {
             ConnectionKind::Pending if limiter.has_room_for_client(&connections) => ConnectionKind::Client,
             _ => current,
         };
+
         let is_rejected = kind == ConnectionKind::Pending;
         if let Some(state) = connections.0.get_mut(&self.id) {
             state.kind = kind;
@@ -171,6 +174,7 @@ impl TrackedConnection {
                 state.closing.cancel();
             }
         }
+
         ActiveRequest {
             is_rejected,
             connection: self.clone(),
@@ -274,6 +278,7 @@ mod tests {
         let all = [accept(&limiter), accept(&limiter), accept(&limiter)];
         drop(all[0].begin_request(|| false));
         let busy = all[1].begin_request(|| false);
+
         let _new = accept(&limiter);
         assert_eq!(all.each_ref().map(|c| is_closing(c)), [false, false, true]);
         let _newer = accept(&limiter);
@@ -300,6 +305,7 @@ mod tests {
         let (second, agent) = (accept(&limiter), accept(&limiter));
         assert!(second.begin_request(|| false).is_rejected && is_closing(&second));
         assert!(!agent.begin_request(|| true).is_rejected && !is_closing(&agent));
+
         drop(busy);
         // the first client is idle again
         let third = accept(&limiter);
@@ -313,9 +319,11 @@ mod tests {
         let client = accept(&limiter);
         let _busy = client.begin_request(|| false);
         let (first, second, third) = (accept(&limiter), accept(&limiter), accept(&limiter));
+
         let busy = first.begin_request(|| true);
         assert!(!busy.is_rejected);
         assert!(second.begin_request(|| true).is_rejected);
+
         drop(busy);
         // an idle one may be that of an agent whose machine crashed
         assert!(!third.begin_request(|| true).is_rejected && is_closing(&first));
@@ -339,6 +347,7 @@ mod tests {
         std::thread::yield_now();
         let next = accept(&limiter);
         assert!(is_closing(&slow) && !is_closing(&next));
+
         slow.end_body(false);
         let _active = next.begin_request(|| false);
         next.begin_body();

@@ -146,6 +146,7 @@ pub(crate) async fn accept(listener: &TcpListener, config: ListenerConfig, conne
     let limiter = ConnectionLimiter::new(config.limits.clone(), connections.shutdown.clone());
     let mut handshakes = config.certificate.as_ref().map(TlsHandshakes::new);
     let config = Arc::new(config);
+
     loop {
         let stream = tokio::select! {
             biased;
@@ -165,12 +166,14 @@ pub(crate) async fn accept(listener: &TcpListener, config: ListenerConfig, conne
             tracing::debug!(%error, "connection lost before its first request");
             continue;
         }
+
         let connection = limiter.accept();
         let config = config.clone();
         let Some(handshakes) = &mut handshakes else {
             connections.spawn_graceful(serve(stream, connection, config));
             continue;
         };
+
         let handshake = handshakes.start(stream);
         connections.spawn_graceful(async move {
             let stream = tokio::select! {
@@ -216,6 +219,7 @@ async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, co
     let _open = config.statistics.open_connection();
     let transport = TokioIo::new(TimeoutStream::new(stream, connection.clone(), &config.limits));
     let protocol = http_protocol();
+
     let stall_timeout = config.limits.stall_timeout;
     let tracked = connection.clone();
     let service = hyper::service::service_fn(move |request| {
@@ -225,6 +229,7 @@ async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, co
             response.ok_or_else(|| io::Error::other("the response is lost by an injected fault"))
         }
     });
+
     let http = protocol.serve_connection(transport, service);
     tokio::pin!(http);
     let result = tokio::select! {
@@ -291,6 +296,7 @@ async fn respond(
     if method == Method::HEAD {
         *response.body_mut() = Body::empty();
     }
+
     config.statistics.record_request(&method, is_async, begin.elapsed());
     response
 }

@@ -79,6 +79,7 @@ impl Body for LimitedBody {
             ready!(this.timeout.poll_expired(context));
             return Poll::Ready(Some(Err(BodyError::Timeout)));
         };
+
         if let Some(Ok(frame)) = &frame {
             this.timeout.transferred(frame.data_ref().map_or(0, Bytes::len));
         }
@@ -88,6 +89,7 @@ impl Body for LimitedBody {
         {
             this.end(true);
         }
+
         Poll::Ready(frame.map(|frame| frame.map_err(BodyError::Connection)))
     }
 
@@ -216,8 +218,10 @@ impl<S: ClientStream> TimeoutStream<S> {
         if bytes.is_empty() || is_busy {
             return;
         }
+
         let missing = HTTP2_PREFACE.len() - self.preface.len();
         self.preface.extend(bytes.iter().take(missing));
+
         let has_timer = self.head_timer.as_ref().is_some_and(|(before, _)| *before == requests);
         // later HTTP/2 frames may belong to no request
         let is_exempt = self.preface == HTTP2_PREFACE && requests > 0;
@@ -245,6 +249,7 @@ impl<S: ClientStream> TimeoutStream<S> {
         if written.is_ready() {
             return written;
         }
+
         ready!(self.write_timeout.poll_expired(context));
         // drops unsent data, which the operating system would keep
         let _ = self.stream.tcp().set_zero_linger();
@@ -257,6 +262,7 @@ impl<S: ClientStream> TimeoutStream<S> {
         if timer.as_mut().poll(context).is_ready() {
             return Poll::Ready(());
         }
+
         let tcp = self.stream.tcp();
         let mut dropped = [0; 16 << 10];
         while ready!(tcp.poll_read_ready(context)).is_ok() {
@@ -266,6 +272,7 @@ impl<S: ClientStream> TimeoutStream<S> {
                 Ok(0) | Err(_) => break,
             }
         }
+
         Poll::Ready(())
     }
 }

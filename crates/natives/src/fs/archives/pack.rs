@@ -31,16 +31,19 @@ fn add(
     run.deadline.check_run()?;
     let file = open_non_blocking(path).map_err(io_error(PACKING, path))?;
     let metadata = file.metadata().map_err(io_error(PACKING, path))?;
+
     let options = SimpleFileOptions::default()
         .compression_method(CompressionMethod::Deflated)
         .last_modified_time(DateTime::default())
         .unix_permissions(metadata.permissions().mode() & 0o777)
         .large_file(metadata.len() >= ZIP64_THRESHOLD);
+
     if metadata.is_dir() {
         return writer
             .add_directory(name, options)
             .map_err(|error| write_error(archive, error));
     }
+
     if !metadata.is_file() {
         return Err(fs_error("not_file", 10, PACKING, path, "not a regular file"));
     }
@@ -85,6 +88,7 @@ impl<'f> ArchiveOutput<'f> {
         if self.has_failed {
             return Ok(default);
         }
+
         let result = operation(&mut self.file);
         self.has_failed = result
             .as_ref()
@@ -141,12 +145,15 @@ pub(crate) mod natives {
         );
         let target = &resolve(run, archive)?;
         let base = &resolve(run, base_dir)?;
+
         if !base.metadata().map_err(io_error(PACKING, base))?.is_dir() {
             return Err(fs_error("not_directory", 10, PACKING, base, "not a directory"));
         }
+
         if target.symlink_metadata().is_ok() {
             return Err(exists(PACKING, target));
         }
+
         let mut staged = StagedFile::create_for(target).map_err(cannot_write(PACKING, target))?;
         let mut writer = ZipWriter::new(ArchiveOutput::new(staged.file()));
         for name in names {
@@ -160,6 +167,7 @@ pub(crate) mod natives {
             let path = resolve(run, &format!("{base_dir}/{relative}"))?;
             add(run, &mut writer, target, relative, &path, password)?;
         }
+
         let finished = writer.finish().map_err(|error| write_error(target, error))?;
         finished.finish().map_err(cannot_write(PACKING, target))?;
         staged.persist_unless_exists(false, PACKING)

@@ -42,6 +42,7 @@ fn members(run: &Run, archive: &mut Archive<'_>, source: &Path, flatten: bool) -
     if archive.has_overlapping_entries().map_err(failed)? {
         return Err(fs_error("bad_archive", 4, UNPACKING, source, "files in it overlap"));
     }
+
     let mut members = Vec::with_capacity(archive.len());
     for index in 0..archive.len() {
         run.deadline.check_run()?;
@@ -64,6 +65,7 @@ fn members(run: &Run, archive: &mut Archive<'_>, source: &Path, flatten: bool) -
         if path == "." || (flatten && is_directory) {
             continue;
         }
+
         let path = if flatten {
             path.rsplit('/').next().unwrap_or(path)
         } else {
@@ -78,6 +80,7 @@ fn members(run: &Run, archive: &mut Archive<'_>, source: &Path, flatten: bool) -
             mode: entry.unix_mode(),
         });
     }
+
     Ok(members)
 }
 
@@ -88,11 +91,13 @@ fn check_free_space(members: &[ArchiveMember], target: &Path) -> Result<()> {
     let existing = target.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."));
     let Ok(disk) = statvfs(existing) else { return Ok(()) };
     let free = u128::from(disk.blocks_available()) * u128::from(disk.fragment_size());
+
     // some file systems report no sizes
     if required > free && disk.blocks() > 0 {
         let message = format!("{required} bytes are required, but only {free} are free");
         return Err(fs_error("no_space", 15, UNPACKING, target, &message));
     }
+
     Ok(())
 }
 
@@ -114,6 +119,7 @@ fn create_directories(run: &Run, target: &Path, member: &ArchiveMember) -> Resul
             Ok(_) => return Err(exists(UNPACKING, &path)),
         }
     }
+
     match file_name.map(|name| path.join(name)) {
         Some(path) if path.is_symlink() => Err(is_link(&path)),
         _ => Ok(()),
@@ -140,14 +146,17 @@ fn unpack_file(
     };
     let entry = entry.map_err(|error| zip_error(UNPACKING, source, error))?;
     let mut staged = StagedFile::create_for(path).map_err(cannot_write(UNPACKING, path))?;
+
     // one byte more shows that the member is larger than stated
     let entry = entry.take(member.size.saturating_add(1));
     let size = io::copy(&mut DeadlineReader::new(entry, &run.deadline), staged.file())
         .map_err(|error| bad_content(UNPACKING, source, error))?;
+
     if size != member.size {
         let message = format!("the size of '{}' in it differs from the stated one", member.path);
         return Err(fs_error("bad_archive", 4, UNPACKING, source, &message));
     }
+
     set_mode(staged.file(), member.mode).map_err(cannot_write(UNPACKING, path))?;
     staged.persist_unless_exists(overwrite, UNPACKING)
 }
@@ -189,6 +198,7 @@ pub(crate) mod natives {
             // joined with a member it would become the root directory
             bail!("the directory to unpack into must not be empty");
         }
+
         let source = &resolve(run, archive)?;
         let target = &resolve(run, out_dir)?;
         let file = open_non_blocking(source).map_err(io_error(UNPACKING, source))?;
@@ -228,6 +238,7 @@ pub(crate) mod natives {
                 unpack_file(run, &mut archive, source, member, path, password, overwrite)?;
             }
         }
+
         Ok(())
     }
 }

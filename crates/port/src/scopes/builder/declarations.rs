@@ -40,6 +40,7 @@ impl<'a> Walker<'a> {
             });
             id
         });
+
         self.scopes.by_offset.insert(name.span.start, id);
         id
     }

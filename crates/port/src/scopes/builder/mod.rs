@@ -17,6 +17,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
         function: FILE,
         block: Span::default(),
     };
+
     walker.scopes.functions.push(FunctionInfo::default());
     let end = program.body.last().map_or(0, |last| last.span.end);
     walker.open(Span { start: 0, end: end + 1 });
@@ -25,10 +26,12 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
     for stmt in &program.body {
         walker.stmt(stmt);
     }
+
     let mut scopes = walker.scopes;
     scopes.call_sites.sort_by_key(|call| call.span.start);
     let mut ids: Vec<BindingId> = (0..scopes.bindings.len()).collect();
     ids.sort_by_key(|id| scopes.bindings[*id].at);
+
     for id in ids {
         let binding = &mut scopes.bindings[id];
         // a `var` is undefined until its declaration has run
@@ -42,6 +45,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
         scopes.by_owner.entry(binding.function).or_default().push(id);
         scopes.by_name.entry(binding.name.clone()).or_default().push(id);
     }
+
     scopes
 }
 
@@ -75,6 +79,7 @@ impl<'a> Walker<'a> {
             self.scopes.globals.entry(name.to_owned()).or_default().push(reference);
             return None;
         };
+
         self.scopes.by_offset.insert(at, id);
         let function = self.function;
         let owner = self.scopes.bindings[id].function;
@@ -268,6 +273,7 @@ impl<'a> Walker<'a> {
                     handler.body.iter().for_each(|inner| self.stmt(inner));
                     self.close();
                 }
+
                 if let Some(finalizer) = finalizer {
                     self.block_of(finalizer, *finalizer_span);
                 }
@@ -289,6 +295,7 @@ impl<'a> Walker<'a> {
         });
         self.scopes.by_function.insert(address(function), id);
         self.function = id;
+
         self.open(function.span);
         let is_declaration = function
             .name
@@ -321,6 +328,7 @@ impl<'a> Walker<'a> {
         if let Some(rest) = &function.rest {
             self.bind(rest, Source::Rest, true);
         }
+
         match &function.body {
             Body::Expr(expr) => {
                 self.expr(expr, Parent::Result(id));
@@ -332,6 +340,7 @@ impl<'a> Walker<'a> {
                 body.iter().for_each(|stmt| self.stmt(stmt));
             }
         }
+
         self.close();
         self.close();
         self.function = parent;

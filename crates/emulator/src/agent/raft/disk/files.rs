@@ -164,6 +164,7 @@ pub(super) fn numbered_files(directory: &Path, extension: &str) -> Result<Vec<(u
             files.push((number.ok_or_else(invalid)?, path.clone()));
         }
     }
+
     files.sort_unstable();
     Ok(files)
 }
@@ -214,9 +215,11 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("small");
         assert_eq!(read_checksummed::<u64>(&path).unwrap(), None);
+
         write_checksummed(&path, &12345_u64).unwrap();
         write_checksummed(&path, &67890_u64).unwrap();
         assert_eq!(read_checksummed::<u64>(&path).unwrap(), Some(67890));
+
         let good = fs::read(&path).unwrap();
         for bit in 0..good.len() * 8 {
             let mut bad = good.clone();
@@ -224,6 +227,7 @@ mod tests {
             fs::write(&path, &bad).unwrap();
             assert!(read_checksummed::<u64>(&path).is_err(), "bit {bit}");
         }
+
         for end in 0..good.len() {
             fs::write(&path, &good[..end]).unwrap();
             assert!(read_checksummed::<u64>(&path).is_err(), "first {end} bytes");

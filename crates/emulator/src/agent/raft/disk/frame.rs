@@ -87,9 +87,11 @@ pub(super) fn read(bytes: &[u8]) -> FrameRead<'_> {
             payload,
         };
     }
+
     if bytes.chunks(ZEROS.len()).all(|block| ZEROS.starts_with(block)) {
         return FrameRead::End;
     }
+
     // a frame is written only after the previous one is on disk
     if contains_valid_frame(bytes) || !is_torn(bytes, header) {
         return FrameRead::Damaged;

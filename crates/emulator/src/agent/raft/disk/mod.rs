@@ -102,6 +102,7 @@ fn create_identity(directory: &Path, id: &str) -> Result<AgentIdentity> {
     {
         return Err(DataDirectoryError::Missing { path });
     }
+
     let identity = AgentIdentity {
         format: FORMAT_VERSION,
         id: id.to_owned(),
@@ -139,9 +140,11 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
         identity.complete = true;
         files::write_checksummed(&path, &identity)?;
     }
+
     if let Some(missing) = [&log_path, &snapshots_path].into_iter().find(|path| !path.is_dir()) {
         return Err(DataDirectoryError::Missing { path: missing.clone() });
     }
+
     let vote: Option<Vote> = files::read_required(&vote_path)?;
     let (segments, log) = recovery::open(&log_path, SEGMENT_BYTES, sync)?;
     let snapshots = SnapshotFiles::new(&snapshots_path, lock.clone())?;
@@ -157,6 +160,7 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
         let reason = format!("the log has entries of term {newest_term}");
         return Err(DataDirectoryError::damaged(&vote_path, 0, reason));
     }
+
     let writer = Writer {
         segments,
         vote_path,

@@ -43,6 +43,7 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
         path: segment_path(directory, number),
     };
     let first = files.first().map_or(1, |(number, _)| *number);
+
     let mut replay = LogReplay::default();
     let mut closed = VecDeque::new();
     let mut active = None;
@@ -77,6 +78,7 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
             "committed entries are missing",
         ));
     }
+
     let segments = Segments {
         directory: directory.to_owned(),
         size,
@@ -102,6 +104,7 @@ fn list_segments(directory: &Path) -> Result<Vec<(u64, PathBuf)>> {
     if let Some(pair) = files.windows(2).find(|pair| pair[0].0 + 1 != pair[1].0) {
         return Err(missing(pair[0].0 + 1));
     }
+
     match files.last() {
         // a new segment is created before `newest` names it
         Some((last, _)) if *last == newest || *last == newest + 1 => Ok(files),
@@ -206,6 +209,7 @@ impl LogReplay {
             RaftLogRecord::Purge(upto) => log.purge(upto),
             RaftLogRecord::Committed(committed) => log.committed = Some(committed),
         }
+
         Ok(())
     }
 }

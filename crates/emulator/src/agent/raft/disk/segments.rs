@@ -120,6 +120,7 @@ impl Segments {
             .map_err(io_error("sync", &self.active.path))?;
         let next = new_segment(&self.directory, number, self.next_frame, &self.base, size)?;
         files::write_checksummed(&newest_segment_path(&self.directory), &number)?;
+
         let old = std::mem::replace(&mut self.active, next);
         self.closed.push_back(ClosedSegment {
             number: old.number,
@@ -141,6 +142,7 @@ impl Segments {
             sync_directory(&self.directory)?;
             self.closed.pop_front();
         }
+
         Ok(())
     }
 }

@@ -57,6 +57,7 @@ impl SnapshotFiles {
         if directory_lock.is_none() {
             return Err(io_error("write", &path)(io::ErrorKind::NotConnected.into()));
         }
+
         let written = encode(description, state).and_then(|bytes| atomic_file::write(&path, &bytes, 0o644));
         written.map_err(io_error("write", &path))?;
         let mut older = numbered_files(&self.directory, "snapshot")?;
@@ -91,6 +92,7 @@ impl SnapshotFiles {
                 Err(error) => return Err(error),
             }
         }
+
         match damage {
             Some(error) if purged.is_some() => Err(error),
             _ => Ok(None),
@@ -118,6 +120,7 @@ fn read_file(path: &Path, index: u64) -> Result<(SnapshotDescription, CommittedS
     if crc32fast::hash(body) != read_u32(&fields[..4]) {
         return damaged("wrong checksum");
     }
+
     match decode_state::<SnapshotDescription>(body) {
         Ok(snapshot) if last_index(&snapshot.0.meta) == index => Ok(snapshot),
         Ok(_) => damaged("the file name is that of another snapshot"),

@@ -117,6 +117,7 @@ fn f4_a_tail_torn_at_any_byte_is_removed_and_the_log_continues() {
     let (begin, length) = log.put(entries.into());
     let path = log.segment(1);
     let good = fs::read(&path).unwrap();
+
     for offset in begin..begin + length {
         let mut torn = good.clone();
         torn[offset as usize..].fill(0);
@@ -153,6 +154,7 @@ fn f4_a_truncated_file_is_rejected() {
     log.put(vec![RaftLogRecord::Entry(entry(0))]);
     let path = log.segment(1);
     let good = fs::read(&path).unwrap();
+
     for end in 0..good.len() {
         assert_eq!(
             log.open_error(&path, &good[..end]).kind(),
@@ -195,6 +197,7 @@ fn f4_a_missing_segment_is_rejected() {
         assert!(error.to_string().starts_with(&*path.to_string_lossy()), "{error}");
         fs::write(&path, good).unwrap();
     }
+
     assert_eq!(log.reopen().unwrap().entries.len(), 100);
 }
 
@@ -225,6 +228,7 @@ fn f4_truncating_and_purging_survive_a_crash_at_any_time() {
     let (mut next, mut purged) = (0_u64, None::<u64>);
     let seed: u64 = crate::environment::random();
     let mut random = rand::rngs::StdRng::seed_from_u64(seed);
+
     for step in 0..400 {
         let first = purged.map_or(0, |p| p + 1);
         match random.random_range(0..10) {
@@ -264,6 +268,7 @@ fn f4_truncating_and_purging_survive_a_crash_at_any_time() {
         );
         assert_eq!(recovered.purged.map(|p| p.index), purged, "seed {seed}, step {step}");
     }
+
     assert!(log.segments.closed.front().is_none_or(|oldest| oldest.number > 1));
 }
 
@@ -324,6 +329,7 @@ fn an_agent_that_led_has_to_be_elected_again() {
         let mut stored = start(directory.path()).unwrap();
         stored.log.save_vote(&Vote::new_committed(3, own)).await.unwrap();
         stop(stored).await;
+
         let mut stored = start(directory.path()).unwrap();
         assert_eq!(stored.log.read_vote().await.unwrap(), Some(Vote::new(3, own)));
         stop(stored).await;
@@ -339,12 +345,14 @@ fn f4_nothing_is_purged_before_a_snapshot_has_it() {
         stored.log.blocking_append((0..5).map(entry)).await.unwrap();
         stored.log.purge(log_id(4)).await.unwrap();
         stop(stored).await;
+
         let mut stored = start(directory.path()).unwrap();
         let state = stored.log.get_log_state().await.unwrap();
         assert_eq!((state.last_purged_log_id, state.last_log_id), (None, Some(log_id(4))));
         stored.log.purge(log_id(3)).await.unwrap();
         stored.log.record_durable_snapshot(4);
         stop(stored).await;
+
         // there is no snapshot with the purged entries
         assert_eq!(start(directory.path()).unwrap_err().kind(), "disk.missing");
     });
@@ -396,6 +404,7 @@ fn f4_a_directory_keeps_its_agent() {
     let id = agent_id(&directory.path().join("new")).unwrap();
     assert!(id.starts_with("AGNT-"));
     assert_eq!(agent_id(&directory.path().join("new")).unwrap(), id);
+
     let error = start(&directory.path().join("new")).unwrap_err();
     assert_eq!(error.kind(), "disk.other_agent");
     assert!(error.to_string().contains(&id), "{error}");
@@ -411,6 +420,7 @@ fn f4_damage_to_any_file_is_rejected() {
         (directory.path().join("raft-log/newest"), "disk.missing"),
         (directory.path().join("raft-log/0000000001.segment"), "disk.missing"),
     ];
+
     for (path, kind) in &files {
         let good = fs::read(path).unwrap();
         fs::remove_file(path).unwrap();
@@ -419,10 +429,12 @@ fn f4_damage_to_any_file_is_rejected() {
         assert!(error.to_string().starts_with(&*path.to_string_lossy()), "{error}");
         fs::write(path, good).unwrap();
     }
+
     for (path, _) in &files {
         let good = fs::read(path).unwrap();
         let written = good.iter().rposition(|b| *b != 0).unwrap() + 1;
         let length = written.min(1000);
+
         for at in (0..length).step_by(length.div_ceil(40)) {
             let mut bad = good.clone();
             bad[at] ^= 0x10;
@@ -438,10 +450,12 @@ fn f4_damage_to_any_file_is_rejected() {
                 }
             }
         }
+
         fs::write(path, &good[..written / 2]).unwrap();
         assert_eq!(start(directory.path()).unwrap_err().kind(), "disk.damaged");
         fs::write(path, good).unwrap();
     }
+
     block_on(stop(start(directory.path()).unwrap()));
 }
 
@@ -462,10 +476,12 @@ fn damage(path: &Path, mut check: impl FnMut()) {
         bad[at] ^= 0x10;
         bad
     }));
+
     for bad in damaged {
         fs::write(path, bad).unwrap();
         check();
     }
+
     fs::write(path, good).unwrap();
 }
 
@@ -481,6 +497,7 @@ async fn go_on(directory: &TempDir, snapshots: &[u64], purge: Option<u64>) {
             stored.machine.build_snapshot().await.unwrap();
         }
     }
+
     if let Some(upto) = purge {
         stored.log.purge(log_id(upto)).await.unwrap();
     }

@@ -121,6 +121,7 @@ impl WriterThread {
             }
             self.write_frame();
         }
+
         self.add_committed();
         self.write_frame();
         closed
@@ -186,6 +187,7 @@ impl WriterThread {
                 None => self.has_failed = true,
             }
         }
+
         self.postponed.append(&mut later);
     }
 
@@ -195,6 +197,7 @@ impl WriterThread {
         if self.writer.snapshot < Some(upto.index) {
             return;
         }
+
         self.requested_purge = None;
         if self.add([RaftLogRecord::Purge(upto)], None) {
             self.frame.purge = self.frame.purge.max(Some(upto));
@@ -245,6 +248,7 @@ impl WriterThread {
         if self.frame.bytes.len() > HEADER_BYTES {
             self.add_committed();
         }
+
         let mut frame = std::mem::take(&mut self.frame);
         let mut result = Ok(());
         if frame.bytes.len() > HEADER_BYTES {

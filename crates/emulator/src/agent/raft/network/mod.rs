@@ -137,6 +137,7 @@ impl RaftPeer {
             entries: Vec::new(),
             leader_commit: None,
         };
+
         let outbox = Arc::clone(&self.outbox);
         let on_slow_response = || {
             if self.heartbeat.as_ref().is_none_or(|h| h.response.is_finished()) {
@@ -164,6 +165,7 @@ impl RaftPeer {
                 response
             }
         };
+
         // a task ends without a response only at shutdown
         response.unwrap_or_else(|_| Err(self.outbox.connection.timeout_error()))
     }
@@ -236,6 +238,7 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
             vote,
             meta: snapshot.meta,
         };
+
         let connection = &self.outbox.connection;
         let sent = Instant::now();
         let post = async {
@@ -325,6 +328,7 @@ impl PeerConnection {
             timeout,
             max_response_bytes: MAX_RESPONSE_BYTES,
         };
+
         let (status, bytes) = self.client.send(request).await?;
         if status != StatusCode::OK {
             return Err(PeerError::Status { endpoint, status });

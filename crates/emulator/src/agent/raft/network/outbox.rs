@@ -98,6 +98,7 @@ impl ReplicationState {
             failure: None,
             _cancel: cancel,
         });
+
         OutgoingAppend {
             number: self.append_count,
             sent,
@@ -147,6 +148,7 @@ impl Outbox {
         if is_slow {
             on_slow_response();
         }
+
         loop {
             let mut result_received = pin!(self.result_received.notified());
             result_received.as_mut().enable();
@@ -157,6 +159,7 @@ impl Outbox {
                 {
                     return known;
                 }
+
                 match &mut state.in_flight {
                     Some(in_flight) if in_flight.number == number => {
                         if let Some(failure) = in_flight.failure.take() {
@@ -185,13 +188,16 @@ impl Outbox {
         if let Some(known) = state.known_result(first, last) {
             return Err(known);
         }
+
         if let Some(in_flight) = &mut state.in_flight
             && in_flight.first == first
             && in_flight.failure.is_none()
         {
             return Ok((in_flight.number, std::mem::replace(&mut in_flight.was_requested, true)));
         }
+
         let append = state.start_append(&message, true);
+
         drop(state);
         let number = append.number;
         let outbox = Arc::clone(self);
@@ -223,10 +229,12 @@ impl Outbox {
         } else if !matches!(result, Ok(AppendEntriesResponse::HigherVote(_)) | Err(_)) {
             peers.record_response(*target, append.sent, None);
         }
+
         let mut state = lock(&self.state);
         if state.vote != Some(append.vote) {
             return;
         }
+
         state.last_succeeded = is_success;
         if is_success {
             state.match_log_id = state.match_log_id.max(append.last);
@@ -262,6 +270,7 @@ impl Outbox {
         {
             return false;
         }
+
         state.commit = state.commit.max(message.leader_commit);
         if state.known_commit < state.commit && !state.has_commit_task {
             state.has_commit_task = true;
@@ -280,6 +289,7 @@ impl Outbox {
                 None => break,
             }
         }
+
         let message = {
             let mut state = lock(&self.state);
             state.has_commit_task = false;
@@ -321,6 +331,7 @@ impl Outboxes {
             }
             outboxes.remove(position);
         }
+
         let outbox = Arc::new(Outbox {
             connection: Arc::new(connection),
             state: Mutex::default(),
@@ -341,6 +352,7 @@ impl Outboxes {
         if started.is_empty() {
             return;
         }
+
         environment::spawn(boxed(async move {
             let body = serde_json::to_vec(&message).map(Bytes::from);
             drop(message);
@@ -427,6 +439,7 @@ mod tests {
                 outbox.append_entries(message(0), never_slow).await,
                 Ok(AppendEntriesResponse::Success)
             ));
+
             outboxes.replicate_early(message(1));
             assert_eq!(received.recv().await.unwrap().entries[0].log_id, log_id(0));
             assert_eq!(received.recv().await.unwrap().entries[0].log_id, log_id(1));
@@ -434,6 +447,7 @@ mod tests {
                 outbox.append_entries(message(1), never_slow).await,
                 Ok(AppendEntriesResponse::Success)
             ));
+
             assert!(outbox.append_entries(message(2), never_slow).await.is_ok());
             assert_eq!(received.recv().await.unwrap().entries[0].log_id, log_id(2));
         });
@@ -447,6 +461,7 @@ mod tests {
             assert!(outbox.append_entries(message(0), never_slow).await.is_ok());
             outboxes.replicate_early(message(2));
             assert!(outbox.append_entries(message(1), never_slow).await.is_ok());
+
             let first = received.recv().await.unwrap().entries[0].log_id;
             let second = received.recv().await.unwrap().entries[0].log_id;
             assert_eq!((first, second), (log_id(0), log_id(1)));

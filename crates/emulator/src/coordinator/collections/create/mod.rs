@@ -44,6 +44,7 @@ impl Coordinator {
         let count = create.collections(0).len() as u64;
         let collections = create.collections(self.unique_ids(count).await?);
         self.create_collections(&request.database, create, &collections).await?;
+
         let tree = self.view().tree();
         let visible = collections.last().map(|collection| &*collection.id).unwrap_or_default();
         ok(properties(&tree, &find_collection(&tree, &request.database, visible)?).into())
@@ -122,6 +123,7 @@ impl Coordinator {
         let prepare = |tree: &Tree| {
             check_names(tree, database, collections)?;
             let like = prototype(tree, database, create)?;
+
             let mut create = create.clone();
             let shard_servers = match &like {
                 None => {
@@ -135,6 +137,7 @@ impl Coordinator {
                     like.shards().into_iter().map(|shard| shard.servers).collect()
                 }
             };
+
             if shard_servers.len() as u64 > shard_ids {
                 return Err(ApiError::internal(
                     "the collection in distributeShardsLike was replaced",
@@ -156,6 +159,7 @@ impl Coordinator {
             self.write(replication1::remove_from_plan(database, ids)).await?;
             return Err(error);
         }
+
         if self.write(replication1::finish_creation(database, &entries)).await? {
             Ok(())
         } else {
@@ -198,6 +202,7 @@ fn prototype(tree: &Tree, database: &str, create: &CreateCollection) -> ApiResul
     let Some(name) = &create.distribute_shards_like else {
         return Ok(None);
     };
+
     let find = |name: &str| find_collection(tree, database, name).map_err(|_| invalid_prototype(name));
     let like = find(name)?;
     let shadow = like.shadow_collections().first().map(|&id| id.to_owned());

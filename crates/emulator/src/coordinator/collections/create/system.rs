@@ -36,6 +36,7 @@ impl Coordinator {
         let mut create = parse(FIRST_SYSTEM_COLLECTION, defaults)?;
         create.enforce_replication_factor = false;
         create.wait_for_sync_replication = self.policy.wait_for_sync_replication;
+
         let names = system_collection_names(name).collect();
         let collections = self.new_collections(names, defaults).await?;
         self.create_collections(name, create, &collections).await

@@ -21,6 +21,7 @@ async fn s52_a_collection_is_created_in_target_with_its_group_and_awaited() {
         (status, &response["name"], &response["error"]),
         (200, &json!("c"), &json!(false))
     );
+
     let id = response["id"].as_str().unwrap();
     let groups = cluster.json("/arango/Target/CollectionGroups/d");
     let (group, target) = groups.as_object().unwrap().iter().next().unwrap();
@@ -35,10 +36,12 @@ async fn s52_a_collection_is_created_in_target_with_its_group_and_awaited() {
             },
         })
     );
+
     let entry = cluster.json(&format!("/arango/Target/Collections/d/{id}"));
     assert_eq!((&entry["groupId"], &entry["name"]), (&target["id"], &json!("c")));
     assert!(entry.get("shards").is_none() && entry.get("shardsR2").is_none());
     assert_eq!(cluster.json("/arango/Target/CollectionNames/d"), json!({"c": {}}));
+
     for (name, expected) in [
         ("numberOfShards", json!(2)),
         ("replicationFactor", json!(3)),
@@ -64,14 +67,17 @@ async fn s55_a_collection_that_is_distributed_like_another_joins_its_group() {
     let (_, third) = create(json!({"name": "c", "distributeShardsLike": "b"})).await;
     let groups = cluster.json("/arango/Target/CollectionGroups/d");
     assert_eq!(groups.as_object().unwrap().len(), 1);
+
     let group = groups.as_object().unwrap().values().next().unwrap();
     assert_eq!((&group["version"], &group["leader"]), (&json!(3), &first["id"]));
     for collection in [&first, &second, &third] {
         assert_eq!(group["collections"][collection["id"].as_str().unwrap()], json!({}));
         assert_eq!(collection["numberOfShards"], 3);
     }
+
     assert_eq!(second["distributeShardsLike"], "a");
     assert!(first.get("distributeShardsLike").is_none());
+
     let (status, body) = create(json!({"name": "x", "distributeShardsLike": "nope"})).await;
     assert_eq!((status, &body["errorNum"]), (400, &json!(1486)));
 }
@@ -84,16 +90,20 @@ async fn s56_the_collections_of_smart_edges_are_in_one_group() {
     let creating = coordinator.send(CREATE, Some(body));
     let (status, response) = cluster.simulating(supervision, creating).await;
     assert_eq!((status, &response["name"]), (200, &json!("e")));
+
     let names = cluster.json("/arango/Target/CollectionNames/d");
     assert_eq!(names, json!({"_from_e": {}, "_local_e": {}, "_to_e": {}, "e": {}}));
     let groups = cluster.json("/arango/Target/CollectionGroups/d");
     let group = groups.as_object().unwrap().values().next().unwrap();
     assert_eq!(group["collections"].as_object().unwrap().len(), 4);
+
     let local = find_collection(&cluster.tree(), "d", "_local_e").unwrap();
     assert_eq!(group["leader"], json!(local.id));
     assert_eq!(response["numberOfShards"], 0);
+
     let shards = coordinator.send("GET /_db/d/_api/collection/e/shards", None).await.1;
     assert_eq!(shards["shards"], json!([]));
+
     let dropping = coordinator.send("DELETE /_db/d/_api/collection/e", None);
     assert_eq!(cluster.simulating(supervision, dropping).await.0, 200);
     assert_eq!(cluster.json("/arango/Target/CollectionNames/d"), json!({}));
@@ -110,6 +120,7 @@ async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
     let (status, response) = cluster.simulating(db_servers, creating).await;
     assert_eq!(status, 200, "{response}");
     assert_eq!(cluster.versions()[1], plan + 2);
+
     let id = response["id"].as_str().unwrap();
     let entry = cluster.json(&format!("/arango/Plan/Collections/d/{id}"));
     for (key, value) in [
@@ -122,6 +133,7 @@ async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
         assert_eq!(entry[key], value, "{key}");
     }
     assert!(entry.get("isBuilding").is_none() && entry.get("coordinator").is_none());
+
     let shards = entry["shards"].as_object().unwrap();
     let leaders: std::collections::BTreeSet<_> = shards.values().map(|servers| servers[0].as_str().unwrap()).collect();
     assert_eq!((shards.len(), leaders.len()), (3, 3));
@@ -149,6 +161,7 @@ async fn c6_2_shards_are_on_the_servers_of_those_that_they_go_with() {
         (&like["distributeShardsLike"], &edges["numberOfShards"]),
         (&json!("a"), &json!(0))
     );
+
     let tree = cluster.tree();
     let servers = |name: &str| -> Vec<_> {
         let shards = find_collection(&tree, "d", name).unwrap().shards();
@@ -174,6 +187,7 @@ async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
     let (status, response) = cluster.simulating(fails, creating).await;
     assert_eq!((status, &response["errorMessage"]), (500, &json!("disk full")));
     assert_eq!(cluster.json("/arango/Plan/Collections/d"), json!({}));
+
     let coordinator = cluster.impatient_coordinator("CRDN-1");
     let (status, _) = coordinator.send(CREATE, Some(json!({"name": "c"}))).await;
     assert_eq!(status, 408);
@@ -191,17 +205,20 @@ async fn c6_invalid_and_existing_collections_are_not_created() {
             let (status, response) = cluster.simulating(play, creating).await;
             (status, response["errorNum"].as_u64().unwrap_or(0))
         };
+
         assert_eq!(create("", json!({"name": "c"})).await, (200, 0));
         assert_eq!(create("", json!({"name": "c"})).await, (409, 1207));
         assert_eq!(create("", json!({"name": "1c"})).await, (400, 1208));
         assert_eq!(create("", json!({"name": "_c"})).await, (400, 1208));
         assert_eq!(create("", json!({})).await, (400, 1208));
         assert_eq!(create("", json!([])).await, (400, 10));
+
         let many = json!({"name": "m", "replicationFactor": 4});
         assert_eq!(create("", many.clone()).await, (500, 1487));
         let avoiding = json!({"name": "m", "replicationFactor": 3, "avoidServers": ["PRMR-a"]});
         assert_eq!(create("", avoiding).await, (500, 1487));
         assert_eq!(create("?enforceReplicationFactor=false", many).await, (200, 0));
+
         let satellite = json!({"name": "s", "replicationFactor": "satellite"});
         assert_eq!(create("", satellite).await, (200, 0));
         let shown = coordinator

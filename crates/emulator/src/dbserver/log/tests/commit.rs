@@ -56,6 +56,7 @@ fn commit_rule(write_concern: u64, voters: &[(&str, TestVoter)]) -> CommitRule {
 #[test]
 fn c5_3_commit_rule() {
     use TestVoter::*;
+
     for (write_concern, voters, committable_index) in [
         (2, vec![("a", Good(9)), ("b", Good(7)), ("c", Good(5))], Some(7)),
         (3, vec![("a", Good(9)), ("b", Good(7)), ("c", Good(5))], Some(5)),
@@ -99,10 +100,12 @@ fn c5_3_commit_rule() {
 #[test]
 fn s58_the_quorum_has_as_many_servers_as_the_write_concern_and_all_of_them_have_the_entry() {
     use TestVoter::*;
+
     let voters = [("a", Good(9)), ("b", Good(9)), ("c", Good(5)), ("d", Good(9))];
     let quorum = |write_concern, index| commit_rule(write_concern, &voters).quorum(index, &"d".into());
     assert_eq!(quorum(2, 9), ["a".into(), "d".into()]);
     assert_eq!(quorum(3, 9), ["a".into(), "b".into(), "d".into()]);
+
     let forced = commit_rule(2, &[("a", Good(9)), ("b", Good(9)), ("c", Forced(9))]);
     assert_eq!(forced.quorum(9, &"a".into()), ["a".into(), "c".into()]);
 }

@@ -72,11 +72,13 @@ impl Agency {
 fn c5_3_leader_and_followers_become_operational() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     assert_eq!(states(&group), [Unconfigured, Connecting, Connecting]);
+
     // A follower is connecting until the leader reports a commit.
     let now = group.now;
     let first = group.at("a").next_append_entries("b", now).unwrap();
     let response = group.at("b").append(&first);
     assert_eq!(states(&group), [Unconfigured, Connecting, Connecting]);
+
     group.at("a").handle_response("b", response, now);
     assert_eq!(states(&group), [RecoveryInProgress, Connecting, Connecting]);
     group.exchange_messages();
@@ -91,12 +93,14 @@ fn s10_without_a_leader_all_stay_connecting_for_good() {
     group.advance_seconds(60);
     group.converge();
     assert_eq!(states(&group), [Connecting; 3]);
+
     let mut agency = Agency::new(2);
     for id in ["a", "b", "c"] {
         assert!(agency.report(&group, id));
         assert_eq!(agency.at(&format!("/localStatus/{id}/state")), "Connecting");
         assert!(!agency.report(&group, id), "nothing is reported twice");
     }
+
     assert_eq!(agency.at("/leader"), Json::Null);
     let now = group.now;
     let content = vec![EntryContent::Payload(Value::Null)];
@@ -109,6 +113,7 @@ fn c5_1_only_the_planned_incarnation_becomes_leader() {
     group.term = term(2, Some(("a", 2)));
     group.converge();
     assert!(!group.at("a").is_leader(), "the Plan names reboot id 2");
+
     group.reboot_ids.insert("a".into(), 2);
     group.converge();
     assert!(group.at("a").is_leader(), "it restarts within the term");
@@ -154,6 +159,7 @@ fn c5_2_reports_of_a_leader() {
             "snapshotAvailable": true, "rebootId": 1})
     );
     assert_eq!((agency.at("/safeRebootIds"), agency.version()), (Json::Null, 2));
+
     group.converge();
     assert!(agency.report(&group, "a"));
     assert_eq!(
@@ -166,6 +172,7 @@ fn c5_2_reports_of_a_leader() {
         (agency.at("/localStatus/a/state"), agency.version()),
         (json!("ServiceOperational"), 3)
     );
+
     // A new spearhead alone is not reported.
     let now = group.now;
     group
@@ -174,6 +181,7 @@ fn c5_2_reports_of_a_leader() {
         .unwrap();
     group.exchange_messages();
     assert!(!agency.report(&group, "a") && agency.report(&group, "b"));
+
     // A missing or invalid entry in the agency is written again.
     let garbage = agencysh_model::Transaction::new()
         .set(
@@ -203,11 +211,13 @@ fn s22_a_new_incarnation_of_a_follower_becomes_safe_without_a_new_generation() {
     group.converge();
     let mut agency = Agency::new(1);
     assert!(agency.report(&group, "a") && agency.report(&group, "b"));
+
     group.reboot_ids.insert("b".into(), 2);
     group.follow_plan();
     assert_eq!(group.at("b").state(), Connecting);
     assert!(agency.report(&group, "b"));
     assert_eq!(agency.at("/localStatus/b/rebootId"), 2);
+
     group.exchange_messages();
     assert!(agency.report(&group, "b") && agency.report(&group, "a"));
     assert_eq!(agency.at("/localStatus/b/state"), "ServiceOperational");
@@ -220,12 +230,14 @@ fn s22_a_new_incarnation_of_a_follower_becomes_safe_without_a_new_generation() {
 fn c5_3_a_server_that_failed_becomes_safe_though_it_is_not_back() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
+
     group.suspended = vec!["c"];
     group.reboot_ids.insert("c".into(), 2);
     group.reboot_ids.remove("b");
     group.reboot_ids.insert("b".into(), 1);
     group.converge();
     assert_eq!(group.at("a").status()["safeRebootIds"], json!({"a": 1, "b": 1, "c": 2}));
+
     // A server that was removed from the cluster.
     group.reboot_ids.remove("c");
     group.converge();
@@ -252,11 +264,13 @@ fn c5_3_acknowledgements_of_a_failed_follower_keep_counting() {
     );
     assert_eq!(group.at("a").in_sync().unwrap().len(), 3);
     assert_eq!(group.at("a").lowest_index_to_keep(), 1, "b may have lost everything");
+
     group.suspended = vec!["c"];
     group.reboot_ids.insert("c".into(), 2);
     group.advance_seconds(1);
     group.converge();
     assert_eq!(group.at("a").commit_index, index);
+
     // The new reboot id of c becomes safe only with the commit of the entry that contains it.
     assert_eq!(group.at("a").status()["safeRebootIds"], json!({"a": 1, "b": 2, "c": 1}));
 }
@@ -273,6 +287,7 @@ fn c5_3_a_restarted_follower_does_not_count_for_entries_that_it_lost() {
         .unwrap();
     group.exchange_messages();
     assert_eq!(group.at("a").status()["follower"]["b"]["spearhead"]["index"], 2);
+
     group.servers.remove("b");
     group.reboot_ids.insert("b".into(), 2);
     group.follow_plan();
@@ -286,11 +301,13 @@ fn c5_3_a_restarted_follower_does_not_count_for_entries_that_it_lost() {
 fn s60_safe_reboot_ids_are_those_of_exactly_the_participants() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
+
     let flags = group.config.participants.remove("b").unwrap();
     group.config.participants.insert("d".into(), flags);
     group.reboot_ids.insert("d".into(), 4);
     group.config.generation = 2;
     group.converge();
+
     assert_eq!(group.at("a").status()["safeRebootIds"], json!({"a": 1, "c": 1, "d": 4}));
     assert_eq!(group.at("d").state(), ServiceOperational);
     assert_eq!(group.servers["d"].persisted, group.servers["a"].persisted);
@@ -302,6 +319,7 @@ fn s29_s30_the_commit_status_comes_when_an_entry_gets_old_and_goes_when_it_is_co
     group.converge();
     let mut agency = Agency::new(1);
     agency.report(&group, "a");
+
     group.suspended = vec!["c"];
     let now = group.now;
     group
@@ -317,12 +335,14 @@ fn s29_s30_the_commit_status_comes_when_an_entry_gets_old_and_goes_when_it_is_co
         group.at("a").next_deadline(COMMIT_TIMEOUT, now + COMMIT_TIMEOUT / 2),
         Some(now + COMMIT_TIMEOUT)
     );
+
     group.advance_seconds(19);
     assert!(!agency.report(&group, "a"));
     group.advance_seconds(1);
     assert!(agency.report(&group, "a"));
     assert_eq!(agency.at("/leader/commitStatus/reason"), "QuorumSizeNotReached");
     assert_eq!(agency.at("/leader/commitStatus/who/c/lastAcknowledged/index"), 1);
+
     group.suspended.clear();
     group.converge();
     assert!(agency.report(&group, "a"));
@@ -336,6 +356,7 @@ fn s38_a_write_concern_beyond_the_participants_is_not_committed_until_it_is_lowe
     group.converge();
     let mut agency = Agency::new(1);
     agency.report(&group, "a");
+
     for (generation, write_concern) in [(2, 4), (3, 3)] {
         group.config.generation = generation;
         group.config.config.effective_write_concern = write_concern;
@@ -360,15 +381,18 @@ fn s40_a_forced_server_holds_up_the_generation_that_makes_it_so() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
     let mut agency = Agency::new(1);
+
     group.suspended = vec!["c"];
     group.config.generation = 2;
     group.config.participants.get_mut("c").unwrap().forced = true;
     group.converge();
     group.advance_seconds(20);
     assert!(agency.report(&group, "a"));
+
     let status = json!({"reason": "ForcedParticipantNotInQuorum", "who": "c"});
     assert_eq!(agency.at("/leader/commitStatus"), status);
     assert_eq!(agency.at("/leader/committedParticipantsConfig/generation"), 1);
+
     group.suspended.clear();
     group.converge();
     assert!(agency.report(&group, "a"));

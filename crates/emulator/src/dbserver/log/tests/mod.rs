@@ -71,14 +71,17 @@ impl Group {
             config: &self.config,
             reboot_ids: &self.reboot_ids,
         };
+
         for id in self.config.participants.keys() {
             if self.suspended.iter().any(|suspended| **suspended == **id) {
                 continue;
             }
+
             let me = ServerInstance {
                 server_id: id.clone(),
                 reboot_id: self.reboot_ids[id],
             };
+
             match self.servers.get_mut(id) {
                 Some(running) if !running.must_restart(&me, plan) => {
                     running.configure(plan, self.now);
@@ -90,6 +93,7 @@ impl Group {
                 }
             }
         }
+
         self.servers.retain(|id, _| self.config.participants.contains_key(id));
     }
 
@@ -120,6 +124,7 @@ impl Group {
             let Some(message) = sender.next_append_entries(&to, self.now) else {
                 continue;
             };
+
             if self.is_running(&to) {
                 has_sent = true;
                 let response = self.servers.get_mut(&to).unwrap().append(&message);

@@ -33,9 +33,11 @@ fn a_snapshot_that_leaves_no_indices_is_rejected() {
             sync: false,
             snapshot: Some(LogSnapshot { last, complete: true }),
         };
+
         for id in ["b", "c"] {
             assert_eq!(group.at(id).append(&message).result, AppendResult::NotFollowing);
         }
+
         group.term = term(2, Some(("b", 1)));
         group.converge();
         insert(&mut group, "b", 1);
@@ -54,6 +56,7 @@ fn s58_an_insert_is_committed_by_the_running_servers() {
     let committed = group.at("a").commit_state().unwrap();
     assert_eq!(committed.commit_index, 2);
     assert_eq!(committed.quorum.quorum, ["a".into(), "c".into()]);
+
     group.suspended.clear();
     group.config.generation = 2;
     group.config.config.effective_write_concern = 3;
@@ -80,6 +83,7 @@ fn s59_committed_entries_survive_an_election_and_others_are_overwritten() {
     group.converge();
     insert(&mut group, "b", 2);
     group.exchange_messages();
+
     group.suspended.clear();
     group.advance_seconds(1);
     group.converge();
@@ -100,12 +104,14 @@ fn c5_3_a_newcomer_gets_a_snapshot_only_if_entries_were_dropped_that_it_needs() 
             group.at("a").release(4).unwrap();
             group.at("a").compact();
         }
+
         let flags = group.config.participants["b"];
         group.config.participants.insert("d".into(), flags);
         group.reboot_ids.insert("d".into(), 1);
         group.config.generation = 2;
         group.follow_plan();
         assert_eq!(group.at("d").persisted.last(), TermIndex::default());
+
         let mut states = Vec::new();
         for _ in 0..20 {
             let now = group.now;
@@ -117,6 +123,7 @@ fn c5_3_a_newcomer_gets_a_snapshot_only_if_entries_were_dropped_that_it_needs() 
             }
             group.at("a").start_state_machine();
         }
+
         states.dedup();
         assert_eq!(states.contains(&(AcquiringSnapshot, false)), drops, "{states:?}");
         assert_eq!(states.last(), Some(&(ServiceOperational, true)));
@@ -136,11 +143,13 @@ fn a_follower_keeps_its_log_until_the_snapshot_replaces_it() {
     group.exchange_messages();
     group.at("a").release(4).unwrap();
     group.at("a").compact();
+
     // b restarts without its unsynced entries.
     assert!(group.at("b").apply(LogChange::Truncate(4)));
     group.reboot_ids.insert("b".into(), 2);
     group.follow_plan();
     let now = group.now;
+
     while let Some(message) = group.at("a").next_append_entries("b", now) {
         let response = group.at("b").append(&message);
         // If a crashes now, b must be electable with all its entries.
@@ -148,6 +157,7 @@ fn a_follower_keeps_its_log_until_the_snapshot_replaces_it() {
         assert!(status.snapshot_available && status.spearhead.index >= 3, "{message:?}");
         group.at("a").handle_response("b", response, now);
     }
+
     assert_eq!(group.at("b").persisted.last_compacted().index, 4, "it got a snapshot");
     assert_eq!(group.at("b").persisted.last(), group.servers["a"].persisted.last());
 }
@@ -161,9 +171,11 @@ fn c4_12_compaction_keeps_unreleased_and_unreplicated_entries() {
     group.exchange_messages();
     group.at("a").compact();
     assert_eq!(group.at("a").persisted.last_compacted().index, 0, "nothing is released");
+
     group.at("a").release(4).unwrap();
     group.at("a").compact();
     assert_eq!(group.at("a").persisted.last_compacted().index, 1, "c has nothing more");
+
     group.suspended.clear();
     group.advance_seconds(1);
     group.exchange_messages();
@@ -178,18 +190,21 @@ fn delayed_messages_do_not_revert_a_log() {
     let mut group = Group::new(1, &["a", "b"]);
     group.converge();
     insert(&mut group, "a", 2);
+
     let now = group.now;
     let old = group.at("a").next_append_entries("b", now).unwrap();
     group.at("a").request_failed("b", old.term, old.sequence, now);
     group.advance_seconds(1);
     insert(&mut group, "a", 2);
     group.exchange_messages();
+
     let before = group.at("b").clone();
     assert_eq!(before.persisted.last().index, 5);
     assert_eq!(
         group.at("b").append(&old).result,
         AppendResult::Stored(TermIndex { term: 1, index: 3 })
     );
+
     for complete in [false, true] {
         let mut snapshot = old.clone();
         let last = TermIndex { term: 1, index: 2 };
@@ -197,6 +212,7 @@ fn delayed_messages_do_not_revert_a_log() {
         assert_eq!(group.at("b").append(&snapshot).result, AppendResult::Stored(last));
     }
     assert_eq!(group.at("b").persisted, before.persisted);
+
     // The response to a delayed message is ignored.
     let stale = group.at("b").append(&old);
     let state = format!("{:?}", group.at("a").status());
@@ -210,6 +226,7 @@ fn only_the_leader_of_the_term_is_followed_and_rejected_requests_are_retried() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     let now = group.now;
     let message = group.at("a").next_append_entries("b", now).unwrap();
+
     // b does not know the term yet, or knows a later one.
     for wrong in [0, 2] {
         let other = AppendEntries {
@@ -218,6 +235,7 @@ fn only_the_leader_of_the_term_is_followed_and_rejected_requests_are_retried() {
         };
         assert_eq!(group.at("b").append(&other).result, AppendResult::NotFollowing);
     }
+
     let other_leader = AppendEntries {
         leader: "c".into(),
         ..message.clone()
@@ -229,11 +247,13 @@ fn only_the_leader_of_the_term_is_followed_and_rejected_requests_are_retried() {
         AppendResult::NotFollowing,
         "a is the leader"
     );
+
     group.at("a").handle_response("b", rejection, now);
     assert!(
         group.at("a").next_append_entries("b", now).is_none(),
         "the retry is delayed"
     );
+
     let retry = group
         .at("a")
         .next_deadline(std::time::Duration::from_secs(20), now)
@@ -250,6 +270,7 @@ fn a_manually_planned_leader_without_compacted_entries_is_followed() {
     let persisted = group.at("a").persisted.clone();
     let participant = group.at("a");
     assert!(participant.apply(LogChange::Compact(persisted.last().index)));
+
     group.term = term(2, Some(("b", 1)));
     group.converge();
     group.advance_seconds(1);
@@ -262,12 +283,14 @@ fn a_manually_planned_leader_without_compacted_entries_is_followed() {
 fn s22_a_follower_becomes_operational_also_if_the_leader_learns_of_its_incarnation_first() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
+
     group.reboot_ids.insert("b".into(), 2);
     group.suspended = vec!["b"];
     group.follow_plan();
     group.suspended.clear();
     group.exchange_messages();
     assert_eq!(group.servers["b"].me.reboot_id, 1);
+
     group.advance_seconds(1);
     group.converge();
     assert_eq!(

@@ -174,6 +174,7 @@ impl Simulation {
             "Supervision": {"Health": all(json!({"Status": "GOOD"}))},
             "Target": {"ReplicatedLogs": {DATABASE: {LOG: target(always_syncs)}}},
         }});
+
         Self {
             seed,
             always_syncs,
@@ -258,12 +259,14 @@ impl Simulation {
         let Some(plan) = self.plan() else { return };
         let server = self.server(id);
         let config = &plan.participants_config;
+
         if !config.participants.contains_key(id) {
             if server.participant.take().is_some() {
                 server.disk.write(None, false);
             }
             return;
         }
+
         let term = plan.current_term.as_ref().unwrap();
         let plan = PlannedConfig {
             term,
@@ -274,6 +277,7 @@ impl Simulation {
             server_id: id.clone(),
             reboot_id: reboot_ids[id],
         };
+
         match &mut server.participant {
             Some(running) if !running.must_restart(&me, plan) => running.configure(plan, now),
             old => {
@@ -282,6 +286,7 @@ impl Simulation {
                 *old = Some(Participant::start(me, plan, log, commit_index, now));
             }
         }
+
         self.store_and_send(id);
         self.report(id, &tree);
     }
@@ -295,6 +300,7 @@ impl Simulation {
             database: DATABASE.into(),
             log: 1,
         };
+
         if server.pending_report.is_none()
             && let Some(report) = participant.report(&log, current, COMMIT_TIMEOUT, now)
         {
@@ -318,12 +324,14 @@ impl Simulation {
         let Some(participant) = &mut server.participant else {
             return;
         };
+
         let (changes, sync) = participant.take_changes();
         let copies = |disk: &Disk| self.committed.values().filter(|it| disk.has(it)).count();
         let before = copies(&server.disk);
         server.disk.write(Some(changes), sync);
         assert!(copies(&server.disk) >= before, "{id} removes committed entries");
         assert_eq!(server.disk.written, participant.persisted);
+
         let (written, synced) = (server.disk.written.last(), server.disk.synced.last());
         let stored = server.stored.entry(written.term).or_default();
         stored.0 = stored.0.max(written.index);
@@ -337,6 +345,7 @@ impl Simulation {
         });
         let messages: Vec<_> = messages.collect();
         self.check(id);
+
         for (to, message) in messages {
             let (term, sequence) = (message.term, message.sequence);
             let timeout = Packet::Timeout {
@@ -362,6 +371,7 @@ impl Simulation {
         let term = participant.term;
         let known = self.leaders.entry(term).or_insert_with(|| participant.me.clone());
         assert_eq!(*known, participant.me, "two leaders in term {term}");
+
         let Some(committed) = participant.commit_state() else {
             return;
         };
@@ -394,6 +404,7 @@ impl Simulation {
             let known = self.committed.entry(index).or_insert_with(|| entry.clone());
             assert_eq!(known, entry, "a committed entry has changed");
         }
+
         let is_newest = self.leaders.last_key_value().is_some_and(|(newest, _)| *newest == term);
         let last = self.committed.last_key_value().map_or(0, |(last, _)| *last);
         assert!(
@@ -415,6 +426,7 @@ impl Simulation {
                 return;
             }
         };
+
         let server = self.server(&receiver);
         if server.suspended {
             server.backlog.push(packet);
@@ -423,6 +435,7 @@ impl Simulation {
         let Some(participant) = &mut server.participant else {
             return;
         };
+
         match packet {
             Packet::Request { from, to, message } => {
                 let response = participant.append(&message);
@@ -442,6 +455,7 @@ impl Simulation {
             }
             Packet::Report { .. } => {}
         }
+
         self.store_and_send(&receiver);
     }
 
@@ -474,8 +488,10 @@ impl Simulation {
         let survivors = self.random.random_range(0..=unsynced);
         self.server(id).disk.crash(survivors);
         self.restart(id);
+
         let participants = self.plan().map(|plan| plan.participants_config.participants);
         let participants = participants.unwrap_or_default();
+
         let mut lost = 0;
         while let Some(last) = self.committed.last_entry()
             && !participants.keys().any(|id| self.servers[id].disk.has(last.get()))
@@ -483,6 +499,7 @@ impl Simulation {
             last.remove();
             lost += 1;
         }
+
         assert!(
             lost == 0 || !self.is_synced(),
             "a crash removes {lost} committed, synced entries"
@@ -500,6 +517,7 @@ impl Simulation {
         let tree = self.tree();
         let is_election = self.plan().is_some_and(|plan| plan.leader().is_none());
         let may_fail = !is_election || self.is_synced();
+
         let mut failed = Vec::new();
         for id in SERVERS {
             let is_good = tree.string(&status_path(id)) == Some("GOOD");
@@ -508,6 +526,7 @@ impl Simulation {
                 failed.push(id);
             }
         }
+
         self.agency.round();
         for id in failed {
             self.write(&Transaction::new().increment(paths::reboot_id(id)));
@@ -518,6 +537,7 @@ impl Simulation {
         let path = paths::target_log(DATABASE, LOG);
         let mut target: LogTarget = self.tree().read(&path).unwrap().unwrap();
         let id = self.any_server();
+
         match self.random.random_range(0..6) {
             0 => target.config.write_concern = self.random.random_range(2..=3),
             1 => target.config.soft_write_concern = Some(self.random.random_range(2..=3)),
@@ -536,6 +556,7 @@ impl Simulation {
             _ if target.participants.len() > 2 => drop(target.participants.remove(&id)),
             _ => {}
         }
+
         self.write(&Transaction::new().set(path, target));
     }
 
@@ -579,12 +600,14 @@ impl Simulation {
             let packet = entry.remove();
             self.deliver(packet);
         }
+
         if self.faults {
             self.disturb();
         }
         if self.one_in(4) {
             self.supervise();
         }
+
         let id = self.any_server();
         if !self.servers[&id].suspended {
             self.follow_plan(&id);
@@ -601,6 +624,7 @@ impl Simulation {
         for id in SERVERS {
             self.resume(&id.into());
         }
+
         self.server(&absent).suspended = true;
         let before = self.committed.last_key_value().map_or(0, |(last, _)| *last);
         for _ in 0..800 {
@@ -615,6 +639,7 @@ impl Simulation {
                 return;
             }
         }
+
         let plan = self.plan().unwrap();
         let config = &plan.participants_config;
         let running = config.participants.iter().filter(|(id, _)| **id != absent);
@@ -630,12 +655,14 @@ impl Simulation {
         for id in SERVERS {
             self.resume(&id.into());
         }
+
         for _ in 0..5000 {
             self.step();
             if self.is_healed() {
                 return;
             }
         }
+
         // Participants without a snapshot and those excluded from leadership have no vote.
         let plan = self.plan().unwrap();
         let path = format!("{}/supervision", paths::current_log(DATABASE, LOG));
@@ -689,6 +716,7 @@ fn committed_entries_are_never_lost_and_commits_continue() {
     let first = setting("AGENCYSH_SIMULATION_SEED", 0);
     let runs = setting("AGENCYSH_SIMULATION_RUNS", 30);
     let (mut entries, mut terms, mut losses) = (0, 0, 0);
+
     for seed in first..first + runs {
         let mut simulation = Simulation::new(seed);
         for _ in 0..STEPS {
@@ -696,10 +724,12 @@ fn committed_entries_are_never_lost_and_commits_continue() {
         }
         simulation.run_without_one();
         simulation.heal();
+
         entries += simulation.committed.len() as u64;
         terms += simulation.leaders.len() as u64;
         losses += simulation.total_losses;
     }
+
     eprintln!("{runs} runs, {entries} entries, {terms} terms, {losses} entries lost in all copies");
     let is_lively = entries > 20 * runs && terms > 2 * runs;
     assert!(is_lively || runs < 20, "too little happens to show anything");

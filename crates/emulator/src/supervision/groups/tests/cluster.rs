@@ -32,6 +32,7 @@ impl Cluster {
                 json!({"Status": "GOOD"}),
             );
         }
+
         let shop = json!({"id": "7", "name": "shop", "replicationVersion": "2"});
         agency.set("/arango/Plan/Databases/shop", shop);
         Self {
@@ -134,12 +135,14 @@ impl Cluster {
                     "properties": target["properties"],
                 }),
             );
+
             let reached = format!("/arango/Current/ReplicatedLogs/shop/{id}/supervision");
             self.put(
                 &reached,
                 json!({"assumedWriteConcern": 1, "targetVersion": target["version"]}),
             );
         }
+
         for (id, _) in members(&self.get("/arango/Plan/ReplicatedLogs/shop")) {
             if requested.get(&id).is_none() {
                 self.agency.delete(&format!("/arango/Plan/ReplicatedLogs/shop/{id}"));

@@ -31,6 +31,7 @@ fn an_invalid_group_is_skipped_and_the_others_go_on() {
         (format!("Plan/{group}/shardSheaves"), json!([{"replicatedLog": -7}])),
         (format!("Plan/{group}/shardSheaves"), json!([1])),
     ];
+
     for (path, value) in invalid {
         let mut cluster = shop();
         cluster.agency.set(&format!("/arango/{path}"), value);
@@ -54,6 +55,7 @@ fn a_group_with_too_many_shards_is_not_created() {
         let path = "/arango/Target/CollectionGroups/shop/10/attributes/immutable/numberOfShards";
         cluster.agency.set(path, shards);
         assert_eq!(cluster.round(), 0);
+
         cluster.agency.set(path, json!(1));
         cluster.settle();
         assert_eq!(cluster.target_version(10), json!(1));
@@ -81,6 +83,7 @@ fn an_invalid_collection_only_keeps_its_group_from_converging() {
         cluster.agency.set(&format!("/arango/{path}"), value.clone());
         cluster.request_group(10, 2, &["20", "22"], mutable(3));
         cluster.settle();
+
         assert_eq!(cluster.target_version(10), json!(1), "{path}");
         let first = cluster.logs(10)[0];
         assert_eq!(cluster.participants(first).len(), 3);
@@ -102,6 +105,7 @@ fn an_unreadable_log_is_skipped() {
         cluster.agency.set(&path, invalid.clone());
         cluster.request_group(10, 2, &["20"], mutable(3));
         while cluster.round() > 0 {}
+
         assert_eq!(cluster.get(&path), invalid);
         let other = cluster.logs(10)[1];
         assert_eq!(cluster.participants(other).len(), 3);
@@ -117,10 +121,12 @@ fn c6_4_a_log_belongs_to_one_group() {
     cluster
         .agency
         .set("/arango/Plan/CollectionGroups/shop/11/shardSheaves", sheaves);
+
     // Otherwise both groups would change the logs forever.
     cluster.settle();
     let logs = cluster.logs(10);
     assert!(logs.iter().all(|log| cluster.participants(*log).len() == 2));
+
     cluster.agency.delete("/arango/Target/Collections/shop/21");
     cluster.request_group(11, 3, &[], mutable(3));
     cluster.settle();
@@ -175,6 +181,7 @@ fn an_unreadable_entry_is_logged_once() {
         }
     });
     assert_eq!(lines, 1);
+
     let lines = logged_lines("surplus", || {
         cluster.agency.delete("/arango/Target/CollectionGroups/shop/10/surplus");
         cluster.round();

@@ -23,6 +23,7 @@ impl LogChange {
             assert_eq!(after.version, before.version);
             return Self::SetConfig(after.config);
         }
+
         assert_eq!(after.version, before.version.map(|version| version + 1));
         let missing = |here: &LogTarget, there: &LogTarget| {
             let mut missing = here
@@ -51,9 +52,11 @@ fn change(mutable: &Json, edits: &[(&str, Json)], names: &[&str], seed: u64) -> 
             mutable.clone(),
         );
     }
+
     for (path, value) in edits {
         edit(&mut tree, path, value.clone());
     }
+
     match seeded(&tree, names, seed) {
         Some(GroupAction::ChangeLogs(changes)) => changes
             .into_iter()
@@ -131,10 +134,12 @@ fn c6_4_row_6_a_log_with_too_few_participants_gets_one_more() {
     ] {
         assert_eq!(added(names, 1), expected, "{names:?}");
     }
+
     let chosen: BTreeSet<_> = (0..50)
         .map(|seed| format!("{:?}", added(&["a", "b", "c", "d"], seed)))
         .collect();
     assert_eq!(chosen.len(), 2, "one by chance");
+
     let satellite = [(&*format!("{LOG}/config"), config(2, 3, false))];
     assert_eq!(change(&mutable(0), &satellite, &ABC, 1), one("c"));
 }
@@ -160,6 +165,7 @@ fn c6_4_row_7_a_log_with_too_many_participants_loses_the_one_that_is_missed_leas
             (&*format!("{LOG}/leader"), leader),
             (planned_leader, json!(planned)),
         ];
+
         let removed: BTreeSet<_> = (0..50)
             .map(|seed| match change(&mutable(2), &edits, names, seed) {
                 Some(LogChange::RemoveParticipant { server, is_leader }) => (server.to_string(), is_leader),
@@ -175,6 +181,7 @@ fn c6_4_row_7_a_log_with_too_many_participants_loses_the_one_that_is_missed_leas
             "{names:?}, planned: {planned}, requested: {requested:?}"
         );
     }
+
     // Of two participants, the leader by Plan is removed, not the one that the Target requests.
     let logs_want_1 = [
         (&*format!("{LOG}/config"), config(1, 1, false)),

@@ -54,6 +54,7 @@ fn contested_round(cluster: &mut Cluster, foreign_write: Transaction) -> bool {
         settings: &SupervisionConfig::default(),
         random: &mut StdRng::seed_from_u64(1),
     };
+
     state.supervise(&mut round, ids).unwrap();
     cluster.agency.memory.written.len() > before + 1
 }
@@ -102,6 +103,7 @@ fn a_group_that_changes_during_a_round_is_checked_again() {
         assert!(!contested_round(&mut cluster, newer), "{name}");
         assert!(cluster.round() > 0, "{name}");
     }
+
     // A deleted group is not created again.
     let mut cluster = shop();
     cluster.request_group(10, 2, &["20"], mutable(2));
@@ -115,11 +117,13 @@ fn a_log_that_changes_during_a_round_takes_no_step() {
     cluster.request_group(10, 2, &["20", "21"], mutable(3));
     cluster.round();
     cluster.round();
+
     let log = cluster.logs(10)[0];
     let path = format!("/arango/Target/ReplicatedLogs/shop/{log}");
     let newer = Transaction::new().set(format!("{path}/version"), 7);
     assert!(!contested_round(&mut cluster, newer));
     assert_eq!(cluster.participants(log).len(), 2);
+
     assert_eq!(cluster.round(), 1);
     assert_eq!(
         (cluster.participants(log).len(), &cluster.log(log)["version"]),

@@ -22,6 +22,7 @@ fn c6_4_row_1_a_group_without_collections_is_removed() {
     let requested = ("Target/CollectionGroups/shop/19/collections", empty.clone());
     let planned = ("Plan/CollectionGroups/shop/19/collections", empty);
     let unplanned = ("Plan/CollectionGroups/shop/19", Json::Null);
+
     for (name, edits, logs) in [
         ("planned", vec![requested.clone(), planned.clone()], Some(vec![1, 2])),
         ("not planned", vec![requested.clone(), unplanned], Some(vec![])),
@@ -56,6 +57,7 @@ fn c6_4_row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
             &format!("{attributes}/immutable/numberOfShards"),
             json!(shards),
         );
+
         let Some(GroupAction::CreateGroup {
             plan,
             logs,
@@ -64,9 +66,11 @@ fn c6_4_row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
         else {
             panic!("{names:?}");
         };
+
         let shards = usize::try_from(shards).unwrap();
         assert_eq!((logs.len(), plan.shard_sheaves.len()), (shards, shards));
         let (mut leader_counts, mut participant_counts) = (BTreeMap::new(), BTreeMap::new());
+
         for log in &logs {
             assert_eq!((log.version, log.participants.len()), (Some(1), copies), "{names:?}");
             let leader = log.leader.clone().unwrap();
@@ -77,10 +81,12 @@ fn c6_4_row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
                 *participant_counts.entry(server.clone()).or_insert(0_usize) += 1;
             }
         }
+
         for counts in [leader_counts, participant_counts] {
             let even = counts.values().max().unwrap() - counts.values().min().unwrap() <= 1;
             assert!(even, "{names:?}: {counts:?}");
         }
+
         let mut ids: BTreeSet<u64> = logs.iter().map(|log| log.id).collect();
         for (id, collection) in &collections {
             let order = collection.shard_order.as_ref().unwrap();
@@ -93,6 +99,7 @@ fn c6_4_row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
                 ids.insert(shard.strip_prefix('s').unwrap().parse().unwrap());
             }
         }
+
         assert_eq!(ids.len(), 3 * shards, "no number is used twice");
         let described = serde_json::to_value(&logs[1]).unwrap();
         assert_eq!(
@@ -134,6 +141,7 @@ fn c6_4_row_8_collections_are_added_and_dropped() {
         panic!()
     };
     assert_eq!(&*id, "22");
+
     let collection = serde_json::to_value(collection).unwrap();
     assert_eq!(
         (&collection["shardsR2"], &collection["shards"]),
@@ -142,6 +150,7 @@ fn c6_4_row_8_collections_are_added_and_dropped() {
             &json!({"s1000": ["a", "b"], "s1001": ["b", "c"]})
         )
     );
+
     let gone = ("Target/CollectionGroups/shop/19/collections/21", Json::Null);
     for (edits, is_reported) in [
         (vec![gone.clone()], true),
@@ -154,6 +163,7 @@ fn c6_4_row_8_collections_are_added_and_dropped() {
             Some(GroupAction::DropCollection { id, is_reported })
         );
     }
+
     // A collection whose entry in the Plan was lost is created again.
     let lost = decided(&[("Plan/Collections/shop/21", Json::Null)], &ABC);
     assert!(matches!(lost, Some(GroupAction::AddCollection { .. })));
@@ -174,12 +184,14 @@ fn c6_4_row_9_properties_that_can_be_changed_are_copied() {
             assert_eq!(action, None, "{property}");
             continue;
         }
+
         let Some(GroupAction::ChangeCollections(changes)) = action else {
             panic!("{property}")
         };
         let expected = json!({(format!("/{property}")): {"op": "set", "new": value}});
         assert_eq!((changes.len(), changed_attributes(&changes["20"])), (1, expected));
     }
+
     let removed = decided(&[(&format!("{target}/schema"), Json::Null)], &ABC);
     let Some(GroupAction::ChangeCollections(changes)) = removed else {
         panic!()
@@ -205,6 +217,7 @@ fn c6_4_row_9_a_new_index_is_being_built_until_all_shards_have_it() {
     let failed = (there.0, json!([{"id": "7", "error": true}]));
     let complete = json!([{"id": "0"}, {"id": "7"}]);
     let dropped = ("Target/Collections/shop/20/indexes", json!([{"id": "0"}]));
+
     for (name, edits, expected) in [
         ("new", vec![requested.clone()], Some(building)),
         (
@@ -276,6 +289,7 @@ fn c6_4_row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_i
             json!({"20": {"s1": expected, "s2": other}, "21": {"s3": expected, "s4": other}})
         );
     }
+
     assert_eq!(
         decided(&[(log, Json::Null)], &ABC),
         None,
@@ -287,6 +301,7 @@ fn c6_4_row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_i
 fn c6_4_row_11_a_version_is_reached_once_all_logs_and_shards_are_there() {
     let requested = ("Target/CollectionGroups/shop/19/version", json!(2));
     let converged = Some(GroupAction::Converge { version: 2 });
+
     for (name, edits, expected) in [
         ("all is well", vec![], converged.clone()),
         (

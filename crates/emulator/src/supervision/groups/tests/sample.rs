@@ -48,6 +48,7 @@ pub(super) fn converged() -> Json {
         })
     };
     let reached = json!({"supervision": {"targetVersion": 1}});
+
     json!({
         "Target": {
             "CollectionGroups": {"shop": {"19": {
@@ -84,12 +85,14 @@ pub(super) fn edit(tree: &mut Json, path: &str, value: Json) {
     let mut node = tree;
     let mut keys: Vec<&str> = path.split('/').collect();
     let last = keys.pop().unwrap();
+
     for key in keys {
         node = match key.parse::<usize>() {
             Ok(position) if node.is_array() => &mut node[position],
             _ => &mut node[key],
         };
     }
+
     if value.is_null() {
         node.as_object_mut().unwrap().remove(last);
     } else {

@@ -24,6 +24,7 @@ fn s52_a_group_with_3_shards_gets_3_logs_and_converges() {
     let logs = cluster.logs(10);
     let shards = cluster.shards("20");
     assert_eq!((logs.len(), shards.len()), (3, 3));
+
     let planned = cluster.get("/arango/Plan/Collections/shop/20/shards");
     for (shard, log) in shards.iter().zip(logs) {
         let target = cluster.log(log);
@@ -34,9 +35,11 @@ fn s52_a_group_with_3_shards_gets_3_logs_and_converges() {
         let current = cluster.get(&format!("/arango/Current/Collections/shop/20/{shard}"));
         assert_eq!(current["servers"], planned[shard]);
     }
+
     let group = cluster.get("/arango/Plan/CollectionGroups/shop/10");
     assert_eq!(group["collections"], json!({"20": {}}));
     assert!(group.get("version").is_none());
+
     let collection = cluster.get("/arango/Plan/Collections/shop/20");
     assert_eq!(
         (&collection["schema"], &collection["shardKeys"], &collection["groupId"]),
@@ -59,6 +62,7 @@ fn c1_7_making_and_removing_a_group_bumps_no_version() {
 fn c6_4_a_round_takes_one_step_of_a_changing_group_and_none_of_a_converged_one() {
     let mut cluster = shop(&["a", "b", "c"], 2);
     assert_eq!(cluster.round(), 0);
+
     cluster.request_group(10, 2, &["20"], mutable(3));
     let mut steps = 0;
     while cluster.round() > 0 {
@@ -66,6 +70,7 @@ fn c6_4_a_round_takes_one_step_of_a_changing_group_and_none_of_a_converged_one()
     }
     assert_eq!(steps, 3, "attributes, configuration, participants");
     assert_eq!(cluster.target_version(10), json!(1), "the logs have not converged");
+
     cluster.converge_logs();
     assert_eq!((cluster.round(), cluster.round()), (1, 1), "shards, version");
     assert_eq!((cluster.round(), cluster.target_version(10)), (0, json!(2)));
@@ -79,6 +84,7 @@ fn c6_4_a_group_waits_for_each_of_its_logs() {
     cluster.agency.set(&reached, json!(0));
     cluster.request_group(10, 2, &["20"], mutable(2));
     assert_eq!((cluster.round(), cluster.round()), (0, 0));
+
     cluster.agency.set(&reached, json!(1));
     assert_eq!((cluster.round(), cluster.target_version(10)), (1, json!(2)));
 }
@@ -91,6 +97,7 @@ fn a_group_is_created_once_there_are_ids_for_it() {
     cluster.request_group(10, 1, &["20"], mutable(1));
     cluster.round();
     assert!(cluster.logs(10).is_empty());
+
     cluster.agency.set("/arango/Sync/LatestID", json!(7));
     cluster.round();
     assert!(cluster.logs(10).iter().all(|log| *log > 7));
@@ -107,6 +114,7 @@ fn c6_4_a_change_of_the_health_of_servers_is_seen() {
     cluster.request_group(10, 1, &["20"], mutable(1));
     cluster.settle();
     assert_eq!(cluster.get("/arango/Plan/CollectionGroups/shop/10"), Json::Null);
+
     cluster.agency.set("/arango/Supervision/Health/a/Status", json!("BAD"));
     cluster.settle();
     assert_eq!(cluster.target_version(10), json!(1));
@@ -122,6 +130,7 @@ fn c6_4_a_log_with_too_few_participants_waits_for_a_server_that_is_well() {
     cluster.request_group(10, 1, &["20"], mutable(3));
     cluster.settle();
     assert_eq!(cluster.target_version(10), json!(1), "what is possible is done");
+
     let log = cluster.logs(10)[0];
     assert_eq!(cluster.participants(log), ["a", "b"]);
     cluster.agency.set("/arango/Supervision/Health/c/Status", json!("GOOD"));
@@ -151,6 +160,7 @@ fn s53_the_shards_of_a_collection_follow_the_leader_of_their_log() {
     assert_eq!(moved[0], json!(others[0]));
     assert!(version(&cluster, "Plan") > before);
     assert_eq!(cluster.participants(log).len(), 3, "one that failed is not replaced");
+
     cluster.agency.set(&health, json!("GOOD"));
     cluster.settle();
     assert_eq!(
@@ -194,6 +204,7 @@ fn s54_the_version_of_a_log_moves_with_its_participants_and_not_with_its_configu
         (&target["version"], &target["config"]["waitForSync"]),
         (&json!(1), &json!(true))
     );
+
     cluster.request_group(10, 3, &["20"], mutable(3));
     cluster.settle();
     assert_eq!(
@@ -212,6 +223,7 @@ fn s55_a_second_collection_has_the_same_logs_and_the_last_one_takes_them_along()
     cluster.settle();
     assert_eq!((cluster.logs(10), cluster.target_version(10)), (logs.clone(), json!(2)));
     assert!(version(&cluster, "Plan") > before);
+
     let (first, second) = (cluster.shards("20"), cluster.shards("21"));
     assert_eq!((first.len(), second.len()), (3, 3));
     assert!(first.iter().all(|shard| !second.contains(shard)));
@@ -233,6 +245,7 @@ fn s55_a_second_collection_has_the_same_logs_and_the_last_one_takes_them_along()
         let collections = cluster.get(&format!("/arango/{branch}/Collections/shop"));
         assert_eq!(members(&collections).len(), 1, "{branch}");
     }
+
     cluster.agency.delete("/arango/Target/Collections/shop/21");
     cluster.request_group(10, 4, &[], mutable(2));
     cluster.settle();
@@ -253,6 +266,7 @@ fn s56_only_the_hidden_collections_of_smart_edges_have_shards() {
         child["name"] = json!(name);
         cluster.request_collection(10, id, child);
     }
+
     let edges = json!({
         "name": "e", "type": 3, "isSmart": true, "numberOfShards": 0,
         "shadowCollections": [21, 22, 23],
@@ -261,6 +275,7 @@ fn s56_only_the_hidden_collections_of_smart_edges_have_shards() {
     cluster.request_group(10, 1, &["20", "21", "22", "23"], mutable(2));
     cluster.settle();
     assert_eq!(cluster.target_version(10), json!(1));
+
     for (id, shards) in [("20", 0), ("21", 3), ("22", 3), ("23", 3)] {
         assert_eq!(cluster.shards(id).len(), shards, "{id}");
         let planned = cluster.get(&format!("/arango/Plan/Collections/shop/{id}/shards"));
@@ -268,11 +283,13 @@ fn s56_only_the_hidden_collections_of_smart_edges_have_shards() {
         let current = cluster.get(&format!("/arango/Current/Collections/shop/{id}"));
         assert_eq!(members(&current).len(), shards, "{id}");
     }
+
     assert_eq!(cluster.logs(10).len(), 3);
     assert_eq!(
         cluster.get("/arango/Plan/Collections/shop/20/shadowCollections"),
         edges["shadowCollections"]
     );
+
     // The same holds for smart edge collections that are added to an existing group.
     cluster.request_collection(10, "30", edges);
     cluster.request_group(10, 2, &["20", "21", "22", "23", "30"], mutable(2));
@@ -291,6 +308,7 @@ fn s46_a_log_that_a_server_was_taken_out_of_is_refilled() {
         .filter(|log| cluster.participants(*log).contains(&"a".to_owned()))
         .collect();
     assert!(!with_a.is_empty());
+
     for log in &with_a {
         let path = format!("/arango/Target/ReplicatedLogs/shop/{log}");
         cluster.agency.delete(&format!("{path}/participants/a"));
@@ -300,11 +318,13 @@ fn s46_a_log_that_a_server_was_taken_out_of_is_refilled() {
         }
         cluster.agency.set(&format!("{path}/version"), json!(2));
     }
+
     cluster.settle();
     for log in with_a {
         assert_eq!(cluster.participants(log), ["b", "c", "d"]);
         assert_eq!(cluster.log(log)["version"], json!(3));
     }
+
     let shards = cluster.get("/arango/Plan/Collections/shop/20/shards");
     for (_, servers) in members(&shards) {
         assert!(!servers.as_array().unwrap().contains(&json!("a")));
@@ -320,6 +340,7 @@ fn s49_a_server_that_was_removed_leaves_the_logs_of_groups_and_another_comes_if_
             .set("/arango/Supervision/Health/a/Status", json!("FAILED"));
         cluster.settle();
         assert!(cluster.logs(10).iter().any(|log| cluster.participants(*log)[0] == "a"));
+
         cluster.remove_server("a");
         cluster.settle();
         for log in cluster.logs(10) {

@@ -35,6 +35,7 @@ fn c7_4_the_failover_of_a_locked_server_waits_for_the_lock() {
         (cluster.jobs("failedServer")[0].0, cluster.reboot_id("PRMR-b")),
         ("ToDo", 1)
     );
+
     cluster.agency.delete("/arango/Supervision/DBServers/PRMR-b");
     cluster.run(0.5);
     assert_eq!(
@@ -50,13 +51,16 @@ fn c7_4_other_jobs_wait_for_the_round_after_one_that_failed_something_over() {
     cluster.run(2.0);
     cluster.suspend("PRMR-c");
     cluster.until(|cluster| cluster.status("PRMR-c") == "FAILED");
+
     let set_leader = json!([{"operation": "set-leader", "participant": "PRMR-b"}]);
     let job = json!({"type": "reconfigureReplicatedLog", "jobId": "202", "database": "d",
         "logId": 7, "operations": set_leader});
     cluster.agency.set("/arango/Target/ToDo/202", job);
     create_job(&mut cluster, "201", "PRMR-c");
+
     cluster.agency.round();
     assert_eq!((cluster.job("201").0, cluster.job("202").0), ("Finished", "ToDo"));
+
     cluster.agency.round();
     assert_eq!(cluster.job("202").0, "Pending");
 }
@@ -68,6 +72,7 @@ fn s49_the_preconditions_of_a_removal_hold_after_the_failover() {
     cluster.suspend("PRMR-b");
     cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
     assert!(!cluster.agency.tree().has("/arango/Supervision/DBServers/PRMR-b"));
+
     // the deleted entries are not written again, although the process sends heartbeats
     let gone = [
         "Plan/DBServers",
@@ -80,11 +85,13 @@ fn s49_the_preconditions_of_a_removal_hold_after_the_failover() {
     for path in gone {
         cluster.agency.delete(&format!("/arango/{path}/PRMR-b"));
     }
+
     cluster.resume("PRMR-b");
     cluster.run(20.0);
     for path in gone {
         assert!(!cluster.agency.tree().has(&format!("/arango/{path}/PRMR-b")), "{path}");
     }
+
     cluster.register("PRMR-b");
     cluster.run(1.0);
     assert_eq!(cluster.status("PRMR-b"), "GOOD");
@@ -149,6 +156,7 @@ fn c7_4_a_follower_in_sync_replaces_a_failed_leader() {
     assert_eq!((&servers[0], &servers[1]), (&json!("PRMR-b"), &json!("PRMR-a")));
     assert!(["PRMR-c", "PRMR-d"].contains(&servers[2].as_str().unwrap()));
     assert_eq!(cluster.agency.tree().number(paths::PLAN_VERSION), Some(version + 1));
+
     execute_plan(&mut cluster, "s6");
     cluster.run(1.0);
     assert_eq!((cluster.job(&part).0, cluster.job(&parent).0), ("Finished", "Finished"));
@@ -168,6 +176,7 @@ fn c7_4_without_a_follower_in_sync_the_shard_waits_for_77_minutes() {
     cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
     cluster.step(30.0, 76.0 * 60.0);
     assert_eq!(cluster.jobs("failedLeader")[0].0, "ToDo");
+
     cluster.step(30.0, 120.0);
     assert_eq!(cluster.jobs("failedLeader")[0].0, "Failed");
     assert_eq!(cluster.jobs("failedServer")[0].0, "Finished");
@@ -182,6 +191,7 @@ fn c7_4_another_server_replaces_a_failed_follower() {
     let jobs = cluster.jobs("failedFollower");
     assert_eq!((jobs.len(), jobs[0].0), (1, "Finished"));
     assert!(jobs[0].1.get("timeStarted").is_none());
+
     let servers = planned(&cluster, "s6");
     assert_eq!(servers[0], "PRMR-a");
     assert!(["PRMR-c", "PRMR-d"].contains(&servers[1].as_str().unwrap()));
@@ -196,6 +206,7 @@ fn c7_4_the_replacement_of_a_follower_can_be_delayed() {
     cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
     cluster.run(25.0);
     assert_eq!(planned(&cluster, "s6"), json!(["PRMR-a", "PRMR-b"]));
+
     cluster.run(10.0);
     assert_ne!(planned(&cluster, "s6"), json!(["PRMR-a", "PRMR-b"]));
 }

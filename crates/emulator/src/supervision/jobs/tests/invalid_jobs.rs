@@ -19,6 +19,7 @@ fn c7_1_invalid_jobs_fail_and_do_not_block_others() {
         ] {
             cluster.agency.set(&format!("/arango/Target/{state}/{id}"), entry);
         }
+
         cluster.suspend("PRMR-b");
         cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
         assert_eq!(
@@ -92,6 +93,7 @@ fn c7_1_a_job_that_lacks_a_key_its_type_requires_fails() {
                 partial.as_object_mut().unwrap().remove(key);
                 cluster.agency.set(&format!("/arango/Target/{state}/1"), partial);
                 cluster.run(0.5);
+
                 let (state, ended) = cluster.job("1");
                 assert_eq!(state, "Failed", "{} without {key}", job["type"]);
                 let reason = ended["reason"].as_str().unwrap();
@@ -141,12 +143,14 @@ fn invalid_values_in_jobs_and_locks_are_ignored() {
                     json!({"replicationFactor": 2, "shards": {"s6": ["PRMR-a"], "s7": value}}),
                 );
                 cluster.agency.set("/arango/Supervision/Shards/s6", value.clone());
+
                 for (state, id) in [("ToDo", format!("1{n}")), ("Pending", format!("2{n}"))] {
                     let mut odd = job.clone();
                     odd["jobId"] = json!(id);
                     odd[key] = value.clone();
                     cluster.agency.set(&format!("/arango/Target/{state}/{id}"), odd);
                 }
+
                 let path = format!("/arango/Target/ReturnLeadership/{key}");
                 cluster.agency.set(
                     &path,
@@ -174,6 +178,7 @@ fn c7_4_of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
         })
         .collect();
     cluster.agency.set("/arango/Target/ToDo", Json::Object(jobs));
+
     cluster.agency.round();
     let count = |cluster: &SimulatedCluster, state: &str| {
         cluster
@@ -183,6 +188,7 @@ fn c7_4_of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
             .count()
     };
     assert_eq!((count(&cluster, "ToDo"), count(&cluster, "Failed")), (500, 1000));
+
     cluster.agency.round();
     assert_eq!((count(&cluster, "ToDo"), count(&cluster, "Failed")), (0, 1500));
 }
@@ -203,6 +209,7 @@ fn c7_1_old_jobs_are_removed_above_a_maximum_number() {
         })
         .collect();
     cluster.agency.set("/arango/Target/Finished", Json::Object(jobs));
+
     cluster.step(60.0, 3500.0);
     assert_eq!(finished(&cluster), 1100);
     cluster.step(60.0, 200.0);

@@ -36,10 +36,13 @@ fn s41_a_job_sets_the_target_leader_and_finishes_when_the_version_is_reached() {
     let (state, job) = cluster.job("1");
     assert_eq!((state, &job["expectedVersion"]), ("Pending", &json!(2)));
     assert!(job["timeStarted"].is_string());
+
     let target = cluster.target(7);
     assert_eq!((&target["leader"], &target["version"]), (&json!("PRMR-b"), &json!(2)));
+
     cluster.run(5.0);
     assert_eq!(cluster.job("1").0, "Pending");
+
     cluster.logs_converge = true;
     cluster.run(1.0);
     let (state, job) = cluster.job("1");
@@ -69,6 +72,7 @@ fn s42_operations_are_applied_in_their_order_and_in_one_step() {
         ("set-leader", "PRMR-d"),
     ];
     create_job(&mut cluster, reconfigure("1", &operations));
+
     let written = cluster.agency.memory.written.len();
     cluster.agency.round();
     let steps = cluster.agency.memory.written[written..]
@@ -79,12 +83,15 @@ fn s42_operations_are_applied_in_their_order_and_in_one_step() {
         .collect();
     assert_eq!(steps.len(), 1, "{steps:?}");
     assert!(steps[0].contains_key("/arango/Target/Pending/1"));
+
     let target = cluster.target(7);
     let servers: Vec<_> = target["participants"].as_object().unwrap().keys().collect();
     assert_eq!(servers, ["PRMR-b", "PRMR-c", "PRMR-d"]);
     assert_eq!((&target["leader"], &target["version"]), (&json!("PRMR-d"), &json!(2)));
+
     let flags = json!({"forced": false, "allowedInQuorum": true, "allowedAsLeader": true});
     assert_eq!(target["participants"]["PRMR-b"], flags);
+
     cluster.logs_converge = true;
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
 }
@@ -97,6 +104,7 @@ fn c7_4_removing_the_target_leader_leaves_none_and_added_participants_keep_their
         &format!("{}/participants/PRMR-b", paths::target_log("d", "7")),
         flags.clone(),
     );
+
     let operations = [("remove-participant", "PRMR-a"), ("add-participant", "PRMR-b")];
     create_job(&mut cluster, reconfigure("1", &operations));
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
@@ -115,6 +123,7 @@ fn s43_a_job_for_a_missing_log_or_with_a_string_as_number_fails() {
     create_job(&mut cluster, missing);
     create_job(&mut cluster, text);
     cluster.run(0.5);
+
     for id in ["1", "2"] {
         let (state, job) = cluster.job(id);
         assert_eq!(state, "Failed", "{job}");
@@ -143,6 +152,7 @@ fn s44_a_job_whose_goal_cannot_be_reached_stays_pending_until_it_can() {
     create_job(&mut cluster, reconfigure("1", &[("add-participant", "PRMR-d")]));
     cluster.run(600.0);
     assert_eq!(cluster.job("1").0, "Pending");
+
     cluster.logs_converge = true;
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
 }
@@ -168,6 +178,7 @@ fn s13_a_job_for_a_log_that_cannot_be_read_waits() {
     create_job(&mut cluster, reconfigure("1", &[("set-leader", "PRMR-b")]));
     cluster.run(5.0);
     assert_eq!(cluster.job("1").0, "ToDo");
+
     cluster
         .agency
         .delete(&format!("{}/config/replicationFactor", paths::target_log("d", "7")));
@@ -187,12 +198,14 @@ fn s45_the_previous_leader_gets_the_leadership_back_if_requested() {
         json!({"database": "d", "server": "PRMR-a"})
     );
     assert_eq!(entry["rebootId"], 1);
+
     cluster.run(5.0);
     assert!(cluster.agency.tree().has("/arango/Target/ReturnLeadership/7"));
     cluster.register("PRMR-a");
     cluster.until(|cluster| cluster.target(7)["leader"] == "PRMR-a");
     cluster.until(|cluster| !cluster.agency.tree().has("/arango/Target/ReturnLeadership/7"));
     assert_eq!(cluster.jobs("reconfigureReplicatedLog").len(), 2);
+
     cluster.run(5.0);
     assert_eq!(cluster.jobs("reconfigureReplicatedLog").len(), 2);
 }
@@ -263,14 +276,17 @@ fn c7_4_a_shard_with_a_log_moves_to_a_new_server() {
         cluster.agency.get("/arango/Supervision/DBServers/PRMR-d"),
         Some(json!(["1"]))
     );
+
     let target = cluster.target(7);
     let servers: Vec<_> = target["participants"].as_object().unwrap().keys().collect();
     assert_eq!(servers, ["PRMR-b", "PRMR-c", "PRMR-d"]);
     assert_eq!(target["leader"], "PRMR-d");
+
     // the shard is locked
     create_job(&mut cluster, move_shard("2", "PRMR-b", "PRMR-a", false));
     cluster.run(1.0);
     assert_eq!(cluster.job("2").0, "ToDo");
+
     cluster.logs_converge = true;
     cluster.until(|cluster| cluster.job("1").0 == "Finished" && cluster.job("2").0 == "Finished");
     assert_eq!(cluster.agency.get("/arango/Supervision/Shards"), Some(json!({})));
@@ -296,6 +312,7 @@ fn c7_4_leader_and_follower_of_a_log_change_places_and_change_back() {
             .tree()
             .has("/arango/Target/ReturnLeadership/s22/moveShard")
     );
+
     cluster.register("PRMR-a");
     cluster.until(|cluster| cluster.target(7)["leader"] == "PRMR-a");
     cluster.until(|cluster| !cluster.agency.tree().has("/arango/Target/ReturnLeadership/s22"));
@@ -322,12 +339,14 @@ fn c7_4_a_move_that_makes_no_sense_fails_and_one_that_cannot_begin_waits() {
             cluster.job("1").1
         );
     }
+
     let mut cluster = with_collection(cluster());
     cluster.suspend("PRMR-d");
     cluster.until(|cluster| cluster.status("PRMR-d") == "BAD");
     create_job(&mut cluster, move_shard("1", "PRMR-a", "PRMR-d", true));
     cluster.run(1.0);
     assert_eq!(cluster.job("1").0, "ToDo");
+
     cluster.until(|cluster| cluster.status("PRMR-d") == "FAILED");
     cluster.run(0.5);
     assert_eq!(cluster.job("1").0, "Failed");
@@ -343,6 +362,7 @@ fn c7_1_a_move_is_given_up_on_request() {
     cluster.run(0.5);
     assert_eq!(cluster.job("1").0, "Failed");
     assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
+
     let mut todo = move_shard("2", "PRMR-b", "PRMR-a", false);
     todo["abort"] = json!(true);
     create_job(&mut cluster, todo);

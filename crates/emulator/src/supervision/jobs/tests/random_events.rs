@@ -43,6 +43,7 @@ fn execute_plan(cluster: &mut SimulatedCluster, suspended: &BTreeSet<&str>) {
             continue;
         };
         let is_silent = |server: &Json| suspended.contains(server.as_str().unwrap_or_default().trim_start_matches('_'));
+
         // the leader reports
         if planned.first().is_some_and(|leader| !is_silent(leader)) {
             let servers: Vec<_> = planned.into_iter().filter(|server| !is_silent(server)).collect();
@@ -128,6 +129,7 @@ fn check(cluster: &SimulatedCluster, reboot_ids: &mut BTreeMap<&str, u64>) {
             assert!(seen.insert(id.to_owned()), "{id} has two states");
         }
     }
+
     for table in ["DBServers", "Shards"] {
         for (name, lock) in tree.children(&format!("/arango/Supervision/{table}")) {
             let holders = match lock {
@@ -145,6 +147,7 @@ fn check(cluster: &SimulatedCluster, reboot_ids: &mut BTreeMap<&str, u64>) {
             }
         }
     }
+
     for server in SERVERS {
         let now = cluster.reboot_id(server);
         let before = reboot_ids.insert(server, now);
@@ -184,10 +187,12 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
             let count = random.random_range(0..12);
             rounds(&mut cluster, &suspended, count);
         }
+
         // All servers recover, and all jobs become possible.
         for server in SERVERS {
             cluster.resume(server);
         }
+
         for id in 0..LOGS {
             let log = paths::target_log("d", id);
             let participants: serde_json::Map<String, Json> =
@@ -196,6 +201,7 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
                 .agency
                 .set(&format!("{log}/participants"), Json::Object(participants));
         }
+
         cluster.agency.set("/arango/Target/CleanedServers", json!([]));
         rounds(&mut cluster, &BTreeSet::new(), 240);
         let get = |path: &str| cluster.agency.get(&format!("/arango/{path}"));
@@ -208,6 +214,7 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
         ] {
             assert_eq!(get(path), Some(json!({})), "seed {seed}: {path}");
         }
+
         assert_eq!(get("Target/ToBeCleanedServers"), Some(json!([])), "seed {seed}");
         for server in SERVERS {
             assert_eq!(cluster.status(server), "GOOD", "seed {seed}: {server}");
@@ -221,6 +228,7 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
                 "seed {seed}: {planned:?}"
             );
         }
+
         let tree = cluster.agency.tree();
         for state in ["Finished", "Failed"] {
             for (_, job) in tree.children(&format!("/arango/Target/{state}")) {
@@ -229,6 +237,7 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
             }
         }
     }
+
     // each type has succeeded and failed
     for kind in [
         "cleanOutServer",
@@ -240,6 +249,7 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
             assert!(ends.contains(&(kind.to_owned(), state)), "{kind} {state}: {ends:?}");
         }
     }
+
     for kind in ["failedServer", "failedLeader", "failedFollower"] {
         assert!(ends.contains(&(kind.to_owned(), "Finished")), "{kind}: {ends:?}");
     }

@@ -47,6 +47,7 @@ fn s45_a_server_resigns_the_leadership_of_all_logs_and_gets_it_back_after_a_rest
         (&json!("1"), &json!("reconfigureReplicatedLog"))
     );
     assert!(cluster.job("1-1").0 != "missing" && cluster.job("1-2").0 == "missing");
+
     cluster.logs_converge = true;
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
     for id in [7, 9] {
@@ -59,12 +60,14 @@ fn s45_a_server_resigns_the_leadership_of_all_logs_and_gets_it_back_after_a_rest
                 .has(&format!("/arango/Target/ReturnLeadership/{id}"))
         );
     }
+
     assert_eq!(cluster.target(8)["leader"], "PRMR-b");
     assert_eq!(
         (list(&cluster, "ToBeCleanedServers"), list(&cluster, "CleanedServers")),
         (json!([]), json!([]))
     );
     assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
+
     cluster.register("PRMR-a");
     cluster.until(|cluster| cluster.target(7)["leader"] == "PRMR-a" && cluster.target(9)["leader"] == "PRMR-a");
 }
@@ -78,6 +81,7 @@ fn s45_without_undo_nothing_returns_and_leaders_by_plan_resign_too() {
         json!("PRMR-a"),
     );
     cluster.run(1.0);
+
     create_job(&mut cluster, "1", "resignLeadership", "PRMR-a");
     cluster.agency.set("/arango/Target/ToDo/1/undoMoves", json!(false));
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
@@ -94,6 +98,7 @@ fn s45_resigning_takes_a_day_at_most() {
     cluster.run(2.0);
     cluster.step(600.0, 85_800.0);
     assert_eq!((cluster.job("1").0, cluster.job("1-0").0), ("Pending", "Pending"));
+
     cluster.step(600.0, 1200.0);
     assert_eq!((cluster.job("1").0, cluster.job("1-0").0), ("Failed", "Failed"));
     assert_eq!(list(&cluster, "ToBeCleanedServers"), json!([]));
@@ -111,6 +116,7 @@ fn s46_a_server_is_cleaned_out() {
         (list(&cluster, "ToBeCleanedServers"), list(&cluster, "CleanedServers")),
         (json!(["PRMR-a"]), json!([]))
     );
+
     cluster.logs_converge = true;
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
     assert_eq!(
@@ -118,12 +124,15 @@ fn s46_a_server_is_cleaned_out() {
         (json!([]), json!(["PRMR-a"]))
     );
     assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
+
     for id in [7, 8, 9] {
         assert_eq!(participants(&cluster, id), ["PRMR-b", "PRMR-c"]);
         assert_ne!(cluster.target(id)["leader"], "PRMR-a");
     }
+
     assert_eq!(cluster.target(7)["participants"].as_object().unwrap().len(), 2);
     assert_eq!(participants(&cluster, 10), ["PRMR-b", "PRMR-d"]);
+
     // a server cannot be cleaned out twice
     create_job(&mut cluster, "2", "cleanOutServer", "PRMR-a");
     cluster.run(0.5);
@@ -136,6 +145,7 @@ fn c7_4_logs_without_another_healthy_participant_are_left_alone() {
     cluster.create_log(11, "PRMR-d", &["PRMR-d"]);
     cluster.suspend("PRMR-b");
     cluster.until(|cluster| cluster.status("PRMR-b") == "BAD");
+
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-d");
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
     assert_eq!(participants(&cluster, 10), ["PRMR-b", "PRMR-d"]);
@@ -173,6 +183,7 @@ fn s47_jobs_for_a_server_that_is_not_good_wait_until_it_is() {
             create_job(&mut cluster, "1", kind, "PRMR-c");
             cluster.run(3.0);
             assert_eq!(cluster.job("1").0, "ToDo", "{kind} {status}");
+
             cluster.resume("PRMR-c");
             cluster.until(|cluster| cluster.job("1").0 == "Finished");
         }
@@ -207,11 +218,13 @@ fn c7_1_a_clean_out_is_given_up_on_request_with_all_its_parts() {
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");
     cluster.run(1.0);
     assert_eq!(cluster.job("1-0").0, "Pending");
+
     cluster.agency.set("/arango/Target/Pending/1/abort", json!(true));
     cluster.run(0.5);
     for id in ["1", "1-0", "1-1", "1-2"] {
         assert_eq!(cluster.job(id).0, "Failed", "{id}");
     }
+
     assert_eq!(
         (list(&cluster, "ToBeCleanedServers"), list(&cluster, "CleanedServers")),
         (json!([]), json!([]))
@@ -225,6 +238,7 @@ fn c7_4_a_clean_out_fails_when_a_part_of_it_does() {
     cluster.logs_converge = false;
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");
     cluster.run(1.0);
+
     cluster.agency.delete("/arango/Target/ReplicatedLogs/d/7");
     cluster.logs_converge = true;
     cluster.until(|cluster| cluster.job("1").0 == "Failed");
@@ -241,12 +255,14 @@ fn c7_4_a_server_that_fails_while_it_is_cleaned_out_is_failed_over() {
     cluster.logs_converge = false;
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");
     cluster.run(1.0);
+
     cluster.suspend("PRMR-a");
     cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
     cluster.run(1.0);
     for id in ["1", "1-0", "1-1", "1-2"] {
         assert_eq!(cluster.job(id).0, "Failed", "{id}");
     }
+
     assert_eq!(cluster.jobs("failedServer")[0].0, "Finished");
     assert_eq!(cluster.reboot_id("PRMR-a"), 2);
     assert_eq!(list(&cluster, "ToBeCleanedServers"), json!([]));

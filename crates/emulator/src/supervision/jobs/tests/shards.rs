@@ -86,6 +86,7 @@ fn c7_1_a_move_that_is_given_up_leaves_the_shard_as_it_was() {
     plans(&mut cluster, 1);
     cluster.run(0.5);
     assert_eq!(planned(&cluster, 5, "s6"), json!(["_PRMR-a", "PRMR-b", "PRMR-c"]));
+
     cluster.agency.set("/arango/Target/Pending/1/abort", json!(true));
     cluster.run(0.5);
     assert_eq!(cluster.job("1").0, "Failed");
@@ -107,6 +108,7 @@ fn c7_4_moves_of_shards_that_make_no_sense_fail() {
         cluster.run(0.5);
         assert_eq!(cluster.job("1").0, "Failed", "{from} {to}");
     }
+
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     move_shard(&mut cluster, "PRMR-a", "PRMR-d", true);
     cluster.agency.set("/arango/Target/ToDo/1/collection", json!("7"));
@@ -119,12 +121,14 @@ fn c7_4_as_many_followers_are_added_as_are_missing() {
     let mut cluster = cluster(3, &["PRMR-a"]);
     plans(&mut cluster, 6);
     assert_eq!(planned(&cluster, 5, "s6").as_array().unwrap().len(), 3);
+
     let jobs = cluster.jobs("addFollower");
     assert_eq!(jobs.len(), 2);
     for (state, job) in jobs {
         assert_eq!((state, &job["notBefore"]), ("Finished", &json!("")));
         assert!(job.get("timeStarted").is_none());
     }
+
     cluster.run(10.0);
     assert_eq!(cluster.jobs("addFollower").len(), 2);
 }
@@ -146,12 +150,14 @@ fn c7_4_no_more_than_50_such_jobs_wait_and_collections_with_logs_have_none() {
         "/arango/Plan/Databases/two",
         json!({"id": "2", "name": "two", "replicationVersion": "2"}),
     );
+
     for database in ["_system", "two"] {
         cluster.agency.set(
             &format!("/arango/Plan/Collections/{database}/5"),
             json!({"id": "5", "replicationFactor": 2, "shards": shards}),
         );
     }
+
     cluster.agency.settings.delay_add_follower = 60;
     cluster.run(3.0);
     let jobs = cluster.jobs("addFollower");
@@ -160,6 +166,7 @@ fn c7_4_no_more_than_50_such_jobs_wait_and_collections_with_logs_have_none() {
         jobs.iter()
             .all(|(state, job)| *state == "ToDo" && job["database"] == "_system")
     );
+
     cluster.run(65.0);
     let done = cluster
         .jobs("addFollower")
@@ -204,6 +211,7 @@ fn s45_a_server_resigns_the_leadership_of_shards_without_logs() {
     assert_eq!(cluster.job("9").0, "Finished");
     assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-b", "PRMR-a"]));
     assert!(cluster.agency.tree().has("/arango/Target/ReturnLeadership/s6"));
+
     cluster.register("PRMR-a");
     plans(&mut cluster, 12);
     assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b"]));

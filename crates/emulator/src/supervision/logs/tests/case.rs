@@ -51,6 +51,7 @@ impl Case {
             },
             participants: participants.clone(),
         };
+
         let status = LocalStatus {
             term: 3,
             spearhead: TermIndex { term: 3, index: 8 },
@@ -58,12 +59,14 @@ impl Case {
             snapshot_available: true,
             reboot_id: 1,
         };
+
         let target = json!({
             "id": 7, "config": {"writeConcern": 2, "softWriteConcern": 2, "waitForSync": false},
             "properties": {"implementation": {"type": "black-hole"}},
         });
         let mut target: LogTarget = from_value(&Value::from(target)).unwrap();
         target.participants = participants;
+
         Self {
             plan: Some(LogPlan {
                 id: 7,

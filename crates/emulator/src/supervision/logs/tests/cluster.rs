@@ -47,6 +47,7 @@ impl Cluster {
         first["leader"] = json!("a");
         cluster.set_target(first);
         cluster.settle();
+
         match leader {
             Some(leader) => cluster.set("Target", "leader", leader),
             None => cluster.delete("Target", "leader"),
@@ -182,6 +183,7 @@ impl Cluster {
         assert_eq!(reported["term"], plan["currentTerm"]["term"]);
         assert_eq!(reported["leadershipEstablished"], json!(true));
         assert_eq!(reported["committedParticipantsConfig"], plan["participantsConfig"]);
+
         for server in servers {
             let status = &current["localStatus"][server];
             assert_eq!(status["term"], plan["currentTerm"]["term"], "{server}");

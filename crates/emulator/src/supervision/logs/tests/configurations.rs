@@ -55,6 +55,7 @@ fn s33_one_that_is_needed_stays() {
     cluster.settle();
     assert_eq!(cluster.participants().len(), 2);
     assert!(cluster.reports().is_empty());
+
     let follower = cluster.participants().into_iter().find(|id| id != "a").unwrap();
     cluster.fail(&follower);
     cluster.settle();
@@ -70,11 +71,13 @@ fn s34_the_leader_is_removed_after_its_replacement_is_elected() {
     cluster.settle();
     let trace = cluster.trace();
     assert_eq!(trace[..2], [FLAGS, "SwitchLeader"]);
+
     let mut rest = trace[2..].to_vec();
     rest.sort();
     assert_eq!(rest, [REMOVE, FLAGS, FLAGS]);
     assert_eq!((cluster.term(), cluster.generation()), (term + 1, generation + 4));
     assert_eq!(cluster.participants(), ["b", "c"]);
+
     let forced = ["b", "c"].map(|id| cluster.get("Plan", &format!("participantsConfig/participants/{id}/forced")));
     assert_eq!(forced, [json!(false), json!(false)]);
     cluster.assert_established(&["b", "c"]);
@@ -85,6 +88,7 @@ fn s35_all_participants_are_replaced_while_enough_are_there() {
     let mut cluster = cluster();
     want(&mut cluster, &["d", "e", "f"]);
     cluster.set("Target", "version", json!(2));
+
     for _ in 0..100 {
         cluster.round();
         cluster.servers.maintain(&mut cluster.agency);
@@ -94,6 +98,7 @@ fn s35_all_participants_are_replaced_while_enough_are_there() {
         let counted = counted.values().filter(|flags| flags["allowedInQuorum"] == json!(true));
         assert!(counted.count() as u64 >= effective);
     }
+
     assert_eq!(cluster.participants(), ["d", "e", "f"]);
     let trace = cluster.trace();
     assert_eq!(trace[..3], [ADD, ADD, ADD]);
@@ -116,6 +121,7 @@ fn s36_flags_are_planned_and_committed() {
     cluster.settle();
     assert_eq!(cluster.trace(), [FLAGS]);
     assert_eq!(cluster.generation(), generation + 1);
+
     let flags = json!({"forced": true, "allowedInQuorum": true, "allowedAsLeader": false});
     assert_eq!(cluster.get("Plan", "participantsConfig/participants/b"), flags);
     let committed = "leader/committedParticipantsConfig/participants/b";
@@ -134,6 +140,7 @@ fn s37_flags_that_a_script_plans_are_committed_and_taken_back() {
     cluster.set("Plan", "participantsConfig/generation", json!(generation + 1));
     cluster.servers.maintain(&mut cluster.agency);
     cluster.assert_established(&SERVERS);
+
     cluster.settle();
     assert_eq!(cluster.generation(), generation + 2);
     assert_eq!(
@@ -160,14 +167,18 @@ fn s38_a_higher_write_concern_is_assumed_once_it_is_committed() {
     assert_eq!(concerns(&cluster), (3, 2));
     cluster.round();
     assert_eq!(concerns(&cluster), (3, 2));
+
     cluster.settle();
     assert_eq!(concerns(&cluster), (3, 3));
     assert_eq!(cluster.generation(), generation + 1);
+
     let update = "UpdateEffectiveAndAssumedWriteConcern";
     assert_eq!(cluster.trace(), [update, "SetAssumedWriteConcern"]);
+
     cluster.set("Target", "config", json!({"writeConcern": 1, "waitForSync": false}));
     cluster.round();
     assert_eq!(concerns(&cluster), (1, 1));
+
     cluster.settle();
     assert_eq!(cluster.trace(), [update, "SetAssumedWriteConcern", update]);
     cluster.assert_established(&SERVERS);
@@ -181,9 +192,11 @@ fn s38_one_above_the_number_of_participants_is_planned_and_never_committed() {
     cluster.set("Target", "version", json!(2));
     cluster.settle();
     assert_eq!(concerns(&cluster), (4, 2));
+
     let committed = "leader/committedParticipantsConfig/generation";
     assert_eq!(cluster.number("Current", committed), generation);
     assert_eq!(cluster.get("Current", "supervision/targetVersion"), Json::Null);
+
     cluster.set("Target", "config", json!({"writeConcern": 2, "waitForSync": false}));
     cluster.settle();
     assert_eq!(concerns(&cluster), (2, 2));
@@ -208,6 +221,7 @@ fn s39_wait_for_sync_is_assumed_once_it_is_committed() {
     assert_eq!(sync(&cluster), [json!(true), json!(true)]);
     assert_eq!(cluster.trace(), ["UpdateWaitForSync", "SetAssumedWaitForSync"]);
     assert_eq!(cluster.generation(), generation + 1);
+
     cluster.set("Target", "config/waitForSync", json!(false));
     cluster.round();
     assert_eq!(sync(&cluster), [json!(false), json!(false)]);
@@ -222,8 +236,10 @@ fn s40_a_suspended_server_that_is_forced_holds_up_the_commit() {
     cluster.set("Target", "participants/b/forced", json!(true));
     cluster.settle();
     assert_eq!(cluster.generation(), generation + 1);
+
     let committed = "leader/committedParticipantsConfig/generation";
     assert_eq!(cluster.number("Current", committed), generation);
+
     cluster.recover("b");
     cluster.settle();
     assert_eq!(cluster.number("Current", committed), generation + 1);
@@ -240,6 +256,7 @@ fn c4_7_a_soft_write_concern_keeps_a_participant_until_it_is_lowered() {
     cluster.settle();
     assert_eq!(cluster.participants(), SERVERS);
     assert_eq!(cluster.number("Current", "supervision/targetVersion"), 5);
+
     cluster.set("Target", "config/softWriteConcern", json!(2));
     cluster.settle();
     assert_eq!(cluster.participants(), ["a", "b"]);

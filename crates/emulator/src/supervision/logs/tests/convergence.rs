@@ -24,11 +24,14 @@ fn s6_a_converged_log_reports_the_version_of_its_target() {
     let mut case = versioned();
     assert_eq!(case.action(), converged(4));
     assert_eq!(case.supervision_after().target_version, Some(4));
+
     case.supervision().target_version = Some(4);
     case.assert_reports(&[]);
+
     // the version may also decrease
     case.supervision().target_version = Some(9);
     assert_eq!(case.action(), converged(4));
+
     case.target.version = None;
     case.assert_reports(&[]);
 }
@@ -47,6 +50,7 @@ fn c4_10_a_log_that_is_not_settled_does_not_converge() {
             case.status("c").state = ParticipantState::Connecting;
         }),
     ];
+
     for (description, change) in cases {
         let mut case = versioned();
         change(&mut case);
@@ -72,6 +76,7 @@ fn c4_10_conditions_that_convergence_ignores() {
             case.current().local_status.insert("gone".into(), status);
         }),
     ];
+
     for (description, change) in cases {
         let mut case = versioned();
         change(&mut case);
@@ -87,6 +92,7 @@ fn c4_10_no_convergence_without_a_planned_leader() {
     case.commit();
     case.current().supervision = None;
     assert_eq!(case.decide(), Decision::default());
+
     case.plan().current_term = None;
     assert_eq!(case.decide(), Decision::default());
 }
@@ -115,8 +121,10 @@ fn s42_a_log_waits_for_the_status_of_its_target_leader() {
     let status = case.status("b").clone();
     case.current().local_status.remove("b");
     case.assert_reports(&[StatusReport::TargetLeaderSnapshotMissing]);
+
     case.current().local_status.insert("b".into(), status);
     assert!(matches!(case.action(), Some(LogAction::UpdateParticipantFlags { .. })));
+
     // a failed server is not waited for
     case.current().local_status.remove("b");
     case.fail("b");

@@ -39,6 +39,7 @@ fn s4_the_first_plan_has_term_1_generation_1_and_the_owner_target() {
     case.target.owner = Some("script".to_owned());
     case.target_flags("b").allowed_in_quorum = false;
     case.target.config.wait_for_sync = true;
+
     let plan = case.plan_after();
     assert_eq!(plan.id, 7);
     assert_eq!(plan.owner.as_deref(), Some("target"));
@@ -46,6 +47,7 @@ fn s4_the_first_plan_has_term_1_generation_1_and_the_owner_target() {
     assert_eq!(plan.participants_config.generation, 1);
     assert_eq!(plan.participants_config.participants, case.target.participants);
     assert_eq!(plan.properties, case.target.properties);
+
     let supervision = case.supervision_after();
     assert_eq!(
         (supervision.assumed_write_concern, supervision.assumed_wait_for_sync),
@@ -87,6 +89,7 @@ fn s5_the_target_leader_is_the_first_leader_whatever_its_flags_and_health() {
     case.server("b").reboot_id = 9;
     case.fail("b");
     assert_eq!(case.plan_after().leader(), Some(&leader("b", 9)));
+
     case.target.participants = plain(&["a", "c"]);
     assert_eq!(case.plan_after().leader(), Some(&leader("b", 9)));
 }
@@ -105,14 +108,18 @@ fn c4_5_otherwise_the_log_id_decides_among_eligible_servers() {
         case.target.id = id;
         assert_eq!(case.plan_after().leader(), Some(&leader(chosen, 1)), "{id}");
     }
+
     let mut case = Case::unplanned(&["a", "b", "c"]);
     case.target_flags("a").allowed_as_leader = false;
     assert_eq!(case.plan_after().leader(), Some(&leader("c", 1)));
+
     // a failed server is still known
     case.fail("c");
     assert_eq!(case.plan_after().leader(), Some(&leader("c", 1)));
+
     case.health.retain(|(id, _)| *id != "c");
     assert_eq!(case.plan_after().leader(), Some(&leader("b", 1)));
+
     case.health.clear();
     assert_eq!(case.plan_after().leader(), None);
 }

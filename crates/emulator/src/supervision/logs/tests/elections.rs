@@ -79,19 +79,23 @@ fn s18_each_verdict_has_its_code_and_the_first_that_applies_counts() {
     case.status("c").snapshot_available = false;
     case.current().local_status.remove("d");
     case.status("e").snapshot_available = false;
+
     let election = election(&case);
     let codes: Vec<_> = ["a", "b", "c", "d", "e", "f"]
         .iter()
         .map(|id| election["details"][id]["code"].as_u64().unwrap())
         .collect();
     assert_eq!(codes, [1, 3, 2, 2, 4, 0]);
+
     for detail in election["details"].as_object().unwrap().values() {
         assert!(!detail["message"].as_str().unwrap().is_empty());
     }
+
     assert_eq!(
         election["electibleLeaderSet"],
         json!([{"serverId": "f", "rebootId": 1}])
     );
+
     // only `e` and `f` have confirmed the term
     assert_eq!(election["participantsAttending"], json!(2));
 }
@@ -120,6 +124,7 @@ fn s18_only_servers_with_the_newest_entry_are_electable_and_the_term_counts_firs
         }
         assert_eq!(elected(&case), expected, "{spearheads:?}");
     }
+
     // only electable participants count
     let mut case = Case::leaderless(&["a", "b", "c"]);
     case.status("b").spearhead.index = 99;
@@ -180,6 +185,7 @@ fn s28_votes_need_a_clean_server_or_all_participants() {
             case.status(id).reboot_id = 2;
             case.server(id).reboot_id = 2;
         }
+
         let expected = if success {
             "LeaderElectionSuccess"
         } else {
@@ -187,6 +193,7 @@ fn s28_votes_need_a_clean_server_or_all_participants() {
         };
         assert_eq!(case.reports(), [expected], "{absent:?} {rebooted:?} {on_disk}");
         assert_eq!(case.action().is_some(), success);
+
         let election = election(&case);
         assert_eq!(election["participantsVoting"], json!(voting));
         assert_eq!(election["participantsRequired"], json!(2));
@@ -199,9 +206,11 @@ fn s28_a_log_that_never_committed_needs_all_participants() {
     let mut case = Case::leaderless(&["a", "b", "c"]);
     case.current().safe_reboot_ids = None;
     assert_eq!(elected(&case), ["a", "b", "c"]);
+
     case.fail("a");
     // a failed server attends, too
     assert_eq!(elected(&case), ["b", "c"]);
+
     case.current().local_status.remove("a");
     assert_eq!(case.reports(), ["LeaderElectionQuorumNotReached"]);
     assert_eq!(election(&case)["participantsVoting"], json!(0));
@@ -249,6 +258,7 @@ fn c4_5_an_election_adapts_the_write_concerns() {
         if failed > 0 {
             case.fail("a");
         }
+
         let config = case.plan_after().participants_config.config;
         assert_eq!(config.effective_write_concern, effective);
         assert_eq!(case.supervision_after().assumed_write_concern, supervision);
@@ -261,12 +271,14 @@ fn s19_a_log_without_leader_is_not_changed_otherwise() {
     for id in ["a", "b", "c"] {
         case.status(id).term = 2;
     }
+
     case.target.participants.insert("d".into(), Default::default());
     case.target.participants.remove("a");
     case.target_flags("b").allowed_as_leader = false;
     case.target.config.wait_for_sync = true;
     case.target.config.write_concern = 3;
     case.target.version = Some(2);
+
     assert_eq!(
         (case.action(), case.reports()),
         (None, vec!["LeaderElectionOutOfBounds".into()])
@@ -287,6 +299,7 @@ fn c4_6_the_election_is_reported_completely() {
     case.fail("a");
     case.status("a").term = 2;
     assert_eq!(election(&case)["details"]["b"]["code"], json!(0));
+
     let mut election = election(&case);
     election["details"] = json!(null);
     assert_eq!(

@@ -25,8 +25,10 @@ fn s25_a_leader_that_failed_is_replaced_and_stays_a_participant() {
     cluster.status("a", "BAD");
     cluster.settle();
     assert!(cluster.trace().is_empty(), "bad is good enough");
+
     cluster.fail("a");
     assert_eq!((cluster.term(), cluster.leader()), (term + 1, None));
+
     cluster.settle();
     assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
     assert_eq!((cluster.term(), cluster.generation()), (term + 2, generation + 1));
@@ -47,13 +49,16 @@ fn s26_a_follower_that_failed_lowers_a_soft_write_concern_alone() {
     hard.fail("b");
     hard.settle();
     assert_eq!(hard.get("Plan", ""), plan);
+
     let mut soft = cluster(|requested| requested["config"]["softWriteConcern"] = json!(3));
     let effective = "participantsConfig/config/effectiveWriteConcern";
     assert_eq!(soft.number("Plan", effective), 3);
+
     soft.fail("b");
     soft.settle();
     assert_eq!(soft.number("Plan", effective), 2);
     assert_eq!(soft.number("Current", "supervision/assumedWriteConcern"), 2);
+
     soft.recover("b");
     soft.settle();
     assert_eq!(soft.number("Plan", effective), 3);
@@ -67,6 +72,7 @@ fn s27_a_resumed_server_follows_the_new_leader() {
     cluster.fail("a");
     cluster.settle();
     let plan = cluster.get("Plan", "");
+
     cluster.recover("a");
     cluster.settle();
     assert_eq!(cluster.get("Plan", ""), plan);
@@ -80,6 +86,7 @@ fn s27_a_recovered_target_leader_becomes_leader_again() {
     cluster.fail("a");
     cluster.settle();
     assert_eq!(cluster.reports(), ["TargetLeaderFailed"]);
+
     let term = cluster.term();
     cluster.recover("a");
     cluster.settle();
@@ -93,6 +100,7 @@ fn two_fail(cluster: &mut Cluster) {
         cluster.servers.suspend(server);
         cluster.status(server, "FAILED");
     }
+
     cluster.round();
     cluster.reboot("a");
     cluster.reboot("b");
@@ -114,6 +122,7 @@ fn s28_after_two_failures_at_a_time_both_are_needed() {
         let election = &report[0]["detail"]["election"];
         assert_eq!(election["participantsVoting"], json!(1));
         assert_eq!(election["participantsAttending"], json!(2));
+
         cluster.recover(if first == "a" { "b" } else { "a" });
         cluster.settle();
         assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
@@ -125,6 +134,7 @@ fn s28_after_two_failures_at_a_time_both_are_needed() {
 fn s28_one_is_enough_if_everything_is_on_disk() {
     let mut cluster = cluster(|requested| requested["config"]["waitForSync"] = json!(true));
     assert_eq!(cluster.get("Current", "supervision/assumedWaitForSync"), json!(true));
+
     two_fail(&mut cluster);
     cluster.recover("b");
     cluster.settle();
@@ -139,9 +149,11 @@ fn s28_one_is_enough_if_its_new_incarnation_was_known_to_the_leader() {
     cluster.fail("b");
     cluster.settle();
     assert_eq!(cluster.get("Current", "safeRebootIds/b"), json!(2));
+
     cluster.fail("a");
     cluster.settle();
     assert_eq!(cluster.reports(), ["LeaderElectionQuorumNotReached"]);
+
     cluster.recover("b");
     cluster.settle();
     cluster.assert_established(&["b", "c"]);
@@ -156,9 +168,11 @@ fn s28_of_two_followers_that_failed_one_after_the_other_the_first_is_clean() {
         cluster.fail("c");
         cluster.settle();
         assert_eq!(cluster.get("Current", "safeRebootIds"), json!({"a": 1, "b": 2, "c": 1}));
+
         empty_term(&mut cluster);
         cluster.settle();
         assert_eq!(cluster.reports(), ["LeaderElectionQuorumNotReached"]);
+
         cluster.recover(resumed);
         cluster.settle();
         assert_eq!(cluster.leader().is_some(), elected, "{resumed}");
@@ -175,6 +189,7 @@ fn s29_with_a_write_concern_of_all_a_leader_is_elected_but_not_established() {
     assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
     assert_ne!(cluster.leader().unwrap(), "a");
     assert_eq!(cluster.get("Current", "leader/leadershipEstablished"), json!(false));
+
     cluster.recover("a");
     cluster.settle();
     assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
@@ -191,8 +206,10 @@ fn s30_a_leader_without_quorum_stays_and_commits_nothing_new() {
     cluster.settle();
     assert_eq!((cluster.term(), cluster.leader().as_deref()), (term, Some("a")));
     assert_eq!(cluster.generation(), generation + 1);
+
     let committed = "leader/committedParticipantsConfig/generation";
     assert_eq!(cluster.number("Current", committed), generation);
+
     cluster.recover("b");
     cluster.settle();
     assert_eq!(cluster.number("Current", committed), generation + 1);
@@ -206,10 +223,12 @@ fn c4_6_an_outdated_reboot_id_wastes_a_term_and_no_more() {
     cluster.reboot("a");
     cluster.round();
     cluster.servers.maintain(&mut cluster.agency);
+
     // all servers restart before the leader is elected
     for server in SERVERS {
         cluster.reboot(server);
     }
+
     cluster.round();
     assert_eq!(cluster.term(), term + 2);
     cluster.settle();

@@ -29,9 +29,11 @@ fn s21_so_does_one_that_is_another_incarnation_or_unknown() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.server("a").reboot_id = 2;
     assert_eq!(case.action(), Some(LogAction::WriteEmptyTerm { min_term: 3 }));
+
     let mut case = Case::settled(&["a", "b", "c"]);
     case.health.retain(|(id, _)| *id != "a");
     assert_eq!(case.action(), Some(LogAction::WriteEmptyTerm { min_term: 3 }));
+
     // followers do not matter
     let mut case = Case::settled(&["a", "b", "c"]);
     case.server("b").reboot_id = 2;
@@ -59,6 +61,7 @@ fn c4_5_an_empty_term_is_newer_than_all_entries() {
     case.status("gone").spearhead.term = 11;
     assert_eq!(case.action(), Some(LogAction::WriteEmptyTerm { min_term: 11 }));
     assert_eq!(case.plan_after().term(), Some(12));
+
     case.status("gone").spearhead.term = u64::MAX;
     assert_eq!(case.plan_after().term(), Some(u64::MAX));
 }
@@ -106,13 +109,17 @@ fn s14_a_target_leader_is_forced_only_until_it_is_leader() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.leader = Some("b".into());
     assert_eq!(forced(&case).as_deref(), Some("b"));
+
     case.plan = Some(case.plan_after());
     assert_eq!(case.config().generation, 6);
     case.assert_reports(&[StatusReport::WaitingForConfigCommitted]);
+
     case.commit();
     assert_eq!(case.action(), Some(LogAction::SwitchLeader { leader: leader("b", 1) }));
+
     let plan = case.plan_after();
     assert_eq!((plan.term(), plan.participants_config.generation), (Some(4), 6));
+
     case.plan = Some(plan);
     let flags = ParticipantFlags::default();
     assert_eq!(
@@ -133,6 +140,7 @@ fn c4_9_the_switch_is_to_the_present_incarnation() {
     case.server("b").reboot_id = 5;
     // the server may have lost entries until the leader has committed its reboot id
     case.assert_reports(&[StatusReport::WaitingForConfigCommitted]);
+
     case.current().safe_reboot_ids.as_mut().unwrap().insert("b".into(), 5);
     assert_eq!(case.action(), Some(LogAction::SwitchLeader { leader: leader("b", 5) }));
 }
@@ -167,9 +175,11 @@ fn candidates(case: &Case) -> Vec<String> {
 fn s34_another_participant_is_forced_to_replace_a_removed_leader() {
     let mut case = dropped();
     assert_eq!(candidates(&case), ["b", "c"]);
+
     case.planned_flags("b").forced = true;
     case.commit();
     assert_eq!(case.action(), Some(LogAction::SwitchLeader { leader: leader("b", 1) }));
+
     case.begin_generation();
     case.assert_reports(&[StatusReport::WaitingForConfigCommitted]);
 }
@@ -180,6 +190,7 @@ fn c4_8_candidates_are_eligible_and_in_sync() {
     case.planned_flags("b").allowed_as_leader = false;
     case.commit();
     assert_eq!(candidates(&case), ["c"]);
+
     let mut case = dropped();
     case.status("c").snapshot_available = false;
     case.config().config.effective_write_concern = 1;
@@ -187,6 +198,7 @@ fn c4_8_candidates_are_eligible_and_in_sync() {
     case.target.config.soft_write_concern = Some(1);
     case.supervision().assumed_write_concern = 1;
     assert_eq!(candidates(&case), ["b"]);
+
     // healthy candidates are preferred
     let mut case = dropped();
     case.config().config.effective_write_concern = 1;
@@ -223,6 +235,7 @@ fn c4_8_an_eligible_target_leader_becomes_leader() {
     let mut case = dropped();
     case.target.leader = Some("c".into());
     assert_eq!(candidates(&case), ["c"]);
+
     case.fail("c");
     case.config().config.effective_write_concern = 1;
     case.target.config.write_concern = 1;

@@ -18,6 +18,7 @@ fn s4_a_new_log_gets_its_first_leader_without_an_election() {
     assert_eq!(plan["participantsConfig"]["config"]["effectiveWriteConcern"], json!(2));
     assert_eq!(plan["owner"], json!("target"));
     assert!(cluster.participants().contains(&cluster.leader().unwrap()));
+
     cluster.settle();
     cluster.assert_established(&SERVERS);
     assert_eq!((cluster.term(), cluster.generation()), (1, 1));
@@ -47,6 +48,7 @@ fn s6_a_target_without_version_reports_none_and_one_with_it_when_reached() {
     cluster.settle();
     assert_eq!(cluster.get("Current", "supervision/targetVersion"), json!(7));
     assert_eq!(cluster.trace(), ["AddLogToPlan", "ConvergedToTarget"]);
+
     let mut cluster = Cluster::new(&SERVERS);
     cluster.set_target(target(&SERVERS));
     cluster.settle();
@@ -66,11 +68,14 @@ fn s7_a_soft_write_concern_dips_until_the_servers_have_acknowledged() {
     cluster.round();
     let planned = "participantsConfig/config/effectiveWriteConcern";
     assert_eq!(cluster.number("Plan", planned), 3);
+
     cluster.round();
     assert_eq!((cluster.number("Plan", planned), cluster.generation()), (2, 2));
+
     cluster.settle();
     assert_eq!((cluster.number("Plan", planned), cluster.generation()), (3, 3));
     assert_eq!(cluster.number("Current", "supervision/assumedWriteConcern"), 3);
+
     let update = "UpdateEffectiveAndAssumedWriteConcern";
     assert_eq!(
         cluster.trace(),
@@ -104,11 +109,13 @@ fn s8_too_few_participants_are_reported_and_nothing_is_planned() {
     cluster.settle();
     assert_eq!(cluster.get("Plan", ""), Json::Null);
     assert_eq!(cluster.reports(), ["TargetNotEnoughParticipants"]);
+
     let supervision = cluster.get("Current", "supervision");
     assert_eq!(supervision["assumedWriteConcern"], json!(1));
     assert_eq!(supervision["assumedWaitForSync"], json!(false));
     assert!(supervision.get("lastTimeModified").is_none());
     assert!(cluster.trace().is_empty());
+
     // with one more participant the log is planned, but the leadership is never established
     cluster.set("Target", "participants/b", json!({}));
     cluster.settle();
@@ -126,16 +133,19 @@ fn s9_an_unknown_target_leader_causes_an_election_and_is_reported() {
     cluster.set_target(requested);
     cluster.round();
     assert_eq!((cluster.term(), cluster.leader()), (1, None));
+
     cluster.servers.maintain(&mut cluster.agency);
     for server in SERVERS {
         let state = cluster.get("Current", &format!("localStatus/{server}/state"));
         assert_eq!(state, json!("Connecting"));
     }
+
     cluster.settle();
     assert_eq!(cluster.term(), 2);
     assert_eq!(cluster.trace(), ["AddLogToPlan", "LeaderElection"]);
     cluster.assert_established(&SERVERS);
     assert_eq!(cluster.reports(), ["TargetLeaderInvalid"]);
+
     let leader = cluster.leader().unwrap();
     cluster.set("Target", "leader", json!(leader));
     cluster.settle();
@@ -164,10 +174,12 @@ fn s10_a_log_that_only_a_script_planned_is_none_of_the_supervisions_business() {
     cluster.settle();
     assert_eq!(cluster.get("Current", "leader/leadershipEstablished"), json!(true));
     assert_eq!(cluster.get("Current", "supervision"), Json::Null);
+
     cluster.status("b", "FAILED");
     cluster.reboot("c");
     cluster.settle();
     assert_eq!(cluster.term(), 1);
+
     cluster.delete("Plan", "");
     cluster.settle();
     assert!(cluster.get("Current", "").is_object());
@@ -194,9 +206,11 @@ fn s11_a_log_without_target_disappears_and_stays_away() {
             .map(|path| cluster.agency.tree().number(path).unwrap())
     };
     let before = versions(&cluster);
+
     cluster.agency.delete(&paths::target_log(DATABASE, "1"));
     cluster.round();
     assert_eq!(versions(&cluster), before.map(|version| version + 1));
+
     for _ in 0..3 {
         for tree in ["Target", "Plan", "Current"] {
             assert_eq!(cluster.get(tree, ""), Json::Null, "{tree}");
@@ -225,6 +239,7 @@ fn c4_3_the_trace_drops_its_oldest_entries() {
         cluster.set("Target", "version", json!(version));
         cluster.settle();
     }
+
     let actions = cluster.get("Current", "actions");
     let versions: Vec<_> = actions
         .as_array()

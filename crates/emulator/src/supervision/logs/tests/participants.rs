@@ -42,6 +42,7 @@ fn s32_a_participant_is_added_with_its_flags_whether_or_not_anything_is_committe
         flags: requested,
     };
     assert_eq!(case.action(), Some(action));
+
     let plan = case.plan_after();
     assert_eq!(plan.participants_config.generation, 7);
     assert_eq!(plan.participants_config.participants, case.target.participants);
@@ -60,12 +61,15 @@ fn s33_a_follower_leaves_the_quorum_before_it_leaves() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.participants.remove("c");
     assert_eq!(case.action(), uncounted("c"));
+
     case.plan = Some(case.plan_after());
     case.assert_reports(&[StatusReport::WaitingForConfigCommitted]);
     case.commit();
     assert_eq!(case.action(), removed("c"));
+
     case.plan = Some(case.plan_after());
     assert_eq!(case.config().generation, 7);
+
     // the number of participants is as requested
     case.assert_reports(&[]);
 }
@@ -86,9 +90,11 @@ fn s33_a_participant_that_the_write_concern_needs_stays() {
     case.target.participants = plain(&["a"]);
     // `a` and `b` are enough
     assert_eq!(case.action(), uncounted("c"));
+
     let mut case = Case::settled(&["a", "b"]);
     case.target.participants.remove("b");
     case.assert_reports(&[]);
+
     // `b` is not usable
     case.fail("b");
     case.assert_reports(&[StatusReport::TargetNotEnoughParticipants]);
@@ -107,10 +113,12 @@ fn c4_7_a_participant_rejoins_the_quorum_when_too_few_remain() {
     case.fail("b");
     assert_eq!(case.action(), flags("c", ParticipantFlags::default()));
     assert_eq!(case.reports(), Vec::<String>::new());
+
     // then `c` stays
     case.plan = Some(case.plan_after());
     case.commit();
     case.assert_reports(&[]);
+
     // unless the Target excludes it; unusable servers do not count
     let mut case = Case::settled(&["a", "b", "c", "d"]);
     case.target.participants.remove("d");
@@ -133,8 +141,10 @@ fn c4_7_a_soft_write_concern_keeps_one_that_leaves_although_the_log_converges() 
     case.target.participants.remove("c");
     case.target.version = Some(4);
     assert_eq!(case.action(), Some(LogAction::ConvergedToTarget { version: 4 }));
+
     case.supervision().target_version = Some(4);
     case.assert_reports(&[]);
+
     // lowering it removes the participant
     case.target.config.soft_write_concern = Some(2);
     case.plan = Some(case.plan_after());
@@ -153,6 +163,7 @@ fn s35_those_that_leave_do_so_one_after_another() {
         case.plan = Some(case.plan_after());
         case.commit();
     }
+
     let expected = ["c", "d", "e"]
         .iter()
         .flat_map(|id| [uncounted(id), removed(id)])
@@ -165,10 +176,13 @@ fn s35_the_leader_goes_when_another_one_has_reported() {
     let mut case = Case::settled(&["a", "b", "c", "d"]);
     case.target.participants = plain(&["b", "c"]);
     assert_eq!(case.action(), uncounted("d"));
+
     case.plan().participants_config.participants.remove("d");
     case.commit();
+
     // the leader is replaced before it is removed
     assert!(matches!(case.action(), Some(LogAction::UpdateParticipantFlags { flags, .. }) if flags.forced));
+
     case.plan().current_term.as_mut().unwrap().leader = Some(super::case::leader("b", 1));
     case.assert_reports(&[]);
     case.current().leader.as_mut().unwrap().server_id = "b".into();

@@ -54,6 +54,7 @@ impl Walk {
         self.history.push(format!("{event} {server} {flag_value}"));
         let cluster = &mut self.cluster;
         let requested = format!("participants/{server}");
+
         match event {
             0 | 1 => cluster.set("Target", &requested, json!({})),
             2 | 3 => cluster.delete("Target", &requested),
@@ -127,6 +128,7 @@ impl Walk {
             "two actions in a round: {}",
             details()
         );
+
         let last = self.cluster.get("Current", "actions");
         let last = last.as_array().and_then(|all| all.last()).cloned().unwrap_or_default();
         if after.actions > before.actions && last["desc"]["type"] == json!("RemoveParticipantFromPlanAction") {
@@ -148,10 +150,12 @@ impl Walk {
                 _ => self.round(),
             }
         }
+
         // all servers recover
         for server in SERVERS {
             self.cluster.recover(server);
         }
+
         self.history.push("settle".to_owned());
         self.cluster.settle();
     }
@@ -161,6 +165,7 @@ impl Walk {
         if self.cluster.leader().is_some() {
             return;
         }
+
         let reports = self.cluster.reports();
         assert!(reports.iter().all(|it| it.starts_with("LeaderElection")), "{reports:?}");
         let server = self
@@ -185,6 +190,7 @@ impl Walk {
         let plain = target(&participants);
         self.cluster.set_target(plain.clone());
         self.cluster.settle();
+
         let committed = "leader/committedParticipantsConfig/generation";
         if self.cluster.number("Current", committed) < self.cluster.generation() {
             let generation = self.cluster.generation() + 1;
@@ -200,11 +206,13 @@ impl Walk {
     fn assert_convergence(&mut self) {
         self.write_leader();
         self.allow_all_in_quorum();
+
         let mut requested = target(&SERVERS[1..4]);
         requested["version"] = json!(1_000_000);
         requested["leader"] = json!("c");
         self.cluster.set_target(requested);
         self.cluster.settle();
+
         let details = format!(
             "{:?} {:?} {} {}",
             self.history,
@@ -235,6 +243,7 @@ fn usable(cluster: &Cluster, health: &HealthMap) -> Option<Vec<String>> {
         random: &mut StdRng::seed_from_u64(1),
         reports: Vec::new(),
     };
+
     let usable = log.participants().filter(|(id, _)| log.is_usable(id));
     Some(usable.map(|(id, _)| id.to_string()).collect())
 }

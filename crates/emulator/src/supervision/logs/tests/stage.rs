@@ -51,6 +51,7 @@ fn a_round_checks_only_logs_that_have_changed() {
         assert_eq!(due(&mut cluster), [id], "{tree} {path}");
         cluster.round();
     }
+
     cluster
         .agency
         .delete(&format!("/arango/Target/ReplicatedLogs/{DATABASE}"));
@@ -62,19 +63,24 @@ fn a_round_checks_the_logs_of_servers_whose_health_has_changed() {
     let mut cluster = three_logs();
     cluster.status("a", "BAD");
     assert!(due(&mut cluster).is_empty(), "bad is good enough");
+
     cluster.status("a", "FAILED");
     assert_eq!(due(&mut cluster), ["1"]);
+
     cluster.round();
     cluster.reboot("d");
     assert_eq!(due(&mut cluster), ["2", "3"]);
+
     cluster.settle();
     // a deleted log has no servers
     cluster.agency.delete(&paths::target_log(DATABASE, "3"));
     cluster.settle();
     cluster.reboot("e");
     assert!(due(&mut cluster).is_empty());
+
     cluster.reboot("d");
     assert_eq!(due(&mut cluster), ["2"]);
+
     // the requested leader counts, too
     cluster
         .agency
@@ -115,6 +121,7 @@ fn contested(cluster: &mut Cluster, script: Transaction) -> Tree {
     let mut expected = TestAgency::bootstrapped();
     expected.set("/arango", agency.get("/arango").unwrap());
     expected.apply(script.clone());
+
     agency.stage(|round| {
         let Round {
             now,
@@ -157,12 +164,14 @@ fn an_outdated_decision_changes_nothing_and_is_repeated() {
         assert_eq!(cluster.agency.tree(), expected, "{script:?}");
         assert_eq!(due(&mut cluster), ["1"], "{script:?}");
     }
+
     // a log does not replace one that was created meanwhile
     let mut cluster = three_logs();
     let plan = cluster.get("Plan", "");
     cluster.delete("Plan", "");
     let expected = contested(&mut cluster, Transaction::new().set(at("Plan", ""), plan));
     assert_eq!(cluster.agency.tree(), expected);
+
     // a log is not removed if its Target was created again
     let target = cluster.get("Target", "");
     cluster.delete("Target", "");
@@ -198,6 +207,7 @@ fn a_log_is_checked_again_after_a_failed_write() {
         let path = format!("{}/config/waitForSync", paths::target_log(DATABASE, id));
         cluster.agency.set(&path, json!(true));
     }
+
     let Cluster { agency, logs, .. } = &mut cluster;
     agency.stage(|round| {
         let Round {
@@ -233,6 +243,7 @@ fn s13_an_invalid_log_is_reported_once_and_skipped() {
     cluster.set("Target", "config/replicationFactor", json!(3));
     cluster.delete("Target", "participants/c");
     let before = (cluster.get("Plan", ""), cluster.get("Current", ""));
+
     let logged = errors(|| {
         cluster.agency.set(&other, numbered(2, &["a", "b", "c"]));
         cluster.settle();
@@ -240,8 +251,10 @@ fn s13_an_invalid_log_is_reported_once_and_skipped() {
     });
     assert_eq!(logged, 1);
     assert_eq!((cluster.get("Plan", ""), cluster.get("Current", "")), before);
+
     let reached = format!("{}/leader/leadershipEstablished", paths::current_log(DATABASE, "2"));
     assert_eq!(cluster.agency.get(&reached), Some(json!(true)));
+
     // the same error is logged once
     let mut reported = |path, value| {
         errors(|| {
@@ -276,6 +289,7 @@ fn invalid_entries_are_ignored() {
                 }
             }
         }
+
         for path in [
             "Plan/DBServers",
             "Current/ServersKnown/a",
@@ -306,6 +320,7 @@ fn s11_only_logs_that_were_made_from_a_target_are_removed_without_one() {
     let mut foreign = planned.clone();
     foreign.as_object_mut().unwrap().remove("owner");
     let logs = format!("/arango/Plan/ReplicatedLogs/{DATABASE}");
+
     // an empty key and unusual forms of numbers are no log ids
     let strange = [
         ("5", json!({"owner": "target"})),
@@ -315,11 +330,13 @@ fn s11_only_logs_that_were_made_from_a_target_are_removed_without_one() {
     for (id, plan) in &strange {
         cluster.agency.set(&format!("{logs}/{id}"), plan.clone());
     }
+
     let mut all = cluster.agency.get(&logs).unwrap();
     all[""] = json!({"owner": "target"});
     all["6"] = foreign;
     cluster.agency.set(&logs, all);
     cluster.settle();
+
     let left = cluster.agency.get(&logs).unwrap();
     let left: BTreeSet<_> = left.as_object().unwrap().keys().map(String::as_str).collect();
     assert_eq!(left, BTreeSet::from(["", "05", "1", "6", "x"]));

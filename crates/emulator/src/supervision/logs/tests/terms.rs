@@ -34,6 +34,7 @@ fn s14_a_follower_that_is_the_target_leader_becomes_leader() {
         cluster.get("Plan", "participantsConfig/participants/b/forced"),
         json!(true)
     );
+
     cluster.round();
     assert_eq!(
         cluster.leader().as_deref(),
@@ -41,6 +42,7 @@ fn s14_a_follower_that_is_the_target_leader_becomes_leader() {
         "the leader has not committed it yet"
     );
     assert_eq!(cluster.reports(), ["WaitingForConfigCommitted"]);
+
     cluster.settle();
     let update = "UpdateParticipantFlags";
     assert_eq!(cluster.trace(), [update, "SwitchLeader", update, "ConvergedToTarget"]);
@@ -83,6 +85,7 @@ fn s15_an_ineligible_target_leader_is_reported_until_it_is_eligible() {
     cluster.settle();
     assert_eq!(cluster.reports(), ["TargetLeaderFailed"]);
     assert_eq!(cluster.get("Plan", ""), plan);
+
     cluster.recover("b");
     cluster.settle();
     assert_eq!(cluster.leader().as_deref(), Some("b"));
@@ -97,6 +100,7 @@ fn s15_an_ineligible_target_leader_is_reported_until_it_is_eligible() {
     cluster.settle();
     assert_eq!(cluster.reports(), ["TargetLeaderExcluded"]);
     assert_eq!(cluster.leader().as_deref(), Some("b"));
+
     cluster.set("Target", "participants/c/allowedAsLeader", json!(true));
     cluster.settle();
     assert_eq!(cluster.leader().as_deref(), Some("c"));
@@ -110,6 +114,7 @@ fn s16_a_term_that_a_script_empties_ends_with_an_election() {
     empty_term(&mut cluster);
     cluster.round();
     assert_eq!(cluster.reports(), ["LeaderElectionOutOfBounds"]);
+
     cluster.servers.maintain(&mut cluster.agency);
     for server in SERVERS {
         let status = cluster.get("Current", &format!("localStatus/{server}"));
@@ -118,6 +123,7 @@ fn s16_a_term_that_a_script_empties_ends_with_an_election() {
             (&json!(term + 1), &json!("Connecting"))
         );
     }
+
     cluster.round();
     assert_eq!(cluster.reports(), ["LeaderElectionSuccess"]);
     let election = cluster.get("Current", "supervision/StatusReport/");
@@ -125,6 +131,7 @@ fn s16_a_term_that_a_script_empties_ends_with_an_election() {
         election[0]["detail"]["election"]["allParticipantsAttending"],
         json!(true)
     );
+
     cluster.settle();
     assert_eq!(cluster.trace(), ["LeaderElection"]);
     assert_eq!((cluster.term(), cluster.generation()), (term + 2, generation + 1));
@@ -143,6 +150,7 @@ fn s16_the_target_leader_takes_over_after_the_election() {
             // changes the random choices
             cluster.agency.stage(|round| rand::Rng::next_u64(round.random));
         }
+
         empty_term(&mut cluster);
         cluster.round();
         cluster.servers.maintain(&mut cluster.agency);
@@ -179,6 +187,7 @@ fn s18_excluded_and_failed_servers_are_never_elected() {
     cluster.settle();
     cluster.servers.suspend("c");
     cluster.status("c", "FAILED");
+
     for _ in 0..20 {
         empty_term(&mut cluster);
         cluster.settle();
@@ -194,19 +203,23 @@ fn s19_changes_of_the_target_wait_for_a_leader() {
         cluster.servers.suspend(server);
         cluster.status(server, "FAILED");
     }
+
     cluster.settle();
     empty_term(&mut cluster);
     cluster.settle();
     assert_eq!(cluster.reports(), ["LeaderElectionQuorumNotReached"]);
+
     let plan = cluster.get("Plan", "");
     cluster.set("Target", "participants/d", json!({}));
     cluster.set("Target", "participants/b", json!({"allowedInQuorum": false}));
     cluster.set("Target", "config/waitForSync", json!(true));
     cluster.settle();
     assert_eq!(cluster.get("Plan", ""), plan);
+
     for server in ["b", "c"] {
         cluster.recover(server);
     }
+
     cluster.settle();
     let config = cluster.get("Plan", "participantsConfig");
     assert_eq!(config["config"]["waitForSync"], json!(true));
@@ -239,6 +252,7 @@ fn s21_a_leader_with_a_new_reboot_id_is_replaced_by_an_election() {
     cluster.settle();
     assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
     assert_eq!((cluster.term(), cluster.generation()), (term + 2, generation + 1));
+
     let leader = cluster.leader().unwrap();
     let known = cluster.agency.get(&paths::reboot_id(&leader));
     assert_eq!(Some(cluster.get("Plan", "currentTerm/leader/rebootId")), known);

@@ -28,6 +28,7 @@ fn operations(transaction: &Transaction) -> Vec<String> {
             .replace("/arango/", "");
         format!("{} {path}", operation["op"].as_str().unwrap())
     });
+
     let mut paths: Vec<_> = paths.collect();
     paths.sort();
     paths
@@ -113,6 +114,7 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
             vec!["set C/supervision/targetVersion"],
         ),
     ];
+
     for (action, plan, current) in rows {
         let case = Case::settled(&["a", "b", "c"]);
         let [transaction] = &written(&case, Some(action.clone()), vec![])[..] else {
@@ -122,6 +124,7 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
         if !plan.is_empty() {
             expected.push("increment Plan/Version".to_owned());
         }
+
         expected.extend(current.iter().map(ToString::to_string));
         expected.push("set C/supervision/lastTimeModified".to_owned());
         expected.push("increment Current/Version".to_owned());
@@ -155,6 +158,7 @@ fn c4_5_a_new_log_is_written_in_one_transaction_if_there_is_none() {
     let conditions = transaction.preconditions();
     assert_eq!(conditions[TARGET], json!({"oldEmpty": false}));
     assert_eq!(conditions[PLAN], json!({"oldEmpty": true}));
+
     let plan = &transaction.operations()[PLAN]["new"];
     assert_eq!(
         plan["currentTerm"],
@@ -180,6 +184,7 @@ fn c4_5_the_trace_is_written_before_under_the_same_conditions() {
         });
         let writes = written(&case, Some(some_action()), vec![]);
         assert_eq!(writes.len(), 1 + usize::from(traced));
+
         if let [trace, change] = &writes[..] {
             let flags = json!({"forced": false, "allowedInQuorum": true, "allowedAsLeader": true});
             let desc = json!({"type": "UpdateParticipantFlagsAction", "participant": "b", "flags": flags});
@@ -190,6 +195,7 @@ fn c4_5_the_trace_is_written_before_under_the_same_conditions() {
             assert_eq!(trace.operations().len(), 1);
             assert_eq!(trace.preconditions(), change.preconditions());
         }
+
         // a report has no trace
         assert_eq!(written(&case, None, vec![StatusReport::TargetLeaderFailed]).len(), 1);
     }
@@ -269,6 +275,7 @@ fn c4_5_descriptions_have_the_fields_of_the_protocol() {
     ] {
         assert_eq!(described(action), expected);
     }
+
     let mut case = Case::unplanned(&["a"]);
     case.target.leader = Some("x".into());
     assert!(described(case.action().unwrap()).get("leader").is_none());
@@ -291,12 +298,14 @@ fn c4_10_reports_are_written_when_they_differ_and_removed_when_there_are_none() 
         operations(transaction),
         ["increment Current/Version", "set C/supervision/StatusReport"]
     );
+
     let reported = json!([{"type": "TargetLeaderFailed", "detail": {}}]);
     assert_eq!(transaction.operations()[&report]["new"], reported);
     assert_eq!(
         Json::from(transaction.preconditions().clone()),
         json!({TARGET: {"oldEmpty": false}})
     );
+
     case.supervision().status_report = Some(vec![StatusReport::TargetLeaderFailed.entry()]);
     assert!(written(&case, None, vec![StatusReport::TargetLeaderFailed]).is_empty());
     let both = vec![
@@ -308,11 +317,13 @@ fn c4_10_reports_are_written_when_they_differ_and_removed_when_there_are_none() 
         panic!()
     };
     assert_eq!(transaction.operations()[&report], json!({"op": "delete"}));
+
     // an action removes old reports
     let [transaction] = &written(&case, Some(some_action()), vec![])[..] else {
         panic!()
     };
     assert_eq!(transaction.operations()[&report], json!({"op": "delete"}));
+
     case.supervision().status_report = None;
     assert!(written(&case, None, vec![]).is_empty());
 }
@@ -363,6 +374,7 @@ fn s11_a_removal_takes_the_log_out_of_all_three_trees() {
             "increment Target/Version",
         ]
     );
+
     let owner = format!("{PLAN}/owner");
     assert_eq!(
         Json::from(transaction.preconditions().clone()),

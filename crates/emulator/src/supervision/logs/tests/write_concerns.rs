@@ -28,11 +28,13 @@ fn s38_the_effective_write_concern_depends_on_the_target_and_the_usable_servers(
         for id in &["c", "b"][..usize::min(unusable, 2)] {
             case.status(id).snapshot_available = false;
         }
+
         assert_eq!(
             case.action(),
             planned(effective, effective.min(2)),
             "{write_concern} {soft:?}"
         );
+
         let plan = case.plan_after();
         assert_eq!(plan.participants_config.config.effective_write_concern, effective);
         assert_eq!(plan.participants_config.generation, 6);
@@ -61,6 +63,7 @@ fn c4_4_usable_are_those_that_are_ok_with_a_snapshot_in_the_term() {
         }),
         planned(2, 2)
     );
+
     // flags do not matter
     assert_eq!(
         case(|case| {
@@ -69,6 +72,7 @@ fn c4_4_usable_are_those_that_are_ok_with_a_snapshot_in_the_term() {
         }),
         None
     );
+
     // without a term every snapshot counts
     assert_eq!(
         case(|case| {
@@ -85,6 +89,7 @@ fn s38_what_is_committed_is_assumed() {
     case.target.config.write_concern = 3;
     case.plan = Some(case.plan_after());
     case.assert_reports(&[]);
+
     case.commit();
     let action = LogAction::SetAssumedWriteConcern {
         new_assumed_write_concern: 3,
@@ -117,16 +122,20 @@ fn s39_wait_for_sync_is_assumed_when_committed_and_dropped_at_once() {
     let plan = case.plan_after();
     assert!(plan.participants_config.config.wait_for_sync);
     assert_eq!(plan.participants_config.generation, 6);
+
     case.plan = Some(plan);
     case.assert_reports(&[]);
+
     case.commit();
     let assume = LogAction::SetAssumedWaitForSync {
         new_assumed_wait_for_sync: true,
     };
     assert_eq!(case.action(), Some(assume));
     assert!(case.supervision_after().assumed_wait_for_sync);
+
     case.supervision().assumed_wait_for_sync = true;
     case.assert_reports(&[]);
+
     case.target.config.wait_for_sync = false;
     assert_eq!(case.action(), update(false, false));
     assert!(!case.supervision_after().assumed_wait_for_sync);
