@@ -90,10 +90,10 @@ unsafe fn configure(
 /// Creates a builder with these settings: a JSON object, or NULL for the defaults.
 ///
 /// All members are optional; times are in seconds: one of `embedded` (number of agents in this process),
-/// `launch` (a cluster, with the options of `cluster::launch`), `endpoints` (an array, optionally with `coordinator`) and
-/// `topology` (a file); `jwt_secret`, `jwt_secret_file`, `jwt_token`, or `username` and `password`; `ca_file`, `insecure`;
-/// `deadline` of each run, `timeout` of each operation, `connect_timeout`; `database`; `arguments`; `seed`; `log_levels`
-/// such as "agency=debug"; `module_folders`, `modules` (scripts by name); `temp_dir`; `pretty`, `color`;
+/// `launch` (a cluster, with the options of `cluster::launch`), `endpoints` (an array, optionally with `coordinator`)
+/// and `topology` (a file); `jwt_secret`, `jwt_secret_file`, `jwt_token`, or `username` and `password`; `ca_file`,
+/// `insecure`; `deadline` of each run, `timeout` of each operation, `connect_timeout`; `database`; `arguments`; `seed`;
+/// `log_levels` such as "agency=debug"; `module_folders`, `modules` (scripts by name); `temp_dir`; `pretty`, `color`;
 /// `permissions`: "none" (the default), "all", or an object of `files`, `network`, `environment` (true, or an array
 /// each), `ports`, `processes`, `read_only`; `limits`: `operations`, `string_size`, `array_size`, `map_size`,
 /// `call_depth`, `output`.

@@ -95,8 +95,8 @@ pub unsafe extern "C" fn agencysh_eval(host: *const Host, code: *const c_char, e
     unsafe { with_host(host, error, body) }
 }
 
-/// Runs a script file and returns its value as JSON. `arguments_json` is an array of strings; if it is empty or NULL, the
-/// setting `arguments` applies. The argument of `exit` is stored in `*exit_code`, 0 if the script does not call it;
+/// Runs a script file and returns its value as JSON. `arguments_json` is an array of strings; if it is empty or NULL,
+/// the setting `arguments` applies. The argument of `exit` is stored in `*exit_code`, 0 if the script does not call it;
 /// `exit_code` may be NULL.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn agencysh_run_file(
@@ -165,15 +165,15 @@ pub unsafe extern "C" fn agencysh_call(
 /// Runs the tests in scripts and returns the results as JSON; failed tests are not errors of this function.
 ///
 /// The options are a JSON object: `paths` of files and folders, which is required, and optionally `filters`
-/// (words, or patterns such as "test_a*"), `only` (tests as "file::test"), `shard` ("1/3"), `skip_markers`, `only_markers`, `jobs`,
-/// `timeout` of each test and `deadline` of all (in seconds), `retries`, `rounds`, `marks`, `strict`, `skipped_checks`,
-/// `dumps` (a folder).
+/// (words, or patterns such as "test_a*"), `only` (tests as "file::test"), `shard` ("1/3"), `skip_markers`,
+/// `only_markers`, `jobs`, `timeout` of each test and `deadline` of all (in seconds), `retries`, `rounds`, `marks`,
+/// `strict`, `skipped_checks`, `dumps` (a folder).
 ///
-/// The result is an object: `passed`, `flaky`, `failed`, `skipped`, `failures` (numbers), `success`, `duration`, `stopped`
-/// (null, "interrupted" or "deadline"), and `files`: each with `file`, `round`, `success`, `duration`, `failures`,
-/// `skip_reason`, `output`, `notes` and `tests`; those with `test` (the name), `verdict` ("passed", "flaky", "failed",
-/// "skipped"), `attempts`, `duration`, `set_up`, `tear_down`, `failures` (errors, as agencysh_error_json() has them, with
-/// `phase`), `skip_reason`, `output`, `notes`.
+/// The result is an object: `passed`, `flaky`, `failed`, `skipped`, `failures` (numbers), `success`, `duration`,
+/// `stopped` (null, "interrupted" or "deadline"), and `files`: each with `file`, `round`, `success`, `duration`,
+/// `failures`, `skip_reason`, `output`, `notes` and `tests`; those with `test` (the name), `verdict` ("passed",
+/// "flaky", "failed", "skipped"), `attempts`, `duration`, `set_up`, `tear_down`, `failures` (errors, as
+/// agencysh_error_json() has them, with `phase`), `skip_reason`, `output`, `notes`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn agencysh_tests(
     host: *const Host,
@@ -203,8 +203,8 @@ pub unsafe extern "C" fn agencysh_interrupt(host: *const Host) {
     }
 }
 
-/// Frees a host and stops its servers. No other call with it may be in progress; inside one of its own callbacks this has
-/// no effect. NULL is ignored.
+/// Frees a host and stops its servers. No other call with it may be in progress; inside one of its own callbacks this
+/// has no effect. NULL is ignored.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn agencysh_host_free(host: *mut Host) {
     // SAFETY: the caller passes NULL or a host that is not freed yet

@@ -5,8 +5,8 @@
 //! * `text`: strings and JSON; `tests_options`: options of `agencysh_tests`; `version`
 //! * `boundary`: converts panics and errors
 //!
-//! All `unsafe` code of agencysh is in this package. It relies on the rules in the header: pointers are NULL, handles that
-//! have not been freed, or NUL-terminated strings.
+//! All `unsafe` code of agencysh is in this package. It relies on the rules in the header: pointers are NULL, handles
+//! that have not been freed, or NUL-terminated strings.
 #![allow(clippy::missing_safety_doc, reason = "the header documents it for all functions")]
 
 mod boundary;

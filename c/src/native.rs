@@ -19,8 +19,8 @@ use crate::text::{json, to_c};
 /// Maximum number of arguments.
 const MAX_ARGUMENTS: usize = 16;
 
-/// A function that scripts call. It sets its result with agencysh_native_return() or agencysh_native_fail(); the last call
-/// counts, and without one the result is (). No C++ exception and no longjmp may leave it.
+/// A function that scripts call. It sets its result with agencysh_native_return() or agencysh_native_fail(); the last
+/// call counts, and without one the result is (). No C++ exception and no longjmp may leave it.
 pub type NativeFunction = Option<unsafe extern "C" fn(call: *mut NativeCall, user: *mut c_void)>;
 
 /// A call of an agencysh_native_function. It belongs to agencysh and is valid until the function returns.

@@ -208,8 +208,9 @@ impl Agency {
     /// operators such as ``{"op": "increment", "step": 2}``; ``preconditions`` maps paths to conditions such as ``{"old": 1}`` or
     /// ``{"oldEmpty": True}``. The result is the log index. A list of paths is a read; its result is a tree, as for `read`.
     ///
-    /// Errors: `PreconditionFailed` if a precondition failed; its ``outcomes`` are the results, with 0 for rejected transactions. `PermissionDenied`
-    /// and ``agency.operation_failed`` have them, too. `ConnectionFailed` of the kind ``agency.unknown_outcome`` if the result is unknown::
+    /// Errors: `PreconditionFailed` if a precondition failed; its ``outcomes`` are the results, with 0 for rejected
+    /// transactions. `PermissionDenied` and ``agency.operation_failed`` have them, too. `ConnectionFailed` of the kind
+    /// ``agency.unknown_outcome`` if the result is unknown::
     ///
     ///     agency.transact([[{"Plan/Version": {"op": "increment"}}, {"Target/Leader": {"old": "A"}}], ["Plan/Version"]])
     fn transact<'py>(&self, py: Python<'py>, transactions: &Bound<'py, PyAny>) -> PyResult<Vec<Bound<'py, PyAny>>> {
@@ -253,8 +254,9 @@ impl Agency {
 
     /// Waits until a condition holds for the value at a path and returns that value.
     ///
-    /// ``predicate`` is a function of the value (None if the key does not exist), or the expected value; `ABSENT` waits until the key does not exist.
-    /// Exceptions of the function are passed on. Errors: `DeadlineExceeded` after ``timeout`` seconds (None: no timeout)::
+    /// ``predicate`` is a function of the value (None if the key does not exist), or the expected value; `ABSENT` waits
+    /// until the key does not exist. Exceptions of the function are passed on. Errors: `DeadlineExceeded` after
+    /// ``timeout`` seconds (None: no timeout)::
     ///
     ///     agency.wait_until("Current/Version", lambda version: version is not None and version >= 3, timeout=10)
     #[pyo3(signature = (path, predicate, timeout=30.0))]
@@ -387,8 +389,8 @@ impl Agency {
         }
     }
 
-    /// Returns the same agency with a deadline ``seconds`` from now: operations that have not finished by then, and all later ones, raise
-    /// `DeadlineExceeded`; `watch` ends::
+    /// Returns the same agency with a deadline ``seconds`` from now: operations that have not finished by then, and all
+    /// later ones, raise `DeadlineExceeded`; `watch` ends::
     ///
     ///     agency.within(10).wait_until("Current/Version", 3, timeout=None)
     fn within(&self, seconds: f64) -> PyResult<Self> {

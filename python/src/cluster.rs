@@ -216,7 +216,8 @@ impl Cluster {
 
     /// Kills a server like a crash. ``name`` is a name, short name, id, URL or endpoint.
     ///
-    /// Errors: an `AgencyshError` of the kind ``cluster.unknown_server``, ``cluster.wrong_state``, or ``cluster.unsupported``::
+    /// Errors: an `AgencyshError` of the kind ``cluster.unknown_server``, ``cluster.wrong_state``, or
+    /// ``cluster.unsupported``::
     ///
     ///     cluster.kill("agent1")
     fn kill(&self, py: Python<'_>, name: String) -> PyResult<()> {
@@ -251,11 +252,11 @@ impl Cluster {
         self.run(py, move |servers| servers.restart(&name))
     }
 
-    /// Partitions the network: servers of different groups cannot connect to each other; servers without a group form another one. Replaces an
-    /// earlier partition. Clients can still connect to all servers.
+    /// Partitions the network: servers of different groups cannot connect to each other; servers without a group form
+    /// another one. Replaces an earlier partition. Clients can still connect to all servers.
     ///
-    /// Errors: an `AgencyshError` of the kind ``cluster.unsupported`` unless the servers are in this process; ``cluster.unknown_server``; and others
-    /// if a server is in two groups::
+    /// Errors: an `AgencyshError` of the kind ``cluster.unsupported`` unless the servers are in this process;
+    /// ``cluster.unknown_server``; and others if a server is in two groups::
     ///
     ///     cluster.partition([[cluster.leader()]])
     fn partition(&self, py: Python<'_>, groups: &Bound<'_, PyAny>) -> PyResult<()> {
@@ -292,8 +293,8 @@ impl Cluster {
         self.run(py, move |servers| servers.inject(Fault::Delay { server: name, delay }))
     }
 
-    /// Lets a server execute requests and then, with this probability, close the connection without a response, until `heal`.
-    /// Errors: see `partition`::
+    /// Lets a server execute requests and then, with this probability, close the connection without a response, until
+    /// `heal`. Errors: see `partition`::
     ///
     ///     cluster.lose_responses("agent1", 0.1)
     #[pyo3(signature = (name, probability=1.0))]

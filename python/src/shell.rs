@@ -192,8 +192,9 @@ impl Shell {
 
     /// Runs code and returns the value of its last expression.
     ///
-    /// `call` can call the functions that it defines. Errors: a `ScriptError` or another `AgencyshError`; `ScriptExit` if it calls ``exit`` with a
-    /// code other than 0; exceptions of your Python functions; TypeError if the value cannot be converted to Python::
+    /// `call` can call the functions that it defines. Errors: a `ScriptError` or another `AgencyshError`; `ScriptExit`
+    /// if it calls ``exit`` with a code other than 0; exceptions of your Python functions; TypeError if the value
+    /// cannot be converted to Python::
     ///
     ///     assert shell.eval("[1, 2.5, #{ a: () }]") == [1, 2.5, {"a": None}]
     fn eval<'py>(&self, py: Python<'py>, code: &str) -> PyResult<Bound<'py, PyAny>> {
@@ -226,7 +227,8 @@ impl Shell {
 
     /// Calls a function of the script that ran last and returns its value.
     ///
-    /// The function can use modules that the script imports, but not its variables. Errors: see `eval`; TypeError for unsupported arguments::
+    /// The function can use modules that the script imports, but not its variables. Errors: see `eval`; TypeError for
+    /// unsupported arguments::
     ///
     ///     shell.eval("fn twice(n) { 2 * n }")
     ///     assert shell.call("twice", 21) == 42
@@ -281,7 +283,8 @@ impl Shell {
 
     /// Runs the tests in script files and folders (``*_test.rhai``); failed tests are results, not errors.
     ///
-    /// With ``embedded`` or ``launch`` each file gets its own servers; otherwise the files run one at a time on those of the shell.
+    /// With ``embedded`` or ``launch`` each file gets its own servers; otherwise the files run one at a time on those
+    /// of the shell.
     ///
     /// ``filter``: patterns with ``*`` and ``?`` for whole names, ``file::test`` or the name of the test; a string or several. ``only``: exact names,
     /// ``file::test``. ``timeout``: seconds for each test and hook (900). ``jobs``: number of parallel files (number of processors). ``retries`` of a

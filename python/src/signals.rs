@@ -1,7 +1,7 @@
 //! Blocking calls without the GIL that Ctrl-C can interrupt.
 //!
-//! Only Python's main thread handles signals. While it is blocked here, it calls [`check_signals`] every few milliseconds, which runs the signal
-//! handlers, stores the exception of a handler, and interrupts the blocking call.
+//! Only Python's main thread handles signals. While it is blocked here, it calls [`check_signals`] every few
+//! milliseconds, which runs the signal handlers, stores the exception of a handler, and interrupts the blocking call.
 
 use std::cell::{Cell, RefCell};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -29,7 +29,8 @@ struct BlockingCall {
 }
 
 thread_local! {
-    /// True once this is known to be Python's main thread. Other threads may become it: in a forked child it is the thread that forked.
+    /// True once this is known to be Python's main thread. Other threads may become it: in a forked child it is the
+    /// thread that forked.
     static IS_MAIN: Cell<bool> = const { Cell::new(false) };
     /// Time of the last check for signals.
     static LAST_CHECK: Cell<Option<Instant>> = const { Cell::new(None) };

@@ -17,9 +17,9 @@ use crate::values::from_json;
 
 /// Results of a test run.
 ///
-/// ``passed``, ``flaky`` (passed after a retry), ``failed``, ``skipped``: numbers of tests. ``failures``: number of failed tests and of failures outside
-/// of tests. ``success``: whether nothing failed. ``duration``: in seconds. ``stopped``: ``"interrupted"`` or ``"deadline"`` if that stopped the run,
-/// otherwise None.
+/// ``passed``, ``flaky`` (passed after a retry), ``failed``, ``skipped``: numbers of tests. ``failures``: number of
+/// failed tests and of failures outside of tests. ``success``: whether nothing failed. ``duration``: in seconds.
+/// ``stopped``: ``"interrupted"`` or ``"deadline"`` if that stopped the run, otherwise None.
 ///
 /// ``files``: a list of dicts, one per file, with ``file``, ``round``, ``success``, ``duration``, ``failures`` (those outside of tests),
 /// ``skip_reason``, ``output``, ``notes`` and ``tests``: a list of dicts with ``test`` (the name of the function), ``verdict`` (``"passed"``,

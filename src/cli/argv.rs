@@ -1,8 +1,9 @@
 //! Rewrites argv before clap parses it: options of arangosh, and short forms of commands.
 //!
 //! `FILE` stands for `run FILE` and `-e CODE` for `eval CODE`. Options of arangosh that only have another name are
-//! aliases of ours; here are those that need more: scripts to run, booleans with a value, and options that only concern V8.
-//! As in arangosh, they may come from a configuration file, and `@NAME@` in their values is an environment variable.
+//! aliases of ours; here are those that need more: scripts to run, booleans with a value, and options that only concern
+//! V8. As in arangosh, they may come from a configuration file, and `@NAME@` in their values is an environment
+//! variable.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
@@ -297,7 +298,8 @@ fn split_option(text: &str) -> (&str, Option<&str>) {
         .map_or((text, None), |(name, value)| (name, Some(value)))
 }
 
-/// Takes the options of `run` and its script from `rest`; returns false if the script's arguments are separated already.
+/// Takes the options of `run` and its script from `rest`; returns false if the script's arguments are separated
+/// already.
 fn take_script(rest: &mut VecDeque<OsString>, result: &mut RewrittenArgs, command: &clap::Command) -> bool {
     while let Some(arg) = rest.pop_front() {
         let text = arg.to_str().unwrap_or_default();

@@ -60,7 +60,8 @@ fn with_script_types(text: &str) -> String {
     text.lines().map(|one| line(one) + "\n").collect()
 }
 
-/// Returns a signature for each number of arguments. Optional parameters are of type `Option<T>`, results of type `EngineResult<T>`.
+/// Returns a signature for each number of arguments. Optional parameters are of type `Option<T>`, results of type
+/// `EngineResult<T>`.
 fn signatures(line: &str) -> String {
     let (start, rest) = line.split_once('(').unwrap_or((line, ""));
     let (parameters, result) = rest.rsplit_once(") -> ").unwrap_or((rest, ""));

@@ -38,7 +38,8 @@ pub(super) struct ConnectionArgs {
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     embedded: Option<ClusterSize>,
-    /// Start servers in simulated time, in which waits take no time and runs can be repeated; value as for --embedded [default of tests]
+    /// Start servers in simulated time, in which waits take no time and runs can be repeated; value as for --embedded
+    /// [default of tests]
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     simulated: Option<ClusterSize>,

@@ -1,5 +1,5 @@
-//! Ctrl-C: the first one interrupts the script, the second one exits. A call that ignores an interrupt or the deadline ends with
-//! the process.
+//! Ctrl-C: the first one interrupts the script, the second one exits. A call that ignores an interrupt or the deadline
+//! ends with the process.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};

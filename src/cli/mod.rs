@@ -178,7 +178,8 @@ enum Command {
     Arangod,
     /// Translate arangosh JavaScript into Rhai
     ///
-    /// Writes `FILE.rhai` beside each file, also for the modules that it requires, and lists what could not be translated.
+    /// Writes `FILE.rhai` beside each file, also for the modules that it requires, and lists what could not be
+    /// translated.
     #[command(after_help = examples(&["port tests/", "port --stdout failover.js"]))]
     Port(port::PortOptions),
     /// Show the reference: built-in functions, the standard library, doctor's findings

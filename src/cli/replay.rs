@@ -23,7 +23,8 @@ pub(super) struct ReplayArgs {
     /// Compare with the recorded tree; default without --at and --get
     #[arg(long)]
     verify: bool,
-    /// Stop after this log index, or after the last entry up to this time, such as "2026-11-28 11:43:12.5"; UTC without a time zone
+    /// Stop after this log index, or after the last entry up to this time, such as "2026-11-28 11:43:12.5"; UTC without
+    /// a time zone
     #[arg(long, value_name = "TIME|INDEX", value_parser = parse_position)]
     at: Option<LogPosition>,
     /// Print the value at a path as JSON; relative to /arango unless it begins with `/`

@@ -148,7 +148,8 @@ fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
     Ok(text)
 }
 
-/// Runs a script file, again after each change of it or its modules, until Ctrl-C. Its own servers stay up while all of them run.
+/// Runs a script file, again after each change of it or its modules, until Ctrl-C. Its own servers stay up while all of
+/// them run.
 pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
     match std::fs::metadata(file) {
         _ if file == Path::new("-") => return Err("--watch: needs a file, not stdin".to_owned()),

@@ -11,7 +11,8 @@ use super::project::Project;
 use super::{interrupt, output};
 use crate::host::{absolute_file, shortest_path};
 
-/// Time between two comparisons. Scripts run again after one without further changes, because editors write files in several steps.
+/// Time between two comparisons. Scripts run again after one without further changes, because editors write files in
+/// several steps.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Maximum time between two comparisons, for large folders.
@@ -60,7 +61,8 @@ impl FileWatch {
         }
     }
 
-    /// Waits for changes and returns the scripts that they affect; `None` after Ctrl-C. `find_scripts` returns the current scripts.
+    /// Waits for changes and returns the scripts that they affect; `None` after Ctrl-C. `find_scripts` returns the
+    /// current scripts.
     pub(super) fn wait(&self, find_scripts: impl Fn() -> Vec<PathBuf>) -> Option<Vec<PathBuf>> {
         let mut changed = BTreeSet::new();
         let mut is_announced = false;

@@ -37,8 +37,8 @@ impl WarningSink {
     }
 }
 
-/// Configuration of a [`Host`]. By default it has no target, no deadline and no permissions, and discards output and log
-/// messages. Clones create hosts with the same settings.
+/// Configuration of a [`Host`]. By default it has no target, no deadline and no permissions, and discards output and
+/// log messages. Clones create hosts with the same settings.
 ///
 /// Callbacks and added functions run on the thread that calls the host, and concurrently on others when tests run.
 #[derive(Clone, Default)]
@@ -81,8 +81,8 @@ impl HostBuilder {
         self
     }
 
-    /// Timeout of one operation on embedded agents, including retries, and of one request of `arango`; 30 s and 1200 s by
-    /// default.
+    /// Timeout of one operation on embedded agents, including retries, and of one request of `arango`; 30 s and 1200 s
+    /// by default.
     ///
     /// For running agents [`ClientOptions`](crate::client::ClientOptions) contains the timeout of operations.
     pub fn operation_timeout(mut self, timeout: impl Into<Option<Duration>>) -> Self {
@@ -151,7 +151,8 @@ impl HostBuilder {
         self
     }
 
-    /// Called with the warnings for scripts that are run and the files that they import, as [`Host::check_file`] returns them; once for each text.
+    /// Called with the warnings for scripts that are run and the files that they import, as [`Host::check_file`]
+    /// returns them; once for each text.
     pub fn warnings(mut self, sink: impl Fn(&ScriptError) + Send + Sync + 'static) -> Self {
         self.warnings = Some(WarningSink {
             report: Arc::new(sink),
@@ -195,8 +196,8 @@ impl HostBuilder {
         self
     }
 
-    /// Called when a script imports a file, with the paths of both, before the file is read. Also called with files that do not exist
-    /// but would take precedence, so that the caller can watch all files that a run depends on.
+    /// Called when a script imports a file, with the paths of both, before the file is read. Also called with files
+    /// that do not exist but would take precedence, so that the caller can watch all files that a run depends on.
     pub fn on_import(mut self, hook: impl Fn(&Path, &Path) + Send + Sync + 'static) -> Self {
         self.on_import = Some(Arc::new(hook));
         self
@@ -254,8 +255,8 @@ impl HostBuilder {
         self
     }
 
-    /// Adds a script that others can import as `name`. It takes precedence over files, but not over the standard library.
-    /// Errors call it `<name>`.
+    /// Adds a script that others can import as `name`. It takes precedence over files, but not over the standard
+    /// library. Errors call it `<name>`.
     ///
     /// ```
     /// let host = agencysh::Host::builder().module_source("shop", "fn name() { \"shop\" }").build()?;
@@ -271,9 +272,9 @@ impl HostBuilder {
     }
 
     /// Called regularly on threads that wait for this host, at least each
-    /// [`WAIT_HOOK_INTERVAL`](crate::deadline::WAIT_HOOK_INTERVAL), so that it can check for reasons to interrupt a run.
-    /// These are the threads that call the host, run scripts or wait in built-in functions, and those of clients from
-    /// [`Host::agency`] and [`Host::cluster`]. It must return quickly.
+    /// [`WAIT_HOOK_INTERVAL`](crate::deadline::WAIT_HOOK_INTERVAL), so that it can check for reasons to interrupt a
+    /// run. These are the threads that call the host, run scripts or wait in built-in functions, and those of clients
+    /// from [`Host::agency`] and [`Host::cluster`]. It must return quickly.
     pub fn while_waiting(mut self, hook: impl Fn() + Send + Sync + 'static) -> Self {
         self.while_waiting = Some(Arc::new(hook));
         self
@@ -314,8 +315,8 @@ impl HostBuilder {
     /// Creates the host. Connections are opened and embedded agents started on first use.
     ///
     /// # Errors
-    /// The target has an even number of agents, or no endpoint (`cluster.pool_size`, `agency.no_endpoints`). The name of
-    /// an added module is already in use (`host.name_taken`).
+    /// The target has an even number of agents, or no endpoint (`cluster.pool_size`, `agency.no_endpoints`). The name
+    /// of an added module is already in use (`host.name_taken`).
     pub fn build(self) -> Result<Host, HostError> {
         self.target.check()?;
         self.check_names()?;

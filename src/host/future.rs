@@ -34,8 +34,8 @@ pub struct HostFuture<T> {
 }
 
 impl Host {
-    /// Runs `work` on a new thread, for programs that must not block. Added functions and callbacks run on that thread, too.
-    /// The runs of one host take place one after the other.
+    /// Runs `work` on a new thread, for programs that must not block. Added functions and callbacks run on that thread,
+    /// too. The runs of one host take place one after the other.
     ///
     /// ```
     /// # use std::sync::Arc;

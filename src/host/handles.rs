@@ -86,8 +86,8 @@ impl Host {
     /// Client of the host's agency for use without a script; always the same one. Starts the servers if needed, within
     /// the time limit of [`HostBuilder::deadline`](super::HostBuilder::deadline).
     ///
-    /// The client has its own deadline, [`AgencyClient::deadline`], which only the caller sets. Permissions of scripts do
-    /// not apply to it.
+    /// The client has its own deadline, [`AgencyClient::deadline`], which only the caller sets. Permissions of scripts
+    /// do not apply to it.
     ///
     /// # Errors
     /// The host has no agency, or its servers do not start. Running agents are not contacted yet.
@@ -127,12 +127,13 @@ impl Host {
             .restrict_hosts(None))
     }
 
-    /// Runs the tests in script files, and in the files `*_test.rhai` below folders. Failed tests are part of the result,
-    /// not errors. The observer is notified during the run; `&()` ignores the notifications.
+    /// Runs the tests in script files, and in the files `*_test.rhai` below folders. Failed tests are part of the
+    /// result, not errors. The observer is notified during the run; `&()` ignores the notifications.
     ///
-    /// If the target starts servers, each file gets its own; running servers are shared by all files, which then run one
-    /// at a time. Output, log messages and errors are part of the result and not passed to the callbacks of the host. The
-    /// deadline of the host does not apply to tests; see [`TestSettings::timeout`] and [`TestSettings::ends_at`].
+    /// If the target starts servers, each file gets its own; running servers are shared by all files, which then run
+    /// one at a time. Output, log messages and errors are part of the result and not passed to the callbacks of the
+    /// host. The deadline of the host does not apply to tests; see [`TestSettings::timeout`] and
+    /// [`TestSettings::ends_at`].
     ///
     /// ```
     /// use agencysh::Host;

@@ -1,8 +1,8 @@
 //! Runs Rhai scripts.
 //!
-//! A [`Host`] consists of a Rhai engine with all built-in functions, an agency, a deadline, and callbacks for output and
-//! log messages. It prints nothing, has no global state, and installs no signal handler, logger or panic hook. It never
-//! exits the process or changes environment variables. So several hosts in one process are independent.
+//! A [`Host`] consists of a Rhai engine with all built-in functions, an agency, a deadline, and callbacks for output
+//! and log messages. It prints nothing, has no global state, and installs no signal handler, logger or panic hook. It
+//! never exits the process or changes environment variables. So several hosts in one process are independent.
 //!
 //! | Task | API |
 //! |---|---|
@@ -96,10 +96,11 @@ use testing::TestRunCancelHandle;
 /// thread-local values. If they call their own host, except to interrupt it, they get [`HostError::Busy`]. Only
 /// [`Host::tests`] uses several threads.
 ///
-/// A host belongs to the process that created it. In a forked child its methods return [`HostError::Forked`], and dropping
-/// it has no effect; a child creates its own.
+/// A host belongs to the process that created it. In a forked child its methods return [`HostError::Forked`], and
+/// dropping it has no effect; a child creates its own.
 ///
-/// A panic in a callback or an added function ends the run and is propagated to the caller of the host, which remains usable.
+/// A panic in a callback or an added function ends the run and is propagated to the caller of the host, which remains
+/// usable.
 ///
 /// Dropping the host ends its servers, its connections and the processes that scripts have started.
 ///

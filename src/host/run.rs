@@ -61,7 +61,8 @@ fn from_result<T: DeserializeOwned>(result: Value) -> Result<T, HostError> {
 /// Maximum number of values that [`leak_data`] looks at: shared ones count each time.
 const MAX_LEAKED_VALUES: usize = 1_000_000;
 
-/// Drops variables, but leaves the memory of plain data to the end of the process: freeing it can take as long as reading a dump.
+/// Drops variables, but leaves the memory of plain data to the end of the process: freeing it can take as long as
+/// reading a dump.
 fn leak_data(scope: Scope<'_>) {
     let mut rest = MAX_LEAKED_VALUES;
     for (_, value, _) in scope {
@@ -87,8 +88,9 @@ fn is_data(value: &Dynamic, rest: &mut usize) -> bool {
 }
 
 impl Host {
-    /// Runs a script file. Without arguments it gets those of [`HostBuilder::arguments`](super::HostBuilder::arguments).
-    /// With the feature `cli`, a file `*.js` is arangosh's JavaScript, and is translated in memory.
+    /// Runs a script file. Without arguments it gets those of
+    /// [`HostBuilder::arguments`](super::HostBuilder::arguments). With the feature `cli`, a file `*.js` is arangosh's
+    /// JavaScript, and is translated in memory.
     ///
     /// ```
     /// let folder = tempfile::tempdir()?;
@@ -173,8 +175,8 @@ impl Host {
         self.eval(code)?.deserialize()
     }
 
-    /// Compiles a script file and the files that it imports, and returns all errors that are found without running it: syntax, unknown variables,
-    /// modules, functions and options.
+    /// Compiles a script file and the files that it imports, and returns all errors that are found without running it:
+    /// syntax, unknown variables, modules, functions and options.
     ///
     /// # Errors
     /// The file cannot be read.
@@ -245,7 +247,8 @@ impl Host {
         self.run_on_script_stack(move |interpreter| Linter::new(interpreter).check(&name, &text))
     }
 
-    /// Returns name and source text of the module that the script `importer` imports as `path`; `None` if it cannot be read.
+    /// Returns name and source text of the module that the script `importer` imports as `path`; `None` if it cannot be
+    /// read.
     pub fn module_text(&self, importer: impl AsRef<Path>, path: &str) -> Option<(String, String)> {
         self.interpreter
             .resolver
@@ -503,7 +506,8 @@ impl Host {
 
     /// Converts the result of a run, including `exit`.
     pub(super) fn to_outcome(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
-        // the last statement may have exceeded the output limit, also just before `exit`, or the deadline, in an added function
+        // the last statement may have exceeded the output limit, also just before `exit`, or the deadline, in an added
+        // function
         let deadline = &self.context.deadline;
         let is_over = deadline.is_stopped() || deadline.run_remaining() == Some(Duration::ZERO);
         if is_over

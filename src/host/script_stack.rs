@@ -66,8 +66,8 @@ impl ScriptStack {
     }
 }
 
-/// Runs a function of the embedding program on the stack from which it called the host. Runtimes that check the bounds of
-/// their stack, such as Python's, need this.
+/// Runs a function of the embedding program on the stack from which it called the host. Runtimes that check the bounds
+/// of their stack, such as Python's, need this.
 pub fn on_caller_stack<T>(function: impl FnOnce() -> T + Send) -> T {
     if !IS_ON_SCRIPT_STACK.get() {
         return function();

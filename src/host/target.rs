@@ -232,7 +232,8 @@ impl Target {
     }
 }
 
-/// Makes running agents available to scripts, and the coordinator or the first agent as the first connection of `arango`.
+/// Makes running agents available to scripts, and the coordinator or the first agent as the first connection of
+/// `arango`.
 fn register_running(
     context: NativeContextBuilder,
     settings: &SharedTargetSettings,

@@ -105,8 +105,8 @@ fn needs_quick_response(entry: &str) -> bool {
     entry == ":target" || entry.starts_with("a.get(") && entry.contains("<Tab>")
 }
 
-/// Types all entries of the page. Returns the page with their output, and whether an entry that needs a quick response had
-/// another output than before.
+/// Types all entries of the page. Returns the page with their output, and whether an entry that needs a quick response
+/// had another output than before.
 fn with_output(page: &str) -> (String, bool) {
     let home = Folder::new();
     let folder = home.path().to_owned();

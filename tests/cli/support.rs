@@ -41,8 +41,8 @@ pub(crate) fn output_of(command: &mut Command) -> ProgramOutput {
     }
 }
 
-/// For a time limit that is meant to expire, but only after the program has reached a certain point: doubles the limit, up to
-/// 8 s or more, while the result shows that it expired before. Returns the last result.
+/// For a time limit that is meant to expire, but only after the program has reached a certain point: doubles the limit,
+/// up to 8 s or more, while the result shows that it expired before. Returns the last result.
 pub(crate) fn with_enough_time<T>(seconds: f64, mut run: impl FnMut(&str) -> T, was_enough: impl Fn(&T) -> bool) -> T {
     let attempt = |limit: std::time::Duration| run(&limit.as_secs_f64().to_string());
     crate::wait::with_doubled_timeout((seconds * 1000.0) as u64, attempt, was_enough)

@@ -1,4 +1,5 @@
-//! Servers inside this process: their life cycle, and faults, which have the same effects in a simulation and on loopback.
+//! Servers inside this process: their life cycle, and faults, which have the same effects in a simulation and on
+//! loopback.
 
 use std::sync::{Arc, mpsc};
 use std::time::Duration;

@@ -130,8 +130,8 @@ pub fn closed_port() -> String {
     format!("http://127.0.0.1:{}", reserve_ports(1))
 }
 
-/// Returns the first of `count` consecutive loopback ports that no other test gets, for servers that start later or more
-/// than once. The ports refuse connections until a server listens on them.
+/// Returns the first of `count` consecutive loopback ports that no other test gets, for servers that start later or
+/// more than once. The ports refuse connections until a server listens on them.
 pub fn reserve_ports(count: u16) -> u16 {
     for _ in 0..1000 {
         let first = reserve_port(0).unwrap();

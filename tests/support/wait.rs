@@ -30,8 +30,8 @@ pub(crate) fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
     wait_for(condition, || is_met().then_some(()));
 }
 
-/// Waits until the server closes an idle connection. Unlike a refused connection, this shows the end of a server even if
-/// another test gets its port.
+/// Waits until the server closes an idle connection. Unlike a refused connection, this shows the end of a server even
+/// if another test gets its port.
 #[track_caller]
 pub(crate) fn wait_closed(mut connection: TcpStream) {
     // a running server closes it after 15 s

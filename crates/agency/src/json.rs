@@ -25,8 +25,8 @@ const MAX_WHOLE_DOUBLE: f64 = 9_007_199_254_740_992.0;
 /// Integers beyond 64 bits become doubles.
 ///
 /// # Errors
-/// Invalid JSON or UTF-8, trailing characters, duplicate keys, more than 200 levels of nesting, a number beyond the range
-/// of doubles.
+/// Invalid JSON or UTF-8, trailing characters, duplicate keys, more than 200 levels of nesting, a number beyond the
+/// range of doubles.
 pub fn parse(text: &[u8]) -> serde_json::Result<Value> {
     let visitor = ValueVisitor {
         max_depth: MAX_DEPTH,
@@ -37,8 +37,8 @@ pub fn parse(text: &[u8]) -> serde_json::Result<Value> {
     deserialize(text, visitor)
 }
 
-/// Deserializes one JSON value with an optional byte order mark. To protect the stack, `seed` or the caller must limit the
-/// nesting depth.
+/// Deserializes one JSON value with an optional byte order mark. To protect the stack, `seed` or the caller must limit
+/// the nesting depth.
 ///
 /// # Errors
 /// Invalid JSON, trailing characters, and errors of `seed`.

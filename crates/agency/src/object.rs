@@ -142,8 +142,9 @@ impl Object {
         self.iter().map(|(key, _)| key)
     }
 
-    /// Keys whose values differ from those in `newer`, in byte order, with both values. Skips shared memory, so that the cost
-    /// depends on the changes since one was copied from the other. Equal values that are not shared may be included.
+    /// Keys whose values differ from those in `newer`, in byte order, with both values. Skips shared memory, so that
+    /// the cost depends on the changes since one was copied from the other. Equal values that are not shared may be
+    /// included.
     pub fn diff<'a>(
         &'a self,
         newer: &'a Self,

@@ -24,7 +24,8 @@ pub fn includes_hidden_keys(path: &str) -> bool {
     path.starts_with('.') || path.contains("/.")
 }
 
-/// Returns a path with one leading slash and without repeated ones; a trailing slash stays. Operations are sorted by it.
+/// Returns a path with one leading slash and without repeated ones; a trailing slash stays.
+/// Operations are sorted by it.
 pub fn with_single_slashes(path: &str) -> Cow<'_, str> {
     if path.starts_with('/') && !path.contains("//") {
         return Cow::Borrowed(path);

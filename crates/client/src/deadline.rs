@@ -40,7 +40,8 @@ pub enum Stop {
     /// The run has gone on growing after it reached its memory limit; scripts cannot catch this.
     #[error("out of memory: the run has exceeded its limit of {max} bytes")]
     TooMuchMemory { max: u64 },
-    /// The deadline that the script set for itself has passed; scripts can catch this. `reason` is that of `time::deadline_reason`.
+    /// The deadline that the script set for itself has passed; scripts can catch this. `reason` is that of
+    /// `time::deadline_reason`.
     #[error("{reason}")]
     ScriptDeadline { reason: String },
 }

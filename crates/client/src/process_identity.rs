@@ -20,7 +20,8 @@ fn pid_namespace() -> Option<String> {
     Some(link.to_string_lossy().matches(char::is_numeric).collect())
 }
 
-/// Returns whether the process with this identity has ended. Processes of other PID namespaces are unknown, and count as running.
+/// Returns whether the process with this identity has ended. Processes of other PID namespaces are unknown, and count
+/// as running.
 pub fn has_ended(process: &str) -> bool {
     let mut parts = process.split('-');
     let Some(pid) = parts.next().and_then(|pid| pid.parse().ok()) else {

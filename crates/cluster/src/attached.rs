@@ -1,5 +1,5 @@
-//! The backend `attached`: the cluster of a `cluster up`, which can be controlled, or servers of which only the endpoints
-//! are known.
+//! The backend `attached`: the cluster of a `cluster up`, which can be controlled, or servers of which only the
+//! endpoints are known.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

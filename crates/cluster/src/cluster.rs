@@ -99,8 +99,8 @@ impl Cluster {
         }
     }
 
-    /// The same cluster with another deadline, which must have the same environment as [`Self::deadline`]. It has an agency
-    /// client of its own.
+    /// The same cluster with another deadline, which must have the same environment as [`Self::deadline`]. It has an
+    /// agency client of its own.
     #[must_use]
     pub fn with_deadline(&self, deadline: Deadline) -> Self {
         let mut other = self.clone();
@@ -213,11 +213,12 @@ impl Cluster {
             .collect())
     }
 
-    /// Finds a server by its name (`dbserver1`), id (`PRMR-…`), short name (`DBServer0001`), URL or endpoint. The case of
-    /// names does not matter.
+    /// Finds a server by its name (`dbserver1`), id (`PRMR-…`), short name (`DBServer0001`), URL or endpoint. The case
+    /// of names does not matter.
     ///
     /// # Errors
-    /// [`ClusterError::UnknownServer`]; the servers do not start; the agency, which has the short names, does not respond.
+    /// [`ClusterError::UnknownServer`]; the servers do not start; the agency, which has the short names, does not
+    /// respond.
     pub fn find(&self, name: &str) -> Result<Server> {
         let mut servers = self.servers()?;
         let url = Endpoint::parse(name).ok().map(|endpoint| endpoint.url());
@@ -428,8 +429,8 @@ impl Cluster {
         })
     }
 
-    /// Ends the faults of the network, and returns whether another run can use the cluster: all its servers run, and it is not
-    /// simulated, since a seed determines a run only from the start of its simulation.
+    /// Ends the faults of the network, and returns whether another run can use the cluster: all its servers run, and it
+    /// is not simulated, since a seed determines a run only from the start of its simulation.
     pub fn prepare_reuse(&self) -> bool {
         if !self.backend.is_started() || self.seed().is_some() {
             return false;
@@ -445,8 +446,8 @@ impl Cluster {
         self.backend.crashes()
     }
 
-    /// Stops all servers gracefully, even if other handles use the cluster; those still running after `timeout` are killed.
-    /// Does nothing after the first call.
+    /// Stops all servers gracefully, even if other handles use the cluster; those still running after `timeout` are
+    /// killed. Does nothing after the first call.
     ///
     /// # Errors
     /// The cluster belongs to another process.

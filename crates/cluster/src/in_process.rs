@@ -1,4 +1,5 @@
-//! The backends `simulated` and `embedded`: emulated servers inside this process. They differ in their environment only.
+//! The backends `simulated` and `embedded`: emulated servers inside this process. They differ in their environment
+//! only.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};

@@ -283,8 +283,9 @@ pub mod natives {
     ///
     /// `js::class(name: string, parent?: any, body: map) -> function`
     ///
-    /// `body` has the `constructor`, methods, accessors (`"get name"`), `"static name"`, and fields, of which each object gets a copy; a function called
-    /// `"field name"` is called for each object. `parent` is a class or the name of a built-in one, such as "Error".
+    /// `body` has the `constructor`, methods, accessors (`"get name"`), `"static name"`, and fields, of which each
+    /// object gets a copy; a function called `"field name"` is called for each object. `parent` is a class or the name
+    /// of a built-in one, such as "Error".
     /// arangosh equivalent: `class Name extends Parent { … }`.
     ///
     /// ```rhai
@@ -485,7 +486,8 @@ pub mod natives {
     ///
     /// `js::instance_of(value: any, class: any) -> boolean`
     ///
-    /// Built-in classes can be given by name: "Error", "TypeError", "ArangoError", "Array", "Object", "Date", "RegExp", "Set", "Map", "Function".
+    /// Built-in classes can be given by name: "Error", "TypeError", "ArangoError", "Array", "Object", "Date", "RegExp",
+    /// "Set", "Map", "Function".
     /// arangosh equivalent: `value instanceof Class`.
     ///
     /// ```rhai

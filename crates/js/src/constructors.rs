@@ -197,7 +197,8 @@ pub mod natives {
     ///
     /// `js::map_of(pairs?: any) -> Map`
     ///
-    /// It has `get`, `set`, `has`, `delete`, `clear`, `forEach`, `keys`, `values`, `entries` and `size`, and is iterable.
+    /// It has `get`, `set`, `has`, `delete`, `clear`, `forEach`, `keys`, `values`, `entries` and `size`, and is
+    /// iterable.
     /// arangosh equivalent: `new Map(pairs)`.
     ///
     /// ```rhai

@@ -270,8 +270,8 @@ pub mod natives {
     ///
     /// `js::date(value…: any) -> Date`
     ///
-    /// `value` is a number of milliseconds since 1970, a string or another date; by default, the date is the current time. Several values are year, month (from 0), day,
-    /// hour, minute, second and millisecond. All times are in UTC.
+    /// `value` is a number of milliseconds since 1970, a string or another date; by default, the date is the current
+    /// time. Several values are year, month (from 0), day, hour, minute, second and millisecond. All times are in UTC.
     /// arangosh equivalent: `new Date(value)`.
     ///
     /// ```rhai

@@ -84,8 +84,8 @@ impl CollectionEntry {
     }
 }
 
-/// Distributes replicas round-robin, so that each server gets about the same number of shards and leaderships. Returns the
-/// servers of each shard, the leader first.
+/// Distributes replicas round-robin, so that each server gets about the same number of shards and leaderships. Returns
+/// the servers of each shard, the leader first.
 pub fn distribute(servers: &[ServerId], shards: usize, replicas: usize) -> Vec<Vec<ServerId>> {
     let of_shard = |shard: usize| {
         let from = servers.iter().cycle().skip(shard % servers.len().max(1));

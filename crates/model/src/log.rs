@@ -1,6 +1,7 @@
 //! Entries of replicated logs: requested state (Target), planned state (Plan), reported state (Current).
 //!
-//! Readers are strict: an unknown or missing attribute makes an entry unreadable. Unset attributes are omitted when written.
+//! Readers are strict: an unknown or missing attribute makes an entry unreadable. Unset attributes are omitted when
+//! written.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

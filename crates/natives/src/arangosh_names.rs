@@ -127,7 +127,8 @@ pub fn find_unmapped_name(name: &str) -> Option<UnmappedName> {
     entry.map(|(_, reason)| *reason)
 }
 
-/// Returns the functions that replace a name of arangosh: the main one, else those that replace it without restriction, else those that mention it.
+/// Returns the functions that replace a name of arangosh: the main one, else those that replace it without restriction,
+/// else those that mention it.
 pub fn replacements<'a>(docs: &'a [NativeDoc], name: &str) -> Vec<&'a NativeDoc> {
     let name = name.trim();
     let mentions = docs.iter().filter(|doc| mentioned(&doc.arangosh_equivalent, name));

@@ -164,12 +164,15 @@ pub(super) mod natives {
 
     /// Derives a key from a password with PBKDF2.
     ///
-    /// `crypto::pbkdf2(salt: string | blob, password: string | blob, iterations: integer, key_length: integer, algorithm?: string) -> string`
+    /// `crypto::pbkdf2(salt: string | blob, password: string | blob, iterations: integer, key_length: integer,
+    /// algorithm?: string) -> string`
     ///
-    /// `iterations` is 1 to 100000000, `key_length` 1 to 65536 bytes, `algorithm` as for `crypto::hmac`, `sha1` by default. Returns two hexadecimal digits per
-    /// byte.
-    /// Errors: `argument.invalid` for an unknown algorithm or a number out of range; `argument.type` for a value of another type.
-    /// arangosh equivalent: `SYS_PBKDF2`, `SYS_PBKDF2HS1`, `crypto.pbkdf2(salt, password, iterations, keyLength, algorithm)`.
+    /// `iterations` is 1 to 100000000, `key_length` 1 to 65536 bytes, `algorithm` as for `crypto::hmac`, `sha1` by
+    /// default. Returns two hexadecimal digits per byte.
+    /// Errors: `argument.invalid` for an unknown algorithm or a number out of range; `argument.type` for a value of
+    /// another type.
+    /// arangosh equivalent: `SYS_PBKDF2`, `SYS_PBKDF2HS1`,
+    /// `crypto.pbkdf2(salt, password, iterations, keyLength, algorithm)`.
     ///
     /// ```rhai
     /// assert_eq(crypto::pbkdf2("salt", "password", 2, 20), "ea6c014dc72d6f8ccd1ed92ace1d41f0d8de8957");

@@ -78,8 +78,10 @@ pub(super) mod natives {
     ///
     /// `env::set(name: string, value: any) -> ()`
     ///
-    /// `value` is a string, number or boolean; `()` removes the variable. The environment of the process itself does not change.
-    /// Errors: `argument.invalid` for an invalid name or a NUL in the value; `argument.type` for a value of another type; `permission.environment`.
+    /// `value` is a string, number or boolean; `()` removes the variable. The environment of the process itself does
+    /// not change.
+    /// Errors: `argument.invalid` for an invalid name or a NUL in the value; `argument.type` for a value of another
+    /// type; `permission.environment`.
     /// arangosh equivalent: `process.env.NAME = value`.
     ///
     /// ```rhai

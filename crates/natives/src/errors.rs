@@ -35,7 +35,8 @@ pub(super) mod natives {
     ///
     /// `errors::normalize(error: any) -> map`
     ///
-    /// Returns `kind`, `name`, `error_num`, `code`, `message` and `context`. A map keeps its `kind`, `name` and `message`.
+    /// Returns `kind`, `name`, `error_num`, `code`, `message` and `context`. A map keeps its `kind`, `name` and
+    /// `message`.
     /// arangosh equivalent: `e instanceof ArangoError` and its like.
     ///
     /// ```rhai
@@ -145,8 +146,8 @@ pub(super) mod natives {
     ///
     /// `errors::text(error: any) -> string`
     ///
-    /// Returns `<name> <number>: <message>`, or `<name>: <message>` for an error without number. Errors of Rhai itself, such as an unknown property, are
-    /// followed by their location.
+    /// Returns `<name> <number>: <message>`, or `<name>: <message>` for an error without number. Errors of Rhai itself,
+    /// such as an unknown property, are followed by their location.
     /// arangosh equivalent: `String(error)`.
     ///
     /// ```rhai

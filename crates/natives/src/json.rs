@@ -193,9 +193,10 @@ pub(super) mod natives {
     ///
     /// `json::query(value: any, program: string) -> array`
     ///
-    /// Also a method of arrays and maps: `value.query(program)`. `program` has at most 8192 bytes; `input`, `env` and modules are not available.
-    /// Errors: `query.syntax` for an invalid program; `query.failed` for an error that the program does not catch; `argument.invalid` for functions and
-    /// other values that JSON cannot represent (all number 10).
+    /// Also a method of arrays and maps: `value.query(program)`. `program` has at most 8192 bytes; `input`, `env` and
+    /// modules are not available.
+    /// Errors: `query.syntax` for an invalid program; `query.failed` for an error that the program does not catch;
+    /// `argument.invalid` for functions and other values that JSON cannot represent (all number 10).
     ///
     /// ```rhai
     /// assert_eq(json::query(#{ a: [1, 2, 3] }, ".a | map(. * 2) | add"), [12]);
@@ -208,8 +209,8 @@ pub(super) mod natives {
     ///
     /// `json::stringify(value: any, indent?: integer) -> string`
     ///
-    /// `indent` is the number of spaces per level, 0 to 16; one line by default. Whole floats keep their `.0`; NaN and infinities become null; objects are
-    /// sorted by key.
+    /// `indent` is the number of spaces per level, 0 to 16; one line by default. Whole floats keep their `.0`; NaN and
+    /// infinities become null; objects are sorted by key.
     /// Errors: `argument.invalid` for functions and other values that JSON cannot represent.
     /// arangosh equivalent: `JSON.stringify(value, null, indent)`.
     ///
@@ -275,7 +276,8 @@ pub(super) mod natives {
     /// `json::set(value: any, path: array | string, part: any) -> any`
     ///
     /// `path` as for `json::get`; missing maps on the way are created. An index may be at most the length of the array.
-    /// Errors: `argument.invalid` for an index outside the array or a path of more than 256 elements; `argument.type` for a path of another type.
+    /// Errors: `argument.invalid` for an index outside the array or a path of more than 256 elements; `argument.type`
+    /// for a path of another type.
     /// arangosh equivalent: `_.set(value, path, part)`.
     ///
     /// ```rhai

@@ -170,12 +170,12 @@ pub(super) mod natives {
     ///
     /// `jwt::encode(key: string | blob, claims: map, algorithm?: string) -> string`
     ///
-    /// `algorithm` is case-insensitive. A shared secret signs with `HS256` (default), `HS384` or `HS512`. The text of an
-    /// unencrypted private key in PEM signs with `RS256` (RSA, at least 2048 bits) or `ES256` (EC on P-256), which is
-    /// then the default. `none` requires an empty key.
+    /// `algorithm` is case-insensitive. A shared secret signs with `HS256` (default), `HS384` or `HS512`. The text of
+    /// an unencrypted private key in PEM signs with `RS256` (RSA, at least 2048 bits) or `ES256` (EC on P-256), which
+    /// is then the default. `none` requires an empty key.
     /// Errors: `jwt.unknown_algorithm`; `jwt.wrong_algorithm` if the key is for another one; `jwt.bad_key` for a public
-    /// or unusable key; `jwt.empty_key`; `jwt.key_unused` for `none` with a key; `argument.invalid` for claims that JSON
-    /// cannot represent.
+    /// or unusable key; `jwt.empty_key`; `jwt.key_unused` for `none` with a key; `argument.invalid` for claims that
+    /// JSON cannot represent.
     /// arangosh equivalent: `crypto.jwtEncode(key, claims, algorithm)`.
     ///
     /// ```rhai

@@ -27,8 +27,8 @@ pub(super) mod natives {
     ///
     /// `log::fatal(topic?: string, message: any) -> ()`
     ///
-    /// The topic comes first, `general` by default; an array as `message` logs one line per element. Values other than strings are written as `term::compact`
-    /// does.
+    /// The topic comes first, `general` by default; an array as `message` logs one line per element. Values other than
+    /// strings are written as `term::compact` does.
     /// Errors: `log.unknown_topic` (number 10).
     /// arangosh equivalent: `SYS_LOG`, `console.fatal(message)`.
     ///

@@ -97,10 +97,10 @@ pub(super) mod natives {
     ///
     /// `net::port_free(address: string | integer) -> boolean`
     ///
-    /// `address` is a port number, `host:port`, or an endpoint such as `tcp://0.0.0.0:8529` or `unix:///path`. Ports in TIME_WAIT count as used, and so do
-    /// paths of existing files.
-    /// Errors: `net.bad_address` and `argument.invalid` (number 10); `permission.ports` (11), for a path also `permission.files`, for a host name
-    /// `permission.network`; `deadline.script` (36) during a DNS lookup.
+    /// `address` is a port number, `host:port`, or an endpoint such as `tcp://0.0.0.0:8529` or `unix:///path`. Ports in
+    /// TIME_WAIT count as used, and so do paths of existing files.
+    /// Errors: `net.bad_address` and `argument.invalid` (number 10); `permission.ports` (11), for a path also
+    /// `permission.files`, for a host name `permission.network`; `deadline.script` (36) during a DNS lookup.
     /// arangosh equivalent: `SYS_TEST_PORT`, `internal.testPort(endpoint)`.
     ///
     /// ```rhai
@@ -126,8 +126,8 @@ pub(super) mod natives {
     /// `net::udp_port_free(address: string | integer) -> boolean`
     ///
     /// `address` as for `net::port_free`.
-    /// Errors: `net.bad_address` and `argument.invalid` (number 10); `permission.ports` (11), for a host name also `permission.network`; `deadline.script` (36)
-    /// during a DNS lookup.
+    /// Errors: `net.bad_address` and `argument.invalid` (number 10); `permission.ports` (11), for a host name also
+    /// `permission.network`; `deadline.script` (36) during a DNS lookup.
     ///
     /// ```rhai
     /// assert(net::udp_port_free("127.0.0.1:0"));
@@ -143,8 +143,8 @@ pub(super) mod natives {
     /// `net::find_free_port(min: integer, max: integer, exclude?: array) -> integer`
     ///
     /// `min` and `max` are included, from 1 to 65535; `exclude` lists ports to leave out. Gives up after 20 tries.
-    /// Errors: `net.no_free_port` (number 4); `argument.invalid` for an invalid range; `argument.type` for an excluded port that is not an integer (both 10);
-    /// `permission.ports` (11).
+    /// Errors: `net.no_free_port` (number 4); `argument.invalid` for an invalid range; `argument.type` for an excluded
+    /// port that is not an integer (both 10); `permission.ports` (11).
     /// arangosh equivalent: the port manager of the test suite.
     ///
     /// ```rhai
@@ -175,7 +175,8 @@ pub(super) mod natives {
     ///
     /// `net::can_connect(address: string | integer, timeout?: integer | float) -> boolean`
     ///
-    /// `address` as for `net::port_free`; `timeout` in seconds (5), at most what the deadline leaves. False for an unknown host name.
+    /// `address` as for `net::port_free`; `timeout` in seconds (5), at most what the deadline leaves. False for an
+    /// unknown host name.
     /// Errors: `net.bad_address` and `argument.invalid` (number 10); `deadline.script` (36); `permission.network` (11).
     ///
     /// ```rhai

@@ -41,7 +41,8 @@ fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
     Ok(regex)
 }
 
-/// Replaces `\d`, `\w`, `\b` and `\B`, which stand for ASCII letters and digits in JavaScript, but for all of Unicode in the crate.
+/// Replaces `\d`, `\w`, `\b` and `\B`, which stand for ASCII letters and digits in JavaScript, but for all of Unicode
+/// in the crate.
 fn with_ascii_classes(pattern: &str) -> Result<String, ast::Error> {
     let tree = ast::parse::Parser::new().parse(pattern)?;
     let Ok(classes) = ast::visit(&tree, AsciiClasses::default());
@@ -189,8 +190,9 @@ pub(super) mod natives {
     ///
     /// `regex::is_match(text: string, pattern: string) -> boolean`
     ///
-    /// `pattern` has the syntax of Rust's `regex` crate: `^` and `$` are the ends of the string, `(?i)` at the beginning ignores the case,
-    /// `(?m)` makes `^` and `$` match at lines. `\d`, `\w`, `\b` and `\B` know ASCII letters and digits only, as in JavaScript. In back-quotes its backslashes need no escape.
+    /// `pattern` has the syntax of Rust's `regex` crate: `^` and `$` are the ends of the string, `(?i)` at the
+    /// beginning ignores the case, `(?m)` makes `^` and `$` match at lines. `\d`, `\w`, `\b` and `\B` know ASCII
+    /// letters and digits only, as in JavaScript. In back-quotes its backslashes need no escape.
     /// Errors: `regex.syntax`.
     /// arangosh equivalent: `/pattern/.test(text)`.
     ///
@@ -206,8 +208,9 @@ pub(super) mod natives {
     ///
     /// `regex::find(text: string, pattern: string) -> map | ()`
     ///
-    /// `pattern` as for `regex::is_match`. Returns `text`, `index` (in characters), `groups` (an array; 0 is the whole match, 1 the first group, `()` for groups
-    /// that did not take part) and `named` (the groups `(?<name>…)`); `()` without a match.
+    /// `pattern` as for `regex::is_match`. Returns `text`, `index` (in characters), `groups` (an array; 0 is the whole
+    /// match, 1 the first group, `()` for groups that did not take part) and `named` (the groups `(?<name>…)`); `()`
+    /// without a match.
     /// Errors: `regex.syntax`.
     /// arangosh equivalent: `text.match(/pattern/)`.
     ///
@@ -254,8 +257,8 @@ pub(super) mod natives {
     ///
     /// `regex::replace(text: string, pattern: string, replacement: string | function) -> string`
     ///
-    /// `pattern` as for `regex::is_match`. In a string, `$1` and `$<name>` stand for groups, `$&` for the match and `$$` for `$`; a function gets the match as `regex::find`
-    /// returns it, and returns the replacement.
+    /// `pattern` as for `regex::is_match`. In a string, `$1` and `$<name>` stand for groups, `$&` for the match and
+    /// `$$` for `$`; a function gets the match as `regex::find` returns it, and returns the replacement.
     /// Errors: `regex.syntax`; `argument.type`; errors of the function.
     /// arangosh equivalent: `text.replace(/pattern/g, replacement)`.
     ///

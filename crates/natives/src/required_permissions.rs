@@ -1,5 +1,5 @@
-//! The permissions that each function needs. A test calls every function and compares the result with this table. Functions that need none are
-//! omitted.
+//! The permissions that each function needs. A test calls every function and compares the result with this table.
+//! Functions that need none are omitted.
 
 use agencysh_runtime::Permission::{self, AgencyWrites, Environment, Files, Network, Ports, Processes};
 

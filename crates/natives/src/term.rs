@@ -136,8 +136,9 @@ pub(super) mod natives {
     ///
     /// `term::table(rows: array, columns?: array) -> string`
     ///
-    /// `columns` are the members to show, in this order; by default those of the first row. Returns one line for the header and one per row, without a newline
-    /// at the end. Values other than strings are written as `term::compact` does.
+    /// `columns` are the members to show, in this order; by default those of the first row. Returns one line for the
+    /// header and one per row, without a newline at the end. Values other than strings are written as `term::compact`
+    /// does.
     /// Errors: `argument.type` (number 10) when a row is not a map.
     ///
     /// ```rhai
@@ -179,8 +180,8 @@ pub(super) mod natives {
     ///
     /// `term::color(name: string) -> string`
     ///
-    /// `name` is `red`, `green`, `yellow`, `blue`, `magenta`, `cyan`, `white` or `black`, each also with the prefix `bold_`; or `bright`, `blink`, `reset`.
-    /// Returns `""` unless colours are enabled.
+    /// `name` is `red`, `green`, `yellow`, `blue`, `magenta`, `cyan`, `white` or `black`, each also with the prefix
+    /// `bold_`; or `bright`, `blink`, `reset`. Returns `""` unless colours are enabled.
     /// Errors: `argument.invalid` for another name.
     /// arangosh equivalent: `COLORS`, `internal.COLORS.COLOR_RED`.
     ///

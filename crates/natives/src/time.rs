@@ -97,8 +97,10 @@ pub(super) mod natives {
     ///
     /// `time::sleep(seconds: integer | float) -> ()`
     ///
-    /// Fractions of `seconds` count; a negative number returns at once. When the script's deadline ends the pause, the next checked call throws.
-    /// Errors: `deadline.script` (number 36) when the script's deadline had passed before; the run's own deadline ends the script.
+    /// Fractions of `seconds` count; a negative number returns at once. When the script's deadline ends the pause, the
+    /// next checked call throws.
+    /// Errors: `deadline.script` (number 36) when the script's deadline had passed before; the run's own deadline ends
+    /// the script.
     /// arangosh equivalent: `SYS_SLEEP`, `SYS_WAIT`, `internal.sleep(seconds)`, `internal.wait(seconds)`.
     ///
     /// ```rhai
@@ -115,7 +117,8 @@ pub(super) mod natives {
     /// `time::iso8601(timestamp?: integer | float) -> string`
     ///
     /// `timestamp` is in Unix seconds, now by default.
-    /// Errors: `argument.invalid` for a timestamp outside the years -9999 to 9999; `argument.type` for anything but a number.
+    /// Errors: `argument.invalid` for a timestamp outside the years -9999 to 9999; `argument.type` for anything but a
+    /// number.
     /// arangosh equivalent: `new Date().toISOString()`.
     ///
     /// ```rhai
@@ -162,7 +165,8 @@ pub(super) mod natives {
     /// `time::local(timestamp?: integer | float) -> string`
     ///
     /// `timestamp` is in Unix seconds, now by default.
-    /// Errors: `argument.invalid` for a timestamp outside the years -9999 to 9999; `argument.type` for anything but a number.
+    /// Errors: `argument.invalid` for a timestamp outside the years -9999 to 9999; `argument.type` for anything but a
+    /// number.
     /// arangosh equivalent: `Date()`.
     ///
     /// ```rhai
@@ -183,8 +187,8 @@ pub(super) mod natives {
     ///
     /// `time::set_deadline(seconds: integer | float) -> boolean`
     ///
-    /// 0 or less clears it. Returns whether the previous deadline had passed. After the deadline every checked call throws `deadline.script` (number 36), which
-    /// `try` can catch.
+    /// 0 or less clears it. Returns whether the previous deadline had passed. After the deadline every checked call
+    /// throws `deadline.script` (number 36), which `try` can catch.
     /// Errors: `argument.type` for anything but a number.
     /// arangosh equivalent: `SYS_COMMUNICATE_SLEEP_DEADLINE`, `internal.SetGlobalExecutionDeadlineTo(seconds)`.
     ///
@@ -220,7 +224,8 @@ pub(super) mod natives {
     /// `time::with_deadline(seconds: integer | float, action: function) -> any`
     ///
     /// `seconds` count from now; an earlier deadline stays in force. `action` takes no arguments.
-    /// Errors: `argument.invalid` (number 10) unless `seconds` is more than 0; those of `action`, such as `deadline.script` (36) after the deadline.
+    /// Errors: `argument.invalid` (number 10) unless `seconds` is more than 0; those of `action`, such as
+    /// `deadline.script` (36) after the deadline.
     /// arangosh equivalent: `internal.SetGlobalExecutionDeadlineTo(seconds)` before and after the call.
     ///
     /// ```rhai
@@ -295,8 +300,8 @@ pub(super) mod natives {
     ///
     /// `time::interrupt_sets_deadline(enabled: boolean) -> ()`
     ///
-    /// In effect until the end of the run, in the REPL of the line. A second Ctrl-C ends the program in any case. After an interrupt the next checked call
-    /// throws `deadline.script` (number 36).
+    /// In effect until the end of the run, in the REPL of the line. A second Ctrl-C ends the program in any case. After
+    /// an interrupt the next checked call throws `deadline.script` (number 36).
     /// arangosh equivalent: `SYS_INTERRUPT_TO_DEADLINE`, `internal.SetSignalToImmediateDeadline()`.
     ///
     /// ```rhai

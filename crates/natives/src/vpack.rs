@@ -27,11 +27,12 @@ pub(super) mod natives {
     ///
     /// `vpack::decode(bytes: blob) -> any`
     ///
-    /// `bytes` contains one value and nothing after it. Types without a JSON equivalent are rejected: binary data, packed decimals, tagged values, custom
-    /// types, external values, min key and max key. Integers beyond 9223372036854775807 become floats; dates are milliseconds since 1970; null and non-finite
-    /// floats become `()`.
-    /// Errors: number 10: `vpack.truncated`, `vpack.trailing`, `vpack.no_json_form`, `vpack.wrong_length`, `vpack.wrong_count`,
-    /// `vpack.wrong_name`, `vpack.duplicate_name`, `vpack.not_utf8`; `vpack.too_deep` beyond 200 levels.
+    /// `bytes` contains one value and nothing after it. Types without a JSON equivalent are rejected: binary data,
+    /// packed decimals, tagged values, custom types, external values, min key and max key. Integers beyond
+    /// 9223372036854775807 become floats; dates are milliseconds since 1970; null and non-finite floats become `()`.
+    /// Errors: number 10: `vpack.truncated`, `vpack.trailing`, `vpack.no_json_form`, `vpack.wrong_length`,
+    /// `vpack.wrong_count`, `vpack.wrong_name`, `vpack.duplicate_name`, `vpack.not_utf8`; `vpack.too_deep` beyond 200
+    /// levels.
     /// arangosh equivalent: `VPACK_TO_V8(buffer)`.
     ///
     /// ```rhai

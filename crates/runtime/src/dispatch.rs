@@ -1,7 +1,8 @@
 //! Builds the module of a namespace, with argument conversion and type errors.
 //!
-//! Rhai reports "function not found" for a wrong argument type. Each name and arity therefore gets a fallback overload for any types: it
-//! fills in omitted parameters of type `Option<T>`, accepts floats without fraction as integers, and otherwise raises `argument.type` with position and expected type.
+//! Rhai reports "function not found" for a wrong argument type. Each name and arity therefore gets a fallback overload
+//! for any types: it fills in omitted parameters of type `Option<T>`, accepts floats without fraction as integers, and
+//! otherwise raises `argument.type` with position and expected type.
 
 use std::any::TypeId;
 

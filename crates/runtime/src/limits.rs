@@ -10,7 +10,8 @@ pub const MAX_CALL_DEPTH: usize = 256;
 
 /// Resource limits of scripts; `None` means unlimited.
 ///
-/// Sizes of single values are checked after each operation, which slows scripts with large values down: by default they are unlimited.
+/// Sizes of single values are checked after each operation, which slows scripts with large values down: by default they
+/// are unlimited.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
@@ -20,8 +21,8 @@ pub struct Limits {
     pub string_size: Option<usize>,
     /// Elements per array, including nested arrays; bytes per blob.
     pub array_size: Option<usize>,
-    /// Members per map, including nested maps. Members assigned one by one (`map[key] = value`) are counted only when the whole map is
-    /// used next: limit the operations as well.
+    /// Members per map, including nested maps. Members assigned one by one (`map[key] = value`) are counted only when
+    /// the whole map is used next: limit the operations as well.
     pub map_size: Option<usize>,
     /// Maximum call depth, at most [`MAX_CALL_DEPTH`].
     pub call_depth: usize,

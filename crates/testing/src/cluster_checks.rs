@@ -82,8 +82,8 @@ pub(crate) fn agency_tree(host: &TestHost) -> Option<Value> {
     Some(tree)
 }
 
-/// Objects that did not exist `before`. With `wait`, gives them time to disappear. Empty if the agency does not respond,
-/// which other checks report.
+/// Objects that did not exist `before`. With `wait`, gives them time to disappear. Empty if the agency does not
+/// respond, which other checks report.
 pub(crate) fn remaining_objects(
     host: &TestHost,
     before: &StateSnapshot,

@@ -256,7 +256,8 @@ impl<'a> FileRun<'a> {
         }
     }
 
-    /// Creates a host with its servers, and loads the file. Fails with the kind [`SKIPPED_KIND`] if requirements are not met.
+    /// Creates a host with its servers, and loads the file. Fails with the kind [`SKIPPED_KIND`] if requirements are
+    /// not met.
     fn create_host(&mut self, script: &'a TestScript) -> Result<FileHost<'a>, Box<Failure>> {
         let failed = |phase| move |error: Box<ScriptError>| Box::new(Failure::new(phase, *error));
         let skipped = |reason| failed(Phase::Cluster)(ScriptError::new(SKIPPED_KIND, reason).into());
@@ -363,7 +364,8 @@ impl<'a> FileRun<'a> {
         is_healed && !result.timed_out()
     }
 
-    /// Failures for objects that the file has left behind. In its own cluster, which is stopped now, they are only noted.
+    /// Failures for objects that the file has left behind. In its own cluster, which is stopped now, they are only
+    /// noted.
     fn left_behind(&mut self, host: &FileHost<'_>) -> Vec<Failure> {
         let skipped_checks = [
             host.settings.skipped_checks.as_slice(),

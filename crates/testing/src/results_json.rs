@@ -90,8 +90,8 @@ impl Failure {
 }
 
 impl Event<'_> {
-    /// An object with `event` (`run_began`, `file_began`, `test_began`, `test_ended` or `file_ended`) and the members of the
-    /// event; those of a result are in the same object, with the number of tests as `tests` of a file.
+    /// An object with `event` (`run_began`, `file_began`, `test_began`, `test_ended` or `file_ended`) and the members
+    /// of the event; those of a result are in the same object, with the number of tests as `tests` of a file.
     pub fn to_json(&self) -> Value {
         let (mut event, result) = match self {
             Self::RunBegan { files, tests } => {

@@ -127,8 +127,8 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// Returns whether a test is selected. Filters also match the path without leading folders: `b_test.rhai::*` matches in
-    /// `a/b_test.rhai`.
+    /// Returns whether a test is selected. Filters also match the path without leading folders: `b_test.rhai::*`
+    /// matches in `a/b_test.rhai`.
     pub fn selects(&self, file: &str, test: &str) -> bool {
         let name = format!("{file}::{test}");
         let only = self

@@ -18,8 +18,8 @@ pub struct TestSettings {
     pub retries: u32,
     /// Number of runs of each file.
     pub rounds: u32,
-    /// Number of seeds with which each file on a simulated cluster runs, until it fails; at least one. Only the last of these
-    /// runs is reported.
+    /// Number of seeds with which each file on a simulated cluster runs, until it fails; at least one. Only the last of
+    /// these runs is reported.
     pub seeds: u32,
     /// True if begin and end of each test are written to the agency.
     pub marks: bool,
@@ -87,7 +87,8 @@ pub(crate) struct TimeLimit {
 }
 
 impl TimeLimit {
-    /// The limit on the clock of a host. The deadline of all tests is in real time, so that it does not limit virtual time.
+    /// The limit on the clock of a host. The deadline of all tests is in real time, so that it does not limit virtual
+    /// time.
     pub(crate) fn for_host(self, deadline: &Deadline) -> Duration {
         if deadline.environment().simulation().is_none() {
             return self.duration;

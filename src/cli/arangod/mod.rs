@@ -352,8 +352,8 @@ fn raise_open_files_limit() {
     }
 }
 
-/// Host with port of an endpoint, and whether it uses TLS. Accepts `tcp://` and `ssl://`, optionally with the prefix `http+`,
-/// and URLs.
+/// Host with port of an endpoint, and whether it uses TLS. Accepts `tcp://` and `ssl://`, optionally with the prefix
+/// `http+`, and URLs.
 fn parse_endpoint(endpoint: &str) -> Option<(&str, bool)> {
     let plain = endpoint.strip_prefix("http+").unwrap_or(endpoint);
     let (scheme, rest) = plain.split_once("://")?;

@@ -45,7 +45,8 @@ pub(super) struct ReplArgs {
     /// Do not run ~/.agencyshrc
     #[arg(long)]
     no_init: bool,
-    /// Prompt: %t time, %a seconds since the start, %p seconds of the last command, %e endpoint, %E without protocol, %u user, %l leader, %n term, %% a percent sign
+    /// Prompt: %t time, %a seconds since the start, %p seconds of the last command, %e endpoint, %E without protocol,
+    /// %u user, %l leader, %n term, %% a percent sign
     #[arg(long, value_name = "TEXT", env = "AGENCYSH_PROMPT")]
     prompt: Option<String>,
 }

@@ -1,5 +1,5 @@
-//! `last-failed.json` in the output folder: the tests that failed in their last run, as `file::test`. Files that could not be
-//! loaded or failed outside of tests are listed as `file`: all their tests run again.
+//! `last-failed.json` in the output folder: the tests that failed in their last run, as `file::test`. Files that could
+//! not be loaded or failed outside of tests are listed as `file`: all their tests run again.
 
 use std::collections::BTreeSet;
 use std::io;

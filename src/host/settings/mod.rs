@@ -36,8 +36,8 @@ use crate::natives::log::LogLevels;
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct HostSettings {
-    /// Number of agents in this process, must be odd. At most one of `embedded`, `launch`, `endpoints` and `topology` is
-    /// possible.
+    /// Number of agents in this process, must be odd. At most one of `embedded`, `launch`, `endpoints` and `topology`
+    /// is possible.
     pub embedded: Option<usize>,
     /// Options of a cluster, as for `cluster::launch`.
     pub launch: Option<Map<String, Value>>,
@@ -47,7 +47,8 @@ pub struct HostSettings {
     pub coordinator: Option<String>,
     /// Topology file of a running cluster.
     pub topology: Option<PathBuf>,
-    /// JWT secret of the agents. At most one of `jwt_secret`, `jwt_secret_file`, `jwt_token` and `username` is possible.
+    /// JWT secret of the agents. At most one of `jwt_secret`, `jwt_secret_file`, `jwt_token` and `username` is
+    /// possible.
     pub jwt_secret: Option<String>,
     /// See `jwt_secret`.
     pub jwt_secret_file: Option<PathBuf>,

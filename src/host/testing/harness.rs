@@ -38,8 +38,8 @@ const EXIT_FAILED: u8 = 101;
 /// Names of tests have the form `FILE::FUNCTION`, such as `leader_test.rhai::test_resigns`, with the path below the
 /// folder. A file that cannot be compiled is one failing test with the name of the file. Files run concurrently, each
 /// with its own servers unless [`Self::host`] sets a target with running ones. The options are those of Rust's test
-/// programs: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--show-output`, `--test-threads`, `--quiet`,
-/// `--format`, `--color`, `--ignored`, `--include-ignored`.
+/// programs: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--show-output`, `--test-threads`,
+/// `--quiet`, `--format`, `--color`, `--ignored`, `--include-ignored`.
 #[derive(Clone, derive_more::Debug)]
 #[debug("Harness({})", folder.display())]
 #[must_use]

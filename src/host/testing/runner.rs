@@ -31,8 +31,8 @@ pub struct FileSettings {
 }
 
 impl TestRunner {
-    /// Creates a runner. Its hosts have the settings of `builder`, except for target and output. Simulated clusters have its
-    /// [seed](HostBuilder::seed), or a random one, in the first round, and the next seeds in later ones.
+    /// Creates a runner. Its hosts have the settings of `builder`, except for target and output. Simulated clusters
+    /// have its [seed](HostBuilder::seed), or a random one, in the first round, and the next seeds in later ones.
     pub fn new(builder: HostBuilder, target: TestTarget, settings: TestSettings) -> Self {
         let seed = builder.context.seed.unwrap_or_else(random_seed);
         let (file_settings, cancel) = (HashMap::new(), TestRunCancelHandle::default());

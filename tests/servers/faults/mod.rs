@@ -1,5 +1,5 @@
-//! Faults while clients write. `soak` has all kinds at random, in simulated time. The scenarios have what only processes
-//! can show: data directories after SIGKILL, slow disks, and gateways that delay and lose requests.
+//! Faults while clients write. `soak` has all kinds at random, in simulated time. The scenarios have what only
+//! processes can show: data directories after SIGKILL, slow disks, and gateways that delay and lose requests.
 //!
 //! Each records the results of all clients and checks them at the end:
 //!

@@ -1,7 +1,7 @@
 //! The agency's key-value tree: reads, operations, preconditions. No I/O, no clock.
 //!
-//! A *node* is an object with children, or an array or scalar, which paths cannot enter. A copy of a store is O(1); later
-//! writes copy only the nodes on their paths.
+//! A *node* is an object with children, or an array or scalar, which paths cannot enter. A copy of a store is O(1);
+//! later writes copy only the nodes on their paths.
 
 mod equality;
 mod operation;
@@ -91,8 +91,8 @@ impl Store {
         self.apply_as(operations, ProtocolVersion::Current)
     }
 
-    /// Applies operations from the log of ArangoDB 3.6 to 3.11: `observe` and `unobserve` have no effect, slashes in nested
-    /// keys are paths.
+    /// Applies operations from the log of ArangoDB 3.6 to 3.11: `observe` and `unobserve` have no effect, slashes in
+    /// nested keys are paths.
     ///
     /// # Errors
     /// As [`apply`](Self::apply).

@@ -1,14 +1,14 @@
 //! VelocyPack, ArangoDB's binary encoding of JSON.
 //!
 //! [`decode`] supports all layouts of the format: with and without padding, index tables of every width, sorted and
-//! unsorted, and the compact ones. Input is not trusted: inconsistent lengths, counts, index tables and names are errors,
-//! and time and memory are limited to a small multiple of the input size.
+//! unsorted, and the compact ones. Input is not trusted: inconsistent lengths, counts, index tables and names are
+//! errors, and time and memory are limited to a small multiple of the input size.
 //!
-//! Types without a JSON equivalent are errors: binary data, packed decimals, tagged values, custom and external types, min
-//! and max key. Exceptions: a date becomes milliseconds since 1970, a double that is not finite becomes null.
+//! Types without a JSON equivalent are errors: binary data, packed decimals, tagged values, custom and external types,
+//! min and max key. Exceptions: a date becomes milliseconds since 1970, a double that is not finite becomes null.
 //!
-//! [`encode`] writes the shortest integers, keeps whole doubles as doubles, does not translate attribute names, and gives
-//! objects a sorted index table.
+//! [`encode`] writes the shortest integers, keeps whole doubles as doubles, does not translate attribute names, and
+//! gives objects a sorted index table.
 //!
 //! ```
 //! use agencysh_agency::value::Value;

@@ -11,8 +11,8 @@ use crate::{Object, Value};
 /// Decodes one value.
 ///
 /// # Errors
-/// Truncated or inconsistent input, trailing bytes, duplicate attributes, more than 200 levels of nesting, types without a
-/// JSON equivalent, invalid UTF-8, more than [`MAX_VALUES`] values.
+/// Truncated or inconsistent input, trailing bytes, duplicate attributes, more than 200 levels of nesting, types
+/// without a JSON equivalent, invalid UTF-8, more than [`MAX_VALUES`] values.
 pub fn decode(bytes: &[u8]) -> Result<Value> {
     decode_with_max_values(MAX_VALUES, bytes)
 }
@@ -282,8 +282,8 @@ impl<'a> VpackReader<'a> {
     }
 }
 
-/// A variable-length integer and its size: seven bits per byte, the lowest first; the eighth bit means that another byte
-/// follows.
+/// A variable-length integer and its size: seven bits per byte, the lowest first; the eighth bit means that another
+/// byte follows.
 fn varint<'b>(bytes: impl Iterator<Item = &'b u8>) -> Option<(u64, usize)> {
     let mut number = 0;
     for (index, byte) in bytes.take(9).enumerate() {

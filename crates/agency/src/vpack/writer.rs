@@ -5,8 +5,8 @@ use crate::Value;
 
 /// Encodes a value.
 ///
-/// Arrays with members of equal size and objects with one attribute have no index table. Doubles that are not finite become
-/// null. The recursion depth is that of the value.
+/// Arrays with members of equal size and objects with one attribute have no index table. Doubles that are not finite
+/// become null. The recursion depth is that of the value.
 pub fn encode(value: &Value) -> Vec<u8> {
     let mut bytes = Vec::new();
     write(value, &mut bytes);

@@ -66,8 +66,8 @@ impl JwtSecret {
     /// A shared secret, trimmed as servers trim their key files, or a PEM key.
     ///
     /// # Errors
-    /// [`JwtSecretError::Empty`], also for invisible characters and NUL bytes only: HMAC pads keys with the latter. [`JwtSecretError::TooLong`] above 64 bytes.
-    /// [`JwtSecretError::Key`].
+    /// [`JwtSecretError::Empty`], also for invisible characters and NUL bytes only: HMAC pads keys with the latter.
+    /// [`JwtSecretError::TooLong`] above 64 bytes. [`JwtSecretError::Key`].
     pub fn new(bytes: &[u8]) -> Result<Self, JwtSecretError> {
         if key::is_pem(bytes) {
             return Ok(Self {
@@ -105,8 +105,8 @@ impl JwtSecret {
         })
     }
 
-    /// Reads the key files of a folder, sorted by name: the first secret signs, all are accepted. Skips hidden files, `*.tmp`
-    /// and symbolic links, and empty secrets with a warning.
+    /// Reads the key files of a folder, sorted by name: the first secret signs, all are accepted. Skips hidden files,
+    /// `*.tmp` and symbolic links, and empty secrets with a warning.
     ///
     /// # Errors
     /// [`JwtSecretError`]; [`JwtSecretError::EmptyFolder`] without secrets.

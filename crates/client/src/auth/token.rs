@@ -97,8 +97,8 @@ pub(crate) fn token_problem(token: &str) -> Option<TokenError> {
         .then_some(TokenError::Expired)
 }
 
-/// Verifies a token with any of the secrets, as an agent does. Each secret only verifies tokens of its own algorithm, so
-/// that a token cannot choose how a key is used.
+/// Verifies a token with any of the secrets, as an agent does. Each secret only verifies tokens of its own algorithm,
+/// so that a token cannot choose how a key is used.
 ///
 /// # Errors
 /// [`TokenError`].

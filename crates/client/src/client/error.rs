@@ -60,7 +60,8 @@ pub enum ClientError {
     /// The current value is no integer, or the new one would overflow.
     #[error("the value of '{path}' is not an integer that can be incremented")]
     NotAnInteger { path: String },
-    /// Other clients changed the value during each attempt until the timeout. `last` is the value before the last attempt.
+    /// Other clients changed the value during each attempt until the timeout. `last` is the value before the last
+    /// attempt.
     #[error("'{path}' was changed by other clients during each of {tries} attempts")]
     CasExhausted {
         path: String,

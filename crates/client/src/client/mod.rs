@@ -156,7 +156,8 @@ impl AgencyClient {
         })
     }
 
-    /// Before following a redirect, calls `listener` with the redirecting agent, the leader that it names, and the path.
+    /// Before following a redirect, calls `listener` with the redirecting agent, the leader that it names, and the
+    /// path.
     pub fn on_redirect(mut self, listener: impl Fn(&Endpoint, &Endpoint, &str) + Send + Sync + 'static) -> Self {
         self.redirect_listener = Some(Arc::new(listener));
         self
@@ -176,8 +177,8 @@ impl AgencyClient {
         self
     }
 
-    /// Allows connections only to the client's own endpoints and to `hosts`, also after redirects. Hosts in the client's
-    /// options take precedence.
+    /// Allows connections only to the client's own endpoints and to `hosts`, also after redirects. Hosts in the
+    /// client's options take precedence.
     pub fn restrict_hosts(mut self, hosts: &AllowedHosts) -> Self {
         if self.inner.options.hosts.is_none() {
             let hosts = hosts.with_endpoints(&self.inner.options.endpoints);
@@ -209,7 +210,8 @@ impl AgencyClient {
             .position(|configured| *configured == endpoint)
     }
 
-    /// A read-only client for quick status checks: `timeout` limits each operation, this client's deadline does not apply.
+    /// A read-only client for quick status checks: `timeout` limits each operation, this client's deadline does not
+    /// apply.
     pub fn probe(&self, timeout: Duration) -> Self {
         let options = &self.inner.options;
         let options = ClientOptions {

@@ -96,7 +96,8 @@ const READ_ONLY_POSTS: [&str; 5] = [
 
 /// Returns whether a request to an agent, DB-server or coordinator is read-only. `target` is a path or a URL.
 ///
-/// Paths of POST requests with dots, double slashes or escapes never are: servers and proxies normalise them differently.
+/// Paths of POST requests with dots, double slashes or escapes never are: servers and proxies normalise them
+/// differently.
 pub fn is_read_only_request(method: &str, target: &str) -> bool {
     let path = target.split(['?', '#']).next().unwrap_or_default();
     let path = Endpoint::split_url(path).map_or(path, |(_, path)| path);

@@ -111,8 +111,8 @@ impl AgencyClient {
     /// Sends a request to the leader: follows redirects, tries the next endpoint after a failure, backs off.
     ///
     /// # Errors
-    /// [`ClientError::UnknownOutcome`], without client ids, if a request that is not idempotent may have been executed, or
-    /// may be executed later.
+    /// [`ClientError::UnknownOutcome`], without client ids, if a request that is not idempotent may have been executed,
+    /// or may be executed later.
     pub(super) async fn request(&self, call: &ApiCall<'_>, budget: &RetryBudget<'_>) -> Result<Response> {
         let endpoints = &self.inner.endpoints;
         // redirects add endpoints, which must not raise the limit

@@ -147,7 +147,8 @@ impl AgencyClient {
         }
     }
 
-    /// Returns whether the agent at `endpoint` confirms that it is the leader: others may not know yet that it has stopped.
+    /// Returns whether the agent at `endpoint` confirms that it is the leader: others may not know yet that it has
+    /// stopped.
     ///
     /// # Errors
     /// The agent must not receive the credentials; any other failure means no.

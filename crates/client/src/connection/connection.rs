@@ -93,8 +93,9 @@ impl Connection {
 
     /// Sends a request and returns the response, whatever its status.
     ///
-    /// If the request needs a login that fails, this is the response to the login. There are no retries: a pooled socket is
-    /// checked right before use and replaced if the server has closed it; later the request may have been executed.
+    /// If the request needs a login that fails, this is the response to the login. There are no retries: a pooled
+    /// socket is checked right before use and replaced if the server has closed it; later the request may have been
+    /// executed.
     ///
     /// # Errors
     /// [`ConnectionError`].

@@ -1,7 +1,7 @@
 //! Credentials of one connection.
 //!
-//! Users log in once and then send the server's token. Agents and DB-servers have no login: they receive user and password
-//! with each request.
+//! Users log in once and then send the server's token. Agents and DB-servers have no login: they receive user and
+//! password with each request.
 
 use std::sync::Mutex;
 use std::time::Duration;

@@ -44,8 +44,8 @@ pub struct DumpProgress<'a> {
 
 /// Takes a dump of these agents with the connections and credentials of a client.
 ///
-/// `check` is called every few milliseconds and cancels the dump with an error. After [`DumpOptions::total_timeout`] the
-/// data received so far is kept. `more_secrets` are masked like the client's credentials.
+/// `check` is called every few milliseconds and cancels the dump with an error. After [`DumpOptions::total_timeout`]
+/// the data received so far is kept. `more_secrets` are masked like the client's credentials.
 ///
 /// # Errors
 /// [`DumpError::Unwritable`], [`DumpError::Exists`], [`DumpError::Stopped`]. Errors of agents are in the manifest.
@@ -258,7 +258,8 @@ pub struct DumpDeduplicator {
 }
 
 impl DumpDeduplicator {
-    /// Calls `dump` unless it has succeeded for this key before, which is cluster, reason and test. Concurrent calls wait.
+    /// Calls `dump` unless it has succeeded for this key before, which is cluster, reason and test. Concurrent calls
+    /// wait.
     ///
     /// # Errors
     /// The error of `dump`.

@@ -61,7 +61,8 @@ impl DumpFormat {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum DumpDestination {
-    /// `folder/stem` with the extension of the format, or `stem_1`, `stem_2`, … if that exists. Missing folders are created.
+    /// `folder/stem` with the extension of the format, or `stem_1`, `stem_2`, … if that exists. Missing folders are
+    /// created.
     Folder { folder: PathBuf, stem: String },
     /// Exactly this path.
     Exactly(PathBuf),

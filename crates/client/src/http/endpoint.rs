@@ -43,8 +43,8 @@ impl EndpointError {
 }
 
 impl Endpoint {
-    /// Parses `SCHEME://HOST:PORT` or `HOST:PORT`. Schemes are `http`, `https`, `tcp`, `ssl` and `unix`, optionally with
-    /// prefix `http+` or `h2+`; the protocol is always HTTP/1.1.
+    /// Parses `SCHEME://HOST:PORT` or `HOST:PORT`. Schemes are `http`, `https`, `tcp`, `ssl` and `unix`, optionally
+    /// with prefix `http+` or `h2+`; the protocol is always HTTP/1.1.
     ///
     /// The default port is 8529; one trailing `/` is ignored.
     ///
@@ -129,8 +129,8 @@ impl Endpoint {
 /// Suffix of URL hosts that encode the path of a Unix socket; `.invalid` never resolves.
 const UNIX_SUFFIX: &str = ".unix-socket.invalid";
 
-/// Parses `HOST`, `HOST:PORT` or `[IPV6]:PORT`; a user name and password are ignored. The host is in lower case, IPv6 in
-/// brackets.
+/// Parses `HOST`, `HOST:PORT` or `[IPV6]:PORT`; a user name and password are ignored. The host is in lower case, IPv6
+/// in brackets.
 pub(super) fn parse_address(text: &str) -> Option<(String, Option<u16>)> {
     // a scheme without default port
     let text = text.rsplit_once('@').map_or(text, |(_, host)| host);

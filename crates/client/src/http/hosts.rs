@@ -14,8 +14,8 @@ pub struct AllowedHosts(Vec<HostPattern>);
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum HostPattern {
-    /// A host name or IP address in lower case, without brackets; `*.` as prefix matches all subdomains. Without a port all ports
-    /// are allowed.
+    /// A host name or IP address in lower case, without brackets; `*.` as prefix matches all subdomains. Without a port
+    /// all ports are allowed.
     Host { name: String, port: Option<u16> },
     /// A Unix socket.
     Unix(PathBuf),

@@ -129,8 +129,8 @@ impl ReplayResult {
     }
 }
 
-/// Reads the tree of a dump; replays the log if there is no recorded tree. Other files can contain a tree or the response
-/// of a read of `/`.
+/// Reads the tree of a dump; replays the log if there is no recorded tree. Other files can contain a tree or the
+/// response of a read of `/`.
 ///
 /// # Errors
 /// The file cannot be read, or has no tree.

@@ -25,7 +25,8 @@ pub(super) struct Certificates {
 }
 
 impl Certificates {
-    /// Creates the files in `folder`. The authority's private key is not persisted, so that it can sign no other certificate.
+    /// Creates the files in `folder`. The authority's private key is not persisted, so that it can sign no other
+    /// certificate.
     pub(super) fn create(folder: &Path) -> Result<Self> {
         let (authority, server) = generate()?;
         let certificates = Self {

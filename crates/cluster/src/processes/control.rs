@@ -1,5 +1,5 @@
-//! A running cluster: the thread that monitors it, and requests of other programs to `cluster up`, one line of JSON in each
-//! direction over a Unix socket.
+//! A running cluster: the thread that monitors it, and requests of other programs to `cluster up`, one line of JSON in
+//! each direction over a Unix socket.
 
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -250,9 +250,9 @@ impl WatchedState {
 }
 
 impl WatchedCluster {
-    /// Starts all servers. Returns when all agents know the leader, the initial content has been written and all members
-    /// are ready; the topology file is written last. Ends early when `interrupted` returns true. `on_exit` is called soon
-    /// after a server has ended unexpectedly.
+    /// Starts all servers. Returns when all agents know the leader, the initial content has been written and all
+    /// members are ready; the topology file is written last. Ends early when `interrupted` returns true. `on_exit` is
+    /// called soon after a server has ended unexpectedly.
     ///
     /// # Errors
     /// [`ProcessClusterError`]; all servers have been stopped then.

@@ -1,5 +1,5 @@
-//! Ends servers whose parent process has died: the parent holds a file lock, which the system releases with the process.
-//! Its forked children keep that lock, so servers also watch the process itself.
+//! Ends servers whose parent process has died: the parent holds a file lock, which the system releases with the
+//! process. Its forked children keep that lock, so servers also watch the process itself.
 
 use std::fs::{File, TryLockError};
 use std::io;
@@ -30,8 +30,8 @@ pub fn from_environment() -> Option<PathBuf> {
         .map(PathBuf::from)
 }
 
-/// Returns when the parent process has ended. Unless a forked child holds the lock, the returned file holds a shared one, so that the folder is not reused
-/// before this process has ended.
+/// Returns when the parent process has ended. Unless a forked child holds the lock, the returned file holds a shared
+/// one, so that the folder is not reused before this process has ended.
 ///
 /// # Errors
 /// The lock file cannot be opened or locked.

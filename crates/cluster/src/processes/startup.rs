@@ -227,8 +227,8 @@ impl ProcessCluster {
         Ok(())
     }
 
-    /// Waits until `find_problem` returns `None` for these processes. Fails if one of them ends, after the timeout, or if
-    /// the start is interrupted.
+    /// Waits until `find_problem` returns `None` for these processes. Fails if one of them ends, after the timeout, or
+    /// if the start is interrupted.
     pub(super) fn wait_ready(
         &mut self,
         processes: Range<usize>,

@@ -19,8 +19,8 @@ pub struct AgentConfig {
     pub pool: PoolMembers,
     /// True if the agency knows this agent, but its data is lost.
     pub rejoins: bool,
-    /// Random ids of the starts at which the agents have found each other, by agent. An agent of the pool with another one
-    /// has been restarted since.
+    /// Random ids of the starts at which the agents have found each other, by agent. An agent of the pool with another
+    /// one has been restarted since.
     pub incarnations: BTreeMap<String, String>,
     /// Minimum election timeout.
     pub min_ping: Duration,

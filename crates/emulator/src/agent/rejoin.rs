@@ -1,7 +1,8 @@
 //! An agent that comes back under its old id without its data.
 //!
-//! It has forgotten its votes and the entries that it acknowledged, so its vote could elect a leader that lacks committed
-//! entries. Until it has everything that is committed, it is no candidate, and votes only for the newest log of all agents.
+//! It has forgotten its votes and the entries that it acknowledged, so its vote could elect a leader that lacks
+//! committed entries. Until it has everything that is committed, it is no candidate, and votes only for the newest log
+//! of all agents.
 
 use std::sync::Mutex;
 use std::time::Duration;

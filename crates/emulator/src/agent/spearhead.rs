@@ -90,8 +90,8 @@ pub(super) struct SpeculativeResults<T = Vec<TransactionResult>> {
 }
 
 impl Agent {
-    /// Runs writes on a copy of the speculative store, and proposes the entries that `run` returns for replication; without any, its
-    /// changes are dropped. `run` also gets the log index of its first entry.
+    /// Runs writes on a copy of the speculative store, and proposes the entries that `run` returns for replication;
+    /// without any, its changes are dropped. `run` also gets the log index of its first entry.
     pub(super) fn write_speculatively<T>(
         &self,
         term: u64,

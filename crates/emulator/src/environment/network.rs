@@ -16,7 +16,8 @@ use super::{Node, latency, random};
 use crate::lock;
 use crate::port_reservation::PortReservation;
 
-/// Host of all simulated servers. No name server knows it, so that another program cannot reach a real server by mistake.
+/// Host of all simulated servers. No name server knows it, so that another program cannot reach a real server by
+/// mistake.
 const SIMULATED_HOST: &str = "simulated.invalid";
 
 const FIRST_SIMULATED_PORT: u16 = 8531;
@@ -114,8 +115,8 @@ impl Network {
 }
 
 /// Runs `exchange`, a request of the current server to `receiver`. While the way there is cut, the request waits, as
-/// TCP would repeat it. If the way back is cut, the response is lost: the result is `None`, but only after that fault has
-/// ended, so that the caller sees a silent server until then.
+/// TCP would repeat it. If the way back is cut, the response is lost: the result is `None`, but only after that fault
+/// has ended, so that the caller sees a silent server until then.
 pub(crate) async fn transmit<T>(receiver: &Uri, exchange: impl Future<Output = T>) -> Option<T> {
     let Some(((network, from), to)) = Network::current().zip(receiver.port_u16()) else {
         return Some(exchange.await);

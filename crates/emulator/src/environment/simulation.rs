@@ -49,8 +49,9 @@ impl World {
 
 /// Passes on the wake-ups that one step of a task causes in the order of the tasks' numbers.
 ///
-/// Tokio wakes the receivers of a `watch` channel in a random order, and its generator can be seeded only in builds with
-/// `--cfg tokio_unstable`, which a library cannot ask of its users. For the same reason each `select!` is `biased`.
+/// Tokio wakes the receivers of a `watch` channel in a random order, and its generator can be seeded only in builds
+/// with `--cfg tokio_unstable`, which a library cannot ask of its users. For the same reason each `select!` is
+/// `biased`.
 #[derive(Default)]
 pub(super) struct WakeOrder {
     /// `Some` during a step.
@@ -193,8 +194,8 @@ impl Simulation {
         simulation.downcast().ok()
     }
 
-    /// Starts a client that runs beside the caller, whenever that lets time pass. It may use tokio's timers and channels, and
-    /// [`Self::transport`]; for the run to be repeatable, its `select!`s have to be `biased`.
+    /// Starts a client that runs beside the caller, whenever that lets time pass. It may use tokio's timers and
+    /// channels, and [`Self::transport`]; for the run to be repeatable, its `select!`s have to be `biased`.
     pub fn spawn(&self, client: impl Future<Output = ()> + Send + 'static) {
         Node::outside(self.environment()).spawn(client);
     }

@@ -1,4 +1,5 @@
-//! Background tasks of a registered member: heartbeats, updates of its reboot id, and a coordinator's claim to be the Foxxmaster.
+//! Background tasks of a registered member: heartbeats, updates of its reboot id, and a coordinator's claim to be the
+//! Foxxmaster.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

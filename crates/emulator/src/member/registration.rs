@@ -1,5 +1,5 @@
-//! The server id of a member, persisted in its data directory, and the transactions that register it in the agency and remove
-//! it, each with its preconditions.
+//! The server id of a member, persisted in its data directory, and the transactions that register it in the agency and
+//! remove it, each with its preconditions.
 
 use std::fs;
 use std::io::{self, ErrorKind};

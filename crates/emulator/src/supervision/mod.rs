@@ -1,7 +1,7 @@
 //! The supervision: rounds in which the leading agent repairs the cluster and executes its jobs.
 //!
-//! A round is a sequence of stages, each of which reads a tree and writes transactions. Their decisions depend only on that
-//! tree, the time and random numbers, so each rule can be tested alone and whole scenarios run without a network.
+//! A round is a sequence of stages, each of which reads a tree and writes transactions. Their decisions depend only on
+//! that tree, the time and random numbers, so each rule can be tested alone and whole scenarios run without a network.
 //!
 //! * `supervisor`: runs rounds while an agent is the leader; the stages in their order
 //! * `round`: inputs of a stage, and its access to the agency; unique ids; health of DB-servers

@@ -1,7 +1,7 @@
 //! Cleans up what coordinators were creating when they failed: databases, collections, indexes, revisions of analyzers.
 //!
-//! An entry under construction names the coordinator and its reboot id. Once these are gone, an index that all shards have
-//! is completed, and everything else is removed.
+//! An entry under construction names the coordinator and its reboot id. Once these are gone, an index that all shards
+//! have is completed, and everything else is removed.
 
 use agencysh_agency::{Value, from_value};
 use agencysh_model::collection::{has_index, index_id, indexes, is_true};
@@ -35,7 +35,8 @@ struct BuildingCoordinator {
     coordinator_reboot_id: u64,
 }
 
-/// Completes or removes everything whose coordinator is gone. `checked` is the last tree in which there was nothing to do.
+/// Completes or removes everything whose coordinator is gone. `checked` is the last tree in which there was nothing
+/// to do.
 pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree) -> RoundResult {
     let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
         return Ok(());

@@ -1,5 +1,5 @@
-//! The context of a supervision round: inputs, access to the agency, unique ids from `Sync/LatestID`, and the health of DB-servers
-//! for `groups` and `logs`.
+//! The context of a supervision round: inputs, access to the agency, unique ids from `Sync/LatestID`, and the health of
+//! DB-servers for `groups` and `logs`.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};

@@ -1,4 +1,5 @@
-//! Runs rounds while an agent is the leader. [`Supervisor`] has their stages in order, and the state that they keep between rounds.
+//! Runs rounds while an agent is the leader. [`Supervisor`] has their stages in order, and the state that they keep
+//! between rounds.
 
 use std::time::Duration;
 

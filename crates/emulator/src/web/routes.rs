@@ -1,6 +1,7 @@
 //! Routing of API requests with an axum [`Router`].
 //!
-//! Routing comes after authentication, async jobs and the normalization of the path, which apply to unknown paths as well.
+//! Routing comes after authentication, async jobs and the normalization of the path, which apply to unknown paths as
+//! well.
 
 use std::any::Any;
 use std::marker::PhantomData;

@@ -1,5 +1,5 @@
-//! TLS of the emulated servers: certificates as `arangod` takes them, handshakes with clients that may be slow, hostile or
-//! not speak TLS, and connections to other servers, whose certificates are not verified.
+//! TLS of the emulated servers: certificates as `arangod` takes them, handshakes with clients that may be slow, hostile
+//! or not speak TLS, and connections to other servers, whose certificates are not verified.
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};

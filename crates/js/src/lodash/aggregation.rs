@@ -110,7 +110,8 @@ pub mod natives {
     ///
     /// `js::sort_by(collection: any, iteratee…: any) -> List`
     ///
-    /// `iteratee` is a function, the path of a property, or a list of them; by default the element itself. `()` comes last.
+    /// `iteratee` is a function, the path of a property, or a list of them; by default the element itself. `()` comes
+    /// last.
     /// arangosh equivalent: `_.sortBy(collection, iteratee)`.
     ///
     /// ```rhai

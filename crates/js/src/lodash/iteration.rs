@@ -73,7 +73,8 @@ pub mod natives {
     ///
     /// `js::map(collection: any, iteratee: any) -> List`
     ///
-    /// An iteratee is a function, which is called with value, key and collection; or the path of a property, such as `a.b[0]`.
+    /// An iteratee is a function, which is called with value, key and collection; or the path of a property, such as
+    /// `a.b[0]`.
     /// arangosh equivalent: `_.map(collection, iteratee)`.
     ///
     /// ```rhai
@@ -105,7 +106,8 @@ pub mod natives {
     ///
     /// `js::filter(collection: any, predicate: any) -> List`
     ///
-    /// A predicate is an iteratee as for `js::map` whose result is truthy; an object, whose properties the element must have; or a list of path and value.
+    /// A predicate is an iteratee as for `js::map` whose result is truthy; an object, whose properties the element must
+    /// have; or a list of path and value.
     /// arangosh equivalent: `_.filter(collection, predicate)`.
     ///
     /// ```rhai

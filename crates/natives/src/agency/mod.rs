@@ -52,12 +52,13 @@ pub mod natives {
     ///
     /// `agency::connect(options: map) -> Agency`
     ///
-    /// Options: `endpoints` (string or array, required); `jwt_secret`, `jwt_secret_file` (a file, or a directory whose first file is used)
-    /// or `jwt_token`; `username`, `password`; `timeout` (30, seconds for one operation with all its retries); `connect_timeout` (5,
-    /// seconds); `ca_file`; `insecure` (false); `learn_leaders` (true; otherwise a leader that is not among the endpoints is an error);
-    /// `velocypack` (false; see `agency.with_velocypack`).
-    /// Errors: `argument.invalid`, `argument.type`, `agency.no_endpoints`, `endpoint.invalid`, `auth.empty_secret`, `auth.secret_too_long`,
-    /// `auth.secret_unreadable`, `http.ca_file` (all 10); `permission.network`, `permission.files` (11).
+    /// Options: `endpoints` (string or array, required); `jwt_secret`, `jwt_secret_file` (a file, or a directory whose
+    /// first file is used) or `jwt_token`; `username`, `password`; `timeout` (30, seconds for one operation with all
+    /// its retries); `connect_timeout` (5, seconds); `ca_file`; `insecure` (false); `learn_leaders` (true; otherwise a
+    /// leader that is not among the endpoints is an error); `velocypack` (false; see `agency.with_velocypack`).
+    /// Errors: `argument.invalid`, `argument.type`, `agency.no_endpoints`, `endpoint.invalid`, `auth.empty_secret`,
+    /// `auth.secret_too_long`, `auth.secret_unreadable`, `http.ca_file` (all 10); `permission.network`,
+    /// `permission.files` (11).
     ///
     /// ```rhai
     /// let a = agency::connect(#{ endpoints: ["tcp://127.0.0.1:8531"], jwt_secret: "s", timeout: 5 });
@@ -151,8 +152,8 @@ pub mod natives {
     ///
     /// `agency.health() -> map`
     ///
-    /// Returns `healthy` (all respond and name the same leader), `leader_id` and `agents` (maps of `id`, `endpoint`, `leading`,
-    /// `reachable`, `leader_id`, `term`, `commit_index`, `error`).
+    /// Returns `healthy` (all respond and name the same leader), `leader_id` and `agents` (maps of `id`, `endpoint`,
+    /// `leading`, `reachable`, `leader_id`, `term`, `commit_index`, `error`).
     /// Errors: as for `get`.
     ///
     /// ```rhai
@@ -167,12 +168,13 @@ pub mod natives {
     ///
     /// `agency.request(options: map) -> map`
     ///
-    /// Options: `method` ("GET"), `path` (required), `body` (any JSON value; required for POST, not allowed for GET), `timeout` (seconds),
-    /// `agent` (id or endpoint). With `agent` the request is sent once and redirects are returned as responses; without it redirects are
-    /// followed and the request is retried while there is no leader.
-    /// Returns `code`, `message`, `headers`, `body` (parsed JSON, or else a string) and `endpoint` (that sent the response).
-    /// Errors: `argument.invalid` (10); `agency.unknown_agent` (10); `agency.no_leader` (503), `agency.redirect_loop` (503),
-    /// `agency.redirect_unknown` (600), `agency.timeout` (408), `agency.unreachable` (2001), `agency.reset` (2003).
+    /// Options: `method` ("GET"), `path` (required), `body` (any JSON value; required for POST, not allowed for GET),
+    /// `timeout` (seconds), `agent` (id or endpoint). With `agent` the request is sent once and redirects are returned
+    /// as responses; without it redirects are followed and the request is retried while there is no leader. Returns
+    /// `code`, `message`, `headers`, `body` (parsed JSON, or else a string) and `endpoint` (that sent the response).
+    /// Errors: `argument.invalid` (10); `agency.unknown_agent` (10); `agency.no_leader` (503), `agency.redirect_loop`
+    /// (503), `agency.redirect_unknown` (600), `agency.timeout` (408), `agency.unreachable` (2001), `agency.reset`
+    /// (2003).
     /// arangosh equivalent: `agencyMgr.getAgency`, `agencyMgr.getAnyAgent`.
     ///
     /// ```rhai

@@ -38,7 +38,8 @@ pub mod natives {
     ///
     /// `agency.read(paths: string | array) -> map`
     ///
-    /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized` (11).
+    /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
+    /// (11).
     /// arangosh equivalent: `/_api/agency/read`.
     ///
     /// ```rhai
@@ -56,9 +57,10 @@ pub mod natives {
     ///
     /// `agency.get(path: string) -> any`
     ///
-    /// A path begins below `/arango`: `Plan/Version` is `/arango/Plan/Version`. With a leading `/` it begins at the root, so that `/Plan/Version`
-    /// has no value.
-    /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized` (11).
+    /// A path begins below `/arango`: `Plan/Version` is `/arango/Plan/Version`. With a leading `/` it begins at the
+    /// root, so that `/Plan/Version` has no value.
+    /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
+    /// (11).
     /// arangosh equivalent: `agencyMgr.get`, `readAgencyValueAt`.
     ///
     /// ```rhai

@@ -19,8 +19,8 @@ pub mod natives {
     ///
     /// `agency.poll(index: integer, timeout: integer | float) -> map`
     ///
-    /// `timeout` is in seconds, at most 60 and limited by the deadline. Returns `commit_index`, `first_index` (`()` if there are no new
-    /// entries, 0 with a `snapshot`), `snapshot` and `log` (of `#{ index, operations }`).
+    /// `timeout` is in seconds, at most 60 and limited by the deadline. Returns `commit_index`, `first_index` (`()` if
+    /// there are no new entries, 0 with a `snapshot`), `snapshot` and `log` (of `#{ index, operations }`).
     /// Errors: as for `get`.
     /// arangosh equivalent: `/_api/agency/poll`.
     ///
@@ -134,7 +134,8 @@ pub mod natives {
     ///
     /// `changes.wait(timeout: integer | float) -> boolean`
     ///
-    /// `timeout` is in seconds, limited by the deadline. The first wait may return true without a change, as earlier changes are unknown.
+    /// `timeout` is in seconds, limited by the deadline. The first wait may return true without a change, as earlier
+    /// changes are unknown.
     /// Errors: `deadline.script` (36) when the script's deadline had already passed.
     ///
     /// ```rhai

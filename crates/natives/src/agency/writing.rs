@@ -28,9 +28,9 @@ pub mod natives {
     ///
     /// `agency.write(transactions: array) -> map`
     ///
-    /// Each transaction is `[operations, preconditions?, client id?]`; client ids are generated if absent and must be unique if given.
-    /// Returns `code` (200; 412 when a precondition failed), `applied` (whether all were), `results` (a log index for each, 0 if not
-    /// applied) and `client_ids`.
+    /// Each transaction is `[operations, preconditions?, client id?]`; client ids are generated if absent and must be
+    /// unique if given. Returns `code` (200; 412 when a precondition failed), `applied` (whether all were), `results`
+    /// (a log index for each, 0 if not applied) and `client_ids`.
     /// Errors: `argument.invalid` (10), `agency.unknown_outcome` (2003), and as for `get`.
     /// arangosh equivalent: `/_api/agency/write`, `writeTransaction`.
     ///
@@ -78,8 +78,8 @@ pub mod natives {
     ///
     /// `agency.transact(items: array) -> map`
     ///
-    /// Each item is an array of paths, or a transaction as for `write`. Returns `code` and `results`, one per item: a tree, a log index, or
-    /// the values that made a precondition fail.
+    /// Each item is an array of paths, or a transaction as for `write`. Returns `code` and `results`, one per item: a
+    /// tree, a log index, or the values that made a precondition fail.
     /// Errors: as for `write`.
     /// arangosh equivalent: `/_api/agency/transact`.
     ///
@@ -118,7 +118,8 @@ pub mod natives {
     /// `agency.set(path: string, value: any) -> integer`
     ///
     /// A path begins below `/arango`, or with a leading `/` at the root, as for `get`.
-    /// Errors: `agency.forbidden` (11), `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for `get`.
+    /// Errors: `agency.forbidden` (11), `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for
+    /// `get`.
     /// arangosh equivalent: `agencyMgr.set`.
     ///
     /// ```rhai
@@ -293,9 +294,10 @@ pub mod natives {
     ///
     /// `agency.update(path: string, change: function) -> any`
     ///
-    /// `change` receives the current value (`()` if there is none) and returns the new one; `()` writes nothing. Inside it use
-    /// `agency::current()`, not the variable that `update` is called on. Returns the resulting value.
-    /// Errors: `agency.cas_exhausted` (412) if other clients changed the value during each try until the timeout; as for `set`; errors of `change`.
+    /// `change` receives the current value (`()` if there is none) and returns the new one; `()` writes nothing. Inside
+    /// it use `agency::current()`, not the variable that `update` is called on. Returns the resulting value.
+    /// Errors: `agency.cas_exhausted` (412) if other clients changed the value during each try until the timeout; as
+    /// for `set`; errors of `change`.
     /// arangosh equivalent: `agencyMgr.casValue` in a loop.
     ///
     /// ```rhai
@@ -351,8 +353,8 @@ pub mod natives {
     ///
     /// `agency.cas_add(path: string, delta: integer) -> integer`
     ///
-    /// Errors: `agency.type_error` (17) for a value that is not a 64-bit integer, which stays unchanged; `agency.cas_exhausted` (412); as
-    /// for `set`.
+    /// Errors: `agency.type_error` (17) for a value that is not a 64-bit integer, which stays unchanged;
+    /// `agency.cas_exhausted` (412); as for `set`.
     /// arangosh equivalent: `agencyMgr.casValue`.
     ///
     /// ```rhai

@@ -155,8 +155,8 @@ pub mod natives {
     ///
     /// `arango::version() -> string`
     ///
-    /// Errors: `arango.no_connection`, `arango.unreachable` (2001), `arango.timeout` (408) and other transport errors; `arango.refused`
-    /// with the server's status as number and `code`; `deadline.script` (36).
+    /// Errors: `arango.no_connection`, `arango.unreachable` (2001), `arango.timeout` (408) and other transport errors;
+    /// `arango.refused` with the server's status as number and `code`; `deadline.script` (36).
     /// arangosh equivalent: `arango.getVersion()`.
     ///
     /// ```rhai
@@ -293,9 +293,9 @@ pub mod natives {
     /// `arango::check(result: any) -> any`
     ///
     /// `result` is what a verb such as `arango::get` or `arango::get_raw` returned; it is not modified.
-    /// Errors: `arango.error` with the server's number and status; `arango.timeout`, `arango.unreachable` and other transport errors for a
-    /// request without a response; `arango.type` (TypeError) for number 17; `arango.no_result` (4, code 500) for `()`. The result is in
-    /// `context.response`.
+    /// Errors: `arango.error` with the server's number and status; `arango.timeout`, `arango.unreachable` and other
+    /// transport errors for a request without a response; `arango.type` (TypeError) for number 17; `arango.no_result`
+    /// (4, code 500) for `()`. The result is in `context.response`.
     /// arangosh equivalent: `arangosh.checkRequestResult(result)`.
     ///
     /// ```rhai

@@ -99,12 +99,12 @@ pub mod natives {
     ///
     /// `arango::get(path: string, headers?: map) -> any`
     ///
-    /// `path` is relative to the current database unless it begins with `/_db/`. The result is the parsed value for JSON and VelocyPack,
-    /// else a string or blob, whatever the status. For an empty body it is a map with `code` and `error`. When the request fails it is a
-    /// map with `code` 500, `error` true, `error_message` and `error_num`: 408 timeout, 2001 not connected or closed, 2002 not written,
-    /// 2003 not read, 2000 other.
-    /// Errors: `arango.no_connection` (2001); `deadline.script` (36); `argument.invalid` (10) for a body without a JSON form;
-    /// `http.bad_request`, `http.bad_url` for invalid headers and paths.
+    /// `path` is relative to the current database unless it begins with `/_db/`. The result is the parsed value for
+    /// JSON and VelocyPack, else a string or blob, whatever the status. For an empty body it is a map with `code` and
+    /// `error`. When the request fails it is a map with `code` 500, `error` true, `error_message` and `error_num`: 408
+    /// timeout, 2001 not connected or closed, 2002 not written, 2003 not read, 2000 other.
+    /// Errors: `arango.no_connection` (2001); `deadline.script` (36); `argument.invalid` (10) for a body without a JSON
+    /// form; `http.bad_request`, `http.bad_url` for invalid headers and paths.
     /// arangosh equivalent: `arango.GET`.
     ///
     /// ```rhai
@@ -148,8 +148,9 @@ pub mod natives {
     ///
     /// `arango::post(path: string, body: any, headers?: map) -> any`
     ///
-    /// `body`: a string is sent as it is, as JSON unless a header states another type; a blob as it is; `()` as an empty body; any other
-    /// value as VelocyPack, or as JSON after `arango::set_force_json(true)`. The request is never retried.
+    /// `body`: a string is sent as it is, as JSON unless a header states another type; a blob as it is; `()` as an
+    /// empty body; any other value as VelocyPack, or as JSON after `arango::set_force_json(true)`. The request is never
+    /// retried.
     /// Errors: as for `arango::get`.
     /// arangosh equivalent: `arango.POST`.
     ///
@@ -210,9 +211,9 @@ pub mod natives {
     ///
     /// `arango::get_raw(path: string, headers?: map) -> map`
     ///
-    /// Arguments are those of `arango::get`. Returns `code` (0 without a response), `error` (true from 400 on), `headers` in lower case,
-    /// `parsed_body` for JSON and VelocyPack, `body` as it was sent, and for errors `error_num` and `error_message`, from the body or else
-    /// from the status line.
+    /// Arguments are those of `arango::get`. Returns `code` (0 without a response), `error` (true from 400 on),
+    /// `headers` in lower case, `parsed_body` for JSON and VelocyPack, `body` as it was sent, and for errors
+    /// `error_num` and `error_message`, from the body or else from the status line.
     /// Errors: as for `arango::get`.
     /// arangosh equivalent: `arango.GET_RAW`.
     ///

@@ -51,7 +51,8 @@ pub mod natives {
     ///
     /// `instance.suspend() -> ()`
     ///
-    /// Errors: `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11) when this run cannot control it.
+    /// Errors: `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11) when this run cannot control
+    /// it.
     /// arangosh equivalent: `instance.suspend()`.
     ///
     /// ```rhai
@@ -84,9 +85,10 @@ pub mod natives {
     ///
     /// `instance.kill(signal?: integer) -> ()`
     ///
-    /// `signal` defaults to `process::SIGKILL`; servers inside this process treat all signals alike. The server does not unregister from
-    /// the agency.
-    /// Errors: `cluster.wrong_state` (10) when it is not running; `argument.invalid` (10) for an unknown signal; `cluster.not_ours` (11).
+    /// `signal` defaults to `process::SIGKILL`; servers inside this process treat all signals alike. The server does
+    /// not unregister from the agency.
+    /// Errors: `cluster.wrong_state` (10) when it is not running; `argument.invalid` (10) for an unknown signal;
+    /// `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.killWithCoreDump()`, and signal 9 to its process.
     ///
     /// ```rhai
@@ -104,9 +106,10 @@ pub mod natives {
     ///
     /// `instance.power_off() -> ()`
     ///
-    /// A DB-server loses the entries of replicated logs that it got without `waitForSync` in the last 5 s. An agent loses
-    /// only writes that it has not confirmed. `restart` starts it again.
-    /// Errors: `cluster.unsupported` (9) unless it is inside this process; `cluster.wrong_state` (10) when it is not running.
+    /// A DB-server loses the entries of replicated logs that it got without `waitForSync` in the last 5 s. An agent
+    /// loses only writes that it has not confirmed. `restart` starts it again.
+    /// Errors: `cluster.unsupported` (9) unless it is inside this process; `cluster.wrong_state` (10) when it is not
+    /// running.
     ///
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
@@ -139,11 +142,11 @@ pub mod natives {
     ///
     /// `instance.restart(arguments?: array | map) -> ()`
     ///
-    /// `arguments` are command-line options that replace those with the same names, as an array or as a map such as `#{ "log.level":
-    /// "agency=trace" }`; they also apply to later restarts. A running instance is stopped first. Returns when it responds, a DB-server or
-    /// coordinator when it is registered again, within 60 s.
-    /// Errors: `cluster.not_ready` and `cluster.ended_at_start` (4) when it does not come back; `cluster.unsupported` (9) for arguments of
-    /// a server inside this process; `cluster.not_ours` (11).
+    /// `arguments` are command-line options that replace those with the same names, as an array or as a map such as
+    /// `#{ "log.level": "agency=trace" }`; they also apply to later restarts. A running instance is stopped first.
+    /// Returns when it responds, a DB-server or coordinator when it is registered again, within 60 s.
+    /// Errors: `cluster.not_ready` and `cluster.ended_at_start` (4) when it does not come back; `cluster.unsupported`
+    /// (9) for arguments of a server inside this process; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.restartOneInstance(moreArgs)`.
     ///
     /// ```rhai
@@ -222,7 +225,8 @@ pub mod natives {
     ///
     /// `instance.log_tail(lines: integer) -> string`
     ///
-    /// `lines` is the maximum number of lines. Servers inside this process have no log of their own: the string is empty.
+    /// `lines` is the maximum number of lines. Servers inside this process have no log of their own: the string is
+    /// empty.
     /// Errors: `cluster.no_log` (2) when the file cannot be read.
     ///
     /// ```rhai
@@ -250,9 +254,10 @@ pub mod natives {
     ///
     /// `instance.request(method: string, path: string, options?: map) -> map`
     ///
-    /// Options: `json` (any value, sent as the body) and `timeout` (10, seconds, limited by the deadline). Returns `code`, `message`,
-    /// `headers`, `body`, as `http::request` does.
-    /// Errors: `http.unreachable`, `http.timeout` and others (2001) without a response; `permission.agency_writes` (11).
+    /// Options: `json` (any value, sent as the body) and `timeout` (10, seconds, limited by the deadline). Returns
+    /// `code`, `message`, `headers`, `body`, as `http::request` does.
+    /// Errors: `http.unreachable`, `http.timeout` and others (2001) without a response; `permission.agency_writes`
+    /// (11).
     /// arangosh equivalent: `agencyMgr.getAnyAgent(agent, path, method, body)`, which followed redirects.
     ///
     /// ```rhai

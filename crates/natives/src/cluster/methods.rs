@@ -157,12 +157,14 @@ pub mod natives {
     ///
     /// `cluster.instances(role?: string) -> array`
     ///
-    /// `role` is `agent`, `dbserver` or `coordinator`. Agents come first, then DB-servers, then coordinators, each in start order.
-    /// An `Instance` has the properties `name` (such as `dbserver1`), `role`, `id` (such as `PRMR-…`; `()` until it is known), `short_name`
-    /// (such as `DBServer0001`; `()` for agents), `pid` (`()` once it has been stopped), `url`, `endpoint`, `port`, `state` ("running",
-    /// "suspended", "stopped", "crashed"), `exit_status` (`()`, or a map with `exit` or `signal`), `data_dir`, `log_file`, `arguments` and
-    /// `cluster`. Servers inside this process have numbers from 2147483648 on in place of a pid.
-    /// Errors: `argument.invalid` (10) for another role; `cluster.start` (4) and others when the cluster does not start.
+    /// `role` is `agent`, `dbserver` or `coordinator`. Agents come first, then DB-servers, then coordinators, each in
+    /// start order. An `Instance` has the properties `name` (such as `dbserver1`), `role`, `id` (such as `PRMR-…`; `()`
+    /// until it is known), `short_name` (such as `DBServer0001`; `()` for agents), `pid` (`()` once it has been
+    /// stopped), `url`, `endpoint`, `port`, `state` ("running", "suspended", "stopped", "crashed"), `exit_status`
+    /// (`()`, or a map with `exit` or `signal`), `data_dir`, `log_file`, `arguments` and `cluster`. Servers inside this
+    /// process have numbers from 2147483648 on in place of a pid.
+    /// Errors: `argument.invalid` (10) for another role; `cluster.start` (4) and others when the cluster does not
+    /// start.
     /// arangosh equivalent: `global.instanceManager.arangods`.
     ///
     /// ```rhai
@@ -296,9 +298,9 @@ pub mod natives {
     ///
     /// `cluster.capabilities() -> map`
     ///
-    /// The keys are `real_servers`, `collections` (they store documents), `coordinator_api`, `supervision`, `signals` (instances are
-    /// processes), `control` (instances can be suspended, stopped and started) and `faults` (`partition`, `cut`, `delay`,
-    /// `lose_responses`, `power_off`); each value is a boolean.
+    /// The keys are `real_servers`, `collections` (they store documents), `coordinator_api`, `supervision`, `signals`
+    /// (instances are processes), `control` (instances can be suspended, stopped and started) and `faults`
+    /// (`partition`, `cut`, `delay`, `lose_responses`, `power_off`); each value is a boolean.
     ///
     /// ```rhai
     /// let can = cluster::current().capabilities();
@@ -317,13 +319,13 @@ pub mod natives {
     ///
     /// `cluster.partition(groups: array)`
     ///
-    /// `groups` is an array of arrays; each element is an `Instance`, or its id, name, short name, URL or endpoint. Instances in different
-    /// groups cannot reach each other; those in no group, and those added later, form one group. A restarted instance stays in its group.
-    /// The script itself still reaches all instances. Requests across the partition get no response and time out. A second call replaces
-    /// the first.
+    /// `groups` is an array of arrays; each element is an `Instance`, or its id, name, short name, URL or endpoint.
+    /// Instances in different groups cannot reach each other; those in no group, and those added later, form one group.
+    /// A restarted instance stays in its group. The script itself still reaches all instances. Requests across the
+    /// partition get no response and time out. A second call replaces the first.
     /// Errors: `cluster.unsupported` (9) unless the instances are inside this process, see `capabilities().faults`;
-    /// `cluster.unknown_server` (10); `argument.invalid` (10) for an instance that is named twice; `argument.type` (10). The network is
-    /// unchanged then.
+    /// `cluster.unknown_server` (10); `argument.invalid` (10) for an instance that is named twice; `argument.type`
+    /// (10). The network is unchanged then.
     ///
     /// ```rhai
     /// let c = cluster::current();
@@ -343,8 +345,8 @@ pub mod natives {
     ///
     /// `cluster.cut(from: Instance | string, to: Instance | string)`
     ///
-    /// Requests of `from` to `to` time out. Requests of `to` to `from` are executed, but their responses are lost. Cuts add
-    /// up, and last until `heal`.
+    /// Requests of `from` to `to` time out. Requests of `to` to `from` are executed, but their responses are lost. Cuts
+    /// add up, and last until `heal`.
     /// Errors: as for `partition`.
     ///
     /// ```rhai
@@ -446,13 +448,13 @@ pub mod natives {
     ///
     /// `cluster.shutdown(options?: map) -> map`
     ///
-    /// Options: `maintenance` (true: a coordinator switches the supervision to maintenance mode first), `dump` (true: the agency is dumped,
-    /// unless the cluster was launched without) and `timeout` (666, seconds until the remaining servers are killed). Coordinators are
-    /// stopped first, then DB-servers, then agents, each in reverse start order.
-    /// Returns `clean` (no crash, no killed server, no crash files), `crash_files` (core files and sanitizer reports, moved to the output
-    /// directory), `exits` (the `exit_status` by name), `killed` (names of the servers that had to be killed), `crashes` (as `check_alive`
-    /// returns them), `dump` (the archive, `()`, or the error of a failed dump) and `maintenance` (whether it was switched on). Clusters
-    /// that are not shut down end with the run.
+    /// Options: `maintenance` (true: a coordinator switches the supervision to maintenance mode first), `dump` (true:
+    /// the agency is dumped, unless the cluster was launched without) and `timeout` (666, seconds until the remaining
+    /// servers are killed). Coordinators are stopped first, then DB-servers, then agents, each in reverse start order.
+    /// Returns `clean` (no crash, no killed server, no crash files), `crash_files` (core files and sanitizer reports,
+    /// moved to the output directory), `exits` (the `exit_status` by name), `killed` (names of the servers that had to
+    /// be killed), `crashes` (as `check_alive` returns them), `dump` (the archive, `()`, or the error of a failed dump)
+    /// and `maintenance` (whether it was switched on). Clusters that are not shut down end with the run.
     /// Errors: `cluster.not_ours` (11) for a cluster that this run does not control.
     /// arangosh equivalent: `global.instanceManager.shutdownInstance()`.
     ///
@@ -520,8 +522,8 @@ pub mod natives {
     ///
     /// `cluster.snapshot(options?: map) -> map`
     ///
-    /// Option `secrets` (false) includes secrets, which are masked otherwise. The keys are those of arangosh's instance manager, and
-    /// `version` and `instanceCount`; `arangods` lists the instances.
+    /// Option `secrets` (false) includes secrets, which are masked otherwise. The keys are those of arangosh's instance
+    /// manager, and `version` and `instanceCount`; `arangods` lists the instances.
     /// Errors: `cluster.start` (4) and others when the cluster does not start.
     /// arangosh equivalent: `instanceManager.getStructure()`, `instance.getStructure()`, `agencyMgr.getStructure()`.
     ///
@@ -542,11 +544,11 @@ pub mod natives {
     ///
     /// `cluster.configure_agents(changes: map) -> map`
     ///
-    /// `changes` has any of `gracePeriod`, `okThreshold`, `delayAddFollower`, `delayFailedFollower` (seconds; the delays are whole ones)
-    /// and `failedLeaderAddsFollower`; or it is the result of an earlier call, which is restored. Returns the previous values by agent
-    /// name.
-    /// Errors: `argument.invalid` (10) before any agent is changed; `cluster.not_configured` (4) after all were tried, with `failures` and
-    /// `previous` in its `context`.
+    /// `changes` has any of `gracePeriod`, `okThreshold`, `delayAddFollower`, `delayFailedFollower` (seconds; the
+    /// delays are whole ones) and `failedLeaderAddsFollower`; or it is the result of an earlier call, which is
+    /// restored. Returns the previous values by agent name.
+    /// Errors: `argument.invalid` (10) before any agent is changed; `cluster.not_configured` (4) after all were tried,
+    /// with `failures` and `previous` in its `context`.
     /// arangosh equivalent: `agencyMgr.delaySupervisionFailoverActions(value)`, which stopped at the first failure.
     ///
     /// ```rhai
@@ -599,8 +601,8 @@ pub mod natives {
     ///
     /// `cluster.set_log_level(role: string | (), topic: string, level: string) -> map`
     ///
-    /// `role` is `()` for all; `topic` is a log topic such as `agency`; `level` one of its levels, such as `trace`. Returns the previous
-    /// levels by instance name.
+    /// `role` is `()` for all; `topic` is a log topic such as `agency`; `level` one of its levels, such as `trace`.
+    /// Returns the previous levels by instance name.
     /// Errors: `argument.invalid` (10) for another role; `cluster.not_configured` (4) after all were tried.
     /// arangosh equivalent: `instance.setLogLevel(level)` and PUT `/_admin/log/level`.
     ///

@@ -65,17 +65,18 @@ pub mod natives {
     ///
     /// `cluster::launch(options: map) -> Cluster`
     ///
-    /// Options: `agents` (3, an odd number), `dbservers` (0), `coordinators` (0); `backend`: "processes", "embedded" or "simulated" (in a simulated run "simulated", else "processes");
-    /// `arangod`, a program to start in place of the emulator, such as a real arangod; `program`, the agencysh binary that starts the
-    /// emulator when this program is not one (default: `AGENCYSH_PROGRAM`); `supervision` (true), `supervision_grace_period` (10),
-    /// `supervision_ok_threshold` (5, or half of the grace period if that is less), `supervision_frequency` (1), all in seconds;
-    /// `empty_agency` (false), for an agency without the tree of a new cluster;
-    /// `wait_for_sync` (false); `arguments`, additional command-line options by role, such as `#{ agent: ["--log.level", "agency=trace"]
-    /// }`; `jwt_secret_file`; `tls` (false); `root`, the directory for all files (a temporary one by default, with `name` in its name,
-    /// which is removed unless a server crashed or `cleanup` is false); `ports`, such as `[20000, 20100]` (any); `memory`, bytes for all
-    /// servers together; `output_directory` ("out"), `dump_agency_on_error` (true), `dump_agency_on_shutdown` (true), `cleanup` (true);
-    /// `on_crash`: "report" or "deadline" ("report").
-    /// Returns when the agency has a leader and all servers are registered and healthy.
+    /// Options: `agents` (3, an odd number), `dbservers` (0), `coordinators` (0); `backend`: "processes", "embedded" or
+    /// "simulated" (in a simulated run "simulated", else "processes"); `arangod`, a program to start in place of the
+    /// emulator, such as a real arangod; `program`, the agencysh binary that starts the emulator when this program is
+    /// not one (default: `AGENCYSH_PROGRAM`); `supervision` (true), `supervision_grace_period` (10),
+    /// `supervision_ok_threshold` (5, or half of the grace period if that is less), `supervision_frequency` (1), all in
+    /// seconds; `empty_agency` (false), for an agency without the tree of a new cluster; `wait_for_sync` (false);
+    /// `arguments`, additional command-line options by role, such as `#{ agent: ["--log.level", "agency=trace"] }`;
+    /// `jwt_secret_file`; `tls` (false); `root`, the directory for all files (a temporary one by default, with `name`
+    /// in its name, which is removed unless a server crashed or `cleanup` is false); `ports`, such as `[20000, 20100]`
+    /// (any); `memory`, bytes for all servers together; `output_directory` ("out"), `dump_agency_on_error` (true),
+    /// `dump_agency_on_shutdown` (true), `cleanup` (true); `on_crash`: "report" or "deadline" ("report"). Returns when
+    /// the agency has a leader and all servers are registered and healthy.
     /// Errors: `argument.invalid` for an unknown option, `usage.options` for a bad value, `usage.agency_size` (all 10);
     /// `cluster.unsupported` (9) for an option that servers inside this process do not support; `cluster.start`,
     /// `cluster.not_ready`, `cluster.ended_at_start` and others (4); `permission.processes` (11).
@@ -105,12 +106,13 @@ pub mod natives {
     ///
     /// `cluster::adopt(source: string | map) -> Cluster`
     ///
-    /// `source` is the topology file of a `cluster up`, which also allows to control its servers; or a map with `agents`, and optionally
-    /// `dbservers` and `coordinators`: arrays of endpoints, or of maps as in a topology file, and `jwt_secret_file`, `ca_file`, `insecure`;
-    /// or a snapshot (see `cluster.snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
-    /// suspended, stopped or started. No request is sent before the cluster is used.
-    /// Errors: `cluster.topology` and `cluster.no_topology` (10); `argument.type` (10); `permission.processes`, `permission.network` and
-    /// `permission.files` (11).
+    /// `source` is the topology file of a `cluster up`, which also allows to control its servers; or a map with
+    /// `agents`, and optionally `dbservers` and `coordinators`: arrays of endpoints, or of maps as in a topology file,
+    /// and `jwt_secret_file`, `ca_file`, `insecure`; or a snapshot (see `cluster.snapshot`), whose processes can be
+    /// suspended and stopped. Servers known by endpoint only cannot be suspended, stopped or started. No request is
+    /// sent before the cluster is used.
+    /// Errors: `cluster.topology` and `cluster.no_topology` (10); `argument.type` (10); `permission.processes`,
+    /// `permission.network` and `permission.files` (11).
     /// arangosh equivalent: `instanceManager.setFromStructure(structure)`.
     ///
     /// ```rhai
@@ -179,8 +181,8 @@ pub mod natives {
     ///
     /// `cluster::servers() -> array`
     ///
-    /// Each element is a map of `id`, `name` (such as `dbserver1`), `role` (`agent`, `dbserver`, `coordinator`), `url` and `state`
-    /// (`running`, `suspended`, `stopped`, `crashed`).
+    /// Each element is a map of `id`, `name` (such as `dbserver1`), `role` (`agent`, `dbserver`, `coordinator`), `url`
+    /// and `state` (`running`, `suspended`, `stopped`, `crashed`).
     /// Errors: `cluster.not_ours` (11) when the run has no cluster; `cluster.start` (4).
     ///
     /// ```rhai
@@ -207,7 +209,8 @@ pub mod natives {
     /// `cluster::stop(server: string) -> ()`
     ///
     /// `server` is any of its names, see `cluster.find`. A DB-server or coordinator unregisters from the agency.
-    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11).
+    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours`
+    /// (11).
     /// arangosh equivalent: `instance.shutdownArangod(true)`.
     ///
     /// ```rhai
@@ -224,7 +227,8 @@ pub mod natives {
     /// `cluster::kill(server: string) -> ()`
     ///
     /// `server` is any of its names, see `cluster.find`. The server does not unregister from the agency.
-    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11).
+    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours`
+    /// (11).
     ///
     /// ```rhai
     /// let id = cluster::servers().find(|server| server.name == "dbserver1").id;
@@ -240,7 +244,8 @@ pub mod natives {
     /// `cluster::suspend(server: string) -> ()`
     ///
     /// `server` is any of its names, see `cluster.find`.
-    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11).
+    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours`
+    /// (11).
     /// arangosh equivalent: `instance.suspend()`.
     ///
     /// ```rhai
@@ -270,7 +275,8 @@ pub mod natives {
     /// `cluster::resume(server: string) -> ()`
     ///
     /// `server` is any of its names, see `cluster.find`.
-    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not suspended; `cluster.not_ours` (11).
+    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not suspended; `cluster.not_ours`
+    /// (11).
     /// arangosh equivalent: `instance.resume()`.
     ///
     /// ```rhai
@@ -287,8 +293,8 @@ pub mod natives {
     ///
     /// `cluster::restart(server: string) -> ()`
     ///
-    /// `server` is any of its names, see `cluster.find`; one that is running is stopped first. Returns when the server is registered
-    /// again.
+    /// `server` is any of its names, see `cluster.find`; one that is running is stopped first. Returns when the server
+    /// is registered again.
     /// Errors: `cluster.unknown_server` (10); `cluster.not_ours` (11); `cluster.start` (4).
     /// arangosh equivalent: `instance.restartOneInstance(options)`.
     ///

@@ -217,8 +217,8 @@ pub mod natives {
     ///
     /// `started` is the result of `cluster.start_tool`. The options `timeout` and `check`, and the result, are those of
     /// `cluster.run_tool`.
-    /// Errors: `cluster.tool_failed` and `cluster.tool_timeout` (4); `argument.invalid` (10) for a tool whose result has
-    /// been returned before; `permission.processes` (11).
+    /// Errors: `cluster.tool_failed` and `cluster.tool_timeout` (4); `argument.invalid` (10) for a tool whose result
+    /// has been returned before; `permission.processes` (11).
     ///
     /// ```rhai
     /// let c = cluster::current();

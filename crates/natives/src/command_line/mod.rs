@@ -109,11 +109,13 @@ pub(super) mod natives {
     ///
     /// `env::parse(declaration: map, words?: array) -> map`
     ///
-    /// `declaration` has `about`, `details`, `arguments`, `options`, `examples` (what follows the command), `exit_codes` (code to meaning). Each element of
-    /// `arguments` has `name`, `help`, `required` (false), `repeated` (false), `trailing` (false; true takes everything after `--`). Each element of `options`
-    /// has `name`, `short`, `help`, `value` (placeholder in the help; without it the option is a flag), `default`, `values` (the possible ones), `kind`
-    /// (`text`, `integer`, `number`), `repeated`. `words` are the arguments, `env::args()` by default. Returns a member for each name: a string, a number or
-    /// `()`, an array if repeated, a boolean for a flag. The option `sort_by` is typed `--sort-by`. `--help` prints help and ends the run.
+    /// `declaration` has `about`, `details`, `arguments`, `options`, `examples` (what follows the command),
+    /// `exit_codes` (code to meaning). Each element of `arguments` has `name`, `help`, `required` (false), `repeated`
+    /// (false), `trailing` (false; true takes everything after `--`). Each element of `options` has `name`, `short`,
+    /// `help`, `value` (placeholder in the help; without it the option is a flag), `default`, `values` (the possible
+    /// ones), `kind` (`text`, `integer`, `number`), `repeated`. `words` are the arguments, `env::args()` by default.
+    /// Returns a member for each name: a string, a number or `()`, an array if repeated, a boolean for a flag. The
+    /// option `sort_by` is typed `--sort-by`. `--help` prints help and ends the run.
     /// Errors: `usage.arguments` (number 10) for invalid arguments; `argument.invalid` for an invalid declaration.
     /// arangosh equivalent: `internal.parseArgv`.
     ///

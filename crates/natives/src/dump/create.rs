@@ -231,11 +231,14 @@ pub mod natives {
     ///
     /// `dump::if_not_yet(cluster: Cluster | Agency, reason: string, options?: map) -> map | ()`
     ///
-    /// `reason` is `shutdown` or `forced` (one dump each), or `test_failed` (one for each `test`). Options as for `dump::agency` without `timeout` and
-    /// `reason`, and `one_test_timeout` (900 s; the dump takes at most a tenth of it, and 90 s), `dump_agency_on_error` (the cluster's, or true; false disables
-    /// all dumps), `dump_agency_on_shutdown` (the cluster's, or true). Returns `()` when there is nothing to do. A failed dump may be retried.
+    /// `reason` is `shutdown` or `forced` (one dump each), or `test_failed` (one for each `test`). Options as for
+    /// `dump::agency` without `timeout` and `reason`, and `one_test_timeout` (900 s; the dump takes at most a tenth of
+    /// it, and 90 s), `dump_agency_on_error` (the cluster's, or true; false disables all dumps),
+    /// `dump_agency_on_shutdown` (the cluster's, or true). Returns `()` when there is nothing to do. A failed dump may
+    /// be retried.
     /// Errors: `argument.invalid` (number 10) for another reason; those of `dump::agency`.
-    /// arangosh equivalent: `agencyMgr.dumpAgencyIfNotYet(forceTerminate, timeoutReached)`, which did nothing after a timeout.
+    /// arangosh equivalent: `agencyMgr.dumpAgencyIfNotYet(forceTerminate, timeoutReached)`, which did nothing after a
+    /// timeout.
     ///
     /// ```rhai
     /// let agency = agency::current();

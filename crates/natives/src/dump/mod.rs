@@ -88,7 +88,8 @@ pub mod natives {
     ///
     /// `dump::agent(cluster: Cluster | Agency, agent: string | Instance, options?: map) -> map`
     ///
-    /// `agent` is an id, a name such as `agent1`, a URL, or an instance of the cluster; options and result as for `dump::agency`.
+    /// `agent` is an id, a name such as `agent1`, a URL, or an instance of the cluster; options and result as for
+    /// `dump::agency`.
     /// Errors: `agency.unknown_agent` (number 10); and those of `dump::agency`.
     /// arangosh equivalent: `agencyMgr.dumpAgent(agent, path, method, name, dir)`, once for each file.
     ///
@@ -122,8 +123,8 @@ pub mod natives {
     ///
     /// `dump::diff(before: Dump | string, after: Dump | string, options?: map) -> array`
     ///
-    /// Option `agent` selects the tree, as for `tree`. Each element is a map of `path`, `before` and `after`; one of these is missing where there was no value.
-    /// Arrays are compared as a whole.
+    /// Option `agent` selects the tree, as for `tree`. Each element is a map of `path`, `before` and `after`; one of
+    /// these is missing where there was no value. Arrays are compared as a whole.
     /// Errors: those of `dump::open` and `tree`.
     ///
     /// ```rhai
@@ -166,7 +167,8 @@ pub mod natives {
     ///
     /// `dump.agents() -> array`
     ///
-    /// Each element is a map as in the manifest: `name`, `id`, `pid`, `url`, `state`, `leader`, `skipped`, `files`, `errors` … Plain recordings and dumps through a coordinator list none.
+    /// Each element is a map as in the manifest: `name`, `id`, `pid`, `url`, `state`, `leader`, `skipped`, `files`,
+    /// `errors` … Plain recordings and dumps through a coordinator list none.
     ///
     /// ```rhai
     /// let taken = dump::agency(agency::current(), #{ output: fixture_dir });
@@ -232,7 +234,8 @@ pub mod natives {
     ///
     /// `dump.log(agent?: string) -> array`
     ///
-    /// `agent` as for `tree`. Entries are as the agent returned them: `_key`, `term`, `request`, `clientId`, `timestamp` …
+    /// `agent` as for `tree`. Entries are as the agent returned them: `_key`, `term`, `request`, `clientId`,
+    /// `timestamp` …
     /// Errors: those of `tree`.
     ///
     /// ```rhai

@@ -160,7 +160,8 @@ pub(crate) mod natives {
     /// `fs::rename(from: string, to: string) -> ()`
     ///
     /// An existing file at `to` is replaced.
-    /// Errors: `fs.exists` (10) when `to` is a directory; `fs.not_found` (14); `fs.failed` (2); `permission.files` (11).
+    /// Errors: `fs.exists` (10) when `to` is a directory; `fs.not_found` (14); `fs.failed` (2); `permission.files`
+    /// (11).
     /// arangosh equivalent: `FS_MOVE`, `fs.move(from, to)`.
     ///
     /// ```rhai
@@ -218,8 +219,8 @@ pub(crate) mod natives {
     /// `fs::copy_dir(from: string, to: string) -> ()`
     ///
     /// `to` must not exist. Symbolic links are copied as links.
-    /// Errors: `fs.exists` (10); `fs.not_file` (10) for a pipe or device in the directory; `fs.not_found` (14); `fs.failed` (2; 10 for a
-    /// file in the directory); `permission.files` (11).
+    /// Errors: `fs.exists` (10); `fs.not_file` (10) for a pipe or device in the directory; `fs.not_found` (14);
+    /// `fs.failed` (2; 10 for a file in the directory); `permission.files` (11).
     /// arangosh equivalent: `FS_COPY_RECURSIVE`, `fs.copyRecursive(from, to)`.
     ///
     /// ```rhai
@@ -237,7 +238,8 @@ pub(crate) mod natives {
     /// `fs::symlink(target: string, link: string) -> ()`
     ///
     /// `target` is stored as given; `link` is the new path.
-    /// Errors: `fs.exists` (27); `fs.not_found` (14) when the directory of `link` is missing; `fs.failed` (2); `permission.files` (11).
+    /// Errors: `fs.exists` (27); `fs.not_found` (14) when the directory of `link` is missing; `fs.failed` (2);
+    /// `permission.files` (11).
     /// arangosh equivalent: `FS_LINK_FILE`, `fs.linkFile(target, link)`.
     ///
     /// ```rhai
@@ -274,7 +276,8 @@ pub(crate) mod natives {
     ///
     /// `fs::create_dir(path: string) -> ()`
     ///
-    /// Errors: `fs.exists` (27); `fs.not_found` (14) when the parent is missing; `fs.failed` (2); `permission.files` (11).
+    /// Errors: `fs.exists` (27); `fs.not_found` (14) when the parent is missing; `fs.failed` (2); `permission.files`
+    /// (11).
     /// arangosh equivalent: `FS_MAKE_DIRECTORY`, `fs.makeDirectory(path)`.
     ///
     /// ```rhai
@@ -307,7 +310,8 @@ pub(crate) mod natives {
     ///
     /// `fs::remove_dir(path: string) -> ()`
     ///
-    /// Errors: `fs.not_directory` (10); `fs.failed` (2) when it is not empty; `fs.not_found` (14); `permission.files` (11).
+    /// Errors: `fs.not_directory` (10); `fs.failed` (2) when it is not empty; `fs.not_found` (14); `permission.files`
+    /// (11).
     /// arangosh equivalent: `FS_REMOVE_DIRECTORY`, `fs.removeDirectory(path)`.
     ///
     /// ```rhai
@@ -326,8 +330,8 @@ pub(crate) mod natives {
     /// `fs::remove_dir_all(path: string, force?: boolean) -> ()`
     ///
     /// Without `force` it must be below the temporary directory.
-    /// Errors: `fs.outside_temp` (10); `fs.not_directory` (10), also for a link; `fs.not_found` (14); `fs.failed` (2); `permission.files`
-    /// (11).
+    /// Errors: `fs.outside_temp` (10); `fs.not_directory` (10), also for a link; `fs.not_found` (14); `fs.failed` (2);
+    /// `permission.files` (11).
     /// arangosh equivalent: `FS_REMOVE_RECURSIVE_DIRECTORY`, `fs.removeDirectoryRecursive(path, force)`.
     ///
     /// ```rhai

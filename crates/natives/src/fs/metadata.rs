@@ -133,7 +133,8 @@ pub(crate) mod natives {
     /// `fs::list(path: string, options?: map) -> array`
     ///
     /// Option `missing_ok` (false) returns `[]` for a missing directory.
-    /// Errors: `fs.not_found` (14); `fs.not_directory` (10); `argument.invalid` (10) for an unknown option; `permission.files` (11).
+    /// Errors: `fs.not_found` (14); `fs.not_directory` (10); `argument.invalid` (10) for an unknown option;
+    /// `permission.files` (11).
     /// arangosh equivalent: `FS_LIST`, `fs.list(path)`, which was unsorted and returned `[]` for a missing directory.
     ///
     /// ```rhai

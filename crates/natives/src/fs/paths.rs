@@ -34,7 +34,8 @@ pub(crate) mod natives {
     ///
     /// `fs::join(a: string, b?: string, …) -> string`
     ///
-    /// Takes one to eight segments, or one array of them. Empty segments are dropped, a trailing slash stays, and an empty result is `.`.
+    /// Takes one to eight segments, or one array of them. Empty segments are dropped, a trailing slash stays, and an
+    /// empty result is `.`.
     /// Errors: `argument.type` (TypeError) for a segment that is not a string.
     /// arangosh equivalent: `fs.join(a, b, …)`.
     ///

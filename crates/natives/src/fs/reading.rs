@@ -47,9 +47,10 @@ pub(crate) mod natives {
     ///
     /// `fs::read(path: string) -> string`
     ///
-    /// At most 1073741824 bytes; a larger file is an error. UTF-16 with a byte order mark is converted, and invalid UTF-8 replaced.
-    /// Errors: `fs.not_found` (14); `fs.failed` (2), also for a directory; `fs.too_large` (2); `deadline.script` (36) while a pipe has no
-    /// data; `permission.files` (11).
+    /// At most 1073741824 bytes; a larger file is an error. UTF-16 with a byte order mark is converted, and invalid
+    /// UTF-8 replaced.
+    /// Errors: `fs.not_found` (14); `fs.failed` (2), also for a directory; `fs.too_large` (2); `deadline.script` (36)
+    /// while a pipe has no data; `permission.files` (11).
     /// arangosh equivalent: `SYS_READ`, `fs.read(path)`.
     ///
     /// ```rhai
@@ -64,8 +65,8 @@ pub(crate) mod natives {
     ///
     /// `fs::read_blob(path: string) -> blob`
     ///
-    /// Errors: `fs.not_found` (14); `fs.failed` and `fs.too_large` (2); `deadline.script` (36) while a pipe has no data; `permission.files`
-    /// (11).
+    /// Errors: `fs.not_found` (14); `fs.failed` and `fs.too_large` (2); `deadline.script` (36) while a pipe has no
+    /// data; `permission.files` (11).
     /// arangosh equivalent: `SYS_READ_BUFFER`, `fs.readBuffer(path)`.
     ///
     /// ```rhai
@@ -99,7 +100,8 @@ pub(crate) mod natives {
     ///
     /// `fs::read_gzip(path: string) -> string`
     ///
-    /// Errors: `fs.not_found` (14); `fs.failed` (2), also for a file that is not gzip; `fs.too_large` (2); `permission.files` (11).
+    /// Errors: `fs.not_found` (14); `fs.failed` (2), also for a file that is not gzip; `fs.too_large` (2);
+    /// `permission.files` (11).
     /// arangosh equivalent: `SYS_READ_GZIP`, `fs.readGzip(path)`.
     ///
     /// ```rhai

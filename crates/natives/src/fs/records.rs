@@ -80,11 +80,12 @@ pub(crate) mod natives {
     ///
     /// `fs::each_csv_row(path: string, f: function, options?: map) -> ()`
     ///
-    /// `f` receives an array of strings and, if it has a second parameter, the row number from 0; its return value is ignored. Options:
-    /// `separator` (",") and `quote` ("\""; "" disables quoting). Quoted fields may contain separators and line breaks, and a doubled quote
-    /// stands for one. Empty lines are skipped; the first row is not treated as a header. A row has at most 1073741824 bytes.
-    /// Errors: errors of `f`; `fs.bad_separator` (TypeError) for an option that is not one ASCII character; `fs.not_found` (14);
-    /// `fs.failed` (2); `permission.files` (11).
+    /// `f` receives an array of strings and, if it has a second parameter, the row number from 0; its return value is
+    /// ignored. Options: `separator` (",") and `quote` ("\""; "" disables quoting). Quoted fields may contain
+    /// separators and line breaks, and a doubled quote stands for one. Empty lines are skipped; the first row is not
+    /// treated as a header. A row has at most 1073741824 bytes.
+    /// Errors: errors of `f`; `fs.bad_separator` (TypeError) for an option that is not one ASCII character;
+    /// `fs.not_found` (14); `fs.failed` (2); `permission.files` (11).
     /// arangosh equivalent: `SYS_PROCESS_CSV_FILE`, `internal.processCsvFile(path, f, options)`.
     ///
     /// ```rhai
@@ -123,10 +124,10 @@ pub(crate) mod natives {
     ///
     /// `fs::each_json_line(path: string, f: function) -> ()`
     ///
-    /// `f` receives the value and, if it has a second parameter, its number from 0; its return value is ignored. Blank lines are skipped. A
-    /// line has at most 1073741824 bytes.
-    /// Errors: errors of `f`; `json.malformed` (37) with the `line` in its context; `fs.not_found` (14); `fs.failed` (2);
-    /// `permission.files` (11).
+    /// `f` receives the value and, if it has a second parameter, its number from 0; its return value is ignored. Blank
+    /// lines are skipped. A line has at most 1073741824 bytes.
+    /// Errors: errors of `f`; `json.malformed` (37) with the `line` in its context; `fs.not_found` (14); `fs.failed`
+    /// (2); `permission.files` (11).
     /// arangosh equivalent: `SYS_PROCESS_JSON_FILE`, `internal.processJsonFile(path, f)`.
     ///
     /// ```rhai

@@ -35,8 +35,8 @@ pub(crate) mod natives {
     /// `fs::temp_file(subdirectory?: string, create?: boolean) -> string`
     ///
     /// `subdirectory` is created; the file itself only with `create` (false).
-    /// Errors: `fs.no_temp` (4); `fs.outside_base` (10) when `subdirectory` is not below it; `fs.exists` (27) when a file with this name exists;
-    /// `fs.failed` (2); `permission.files` (11).
+    /// Errors: `fs.no_temp` (4); `fs.outside_base` (10) when `subdirectory` is not below it; `fs.exists` (27) when a
+    /// file with this name exists; `fs.failed` (2); `permission.files` (11).
     /// arangosh equivalent: `FS_GET_TEMP_FILE`, `fs.getTempFile(subdirectory, create)`.
     ///
     /// ```rhai

@@ -53,10 +53,10 @@ pub(crate) mod natives {
     ///
     /// `fs::write(path: string, content: string | blob, options?: map) -> ()`
     ///
-    /// Options: `sync` (false) waits until the data is on disk; `atomic` (false) replaces the file in one step, so that no reader sees a
-    /// partial one. Symbolic links are followed.
-    /// Errors: `fs.failed` (2); `fs.not_found` (14) when the directory is missing; `argument.type` (TypeError) for an empty path;
-    /// `deadline.script` (36) while a pipe has no reader; `permission.files` (11).
+    /// Options: `sync` (false) waits until the data is on disk; `atomic` (false) replaces the file in one step, so that
+    /// no reader sees a partial one. Symbolic links are followed.
+    /// Errors: `fs.failed` (2); `fs.not_found` (14) when the directory is missing; `argument.type` (TypeError) for an
+    /// empty path; `deadline.script` (36) while a pipe has no reader; `permission.files` (11).
     /// arangosh equivalent: `SYS_WRITE`, `fs.write(path, content, flush)`.
     ///
     /// ```rhai
@@ -88,8 +88,8 @@ pub(crate) mod natives {
     ///
     /// `fs::append(path: string, content: string | blob) -> ()`
     ///
-    /// Errors: `fs.failed` (2); `fs.not_found` (14) when the directory is missing; `argument.type` (TypeError) for an empty path;
-    /// `deadline.script` (36) while a pipe has no reader; `permission.files` (11).
+    /// Errors: `fs.failed` (2); `fs.not_found` (14) when the directory is missing; `argument.type` (TypeError) for an
+    /// empty path; `deadline.script` (36) while a pipe has no reader; `permission.files` (11).
     /// arangosh equivalent: `SYS_APPEND`, `fs.append(path, content)`.
     ///
     /// ```rhai

@@ -20,14 +20,16 @@ pub(super) mod natives {
     ///
     /// `http::request(method: string, url: string, options?: map) -> map`
     ///
-    /// `url` may contain credentials for Basic authentication, or be a path on the current server of `arango`, which then gets no credentials. Options: `body`
-    /// (string or blob), `json` (any value), `headers`, `query` (maps), `timeout` (10 s, at most what the deadline leaves), `follow_redirects` (true),
-    /// `max_redirects` (5), `body_on_error` (true), `as_blob` (false), `jwt`, `username`, `password`, `verify_certificates` (false), `verify_depth` (10),
-    /// `min_tls` ("1.2", the only value), `ca_file`, `user_agent`. Returns `code`, `message`, `headers`, `body` (at most 1 GiB; VelocyPack is converted to
-    /// JSON), `url`, `transport_error`. If the server is unreachable or does not respond, `code` is 500 and `transport_error` is set.
-    /// Errors: `http.bad_url` (SyntaxError); `argument.invalid`, `argument.type` and `http.bad_request` (number 10); `http.ca_file` (10);
-    /// `http.too_many_redirects` and `http.bad_redirect` (4); `arango.no_connection` (2001) for a path in a run without a current server; `deadline.script`
-    /// (36); `permission.network` (11).
+    /// `url` may contain credentials for Basic authentication, or be a path on the current server of `arango`, which
+    /// then gets no credentials. Options: `body` (string or blob), `json` (any value), `headers`, `query` (maps),
+    /// `timeout` (10 s, at most what the deadline leaves), `follow_redirects` (true), `max_redirects` (5),
+    /// `body_on_error` (true), `as_blob` (false), `jwt`, `username`, `password`, `verify_certificates` (false),
+    /// `verify_depth` (10), `min_tls` ("1.2", the only value), `ca_file`, `user_agent`. Returns `code`, `message`,
+    /// `headers`, `body` (at most 1 GiB; VelocyPack is converted to JSON), `url`, `transport_error`. If the server is
+    /// unreachable or does not respond, `code` is 500 and `transport_error` is set.
+    /// Errors: `http.bad_url` (SyntaxError); `argument.invalid`, `argument.type` and `http.bad_request` (number 10);
+    /// `http.ca_file` (10); `http.too_many_redirects` and `http.bad_redirect` (4); `arango.no_connection` (2001) for a
+    /// path in a run without a current server; `deadline.script` (36); `permission.network` (11).
     /// arangosh equivalent: `SYS_DOWNLOAD`, `internal.download(url, body, options)`, `require("@arangodb/request")`.
     ///
     /// ```rhai
@@ -146,10 +148,11 @@ pub(super) mod natives {
     ///
     /// `http::download(url: string, path: string, options?: map) -> map`
     ///
-    /// Options as for `http::request` without `body`, `json` and `as_blob`, and `overwrite` (false). A response without success creates a file only with
-    /// `body_on_error` (here false by default). Returns what `http::request` does, without `body`.
-    /// Errors: `fs.exists` (number 16) before the request is sent; `fs.cannot_write` (15); `argument.invalid` (10) for an empty path; `permission.files` (11);
-    /// and those of `http::request`.
+    /// Options as for `http::request` without `body`, `json` and `as_blob`, and `overwrite` (false). A response without
+    /// success creates a file only with `body_on_error` (here false by default). Returns what `http::request` does,
+    /// without `body`.
+    /// Errors: `fs.exists` (number 16) before the request is sent; `fs.cannot_write` (15); `argument.invalid` (10) for
+    /// an empty path; `permission.files` (11); and those of `http::request`.
     /// arangosh equivalent: `SYS_DOWNLOAD` with an output file.
     ///
     /// ```rhai

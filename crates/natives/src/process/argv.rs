@@ -82,9 +82,9 @@ pub(crate) mod natives {
     ///
     /// `process::to_argv(map: map, equals?: boolean) -> array`
     ///
-    /// Each key becomes `--key` followed by its value; `()` gives the key alone, an array one pair per value. With `equals` a pair is one
-    /// argument, `--key=value`. The arrays `flatCommands` and `commandSwitches` hold arguments without a key; single letters of the latter
-    /// are joined.
+    /// Each key becomes `--key` followed by its value; `()` gives the key alone, an array one pair per value. With
+    /// `equals` a pair is one argument, `--key=value`. The arrays `flatCommands` and `commandSwitches` hold arguments
+    /// without a key; single letters of the latter are joined.
     /// Errors: `argument.type` (10) for values other than strings, numbers, booleans, arrays and `()`.
     /// arangosh equivalent: `internal.toArgv(map, equals)`.
     ///
@@ -132,9 +132,9 @@ pub(crate) mod natives {
     ///
     /// `process::parse_argv(args: array) -> map`
     ///
-    /// `--name value` becomes a member, several with the same name an array, `--a:b value` a nested map. Booleans and integers are
-    /// converted. `--name` without a value and the letters of `-xyz` are collected in the array `commandSwitches`, everything else, and all
-    /// arguments after `--`, in `flatCommands`; both are absent when empty.
+    /// `--name value` becomes a member, several with the same name an array, `--a:b value` a nested map. Booleans and
+    /// integers are converted. `--name` without a value and the letters of `-xyz` are collected in the array
+    /// `commandSwitches`, everything else, and all arguments after `--`, in `flatCommands`; both are absent when empty.
     /// Errors: `argument.invalid` (10) when `--a:b` follows a value of `--a`; `argument.type` (10).
     /// arangosh equivalent: `internal.parseArgv(args, start)`, where a name at the end was an error.
     ///

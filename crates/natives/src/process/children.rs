@@ -200,7 +200,8 @@ impl Children {
         Ok(())
     }
 
-    /// Sets the deadline that expires when the child ends, or now if it has ended. Returns false when there is no such child.
+    /// Sets the deadline that expires when the child ends, or now if it has ended. Returns false when there is no such
+    /// child.
     pub(super) fn set_monitor(&self, pid: INT, monitor: Option<Deadline>) -> bool {
         // does not update the state first: that could trigger the previous monitor
         let child = self.lock().children.get_mut(&pid).map(|child| child.monitor = monitor);

@@ -90,14 +90,15 @@ pub(super) mod natives {
     ///
     /// `process::status(pid: integer, options?: map) -> map`
     ///
-    /// Options: `wait` (false) waits until the child exits; `timeout` (seconds; no limit by default) implies `wait` and never exceeds the
-    /// script's deadline.
-    /// Returns `pid`, `status`, and one of `exit`, `signal`, `error_message`. `status` is `RUNNING`, `STOPPED`, `TERMINATED` (with `exit`),
-    /// `ABORTED` (with `signal`), `TIMEOUT`, `NOT-FOUND`, or `UNKNOWN` when another part of the program has already waited for the child.
-    /// Exit states are kept as long as the host exists.
-    /// Errors: `deadline.script` (36), also when it passes during a wait without timeout; `permission.processes` (11); `argument.invalid`,
-    /// `argument.type` (10).
-    /// arangosh equivalent: `SYS_STATUS_EXTERNAL`, `internal.statusExternal(pid, wait, timeout)`, with the timeout in milliseconds.
+    /// Options: `wait` (false) waits until the child exits; `timeout` (seconds; no limit by default) implies `wait` and
+    /// never exceeds the script's deadline. Returns `pid`, `status`, and one of `exit`, `signal`, `error_message`.
+    /// `status` is `RUNNING`, `STOPPED`, `TERMINATED` (with `exit`), `ABORTED` (with `signal`), `TIMEOUT`, `NOT-FOUND`,
+    /// or `UNKNOWN` when another part of the program has already waited for the child. Exit states are kept as long as
+    /// the host exists.
+    /// Errors: `deadline.script` (36), also when it passes during a wait without timeout; `permission.processes` (11);
+    /// `argument.invalid`, `argument.type` (10).
+    /// arangosh equivalent: `SYS_STATUS_EXTERNAL`, `internal.statusExternal(pid, wait, timeout)`, with the timeout in
+    /// milliseconds.
     ///
     /// ```rhai
     /// let child = process::start("sleep", [60]);
@@ -126,7 +127,8 @@ pub(super) mod natives {
     ///
     /// `process::children() -> array`
     ///
-    /// Each element is a status as `process::status` returns it, with `executable` and `arguments`, which begin with the program's name.
+    /// Each element is a status as `process::status` returns it, with `executable` and `arguments`, which begin with
+    /// the program's name.
     /// Errors: `permission.processes` (11).
     /// arangosh equivalent: `SYS_GET_EXTERNAL_SPAWNED`, `internal.getExternalSpawned()`.
     ///
@@ -157,12 +159,12 @@ pub(super) mod natives {
     ///
     /// `process::statistics(pid?: integer) -> map`
     ///
-    /// `pid` defaults to this process. Returns `minor_page_faults`, `major_page_faults`, `user_time` and `system_time` (seconds),
-    /// `number_of_threads`, `resident_size` and `virtual_size` (bytes), `resident_size_percent` (fraction of the memory, 0 to 1). All are 0
-    /// for an unknown process, and on systems without `/proc`.
+    /// `pid` defaults to this process. Returns `minor_page_faults`, `major_page_faults`, `user_time` and `system_time`
+    /// (seconds), `number_of_threads`, `resident_size` and `virtual_size` (bytes), `resident_size_percent` (fraction of
+    /// the memory, 0 to 1). All are 0 for an unknown process, and on systems without `/proc`.
     /// Errors: `permission.processes` (11).
-    /// arangosh equivalent: `SYS_PROCESS_STATISTICS_EXTERNAL`, `SYS_PROCESS_STATISTICS`, `internal.statisticsExternal(pid)`,
-    /// `internal.thisProcessStatistics()`.
+    /// arangosh equivalent: `SYS_PROCESS_STATISTICS_EXTERNAL`, `SYS_PROCESS_STATISTICS`,
+    /// `internal.statisticsExternal(pid)`, `internal.thisProcessStatistics()`.
     ///
     /// ```rhai
     /// assert("resident_size" in process::statistics());
@@ -180,8 +182,9 @@ pub(super) mod natives {
     /// `process::set_priority(pid: integer, nice: integer) -> ()`
     ///
     /// `pid` may be any process, not only a child; `nice` ranges from -20 (highest priority) to 19 (lowest).
-    /// Errors: `argument.invalid` (10) for another `nice`; `process.unknown` (1203); `process.group` and `process.forbidden` (11), the
-    /// latter usually for lowering `nice`; `deadline.script` (36); `permission.processes` (11).
+    /// Errors: `argument.invalid` (10) for another `nice`; `process.unknown` (1203); `process.group` and
+    /// `process.forbidden` (11), the latter usually for lowering `nice`; `deadline.script` (36); `permission.processes`
+    /// (11).
     /// arangosh equivalent: `SYS_SET_PRIORITY_EXTERNAL`, `internal.setPriorityExternal(pid, nice)`.
     ///
     /// ```rhai
@@ -208,9 +211,9 @@ pub(super) mod natives {
     ///
     /// `process::monitor(pid: integer) -> ()`
     ///
-    /// When the child exits, pending waits of the script end within 0.1 s, the next checked call raises `deadline.script`, and the
-    /// deadline's reason ends with the child's pid. A child that has already exited counts, too. Call `process::unmonitor` before you kill
-    /// the child yourself.
+    /// When the child exits, pending waits of the script end within 0.1 s, the next checked call raises
+    /// `deadline.script`, and the deadline's reason ends with the child's pid. A child that has already exited counts,
+    /// too. Call `process::unmonitor` before you kill the child yourself.
     /// Errors: `process.unknown` (1203); `process.group` (11); `deadline.script` (36); `permission.processes` (11).
     /// arangosh equivalent: `SYS_ADD_TO_PID_MONITORING`, `internal.addPidToMonitor(pid)`.
     ///

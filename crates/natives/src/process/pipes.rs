@@ -112,11 +112,11 @@ pub(crate) mod natives {
     ///
     /// `process::read_pipe(pid: integer, max?: integer) -> string`
     ///
-    /// The child must have been started with `stdout` or `stderr` "pipe". Waits until `max` bytes (1023 by default, at most 64 MiB) are
-    /// available or the output ends; returns the rest then, and finally an empty string. Characters are never split, and invalid UTF-8 is
-    /// replaced.
-    /// Errors: `process.no_pipe` (1203); `argument.invalid` (10); `deadline.script` (36), after which the next call continues;
-    /// `permission.processes` (11).
+    /// The child must have been started with `stdout` or `stderr` "pipe". Waits until `max` bytes (1023 by default, at
+    /// most 64 MiB) are available or the output ends; returns the rest then, and finally an empty string. Characters
+    /// are never split, and invalid UTF-8 is replaced.
+    /// Errors: `process.no_pipe` (1203); `argument.invalid` (10); `deadline.script` (36), after which the next call
+    /// continues; `permission.processes` (11).
     /// arangosh equivalent: `SYS_READPIPE`, `fs.readPipe(pid)`.
     ///
     /// ```rhai
@@ -147,10 +147,10 @@ pub(crate) mod natives {
     ///
     /// `process::write_pipe(pid: integer, text: string | blob) -> boolean`
     ///
-    /// The child must have been started with `stdin` "pipe". Waits until everything is written; returns false when the child no longer
-    /// reads.
-    /// Errors: `process.no_pipe` (1203); `deadline.script` (36), after which a part may have been written; `argument.type` (10);
-    /// `permission.processes` (11).
+    /// The child must have been started with `stdin` "pipe". Waits until everything is written; returns false when the
+    /// child no longer reads.
+    /// Errors: `process.no_pipe` (1203); `deadline.script` (36), after which a part may have been written;
+    /// `argument.type` (10); `permission.processes` (11).
     /// arangosh equivalent: `SYS_WRITEPIPE`, `fs.writePipe(pid, text)`.
     ///
     /// ```rhai
@@ -188,9 +188,10 @@ pub(crate) mod natives {
     ///
     /// `process::close_pipe(pid: integer, side: string) -> ()`
     ///
-    /// `side` is "write" for the child's stdin, which then reaches its end, or "read" for its output. It is no error if the pipe is already
-    /// closed.
-    /// Errors: `process.no_pipe` (1203) for an unknown child; `argument.invalid` (10) for another side; `permission.processes` (11).
+    /// `side` is "write" for the child's stdin, which then reaches its end, or "read" for its output. It is no error if
+    /// the pipe is already closed.
+    /// Errors: `process.no_pipe` (1203) for an unknown child; `argument.invalid` (10) for another side;
+    /// `permission.processes` (11).
     /// arangosh equivalent: `SYS_CLOSEPIPE`, `fs.closePipe(pid, read)`.
     ///
     /// ```rhai

@@ -191,13 +191,14 @@ pub(crate) mod natives {
     ///
     /// `process::kill(pid: integer, signal?: integer, options?: map) -> map`
     ///
-    /// `pid` may be any process, not only a child; `signal` defaults to 15, and 0 only checks that the process exists. Options: `wait`
-    /// (true for all signals but SIGHUP, SIGCHLD, SIGCONT, SIGURG, SIGWINCH and those that stop a process), `grace` (13, seconds until
-    /// SIGKILL is sent) and `timeout` (27, seconds until the call returns).
-    /// Returns a status as `process::status` does. A process that is not a child ends as `TERMINATED`; one that does not exist, or whose
-    /// end was already reported, is `NOT-FOUND`. The script's own deadline does not apply, so that scripts can clean up after it.
-    /// Errors: `process.group` (11) for a pid of 0 or less; `process.forbidden` (11) when the system denies it; `argument.invalid` (10) for
-    /// signals without a name, including real-time ones; `permission.processes` (11).
+    /// `pid` may be any process, not only a child; `signal` defaults to 15, and 0 only checks that the process exists.
+    /// Options: `wait` (true for all signals but SIGHUP, SIGCHLD, SIGCONT, SIGURG, SIGWINCH and those that stop a
+    /// process), `grace` (13, seconds until SIGKILL is sent) and `timeout` (27, seconds until the call returns).
+    /// Returns a status as `process::status` does. A process that is not a child ends as `TERMINATED`; one that does
+    /// not exist, or whose end was already reported, is `NOT-FOUND`. The script's own deadline does not apply, so that
+    /// scripts can clean up after it.
+    /// Errors: `process.group` (11) for a pid of 0 or less; `process.forbidden` (11) when the system denies it;
+    /// `argument.invalid` (10) for signals without a name, including real-time ones; `permission.processes` (11).
     /// arangosh equivalent: `SYS_KILL_EXTERNAL`, `internal.killExternal(pid, signal)`.
     ///
     /// ```rhai

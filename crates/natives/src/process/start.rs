@@ -265,18 +265,20 @@ pub(crate) mod natives {
     ///
     /// `process::start(program: string, args: array | string, options?: map) -> map`
     ///
-    /// `program` is looked up in `PATH` unless it contains a slash; `args` holds strings, numbers and booleans, or is a single string.
-    /// Options: `env` (a map, in which `()` removes a variable, or an array of `NAME=VALUE`, on top of the environment of the run), `cwd`
-    /// (the child's working directory), `stdin` ("null"), `stdout` and `stderr` ("inherit"), each "inherit", "pipe", "null" or `#{ file:
-    /// path, append: false }`, and `new_group` (false). With "pipe" for both outputs they share one pipe.
-    /// Returns `pid` and `status`. The child has default signal handlers and keeps running after the script ends; its pipes are closed when
-    /// the host ends. Ctrl-C on a terminal also interrupts children, except those with `new_group`.
-    /// Errors: `process.not_found` (14) for a missing program or `cwd`; `process.not_started` (Error) for a file that cannot be executed;
-    /// `fs.not_found` (14) and `fs.failed` (2) for a file of `stdin`, `stdout` or `stderr`, which like `cwd` also needs `permission.files`
-    /// (11); `process.no_stream` (2); `process.no_thread` (4); `argument.invalid` and `argument.type` (10); `deadline.script` (36);
-    /// `permission.processes` (11).
-    /// arangosh equivalent: `SYS_EXECUTE_EXTERNAL`, `internal.executeExternal(program, args, usePipes, env)`, which returned pid 0 for a
-    /// missing program.
+    /// `program` is looked up in `PATH` unless it contains a slash; `args` holds strings, numbers and booleans, or is a
+    /// single string.
+    /// Options: `env` (a map, in which `()` removes a variable, or an array of `NAME=VALUE`, on top of the environment
+    /// of the run), `cwd` (the child's working directory), `stdin` ("null"), `stdout` and `stderr` ("inherit"), each
+    /// "inherit", "pipe", "null" or `#{ file: path, append: false }`, and `new_group` (false). With "pipe" for both
+    /// outputs they share one pipe. Returns `pid` and `status`. The child has default signal handlers and keeps running
+    /// after the script ends; its pipes are closed when the host ends. Ctrl-C on a terminal also interrupts children,
+    /// except those with `new_group`.
+    /// Errors: `process.not_found` (14) for a missing program or `cwd`; `process.not_started` (Error) for a file that
+    /// cannot be executed; `fs.not_found` (14) and `fs.failed` (2) for a file of `stdin`, `stdout` or `stderr`, which
+    /// like `cwd` also needs `permission.files` (11); `process.no_stream` (2); `process.no_thread` (4);
+    /// `argument.invalid` and `argument.type` (10); `deadline.script` (36); `permission.processes` (11).
+    /// arangosh equivalent: `SYS_EXECUTE_EXTERNAL`, `internal.executeExternal(program, args, usePipes, env)`, which
+    /// returned pid 0 for a missing program.
     ///
     /// ```rhai
     /// let child = process::start("sh", ["-c", "exit 3"]);
@@ -301,15 +303,15 @@ pub(crate) mod natives {
     ///
     /// `process::run(program: string, args: array | string, options?: map) -> map`
     ///
-    /// Arguments are those of `process::start`; `options` also has `timeout` (seconds; no limit by default), `capture` (false) and `input`
-    /// (a string or blob for stdin). `capture` collects stdout and stderr unless these options redirect them, at most 64 MiB each; invalid
-    /// UTF-8 is replaced.
-    /// Returns a status as `process::status` does, with `capture` also `stdout` and `stderr`. After a timeout or an error the child keeps
-    /// running: `process::read_pipe` reads the rest of its output, and `context.pid` of the error is its process id. Processes started by
-    /// the child are not waited for.
+    /// Arguments are those of `process::start`; `options` also has `timeout` (seconds; no limit by default), `capture`
+    /// (false) and `input` (a string or blob for stdin). `capture` collects stdout and stderr unless these options
+    /// redirect them, at most 64 MiB each; invalid UTF-8 is replaced. Returns a status as `process::status` does, with
+    /// `capture` also `stdout` and `stderr`. After a timeout or an error the child keeps running: `process::read_pipe`
+    /// reads the rest of its output, and `context.pid` of the error is its process id. Processes started by the child
+    /// are not waited for.
     /// Errors: as for `process::start`; `process.too_much_output` (3).
-    /// arangosh equivalent: `SYS_EXECUTE_EXTERNAL_AND_WAIT`, `internal.executeExternalAndWait(program, args, usePipes, timeout)`, with the
-    /// timeout in milliseconds.
+    /// arangosh equivalent: `SYS_EXECUTE_EXTERNAL_AND_WAIT`,
+    /// `internal.executeExternalAndWait(program, args, usePipes, timeout)`, with the timeout in milliseconds.
     ///
     /// ```rhai
     /// let done = process::run("cat", [], #{ input: "hello", capture: true, timeout: 10 });

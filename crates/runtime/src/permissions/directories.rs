@@ -1,7 +1,7 @@
 //! Restriction of file access to directories.
 //!
-//! Symlinks and `..` are resolved first, as the system does, and the resolved path is used, so that neither leads out of a directory. This does
-//! not protect against other processes that replace directories at the same time.
+//! Symlinks and `..` are resolved first, as the system does, and the resolved path is used, so that neither leads out
+//! of a directory. This does not protect against other processes that replace directories at the same time.
 
 use std::ffi::OsString;
 use std::io;

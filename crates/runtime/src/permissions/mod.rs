@@ -1,7 +1,7 @@
 //! Permissions of scripts beyond computing and requests to their target.
 //!
-//! Built-in functions check them with methods of [`NativeContext`] such as [`NativeContext::check_connect`]. The error has number 11 and says how to
-//! grant the permission.
+//! Built-in functions check them with methods of [`NativeContext`] such as [`NativeContext::check_connect`]. The error
+//! has number 11 and says how to grant the permission.
 
 mod directories;
 mod permitted_path;

@@ -69,8 +69,8 @@ fn check_filter<D: for<'a> DataT<V<'a> = JqValue>>() -> Fun<D> {
     (CHECK_FILTER, v(0), filter)
 }
 
-/// Filters that jaq leaves to its value type, and replacements for those that write to the log, run long without a check, or (`matches` and
-/// its like) fail when a later group matches further left.
+/// Filters that jaq leaves to its value type, and replacements for those that write to the log, run long without a
+/// check, or (`matches` and its like) fail when a later group matches further left.
 fn own_filters<D: for<'a> DataT<V<'a> = JqValue>>() -> Box<[Filter<RunPtr<D>>]> {
     Box::new([
         // `debug` and `stderr` pass their input on

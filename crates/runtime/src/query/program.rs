@@ -149,8 +149,8 @@ fn parse(program: &str) -> NativeResult<Term<&str>> {
         })
 }
 
-/// Inserts a budget check at the beginning of each definition, where it keeps tail calls. Everything else that can run long iterates over an
-/// array, an object or `range`, which check the budget themselves.
+/// Inserts a budget check at the beginning of each definition, where it keeps tail calls. Everything else that can run
+/// long iterates over an array, an object or `range`, which check the budget themselves.
 fn add_checks(tokens: Vec<Token<&str>>) -> Vec<Token<&str>> {
     let in_string = |part| match part {
         StrPart::Term(Token(text, Tok::Block(inner))) => StrPart::Term(Token(text, Tok::Block(add_checks(inner)))),

@@ -119,9 +119,10 @@ impl ScriptError {
         causes.map(|cause| &*cause.message)
     }
 
-    /// Converts the error to a JSON object: `kind`, `name`, `message`, `error_num`, `code` and `context` as in scripts; `causes`, an array of strings;
-    /// `file`, `line`, `column` and `source_line` of the location; `trace`, outermost call first, each with `function`, `file`, `line`, `column`; `hint`;
-    /// `stop`: `deadline`, `interrupted` or `limit`. Absent members are null.
+    /// Converts the error to a JSON object: `kind`, `name`, `message`, `error_num`, `code` and `context` as in scripts;
+    /// `causes`, an array of strings; `file`, `line`, `column` and `source_line` of the location; `trace`, outermost
+    /// call first, each with `function`, `file`, `line`, `column`; `hint`; `stop`: `deadline`, `interrupted` or
+    /// `limit`. Absent members are null.
     pub fn to_json(&self) -> Value {
         let location = self.location.as_ref();
         json!({

@@ -16,8 +16,8 @@ use super::{ExitRequest, TimeoutTrace};
 use crate::{ErrorName, NativeError};
 use crate::{Limits, MAX_CALL_DEPTH};
 
-/// Processor time that a script has after its deadline to notice it and to clean up; then again after each error. Time in which it
-/// waits, or is not scheduled, does not count.
+/// Processor time that a script has after its deadline to notice it and to clean up; then again after each error. Time
+/// in which it waits, or is not scheduled, does not count.
 const GRACE_PERIOD: Duration = Duration::from_millis(250);
 
 /// Speed of a script in a simulation, which is about its real speed.

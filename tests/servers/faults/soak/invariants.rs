@@ -98,8 +98,8 @@ pub fn states(cluster: &Cluster) -> Vec<Value> {
         .collect()
 }
 
-/// Returns all that is wrong with a cluster that has recovered, whose agents have these `states`. After `has_lost_data`, a log without
-/// `waitForSync` may have lost entries.
+/// Returns all that is wrong with a cluster that has recovered, whose agents have these `states`. After
+/// `has_lost_data`, a log without `waitForSync` may have lost entries.
 pub fn violations(cluster: &Cluster, states: &[Value], workload: &Workload, has_lost_data: bool) -> Vec<String> {
     let begin = workload.history.now();
     let tree = cluster.agency().unwrap().read(&["/faults", APPLIED]).unwrap();

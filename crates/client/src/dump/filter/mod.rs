@@ -1,7 +1,8 @@
 //! Masks secrets in response bodies on their way into an archive.
 //!
-//! [`Filter`] parses JSON while it streams and masks the values of members with secret names, private keys in PEM, and all
-//! secrets of the run. It buffers at most one token. Everything but JSON is copied except for the secrets of the run.
+//! [`Filter`] parses JSON while it streams and masks the values of members with secret names, private keys in PEM, and
+//! all secrets of the run. It buffers at most one token. Everything but JSON is copied except for the secrets of the
+//! run.
 //!
 //! * `names`: names of secret members
 //! * `secrets`: secrets of the run

@@ -69,8 +69,8 @@ impl SecretMasker {
         self.json.is_match(json)
     }
 
-    /// Masks the secrets that begin before `end` in the content of a JSON string, or in another text. Returns the masked
-    /// text, `None` without secrets, and the length of the processed input, which is at least `end`.
+    /// Masks the secrets that begin before `end` in the content of a JSON string, or in another text. Returns the
+    /// masked text, `None` without secrets, and the length of the processed input, which is at least `end`.
     pub(super) fn mask(&self, text: &[u8], end: usize, is_json: bool) -> (Option<Vec<u8>>, usize) {
         let finder = if is_json { &self.json } else { &self.text };
         let (mut masked, mut done, mut from) = (Vec::new(), 0, 0);

@@ -1,5 +1,5 @@
-//! The collections of a group: places their logs and shards, adds and drops them, copies properties and indexes, updates the
-//! servers of shards.
+//! The collections of a group: places their logs and shards, adds and drops them, copies properties and indexes,
+//! updates the servers of shards.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

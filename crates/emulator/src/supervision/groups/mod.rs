@@ -1,7 +1,7 @@
 //! Collection groups: collections that share their replicated logs.
 //!
-//! A group is checked when it or the health of servers has changed; at most one row of the decision table applies to it, and becomes
-//! one transaction.
+//! A group is checked when it or the health of servers has changed; at most one row of the decision table applies to
+//! it, and becomes one transaction.
 //!
 //! * `stage`: the stage of a round; finds the groups that have to be checked
 //! * `group`: reads a group with its collections and logs

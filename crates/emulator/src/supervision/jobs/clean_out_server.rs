@@ -1,5 +1,5 @@
-//! `cleanOutServer` moves all shards and logs away from a server that is to be removed; `resignLeadership` only gives their
-//! leadership to others, as before a restart.
+//! `cleanOutServer` moves all shards and logs away from a server that is to be removed; `resignLeadership` only gives
+//! their leadership to others, as before a restart.
 
 use agencysh_model::{JobState, LogTarget, Role, Transaction, Tree, paths};
 use agencysh_model::{Server, Shard, server_id};

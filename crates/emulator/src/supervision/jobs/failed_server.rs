@@ -1,4 +1,5 @@
-//! Failover of a DB-server: `failedServer`, and `failedLeader` and `failedFollower` for its shards with replication version 1.
+//! Failover of a DB-server: `failedServer`, and `failedLeader` and `failedFollower` for its shards with replication
+//! version 1.
 
 use agencysh_model::{HealthStatus, Job, JobState, paths};
 use agencysh_model::{Shard, server_id};

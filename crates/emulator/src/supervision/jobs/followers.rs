@@ -52,8 +52,8 @@ pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     })
 }
 
-/// Returns the servers that keep their replicas. Removes failed ones first, then those that are not in sync, then the last
-/// ones, but never the leader. Returns `None` while the replacement of a failed follower is not in sync.
+/// Returns the servers that keep their replicas. Removes failed ones first, then those that are not in sync, then the
+/// last ones, but never the leader. Returns `None` while the replacement of a failed follower is not in sync.
 fn remaining<'a>(
     servers: &[&'a str],
     replication_factor: u64,
@@ -131,7 +131,8 @@ const WATCHED_PATHS: [&str; 10] = [
     "/arango/Current/MaintenanceDBServers",
 ];
 
-/// Creates jobs for all shards whose number of replicas is not the replication factor. `checked` is the last tree without such shards.
+/// Creates jobs for all shards whose number of replicas is not the replication factor. `checked` is the last tree
+/// without such shards.
 pub(crate) fn enforce_replication_factor(round: &mut Round<'_>, ids: &mut IdPool, checked: &mut Tree) -> RoundResult {
     let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
         return Ok(());

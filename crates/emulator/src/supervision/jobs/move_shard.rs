@@ -69,7 +69,8 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     Ok(vec![finish_move(context, &parameters, from_server_has_replica)])
 }
 
-/// Finishes the job. If requested, the leadership returns to the old leader after a restart, provided that server still has a replica.
+/// Finishes the job. If requested, the leadership returns to the old leader after a restart, provided that server
+/// still has a replica.
 pub(super) fn finish_move(
     context: &JobContext<'_>,
     parameters: &MoveShard,

@@ -1,5 +1,5 @@
-//! `moveShard` with replication version 1: the new server gets a replica, the old leader resigns, the new one takes over, the
-//! old replica is removed.
+//! `moveShard` with replication version 1: the new server gets a replica, the old leader resigns, the new one takes
+//! over, the old replica is removed.
 
 use std::iter::once;
 
@@ -73,8 +73,9 @@ pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepR
     }])
 }
 
-/// Returns the servers of a shard to be planned next; `None` if the shard has moved. Depends on its planned servers and on the current
-/// servers of all shards that move together. `resigned` is the old server as a leader that should resign.
+/// Returns the servers of a shard to be planned next; `None` if the shard has moved. Depends on its planned servers and
+/// on the current servers of all shards that move together. `resigned` is the old server as a leader that should
+/// resign.
 fn next_servers<'a>(
     servers: &[&'a str],
     current: &[Vec<&str>],

@@ -31,7 +31,8 @@ pub(crate) struct JobRunner {
 }
 
 impl JobRunner {
-    /// Executes a step of each job: first `failed*` jobs, then the others in `ToDo` unless there was any, then those in `Pending`.
+    /// Executes a step of each job: first `failed*` jobs, then the others in `ToDo` unless there was any, then those
+    /// in `Pending`.
     pub(crate) fn run(&mut self, round: &mut Round<'_>) -> RoundResult {
         discard_invalid(round)?;
         let is_failover = |kind: &str| kind.starts_with("failed");

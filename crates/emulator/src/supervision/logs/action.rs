@@ -1,4 +1,5 @@
-//! The actions of the supervision with their effects on Plan and Current, `StatusReport`, and the transactions for both.
+//! The actions of the supervision with their effects on Plan and Current, `StatusReport`, and the transactions for
+//! both.
 
 use agencysh_model::{
     CurrentSupervision, LogName, LogPlan, LogPlanConfig, LogProperties, LogTerm, ParticipantFlags, Participants,
@@ -267,8 +268,8 @@ pub(super) fn removal_transaction(name: &LogName) -> Transaction {
         .when_equal(format!("{}/owner", name.plan()), TARGET_OWNER)
 }
 
-/// Returns an empty transaction with the preconditions of an action: the Target exists, and neither the Plan nor the assumed write
-/// concern has changed.
+/// Returns an empty transaction with the preconditions of an action: the Target exists, and neither the Plan nor the
+/// assumed write concern has changed.
 fn guarded(log: &ReplicatedLog, action: Option<&LogAction>) -> Transaction {
     let name = &log.name;
     let guarded = Transaction::new().when_exists(name.target());

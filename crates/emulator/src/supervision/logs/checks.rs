@@ -88,8 +88,8 @@ impl<'a> LogContext<'a> {
             .is_some_and(|supervision| supervision.assumed_wait_for_sync)
     }
 
-    /// Returns whether a participant with this reboot id still has all entries that it acknowledged: they were written with waitForSync,
-    /// or it has not restarted since a leader reported its reboot id as safe.
+    /// Returns whether a participant with this reboot id still has all entries that it acknowledged: they were written
+    /// with waitForSync, or it has not restarted since a leader reported its reboot id as safe.
     pub(super) fn has_acknowledged_entries(&self, server: &str, reboot_id: u64) -> bool {
         let safe = self.current.and_then(|current| current.safe_reboot_ids.as_ref());
         self.assumed_wait_for_sync() || safe.and_then(|safe| safe.get(server)) == Some(&reboot_id)
@@ -171,8 +171,8 @@ fn create_log(target: &LogTarget, health: &HealthMap) -> Decision {
     }
 }
 
-/// Returns the leader of the first term: the requested one, or else one that is allowed as leader. Its health does not matter,
-/// as a later check replaces failed leaders.
+/// Returns the leader of the first term: the requested one, or else one that is allowed as leader. Its health does not
+/// matter, as a later check replaces failed leaders.
 fn first_leader(target: &LogTarget, health: &HealthMap) -> Option<ServerInstance> {
     let instance = |server_id: &ServerId| {
         let reboot_id = health.reboot_id(server_id)?;
@@ -219,8 +219,8 @@ fn converge(log: &LogContext<'_>) -> Option<LogAction> {
     (reported != Some(version) && is_settled(log)).then_some(LogAction::ConvergedToTarget { version })
 }
 
-/// Returns whether the configuration is committed and all participants are operational. Participants without a report do not count,
-/// except for the requested leader, which will become the leader as soon as it can.
+/// Returns whether the configuration is committed and all participants are operational. Participants without a report
+/// do not count, except for the requested leader, which will become the leader as soon as it can.
 fn is_settled(log: &LogContext<'_>) -> bool {
     let (Some(reported), Some(_)) = (log.reported_leader(), log.plan.leader()) else {
         return false;
@@ -238,8 +238,8 @@ fn is_settled(log: &LogContext<'_>) -> bool {
         })
 }
 
-/// Takes the next step to remove a participant that is no longer in the Target: first it is excluded from the quorum, then
-/// removed. It stays while the others are too few for the write concern.
+/// Takes the next step to remove a participant that is no longer in the Target: first it is excluded from the quorum,
+/// then removed. It stays while the others are too few for the write concern.
 fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     let reported = log.reported_leader()?;
     reported.committed_participants_config.as_ref()?;

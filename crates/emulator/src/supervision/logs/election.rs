@@ -1,5 +1,5 @@
-//! Elections for terms without a leader, and the end of a leadership: the leader has failed, is no longer in the Target, or
-//! the Target requests another one.
+//! Elections for terms without a leader, and the end of a leadership: the leader has failed, is no longer in the
+//! Target, or the Target requests another one.
 
 use std::collections::BTreeMap;
 
@@ -204,8 +204,8 @@ pub(super) fn switch_to_requested_leader(log: &mut LogContext<'_>) -> Option<Log
     None
 }
 
-/// Makes a forced participant the leader. After a restart it may have lost committed entries, so this waits until the leader has
-/// committed its new reboot id, and has thus sent it all entries. A failed one only causes an election.
+/// Makes a forced participant the leader. After a restart it may have lost committed entries, so this waits until the
+/// leader has committed its new reboot id, and has thus sent it all entries. A failed one only causes an election.
 fn switch(log: &mut LogContext<'_>, server: &ServerId, reboot_id: u64) -> Option<LogAction> {
     if log.health.is_ok(server) && !log.has_acknowledged_entries(server, reboot_id) {
         return log.wait(StatusReport::WaitingForConfigCommitted);

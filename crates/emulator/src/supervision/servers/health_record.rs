@@ -19,8 +19,8 @@ const COPIED_ATTRIBUTES: [(&str, &str); 5] = [
     ("Engine", "engine"),
 ];
 
-/// Returns the content of `Supervision/Health/<id>`. `acknowledged` is the time at which the heartbeat was noticed. For a server that is
-/// not registered, the details of the persisted record are kept.
+/// Returns the content of `Supervision/Health/<id>`. `acknowledged` is the time at which the heartbeat was noticed. For
+/// a server that is not registered, the details of the persisted record are kept.
 pub(super) fn health_record(
     tree: &Tree,
     id: &str,

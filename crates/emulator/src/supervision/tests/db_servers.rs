@@ -1,5 +1,5 @@
-//! Simulated DB-servers with replicated logs: they acknowledge terms, become leaders and commit configurations, unless they are
-//! suspended. Their logs hold no data.
+//! Simulated DB-servers with replicated logs: they acknowledge terms, become leaders and commit configurations, unless
+//! they are suspended. Their logs hold no data.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -123,13 +123,13 @@ pub(crate) mod natives {
     ///
     /// `fs::zip(archive: string, base_dir: string, names: array, password?: string) -> ()`
     ///
-    /// `names` are relative to `base_dir`, which they cannot leave. A directory is packed without its content, so `fs::list_tree(base_dir)`
-    /// packs everything. `password` encrypts with AES-256. The archive appears once it is complete; it stores permissions, but no
-    /// timestamps.
-    /// Errors: `fs.exists` (16) when the archive exists; `fs.not_found` (14); `fs.not_directory`, `fs.not_file`, `fs.outside_base` and
-    /// `argument.invalid` (10); `fs.cannot_write` (15); `fs.failed` (2); `permission.files` (11).
-    /// arangosh equivalent: `FS_ZIP_FILE`, `fs.zipFile(archive, dir, names, password)`, which left a partial archive when a file was
-    /// missing.
+    /// `names` are relative to `base_dir`, which they cannot leave. A directory is packed without its content, so
+    /// `fs::list_tree(base_dir)` packs everything. `password` encrypts with AES-256. The archive appears once it is
+    /// complete; it stores permissions, but no timestamps.
+    /// Errors: `fs.exists` (16) when the archive exists; `fs.not_found` (14); `fs.not_directory`, `fs.not_file`,
+    /// `fs.outside_base` and `argument.invalid` (10); `fs.cannot_write` (15); `fs.failed` (2); `permission.files` (11).
+    /// arangosh equivalent: `FS_ZIP_FILE`, `fs.zipFile(archive, dir, names, password)`, which left a partial archive
+    /// when a file was missing.
     ///
     /// ```rhai
     /// fs::create_dir_all(fixture_dir + "/d/e");

@@ -1,5 +1,5 @@
-//! An agency with a supervision of groups. The supervision of logs is simulated and converges at once; simulated DB-servers report
-//! all planned shards.
+//! An agency with a supervision of groups. The supervision of logs is simulated and converges at once; simulated
+//! DB-servers report all planned shards.
 
 use std::collections::BTreeMap;
 

@@ -174,7 +174,8 @@ impl Cluster {
         self.status(server, "GOOD");
     }
 
-    /// Asserts that the planned leader has committed the configuration, and that these servers are operational in its term.
+    /// Asserts that the planned leader has committed the configuration, and that these servers are operational in its
+    /// term.
     #[track_caller]
     pub(super) fn assert_established(&self, servers: &[&str]) {
         let (plan, current) = (self.get("Plan", ""), self.get("Current", ""));

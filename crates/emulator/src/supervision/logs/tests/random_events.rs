@@ -182,8 +182,8 @@ impl Walk {
         self.cluster.settle();
     }
 
-    /// Allows all participants in the quorum. If too many are excluded, nothing can be committed, and only a script can change the
-    /// Plan.
+    /// Allows all participants in the quorum. If too many are excluded, nothing can be committed, and only a script can
+    /// change the Plan.
     fn allow_all_in_quorum(&mut self) {
         let participants = self.cluster.participants();
         let participants: Vec<&str> = participants.iter().map(String::as_str).collect();
