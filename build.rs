@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+/// The trimmed output of a git command; `None` if git is missing or fails.
 fn git(arguments: &[&str]) -> Option<String> {
     let output = Command::new("git").args(arguments).output().ok()?;
     let text = String::from_utf8(output.stdout).ok()?;
@@ -13,8 +14,8 @@ fn main() {
     let mut version = env!("CARGO_PKG_VERSION").to_owned();
 
     // an unpacked package may be inside another repository
-    let is_own = git(&["ls-files", "--error-unmatch", "build.rs"]).is_some();
-    if let Some(commit) = is_own.then(|| git(&["rev-parse", "--short=10", "HEAD"])).flatten() {
+    let is_tracked = git(&["ls-files", "--error-unmatch", "build.rs"]).is_some();
+    if is_tracked && let Some(commit) = git(&["rev-parse", "--short=10", "HEAD"]) {
         version = format!("{version} ({commit})");
         // changes with each commit; a missing file would cause a rerun at each build
         let log = git(&["rev-parse", "--git-path", "logs/HEAD"]);

@@ -8,7 +8,8 @@
 
 use std::time::Duration;
 
-use agencysh::agency::{json, value::Value as AgencyValue};
+use agencysh::agency::json;
+use agencysh::agency::value::Value as AgencyValue;
 use agencysh::client::{ClientError, Outcome, Transaction};
 use agencysh::deadline::Deadline;
 use agencysh::emulator::agent::store::Store;
@@ -36,35 +37,29 @@ fn use_client(agency: &AgencyClient) -> Result<i64, AnyError> {
     assert!(!agency.cas("Jobs/Owner", None, "you".into())?, "the key exists");
 
     // a write with a precondition
-    let done = Transaction::new(json!({"/arango/Jobs/Done": {"op": "push", "new": 7}}));
-    let outcome = agency.write(&[done.when("/arango/Jobs/Owner", json!({"old": "you"}))])?;
+    let done = Transaction::new().push("/arango/Jobs/Done", 7);
+    let outcome = agency.write(&[done.when_equal("/arango/Jobs/Owner", "you")])?;
     assert!(matches!(outcome.outcome(0), Outcome::PreconditionFailed));
 
     // read, modify and write; retried when another client was faster
     agency.update("Jobs/Next", |next| {
         Ok::<_, ClientError>(Some(json!(next.and_then(|next| next.as_i64()).unwrap_or(0) * 2)))
     })?;
-    Ok(agency
-        .get("Jobs/Next")?
-        .and_then(|next| next.as_i64())
-        .unwrap_or_default())
+
+    let next = agency.get("Jobs/Next")?;
+    Ok(next.and_then(|next| next.as_i64()).unwrap_or_default())
 }
 
 /// The tree of an agent as a data structure, without server or threads.
 fn use_store() -> Result<AgencyValue, AnyError> {
     let mut store = Store::default();
-    let operations = json::parse(br#"{"/a/b": {"op": "set", "new": 1}, "/a/c": {"op": "push", "new": "x"}}"#)?;
-    let Some(operations) = operations.as_object() else {
-        return Err("no operations".into());
-    };
-    store.apply(operations)?;
+    let initial = json::parse(br#"{"/a/b": {"op": "set", "new": 1}, "/a/c": {"op": "push", "new": "x"}}"#)?;
+    store.apply(initial.as_object().ok_or("no operations")?)?;
+
     // copies are cheap, and later writes do not change them
     let before = store.clone();
     let increment = json::parse(br#"{"/a/b": {"op": "increment"}}"#)?;
-    increment
-        .as_object()
-        .map(|operations| store.apply(operations))
-        .transpose()?;
+    store.apply(increment.as_object().ok_or("no operations")?)?;
     assert_ne!(before, store);
 
     Ok(store.get("/a/b").cloned().ok_or("key not found")?)

@@ -37,13 +37,12 @@ fn take(run: &NativeContext, shelf: &Stock, article: &str, number: i64) -> Nativ
     run.deadline.sleep(Duration::from_millis(1))?;
 
     let mut shelf = shelf.lock().unwrap_or_else(PoisonError::into_inner);
-    let remaining = shelf
-        .get_mut(article)
-        .filter(|pieces| **pieces >= number)
-        .ok_or_else(|| {
-            let text = format!("less than {number} of '{article}' in stock");
-            NativeError::arango("stock.short", 10, text).with_context("article", article.to_owned())
-        })?;
+    let in_stock = shelf.get_mut(article).filter(|pieces| **pieces >= number);
+    let Some(remaining) = in_stock else {
+        let message = format!("less than {number} of '{article}' in stock");
+        return Err(NativeError::arango("stock.short", 10, message).with_context("article", article.to_owned()));
+    };
+
     *remaining -= number;
     run.note(&format!("{number} of {article} taken"));
     Ok(*remaining)
@@ -66,6 +65,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 
     let host = host(&stock)?;
     println!("remaining: {}", host.eval("stock::take(\"disk\", 2)")?.to_json()?);
+
+    // fails, as only one disk is left
     if let Err(error) = host.eval("stock::take(\"disk\", 2)") {
         println!("{}", error.report());
     }

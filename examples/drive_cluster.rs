@@ -57,7 +57,7 @@ mod tests {
             while !agency.health().healthy { sleep(0.05); }
             agency.agents().len()";
         assert_eq!(host.eval(followers)?.to_json()?, 3);
-        assert!(cluster.crashes().is_empty(), "a killed agent is not a crash");
+        assert!(cluster.crashes()?.is_empty(), "a killed agent is not a crash");
         Ok(())
     }
 

@@ -26,9 +26,10 @@ fn harness_engine() -> Engine {
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);
-    let script = arguments
-        .next()
-        .map_or(Ok(SCRIPT.to_owned()), std::fs::read_to_string)?;
+    let script = match arguments.next() {
+        Some(file) => std::fs::read_to_string(file)?,
+        None => SCRIPT.to_owned(),
+    };
 
     // the host has the agency and the permissions of the functions; its servers end with it
     let host = Host::builder()

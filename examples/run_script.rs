@@ -13,6 +13,9 @@ use std::time::Duration;
 use agencysh::host::HostError;
 use agencysh::{Host, Permissions, Target};
 
+/// The exit code of timeout(1).
+const EXIT_DEADLINE: u8 = 124;
+
 fn main() -> ExitCode {
     let mut arguments = std::env::args().skip(1);
     let script = arguments
@@ -24,7 +27,7 @@ fn main() -> ExitCode {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
             eprintln!("{}", error.report());
-            ExitCode::from(if error.is_deadline() { 124 } else { 1 })
+            ExitCode::from(if error.is_deadline() { EXIT_DEADLINE } else { 1 })
         }
     }
 }

@@ -9,13 +9,21 @@ import "db" as db;
 fn open_shop() {
     db::create_database("shop", #{ replicationFactor: 2 });
     db::use_database("shop");
-    let collections = [["orders", 3, 2], ["customers", 2, 2], ["products", 1, 3], ["carts", 1, 1]];
-    for entry in collections {
-        let collection = db::create(entry[0], #{ numberOfShards: entry[1], replicationFactor: entry[2] });
+
+    let layouts = [
+        #{ name: "orders", shards: 3, replicas: 2 },
+        #{ name: "customers", shards: 2, replicas: 2 },
+        #{ name: "products", shards: 1, replicas: 3 },
+        #{ name: "carts", shards: 1, replicas: 1 },
+    ];
+    for layout in layouts {
+        let properties = #{ numberOfShards: layout.shards, replicationFactor: layout.replicas };
+        let collection = db::create(layout.name, properties);
         for number in 0..20 {
             collection.insert(#{ _key: `${number}` });
         }
     }
+
     time::sleep(60);
 }
 
@@ -63,7 +71,7 @@ fn failover() {
 }
 
 fn move_hangs() {
-    // The destination sends its heartbeats, but cannot fetch the documents.
+    // the destination sends its heartbeats, but cannot fetch the documents
     let shard = first_shard("orders");
     cluster::current().cut(other_server(shard.servers), shard.servers[0]);
     move_orders();
@@ -108,11 +116,13 @@ let incidents = #{
     "only-copy-lost": only_copy_lost, "failover": failover, "move-hangs": move_hangs,
     "no-free-server": no_free_server, "maintenance-left-on": maintenance_left_on, "no-quorum": no_quorum,
 };
+
 let arguments = env::args();
 if arguments.len() != 2 || !incidents.contains(arguments[0]) {
     term::note(`expected INCIDENT FOLDER; the incidents are ${incidents.keys().join(", ")}`);
     exit(2);
 }
+
 let name = arguments[0];
 let folder = arguments[1];
 

@@ -39,6 +39,7 @@ let clients = ["ann", "bob", "cem"].map(|name| #{
     done: 0,
     conflicts: 0,
 });
+
 agency.set("Tour/tickets", 0);
 while clients.some(|client| client.done < 5) {
     // all clients read before the first one writes, so that one of them gets a ticket in each round
@@ -52,6 +53,7 @@ while clients.some(|client| client.done < 5) {
         }
     }
 }
+
 for client in clients {
     print(`  ${client.name}: 5 tickets, ${client.conflicts} conflicts`);
 }

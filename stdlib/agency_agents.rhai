@@ -15,7 +15,8 @@ import "wait" as wait;
 ///
 /// `agency_agents::request(m: map | Agency, path: string, method: string, body: any, options?: map) -> map`
 ///
-/// `path` is for example `/_api/agency/config`. `body` is `()` for a GET and required for a POST. Returns `code`, `message`, `headers`, `body`, `endpoint`.
+/// `path` is for example `/_api/agency/config`. `body` is `()` for a GET and required for a POST. Returns `code`,
+/// `message`, `headers`, `body`, `endpoint`.
 /// Errors: as for `agency.request`.
 /// arangosh equivalent: `agencyMgr.getAgency(path, method, body)`.
 ///
@@ -35,19 +36,21 @@ fn request(m, path, method, body, options) {
 
 /// Sends an HTTP request to one agent and returns the response, whatever its status.
 ///
-/// `agency_agents::agent_request(m: map | Agency, agent: any, path: string, method: string, body: any, options?: map) -> map`
+/// `agency_agents::agent_request(m: map | Agency, agent: any, path: string, method: string, body: any,
+/// options?: map) -> map`
 ///
-/// `agent` is an instance, a map with `endpoint`, an id or an endpoint; the other arguments are as for `request`. Options: `direct` (default false) returns a
-/// redirect instead of following it; `timeout` (default 10 s). Returns `code`, `message`, `headers`, `body`, `endpoint`.
+/// `agent` is an instance, a map with `endpoint`, an id or an endpoint; the other arguments are as for `request`.
+/// Options: `direct` (default false) returns a redirect instead of following it; `timeout` (default 10 s). Returns
+/// `code`, `message`, `headers`, `body`, `endpoint`.
 /// Errors: as for `agency.request`.
 /// arangosh equivalent: `agencyMgr.getAnyAgent(agent, path, method, body)`.
 ///
 /// ```rhai
 /// import "agency_agents" as agents;
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// let one = agents::agents(m)[0];
-/// assert_eq(agents::agent_request(m, one, "/_api/agency/config", "GET", (), #{ direct: true }).code, 200);
+/// let manager = am::current();
+/// let agent = agents::agents(manager)[0];
+/// assert_eq(agents::agent_request(manager, agent, "/_api/agency/config", "GET", (), #{ direct: true }).code, 200);
 /// ```
 fn agent_request(m, agent, path, method, body) {
     agent_request(m, agent, path, method, body, #{})
@@ -60,10 +63,13 @@ fn agent_request(m, agent, path, method, body, options) {
         path: path, method: method, body: body, agent: endpoint_of(agent),
         timeout: wait::clamp(options.timeout),
     };
+
     let response = calls::with_context(`${method} ${path}`, (), || agency.request(http_request));
     if response.code != 307 || options.direct {
         return response;
     }
+
+    // a request for no particular agent goes to the leader
     http_request.agent = ();
     calls::with_context(`${method} ${path}`, (), || agency.request(http_request))
 }
@@ -78,7 +84,8 @@ fn agent_request(m, agent, path, method, body, options) {
 /// ```rhai
 /// import "agency_agents" as agents;
 /// import "agency_manager" as am;
-/// assert(agents::leader(am::current()).starts_with("AGNT-"));
+/// let manager = am::current();
+/// print(`the leader is ${agents::leader(manager)}`);
 /// ```
 fn leader(m) {
     leader(m, #{})
@@ -100,7 +107,10 @@ fn leader(m, options) {
 /// ```rhai
 /// import "agency_agents" as agents;
 /// import "agency_manager" as am;
-/// assert(agents::agents(am::current()).len() >= 1);
+/// let manager = am::current();
+/// for agent in agents::agents(manager) {
+///     print(agent);
+/// }
 /// ```
 fn agents(m) {
     agents(m, #{})
@@ -112,8 +122,14 @@ fn agents(m, options) {
     if cluster == () {
         return calls::with_context("agents", (), || agency.agents());
     }
+
     cluster.instances("agent").map(|agent| #{
-        id: agent.id, name: agent.name, endpoint: agent.endpoint, pid: agent.pid, state: agent.state, exit_status: agent.exit_status,
+        id: agent.id,
+        name: agent.name,
+        endpoint: agent.endpoint,
+        pid: agent.pid,
+        state: agent.state,
+        exit_status: agent.exit_status,
     })
 }
 
@@ -137,6 +153,7 @@ fn is_complete(m) {
         let members = calls::with_context("health", (), || agency.health()).agents;
         return !members.is_empty() && members.all(|agent| agent.reachable);
     }
+
     let members = cluster.instances("agent");
     !members.is_empty() && members.all(|agent| is_running(agent))
 }
@@ -152,14 +169,14 @@ fn is_complete(m) {
 /// ```rhai
 /// import "agency_agents" as agents;
 /// import "agency_manager" as am;
-/// let m = am::connect(agency::current().endpoints());
-/// try { agents::has_more_running(m); throw "answered"; }
-/// catch (e) { assert_eq(e.kind, "agency.no_cluster"); }
+/// let manager = am::current();
+/// assert_eq(agents::has_more_running(manager), false);
 /// ```
 fn has_more_running(m) {
     let cluster = calls::cluster_of(m);
     if cluster == () {
-        throw errors::of_kind("agency.no_cluster", "has_more_running needs a cluster, not an agency alone", #{ op: "has_more_running" });
+        let message = "has_more_running needs a cluster, not an agency alone";
+        throw errors::of_kind("agency.no_cluster", message, #{ op: "has_more_running" });
     }
     cluster.instances().some(|server| server.role != "agent" && is_running(server))
 }
@@ -168,17 +185,17 @@ fn has_more_running(m) {
 ///
 /// `agency_agents::wait_ready(m: map | Agency, options?: map) -> map`
 ///
-/// Options: `timeout` (default 30 s); `force` (default false) also checks when DB-servers or coordinators are running. Returns `leader`, `rounds` and
-/// `skipped`, which is true if nothing was checked.
-/// Errors: `agency.not_ready` with `agents` (`endpoint`, `code`, `leader_id`, `term`, `last_acked` and `error` of each); `agency.agent_died` with
-/// `exit_status`; `deadline.reached`.
+/// Options: `timeout` (default 30 s); `force` (default false) also checks when DB-servers or coordinators are running.
+/// Returns `leader`, `rounds` and `skipped`, which is true if nothing was checked.
+/// Errors: `agency.not_ready` with `agents` (`endpoint`, `code`, `leader_id`, `term`, `last_acked` and `error` of
+/// each); `agency.agent_died` with `exit_status`; `deadline.reached`.
 /// arangosh equivalent: `agencyMgr.detectAgencyAlive(auth)`.
 ///
 /// ```rhai
 /// import "agency_agents" as agents;
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// assert_eq(agents::wait_ready(m, #{ force: true }).leader, agents::leader(m));
+/// let manager = am::current();
+/// assert_eq(agents::wait_ready(manager, #{ force: true }).leader, agents::leader(manager));
 /// ```
 fn wait_ready(m) {
     wait_ready(m, #{})
@@ -192,6 +209,7 @@ fn wait_ready(m, options) {
         log::info("readiness check of the agency skipped: other servers are running, or an agent is not");
         return #{ leader: (), rounds: 0, skipped: true };
     }
+
     let start = time::monotonic();
     let rounds = 0;
     loop {
@@ -203,6 +221,7 @@ fn wait_ready(m, options) {
             reset_log_levels(m, states);
             return #{ leader: states[0].leader_id, rounds: rounds, skipped: false };
         }
+
         let elapsed = time::monotonic() - start;
         check_agents_alive(cluster, true);
         let pause = wait::policy("startup").pauses[0];
@@ -221,17 +240,17 @@ fn wait_ready(m, options) {
 ///
 /// `agency_agents::delay_failover(m: map | Agency, seconds: integer | map) -> map`
 ///
-/// `seconds` is an integer of at least 0, or the result of an earlier call to restore its delays. Returns the previous `delayAddFollower` and
-/// `delayFailedFollower` by endpoint.
+/// `seconds` is an integer of at least 0, or the result of an earlier call to restore its delays. Returns the previous
+/// `delayAddFollower` and `delayFailedFollower` by endpoint.
 /// Errors: `argument.invalid`; `agency.bad_request` with the agents that rejected the change, after all were tried.
 /// arangosh equivalent: `agencyMgr.delaySupervisionFailoverActions(value)`.
 ///
 /// ```rhai
 /// import "agency_agents" as agents;
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// let before = agents::delay_failover(m, 5);
-/// agents::delay_failover(m, before);
+/// let manager = am::current();
+/// let before = agents::delay_failover(manager, 5);
+/// agents::delay_failover(manager, before);
 /// ```
 fn delay_failover(m, seconds) {
     let by_endpoint = type_of(seconds) == "map";
@@ -239,6 +258,7 @@ fn delay_failover(m, seconds) {
     for delays in if by_endpoint { seconds.values() } else { [same_for_all] } {
         check_delays(delays);
     }
+
     let previous = #{};
     let failures = #{};
     for agent in agents(m) {
@@ -246,6 +266,7 @@ fn delay_failover(m, seconds) {
         if delays == () || ("state" in agent && agent.state != "running") {
             continue;
         }
+
         try {
             let config = config_request(m, agent, "GET", ()).body.configuration;
             let response = config_request(m, agent, "PUT", delays);
@@ -261,6 +282,7 @@ fn delay_failover(m, seconds) {
             failures[agent.endpoint] = errors::text(error);
         }
     }
+
     if !failures.is_empty() {
         throw errors::of_kind(
             "agency.bad_request",
@@ -275,7 +297,8 @@ private fn check_delays(delays) {
     let delays = options::checked(delays, #{ delayAddFollower: (), delayFailedFollower: () });
     for delay in delays.values() {
         if type_of(delay) != "i64" || delay < 0 {
-            throw errors::of_kind("argument.invalid", `a delay must be an integer of at least 0, not ${term::compact(delay)}`);
+            let message = `a delay must be an integer of at least 0, not ${term::compact(delay)}`;
+            throw errors::of_kind("argument.invalid", message);
         }
     }
 }
@@ -288,43 +311,56 @@ private fn is_running(instance) {
 private fn agent_states(m, remaining) {
     let cluster = calls::cluster_of(m);
     let agency = calls::agency_of(m, #{});
-    let endpoints = if cluster == () { agency.endpoints() } else { cluster.instances("agent").map(|agent| agent.endpoint) };
+    let endpoints = if cluster == () {
+        agency.endpoints()
+    } else {
+        cluster.instances("agent").map(|agent| agent.endpoint)
+    };
+
     let timeout = max(0.05, min(2.0, remaining / endpoints.len()));
-    endpoints.map(|endpoint| {
-        let state = #{ endpoint: endpoint, code: (), leader_id: (), id: (), term: (), last_acked: false, error: () };
-        try {
-            let response = agency.request(#{ path: "/_api/agency/config", agent: endpoint, timeout: wait::clamp(timeout) });
-            let config = response.body;
-            state.code = response.code;
-            if type_of(config) == "map" {
-                state.leader_id = if config.leaderId == "" { () } else { config.leaderId };
-                state.term = config.term;
-                state.last_acked = "lastAcked" in config;
-                state.id = if type_of(config.configuration) == "map" { config.configuration.id } else { () };
-            } else {
-                state.error = "the response is not an object";
-            }
-        } catch (error) {
-            let error = errors::normalize(error);
-            state.error = `${error.kind}: ${error.message}`;
+    endpoints.map(|endpoint| agent_state(agency, endpoint, timeout))
+}
+
+/// The view that one agent has of the election; a failed request is reported in `error`, not thrown.
+private fn agent_state(agency, endpoint, timeout) {
+    let state = #{ endpoint: endpoint, code: (), leader_id: (), id: (), term: (), last_acked: false, error: () };
+    try {
+        let response = agency.request(#{ path: "/_api/agency/config", agent: endpoint, timeout: wait::clamp(timeout) });
+        let config = response.body;
+        state.code = response.code;
+        if type_of(config) == "map" {
+            state.leader_id = if config.leaderId == "" { () } else { config.leaderId };
+            state.term = config.term;
+            state.last_acked = "lastAcked" in config;
+            state.id = if type_of(config.configuration) == "map" { config.configuration.id } else { () };
+        } else {
+            state.error = "the response is not an object";
         }
-        state
-    })
+    } catch (error) {
+        let error = errors::normalize(error);
+        state.error = `${error.kind}: ${error.message}`;
+    }
+    state
 }
 
 /// The reason why the agents are not ready yet; `()` if they are.
 private fn readiness_problem(states) {
     let silent = states.filter(|state| state.code != 200);
     if !silent.is_empty() {
-        return "no response from " + keys::joined(silent.map(|state| `${state.endpoint} (${state.error ?? "status " + state.code})`));
+        let failures = silent.map(|state| `${state.endpoint} (${state.error ?? "status " + state.code})`);
+        return "no response from " + keys::joined(failures);
     }
+
     let leader_id = if states.is_empty() { () } else { states[0].leader_id };
     if leader_id == () || states.some(|state| state.leader_id != leader_id) {
-        return "no common leader: " + keys::joined(states.map(|state| `${state.leader_id ?? "none"} according to ${state.endpoint}`));
+        let views = states.map(|state| `${state.leader_id ?? "none"} according to ${state.endpoint}`);
+        return "no common leader: " + keys::joined(views);
     }
+
     let leading = states.filter(|state| state.last_acked);
     if leading.len() != 1 || leading[0].id != leader_id {
-        return `the leader is ${leader_id}, but agents with acknowledgements are [${keys::joined(leading.map(|state| state.endpoint))}]`;
+        let endpoints = keys::joined(leading.map(|state| state.endpoint));
+        return `the leader is ${leader_id}, but agents with acknowledgements are [${endpoints}]`;
     }
 }
 
@@ -347,7 +383,10 @@ private fn endpoint_of(agent) {
     switch type_of(agent) {
         "string" => agent,
         "map" | "Instance" => agent.endpoint,
-        _ => throw errors::of_kind("argument.type", `an agent is an instance, a map, an id or an endpoint, not ${type_of(agent)}`),
+        _ => throw errors::of_kind(
+            "argument.type",
+            `an agent is an instance, a map, an id or an endpoint, not ${type_of(agent)}`,
+        ),
     }
 }
 
@@ -360,6 +399,7 @@ private fn check_agents_alive(cluster, all) {
     if cluster == () {
         return;
     }
+
     for agent in cluster.instances("agent") {
         if agent.state == "crashed" || (all && agent.state == "stopped") {
             throw errors::of_kind(

@@ -5,11 +5,14 @@
 
 import "wait" as wait;
 
+const CAS_TIMEOUT_SECONDS = 30.0;
+
 /// Returns the agency handle of a manager, with the timeout of the options.
 ///
 /// `agency_calls::agency_of(m: map | Agency, options: map) -> Agency`
 ///
-/// `m` is a manager, which is a map `#{ agency, cluster }`, or an agency. Option: `timeout`, seconds for an operation with all retries.
+/// `m` is a manager, which is a map `#{ agency, cluster }`, or an agency. Option: `timeout`, seconds for an operation
+/// with all retries.
 /// Errors: `argument.type` for any other `m`; `argument.invalid` for an unknown option; `deadline.reached`.
 ///
 /// ```rhai
@@ -18,6 +21,7 @@ import "wait" as wait;
 /// ```
 fn agency_of(m, options) {
     errors::check_options(options, ["timeout"]);
+
     let agency = switch type_of(m) {
         "Agency" => m,
         "map" => m.agency,
@@ -26,6 +30,7 @@ fn agency_of(m, options) {
     if type_of(agency) != "Agency" {
         throw errors::of_kind("argument.type", `the first argument must be a manager or an agency, not ${type_of(m)}`);
     }
+
     if options.timeout == () { agency } else { agency.with_timeout(wait::clamp(options.timeout)) }
 }
 
@@ -77,9 +82,9 @@ fn with_context(operation, key, action) {
 ///
 /// ```rhai
 /// import "agency_calls" as calls;
-/// let a = agency::current();
-/// a.set("Test/until_applied", 1);
-/// let attempt = || if a.cas("Test/until_applied", 1, 2) { "applied" } else { () };
+/// let agency = agency::current();
+/// agency.set("Test/until_applied", 1);
+/// let attempt = || if agency.cas("Test/until_applied", 1, 2) { "applied" } else { () };
 /// assert_eq(calls::until_applied("Test/until_applied", attempt), "applied");
 /// ```
 fn until_applied(key, attempt) {
@@ -90,10 +95,12 @@ fn until_applied(key, attempt) {
         if result != () {
             return result;
         }
+
         tries += 1;
         let elapsed = time::monotonic() - start;
-        if elapsed > 30.0 {
-            throw errors::of_kind("agency.cas_exhausted", `'${key}' was changed by other clients in each of ${tries} tries`, #{ key: key, tries: tries, elapsed: elapsed });
+        if elapsed > global::CAS_TIMEOUT_SECONDS {
+            let message = `'${key}' was changed by other clients in each of ${tries} tries`;
+            throw errors::of_kind("agency.cas_exhausted", message, #{ key: key, tries: tries, elapsed: elapsed });
         }
         time::sleep(wait::pause_of("retry", tries - 1));
     }

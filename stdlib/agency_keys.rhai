@@ -28,11 +28,14 @@ fn segments(key) {
 /// assert(!keys::find(tree, "Target/Nothing").exists);
 /// ```
 fn find(tree, path) {
+    let absolute = if path.starts_with("/") { path } else { "/arango/" + path };
+
     let value = tree;
-    for key in segments(if path.starts_with("/") { path } else { "/arango/" + path }) {
+    for key in segments(absolute) {
         if type_of(value) != "map" || !(key in value) {
             return #{ exists: false, value: () };
         }
+        // indexing would round an integer beyond the range of `i64`
         value = json::get_exact(value, [key]);
     }
     #{ exists: true, value: value }
@@ -73,6 +76,7 @@ fn normal(key) {
     if type_of(key) != "string" {
         throw errors::of_kind("argument.type", `a key is a string, not ${type_of(key)}`);
     }
+
     let parts = segments(key);
     if !parts.is_empty() && parts[0] == "arango" {
         parts.shift();
@@ -179,6 +183,7 @@ fn absolute_envelope(body) {
         if type_of(part) != "map" {
             return part;
         }
+
         let absolute = #{};
         for key in part.keys() {
             absolute[if key.starts_with("/") { key } else { "/" + key }] = part[key];

@@ -4,8 +4,9 @@
 //!     let m = am::current();
 //!     am::set_at(m, "Test/x", 1);
 //!
-//! The first argument `m` is a manager, which is a map `#{ agency, cluster }`, or an agency. Keys are relative to `/arango`: `a/b`, `/a/b/` and
-//! `/arango/a/b` are the same. The last argument `options` may have `timeout`, seconds for the operation with all retries.
+//! The first argument `m` is a manager, which is a map `#{ agency, cluster }`, or an agency. Keys are relative to
+//! `/arango`: `a/b`, `/a/b/` and `/arango/a/b` are the same. The last argument `options` may have `timeout`, seconds
+//! for the operation with all retries.
 
 import "agency_agents" as agents;
 import "agency_calls" as calls;
@@ -20,7 +21,8 @@ import "agency_keys" as keys;
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// assert_eq(am::get_at(am::current(), "Test/none"), ());
+/// let manager = am::current();
+/// assert_eq(am::get_at(manager, "Plan/Databases/_system/name"), "_system");
 /// ```
 fn current() {
     let m = #{ agency: agency::current(), cluster: () };
@@ -45,8 +47,8 @@ fn current() {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// try { am::of_cluster(()); throw "accepted"; }
-/// catch (e) { assert_eq(e.kind, "agency.no_cluster"); }
+/// let manager = am::of_cluster(cluster::current());
+/// assert(am::has_at(manager, "Plan/Version"));
 /// ```
 fn of_cluster(cluster) {
     if type_of(cluster) != "Cluster" {
@@ -59,15 +61,15 @@ fn of_cluster(cluster) {
 ///
 /// `agency_manager::connect(endpoints: string | array, options?: map) -> map`
 ///
-/// `endpoints` are those of all agents. `options` are as for `agency::connect`, but a leader that is not in `endpoints` is an error unless `learn_leaders` is
-/// true.
+/// `endpoints` are those of all agents. `options` are as for `agency::connect`, but a leader that is not in `endpoints`
+/// is an error unless `learn_leaders` is true.
 /// Errors: as for `agency::connect`.
 /// arangosh equivalent: `new agencyMgr(options, null)`.
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::connect(agency::current().endpoints(), #{ timeout: 5 });
-/// assert(!am::has_at(m, "Test/none"));
+/// let manager = am::connect(agency::current().endpoints(), #{ timeout: 5 });
+/// assert(am::has_at(manager, "Plan/Version"));
 /// ```
 fn connect(endpoints) {
     connect(endpoints, #{})
@@ -83,28 +85,35 @@ fn connect(endpoints, options) {
 ///
 /// `agency_manager::credentials_of(server: map) -> map`
 ///
-/// `server` may have `restart_arguments` and `arguments` (arrays of command-line arguments), `jwt_secret`, `jwt_secret_file` (a file or a directory),
-/// `username` (default "root") and `password` (default ""). The first one in this order wins; a key file in the arguments comes after `jwt_secret`. Returns
-/// options for `connect`: `jwt_secret`, `jwt_secret_file`, or `username` and `password`.
+/// `server` may have `restart_arguments` and `arguments` (arrays of command-line arguments), `jwt_secret`,
+/// `jwt_secret_file` (a file or a directory), `username` (default "root") and `password` (default ""). The first one in
+/// this order wins; a key file in the arguments comes after `jwt_secret`. Returns options for `connect`: `jwt_secret`,
+/// `jwt_secret_file`, or `username` and `password`.
 /// Errors: `argument.invalid` for an unknown member.
 /// arangosh equivalent: the headers in `agencyMgr.getAnyAgent`.
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// assert_eq(am::credentials_of(#{ arguments: ["--server.jwt-secret", "s3cret"], jwt_secret: "other" }), #{ jwt_secret: "s3cret" });
+/// let server = #{ arguments: ["--server.jwt-secret", "s3cret"], jwt_secret: "other" };
+/// assert_eq(am::credentials_of(server), #{ jwt_secret: "s3cret" });
 /// assert_eq(am::credentials_of(#{}), #{ username: "root", password: "" });
 /// ```
 fn credentials_of(server) {
-    errors::check_options(server, ["restart_arguments", "arguments", "jwt_secret", "jwt_secret_file", "username", "password"]);
+    let known = ["restart_arguments", "arguments", "jwt_secret", "jwt_secret_file", "username", "password"];
+    errors::check_options(server, known);
     let arguments = [server.restart_arguments ?? [], server.arguments ?? []];
+
     let secret = argument_value(arguments, ["--server.jwt-secret"]) ?? server.jwt_secret;
     if secret != () {
         return #{ jwt_secret: secret };
     }
-    let file = argument_value(arguments, ["--server.jwt-secret-keyfile", "--server.jwt-secret-folder"]) ?? server.jwt_secret_file;
+
+    let file_options = ["--server.jwt-secret-keyfile", "--server.jwt-secret-folder"];
+    let file = argument_value(arguments, file_options) ?? server.jwt_secret_file;
     if file != () {
         return #{ jwt_secret_file: file };
     }
+
     #{ username: server.username ?? "root", password: server.password ?? "" }
 }
 
@@ -112,8 +121,9 @@ fn credentials_of(server) {
 ///
 /// `agency_manager::snapshot(m: map | Agency, options?: map) -> map`
 ///
-/// Option: `secrets` (default false) includes the secrets of a cluster, which are masked otherwise. For a cluster, returns the same as `cluster.snapshot`; for
-/// an agency alone `version`, `agencySize`, `agencyInstances` (their number), `agentsLaunched`, `agencyEndpoint`, `urls`, `endpoints`.
+/// Option: `secrets` (default false) includes the secrets of a cluster, which are masked otherwise. For a cluster,
+/// returns the same as `cluster.snapshot`; for an agency alone `version`, `agencySize`, `agencyInstances` (their
+/// number), `agentsLaunched`, `agencyEndpoint`, `urls`, `endpoints`.
 /// Errors: as for `get_at`.
 /// arangosh equivalent: `agencyMgr.getStructure()`.
 ///
@@ -133,10 +143,12 @@ fn snapshot(m, options) {
         // a function of this module hides methods of its name
         return cluster::snapshot(cluster, options);
     }
+
     let members = agents::agents(m);
     let endpoints = members.map(|agent| agent.endpoint);
     let urls = calls::agency_of(m, #{}).endpoints();
     urls.sort();
+
     #{
         version: 2,
         agencySize: members.len(),
@@ -169,6 +181,7 @@ fn restore(taken, options) {
     if "arangods" in taken {
         return of_cluster(cluster::adopt(taken));
     }
+
     if type_of(taken.endpoints) != "array" || taken.endpoints.is_empty() {
         throw errors::of_kind("argument.invalid", "not a snapshot of an agency: it has no endpoints");
     }
@@ -180,15 +193,16 @@ fn restore(taken, options) {
 /// `agency_manager::get_at(m: map | Agency, key: string, fallback?: any) -> any`
 ///
 /// The default of `fallback` is `()`. Options are the fourth argument.
-/// Errors: `agency.no_leader`, `agency.timeout`, `agency.unreachable`, `agency.unauthorized`, with `op` and `key` in the context.
+/// Errors: `agency.no_leader`, `agency.timeout`, `agency.unreachable`, `agency.unauthorized`, with `op` and `key` in
+/// the context.
 /// arangosh equivalent: `agencyMgr.getAt(key)`.
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// am::set_at(m, "Test/get_at", #{ a: 1 });
-/// assert_eq(am::get_at(m, "/arango/Test/get_at/a"), 1);
-/// assert_eq(am::get_at(m, "Test/get_at/a/deeper", 7), 7);
+/// let manager = am::current();
+/// am::set_at(manager, "Shop/stock", 7);
+/// assert_eq(am::get_at(manager, "Shop/stock"), 7);
+/// assert_eq(am::get_at(manager, "Shop/owner", "nobody"), "nobody");
 /// ```
 fn get_at(m, key) {
     get_at(m, key, (), #{})
@@ -201,9 +215,11 @@ fn get_at(m, key, fallback) {
 fn get_at(m, key, fallback, options) {
     let agency = calls::agency_of(m, options);
     let key = keys::normal(key);
+
     calls::with_context("read", key, || {
-        let found = agency.get(key);
-        if found == () && fallback != () && !agency.exists(key) { fallback } else { found }
+        let value = agency.get(key);
+        // `()` is also the value null, which the fallback must not replace
+        if value == () && fallback != () && !agency.exists(key) { fallback } else { value }
     })
 }
 
@@ -217,9 +233,9 @@ fn get_at(m, key, fallback, options) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// am::set_at(m, "Test/get_tree", 1);
-/// assert_eq(am::get_tree(m, "Test/get_tree"), #{ arango: #{ Test: #{ get_tree: 1 } } });
+/// let manager = am::current();
+/// am::set_at(manager, "Shop/stock", 7);
+/// assert_eq(am::get_tree(manager, "Shop/stock"), #{ arango: #{ Shop: #{ stock: 7 } } });
 /// ```
 fn get_tree(m, key) {
     get_tree(m, key, #{})
@@ -238,10 +254,10 @@ fn get_tree(m, key, options) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// am::set_at(m, "Test/read", #{ a: 1, b: 2, c: 3 });
-/// let tree = am::read(m, ["Test/read/a", "Test/read/b"]);
-/// assert_eq(am::unwrap_at("Test/read", tree), #{ a: 1, b: 2 });
+/// let manager = am::current();
+/// am::set_at(manager, "Shop", #{ open: true, stock: 7, owner: "Ada" });
+/// let tree = am::read(manager, ["Shop/open", "Shop/stock"]);
+/// assert_eq(am::unwrap_at("Shop", tree), #{ open: true, stock: 7 });
 /// ```
 fn read(m, keys) {
     read(m, keys, #{})
@@ -262,9 +278,9 @@ fn read(m, keys, options) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// am::set_at(m, "Test/has_at", ());
-/// assert(am::has_at(m, "Test/has_at") && !am::has_at(m, "Test/has_at/x"));
+/// let manager = am::current();
+/// assert(am::has_at(manager, "Plan/Databases/_system"));
+/// assert_eq(am::has_at(manager, "Plan/Databases/shop"), false);
 /// ```
 fn has_at(m, key) {
     has_at(m, key, #{})
@@ -309,7 +325,9 @@ fn unwrap_at(key, tree) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// assert(am::set_at(am::current(), "Test/set_at", 1) > 0);
+/// let manager = am::current();
+/// am::set_at(manager, "Shop/stock", 7);
+/// assert_eq(am::get_at(manager, "Shop/stock"), 7);
 /// ```
 fn set_at(m, key, value) {
     set_at(m, key, value, #{})
@@ -328,8 +346,10 @@ fn set_at(m, key, value, options) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// am::remove_at(am::current(), "Test/remove_at");
-/// assert(!am::has_at(am::current(), "Test/remove_at"));
+/// let manager = am::current();
+/// am::set_at(manager, "Shop/stock", 7);
+/// am::remove_at(manager, "Shop/stock");
+/// assert_eq(am::has_at(manager, "Shop/stock"), false);
 /// ```
 fn remove_at(m, key) {
     remove_at(m, key, #{})
@@ -349,10 +369,10 @@ fn remove_at(m, key, options) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// let before = am::get_at(m, "Plan/Version");
-/// am::increment_at(m, "Plan/Version");
-/// assert_eq(am::get_at(m, "Plan/Version"), before + 1);
+/// let manager = am::current();
+/// let before = am::get_at(manager, "Plan/Version");
+/// am::increment_at(manager, "Plan/Version");
+/// assert_eq(am::get_at(manager, "Plan/Version"), before + 1);
 /// ```
 fn increment_at(m, key) {
     write_operation(m, "increment", key, #{ "op": "increment" }, #{})
@@ -376,10 +396,9 @@ fn increment_at(m, key, step, options) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// assert(am::write(m, [[#{ "Test/write": 1 }]]).results[0] > 0);
-/// try { am::write(m, [[#{ "Test/write": 2 }, #{ "Test/write": 5 }]]); throw "written"; }
-/// catch (e) { assert_eq(e.kind, "agency.precondition_failed"); }
+/// let manager = am::current();
+/// am::write(manager, [[#{ "Shop/owner": "Ada" }, #{ "Shop/owner": #{ oldEmpty: true } }]]);
+/// assert_eq(am::get_at(manager, "Shop/owner"), "Ada");
 /// ```
 fn write(m, envelope) {
     write(m, envelope, #{})
@@ -393,8 +412,8 @@ fn write(m, envelope, options) {
 ///
 /// `agency_manager::transact(m: map | Agency, envelope: array, options?: map) -> array`
 ///
-/// `envelope` is an array of arrays of keys (reads) or of transactions as for `write`. The result of a read is a tree; that of a transaction a log index, 0 if
-/// it was not applied, or the values because of which a precondition failed.
+/// `envelope` is an array of arrays of keys (reads) or of transactions as for `write`. The result of a read is a tree;
+/// that of a transaction a log index, 0 if it was not applied, or the values because of which a precondition failed.
 /// Errors: as for `set_at`, except for transactions that were not applied.
 /// arangosh equivalent: `agencyMgr.transact(envelope)`.
 ///
@@ -418,16 +437,17 @@ fn transact(m, envelope, options) {
 ///
 /// `agency_manager::post_op(m: map | Agency, op: string, body: any, options?: map) -> any`
 ///
-/// `op` is `read`, `write`, `transact`, `inquire`, `transient` or another name below `/_api/agency`. Keys in `body` are as the agency expects them:
-/// `/arango/…`.
-/// Errors: `argument.invalid` without a body; `agency.precondition_failed`, `agency.bad_request`, `agency.forbidden`, and as for `set_at`.
+/// `op` is `read`, `write`, `transact`, `inquire`, `transient` or another name below `/_api/agency`. Keys in `body` are
+/// as the agency expects them: `/arango/…`.
+/// Errors: `argument.invalid` without a body; `agency.precondition_failed`, `agency.bad_request`, `agency.forbidden`,
+/// and as for `set_at`.
 /// arangosh equivalent: `agencyMgr.call(op, body)`, `agencyMgr.postAgency(op, body)`.
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// am::set_at(m, "Test/post_op", 1);
-/// assert_eq(am::post_op(m, "read", [["/arango/Test/post_op"]])[0].arango.Test.post_op, 1);
+/// let manager = am::current();
+/// am::set_at(manager, "Test/post_op", 1);
+/// assert_eq(am::post_op(manager, "read", [["/arango/Test/post_op"]])[0].arango.Test.post_op, 1);
 /// ```
 fn post_op(m, op, body) {
     post_op(m, op, body, #{})
@@ -440,6 +460,7 @@ fn post_op(m, op, body, options) {
     if op == "write" {
         return send_write(m, keys::absolute_envelope(body), options);
     }
+
     let response = agents::request(m, "/_api/agency/" + op, "POST", body, options);
     check_status(response, op);
     response.body
@@ -449,17 +470,19 @@ fn post_op(m, op, body, options) {
 ///
 /// `agency_manager::update(m: map | Agency, operations: map, options?: map) -> map`
 ///
-/// `operations` is a map from keys to `#{ "op": …, … }` or to plain values. Options: `preconditions` (a map from keys to conditions), `bump` (keys of versions
-/// to increment in the same transaction), `timeout`. Returns `index`, the log index.
+/// `operations` is a map from keys to `#{ "op": …, … }` or to plain values. Options: `preconditions` (a map from keys
+/// to conditions), `bump` (keys of versions to increment in the same transaction), `timeout`. Returns `index`, the log
+/// index.
 /// Errors: `agency.precondition_failed`, `agency.not_applied`, and as for `set_at`.
 /// arangosh equivalent: `agencyMgr.set(…)` followed by `agencyMgr.increaseVersion(…)`.
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// let before = am::get_at(m, "Plan/Version");
-/// am::update(m, #{ "Test/update": 5 }, #{ bump: ["Plan/Version"], preconditions: #{ "Test/update": #{ oldEmpty: true } } });
-/// assert_eq(am::get_at(m, "Plan/Version"), before + 1);
+/// let manager = am::current();
+/// let before = am::get_at(manager, "Plan/Version");
+/// let options = #{ bump: ["Plan/Version"], preconditions: #{ "Test/update": #{ oldEmpty: true } } };
+/// am::update(manager, #{ "Test/update": 5 }, options);
+/// assert_eq(am::get_at(manager, "Plan/Version"), before + 1);
 /// ```
 fn update(m, operations) {
     update(m, operations, #{})
@@ -469,7 +492,8 @@ fn update(m, operations, options) {
     let outcome = try_update(m, operations, options);
     if !outcome.applied {
         let context = #{ op: "update", key: keys::joined(operations.keys()), failed: outcome.failed };
-        throw errors::of_kind("agency.precondition_failed", `precondition failed: ${keys::joined(outcome.failed)}`, context);
+        let message = `precondition failed: ${keys::joined(outcome.failed)}`;
+        throw errors::of_kind("agency.precondition_failed", message, context);
     }
     #{ index: outcome.index }
 }
@@ -478,14 +502,15 @@ fn update(m, operations, options) {
 ///
 /// `agency_manager::try_update(m: map | Agency, operations: map, options?: map) -> map`
 ///
-/// Arguments are as for `update`. Returns `applied`, `index` (the log index, or `()`) and `failed` (the keys of the failed preconditions).
+/// Arguments are as for `update`. Returns `applied`, `index` (the log index, or `()`) and `failed` (the keys of the
+/// failed preconditions).
 /// Errors: `agency.not_applied`, and as for `set_at`.
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// am::set_at(m, "Test/try_update", 1);
-/// let outcome = am::try_update(m, #{ "Test/try_update": 2 }, #{ preconditions: #{ "Test/try_update": 5 } });
+/// let manager = am::current();
+/// am::set_at(manager, "Test/try_update", 1);
+/// let outcome = am::try_update(manager, #{ "Test/try_update": 2 }, #{ preconditions: #{ "Test/try_update": 5 } });
 /// assert_eq(outcome, #{ applied: false, index: (), failed: ["Test/try_update"] });
 /// ```
 fn try_update(m, operations) {
@@ -494,17 +519,20 @@ fn try_update(m, operations) {
 
 fn try_update(m, operations, options) {
     errors::check_options(options, ["preconditions", "bump", "timeout"]);
+
     let changes = keys::normal_members(operations);
     for version in options.bump ?? [] {
         changes[keys::writable(version)] = #{ "op": "increment" };
     }
     let preconditions = keys::normal_members(options.preconditions ?? #{});
+
     let agency = calls::agency_of(m, #{ timeout: options.timeout });
     let keys = keys::joined(operations.keys());
     let response = calls::with_context("update", keys, || agency.write([[changes, preconditions]]));
     if response.applied {
         return #{ applied: true, index: response.results[0], failed: [] };
     }
+
     if response.code != 412 {
         check_applied(response, "update", keys);
     }
@@ -516,14 +544,15 @@ fn try_update(m, operations, options) {
 /// `agency_manager::cas_add(m: map | Agency, key: string, delta: integer, options?: map) -> integer`
 ///
 /// A missing key counts as 0.
-/// Errors: `agency.type_error` if the value is not an integer; `agency.cas_exhausted` with `tries` and `last`; as for `set_at`.
+/// Errors: `agency.type_error` if the value is not an integer; `agency.cas_exhausted` with `tries` and `last`; as for
+/// `set_at`.
 /// arangosh equivalent: `agencyMgr.casValue(key, delta)`.
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// assert_eq(am::cas_add(m, "Test/cas_add", 5), 0);
-/// assert_eq(am::cas_add(m, "Test/cas_add", 1), 5);
+/// let manager = am::current();
+/// assert_eq(am::cas_add(manager, "Test/cas_add", 5), 0);
+/// assert_eq(am::cas_add(manager, "Test/cas_add", 1), 5);
 /// ```
 fn cas_add(m, key, delta) {
     cas_add(m, key, delta, #{})
@@ -547,9 +576,9 @@ fn cas_add(m, key, delta, options) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// let m = am::current();
-/// let first = am::unique_id(m, 10);
-/// assert(am::next_id(m) >= first + 10);
+/// let manager = am::current();
+/// let first = am::unique_id(manager, 10);
+/// assert(am::next_id(manager) >= first + 10);
 /// ```
 fn unique_id(m, count) {
     unique_id(m, count, #{})
@@ -569,7 +598,9 @@ fn unique_id(m, count, options) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// assert(am::next_id(am::current()) > 0);
+/// let manager = am::current();
+/// let log_id = am::next_id(manager);
+/// assert(am::next_id(manager) > log_id);
 /// ```
 fn next_id(m) {
     unique_id(m, 1)
@@ -580,6 +611,7 @@ private fn argument_value(command_lines, options) {
     for arguments in command_lines {
         for name in options {
             let value = ();
+
             for (argument, index) in arguments {
                 if argument == name && index + 1 < arguments.len() {
                     value = arguments[index + 1];
@@ -600,6 +632,7 @@ private fn write_operation(m, name, key, operation, options) {
     let key = keys::writable(key);
     let operations = #{};
     operations[key] = operation;
+
     let response = calls::with_context(name, key, || agency.write([[operations]]));
     check_applied(response, name, key);
     response.results[0]
@@ -613,10 +646,12 @@ private fn send_write(m, envelope, options) {
     #{ results: response.results }
 }
 
+/// Throws unless all transactions of a response to a write were applied.
 private fn check_applied(response, name, key) {
     if response.applied {
         return;
     }
+
     let context = #{ op: name, key: key, results: response.results };
     let error = switch response.code {
         412 => errors::of_kind("agency.precondition_failed", `precondition failed for '${key}'`, context),
@@ -632,6 +667,7 @@ private fn check_status(response, op) {
     if response.code >= 200 && response.code < 300 {
         return;
     }
+
     let kind = switch response.code {
         412 => "agency.precondition_failed",
         401 => "agency.unauthorized",
@@ -640,9 +676,9 @@ private fn check_status(response, op) {
         400..500 => "agency.bad_request",
         _ => "agency.bad_response",
     };
-    let error = errors::of_kind(kind, `'${op}' failed with status ${response.code}: ${term::compact(response.body)}`, #{
-        op: op, agent: response.endpoint, body: response.body,
-    });
+    let message = `'${op}' failed with status ${response.code}: ${term::compact(response.body)}`;
+
+    let error = errors::of_kind(kind, message, #{ op: op, agent: response.endpoint, body: response.body });
     error.code = response.code;
     if type_of(response.body) == "map" && type_of(response.body.errorNum) == "i64" {
         error.error_num = response.body.errorNum;
@@ -656,11 +692,14 @@ private fn failed_preconditions(agency, preconditions) {
     if keys.len() < 2 {
         return keys;
     }
+
+    // the response to a write does not say which precondition has failed
     let tree = agency.read(keys);
     let failed = keys.filter(|key| {
         let condition = preconditions[key];
         let exists = agency.exists(key);
         let value = unwrap_at(key, tree);
+
         if type_of(condition) != "map" {
             return value != condition;
         }

@@ -8,16 +8,17 @@
 ///
 /// `coordinator::send(m: map, method: string, path: string, options?: map) -> map`
 ///
-/// `m` is a manager with a cluster. `options` are as for `instance.request`: `json`, `timeout`. Returns `code`, `body` and the other members that
-/// `instance.request` returns, whatever the status.
-/// Errors: `agency.no_cluster` when `m` has none; `cluster.no_coordinator` when none is running; those of `instance.request` when none is reachable.
+/// `m` is a manager with a cluster. `options` are as for `instance.request`: `json`, `timeout`. Returns `code`, `body`
+/// and the other members that `instance.request` returns, whatever the status.
+/// Errors: `agency.no_cluster` when `m` has none; `cluster.no_coordinator` when none is running; those of
+/// `instance.request` when none is reachable.
 /// arangosh equivalent: `arango.POST` and the like, which used the current server of the shell.
 ///
 /// ```rhai
-/// import "assert" as assert;
+/// import "agency_manager" as am;
 /// import "coordinator" as coordinator;
-/// let a = agency::current();
-/// assert::throws(|| coordinator::send(a, "GET", "/_api/version"), "agency.no_cluster");
+/// let manager = am::current();
+/// assert_eq(coordinator::send(manager, "GET", "/_api/version").code, 200);
 /// ```
 fn send(m, method, path) {
     send(m, method, path, #{})
@@ -44,14 +45,14 @@ fn send(m, method, path, options) {
 /// `coordinator::result_of(m: map, method: string, path: string, options?: map) -> any`
 ///
 /// Arguments are as for `send`. An empty body is `()`.
-/// Errors: as for `send`; `agency.unauthorized` (401), `agency.forbidden` (403), `agency.precondition_failed` (412) and `agency.bad_response` for other
-/// statuses, each with `code`, and `body` in the context.
+/// Errors: as for `send`; `agency.unauthorized` (401), `agency.forbidden` (403), `agency.precondition_failed` (412) and
+/// `agency.bad_response` for other statuses, each with `code`, and `body` in the context.
 ///
 /// ```rhai
-/// import "assert" as assert;
+/// import "agency_manager" as am;
 /// import "coordinator" as coordinator;
-/// let m = #{ agency: agency::current(), cluster: () };
-/// assert::throws(|| coordinator::result_of(m, "GET", "/_api/version"), "agency.no_cluster");
+/// let manager = am::current();
+/// assert_eq(coordinator::result_of(manager, "GET", "/_api/version").server, "arango");
 /// ```
 fn result_of(m, method, path) {
     result_of(m, method, path, #{})
@@ -84,38 +85,36 @@ fn status_error(response, method, path) {
         412 => "agency.precondition_failed",
         _ => "agency.bad_response",
     };
-    let error = errors::of_kind(kind, `${method} ${path} failed with status ${response.code}`, #{ op: method, path: path, body: response.body });
+    let message = `${method} ${path} failed with status ${response.code}`;
+
+    let error = errors::of_kind(kind, message, #{ op: method, path: path, body: response.body });
     error.code = response.code;
     error
 }
-
-/// Deprecated: the former name of `send`.
-fn ask(m, method, path) { send(m, method, path) }
-
-/// Deprecated: the former name of `send`.
-fn ask(m, method, path, options) { send(m, method, path, options) }
-
-/// Deprecated: the former name of `status_error`.
-fn refusal(response, method, path) { status_error(response, method, path) }
 
 /// Returns the id of a server.
 ///
 /// `coordinator::server_id(m: map, server: string | Instance) -> string`
 ///
-/// `server` is an `Instance`, or an id, short name, name, URL or endpoint. A name that the cluster does not know is returned unchanged.
+/// `server` is an `Instance`, or an id, short name, name, URL or endpoint. A name that the cluster does not know is
+/// returned unchanged.
 /// Errors: `argument.type` for any other type.
 ///
 /// ```rhai
+/// import "agency_manager" as am;
 /// import "coordinator" as coordinator;
-/// assert_eq(coordinator::server_id(agency::current(), "PRMR-a"), "PRMR-a");
+/// let manager = am::current();
+/// assert_eq(coordinator::server_id(manager, "dbserver1"), cluster::current().find("dbserver1").id);
 /// ```
 fn server_id(m, server) {
     if type_of(server) == "Instance" {
         return server.id;
     }
     if type_of(server) != "string" || server == "" {
-        throw errors::of_kind("argument.type", `a server must be an instance, an id or a name, not ${term::compact(server)}`);
+        let message = `a server must be an instance, an id or a name, not ${term::compact(server)}`;
+        throw errors::of_kind("argument.type", message);
     }
+
     if type_of(m) == "map" && m.cluster != () {
         try {
             return m.cluster.find(server).id ?? server;
@@ -132,6 +131,7 @@ private fn running_coordinators(m) {
     if type_of(m) != "map" || m.cluster == () {
         throw errors::of_kind("agency.no_cluster", "a coordinator is needed, but there is no cluster, only an agency");
     }
+
     let coordinators = m.cluster.instances("coordinator").filter(|coordinator| coordinator.state == "running");
     if coordinators.is_empty() {
         throw errors::of_kind("cluster.no_coordinator", "no coordinator is running");

@@ -73,14 +73,14 @@ fn create(name, properties, options) {
 ///
 /// Errors: 1203 if there is none.
 fn collection(name) {
-    let found = handle("db", "_collection", [name]);
-    collections::of(found ?? missing(errors::ARANGO_DATA_SOURCE_NOT_FOUND, `collection '${name}'`))
+    let existing = handle("db", "_collection", [name]);
+    collections::of(existing ?? missing(errors::ARANGO_DATA_SOURCE_NOT_FOUND, `collection '${name}'`))
 }
 
 /// Lists the names of the collections, also those of system collections.
 ///
 /// `db::collections() -> array`
-fn collections() { send("db", "_collections", []).map(|found| found._name) }
+fn collections() { send("db", "_collections", []).map(|collection| collection._name) }
 
 /// Drops a collection; a missing one is no error.
 ///
@@ -178,7 +178,7 @@ fn create_view(name, type, properties) { send("db", "_createView", [name, type, 
 /// Lists the names of the views.
 ///
 /// `db::views() -> array`
-fn views() { send("db", "_views", []).map(|found| found._name) }
+fn views() { send("db", "_views", []).map(|view| view._name) }
 
 /// Returns the properties of a view, after changing some of them.
 ///
@@ -187,8 +187,8 @@ fn views() { send("db", "_views", []).map(|found| found._name) }
 /// Errors: 1203 if there is no such view.
 fn view_properties(name) { view_properties(name, ()) }
 fn view_properties(name, changes) {
-    let found = handle("db", "_view", [name]) ?? missing(errors::ARANGO_DATA_SOURCE_NOT_FOUND, `view '${name}'`);
-    adapter::value(found, "properties", [changes])
+    let view = handle("db", "_view", [name]) ?? missing(errors::ARANGO_DATA_SOURCE_NOT_FOUND, `view '${name}'`);
+    adapter::value(view, "properties", [changes])
 }
 
 /// Drops a view; a missing one is no error.
@@ -206,7 +206,7 @@ fn create_analyzer(name, type, properties, features) { send("analyzers", "save",
 /// Lists the definitions of the analyzers.
 ///
 /// `db::analyzers() -> array`
-fn analyzers() { send("analyzers", "toArray", []).map(|found| found._data) }
+fn analyzers() { send("analyzers", "toArray", []).map(|analyzer| analyzer._data) }
 
 /// Drops an analyzer that is not in use.
 ///
@@ -248,10 +248,14 @@ fn tasks() { send("tasks", "get", []) }
 /// `db::drop_task(id: string) -> ()`
 fn drop_task(id) { send("tasks", "unregister", [id]); () }
 
+/// Calls a function of a module of `arangosh`, and returns the result as maps and arrays.
 private fn send(library, method, arguments) { adapter::value(js::require("arangosh/" + library), method, arguments) }
 
+/// Like `send`, for a result that is an object with methods.
 private fn handle(library, method, arguments) { adapter::handle(js::require("arangosh/" + library), method, arguments) }
 
-private fn missing(number, what) {
-    throw errors::make(number, `there is no ${what} in database '${name()}'`) + #{ kind: "arango.error", code: 404 };
+/// Throws the error that the server has for something that does not exist.
+private fn missing(number, description) {
+    let error = errors::make(number, `there is no ${description} in database '${name()}'`);
+    throw error + #{ kind: "arango.error", code: 404 };
 }

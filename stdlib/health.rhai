@@ -3,7 +3,8 @@
 //!     import "health" as health;
 //!     wait::wait_for(health::failed_pred(m, "dbserver1"));
 //!
-//! `m` is as in `agency_manager`. A server is given by its id; with a cluster also by name, short name, URL or endpoint.
+//! `m` is as in `agency_manager`. A server is given by its id; with a cluster also by name, short name, URL or
+//! endpoint.
 
 import "agency_calls" as calls;
 import "agency_keys" as keys;
@@ -19,7 +20,9 @@ import "wait" as wait;
 ///
 /// ```rhai
 /// import "health" as health;
-/// assert_eq(health::reboot_id(agency::current(), "PRMR-none"), ());
+/// let dbserver = cluster::current().find("dbserver1");
+/// dbserver.restart();
+/// assert_eq(health::reboot_id(agency::current(), dbserver.id), 2);
 /// ```
 fn reboot_id(m, server) {
     am::get_at(m, reboot_id_key(id_of(m, server)))
@@ -34,19 +37,21 @@ fn reboot_id(m, server) {
 ///
 /// ```rhai
 /// import "health" as health;
-/// let a = agency::current();
-/// a.set("Current/ServersKnown/PRMR-bump/rebootId", 3);
-/// assert_eq(health::bump_reboot_id(a, "PRMR-bump"), 4);
+/// let dbserver = cluster::current().find("dbserver1");
+/// assert_eq(health::bump_reboot_id(agency::current(), dbserver.id), 2);
 /// ```
 fn bump_reboot_id(m, server) {
     let key = reboot_id_key(id_of(m, server));
     let operations = #{};
     operations[key] = #{ "op": "increment" };
+
     calls::until_applied(key, || {
         let old = am::get_at(m, key);
         if type_of(old) != "i64" {
-            throw errors::of_kind("health.unknown_server", `server '${server}' is not in Current/ServersKnown`, #{ server: server });
+            let message = `server '${server}' is not in Current/ServersKnown`;
+            throw errors::of_kind("health.unknown_server", message, #{ server: server });
         }
+
         let preconditions = #{};
         preconditions[key] = #{ old: old };
         if am::try_update(m, operations, #{ preconditions: preconditions }).applied { old + 1 } else { () }
@@ -62,7 +67,8 @@ fn bump_reboot_id(m, server) {
 ///
 /// ```rhai
 /// import "health" as health;
-/// assert(!health::is_in_current(agency::current(), "PRMR-none"));
+/// let dbserver = cluster::current().find("dbserver1");
+/// assert(health::is_in_current(agency::current(), dbserver.id));
 /// ```
 fn is_in_current(m, server) {
     am::has_at(m, "Current/DBServers/" + id_of(m, server))
@@ -76,7 +82,8 @@ fn is_in_current(m, server) {
 ///
 /// ```rhai
 /// import "health" as health;
-/// assert_eq(health::status(agency::current(), "PRMR-none"), ());
+/// let dbserver = cluster::current().find("dbserver1");
+/// assert_eq(health::status(agency::current(), dbserver.id), "GOOD");
 /// ```
 fn status(m, server) {
     am::get_at(m, status_key(id_of(m, server)))
@@ -91,9 +98,8 @@ fn status(m, server) {
 ///
 /// ```rhai
 /// import "health" as health;
-/// let a = agency::current();
-/// a.set("Supervision/Health/PRMR-has/Status", "BAD");
-/// assert(health::has_status(a, "PRMR-has", "BAD"));
+/// let dbserver = cluster::current().find("dbserver1");
+/// assert(health::has_status(agency::current(), dbserver.id, "GOOD"));
 /// ```
 fn has_status(m, server, status) {
     if !(status in ["GOOD", "BAD", "FAILED"]) {
@@ -112,7 +118,8 @@ fn has_status(m, server, status) {
 ///
 /// ```rhai
 /// import "health" as health;
-/// assert(!health::is_healthy(agency::current(), "PRMR-none"));
+/// let dbserver = cluster::current().find("dbserver1");
+/// assert(health::is_healthy(agency::current(), dbserver.id));
 /// ```
 fn is_healthy(m, server) {
     has_status(m, server, "GOOD")
@@ -128,7 +135,10 @@ fn is_healthy(m, server) {
 ///
 /// ```rhai
 /// import "health" as health;
-/// assert(!health::is_failed(agency::current(), "PRMR-none"));
+/// let dbserver = cluster::current().find("dbserver1");
+/// dbserver.kill();
+/// dbserver.wait_until_failed();
+/// assert(health::is_failed(agency::current(), dbserver.id));
 /// ```
 fn is_failed(m, server) {
     has_status(m, server, "FAILED")
@@ -144,9 +154,9 @@ fn is_failed(m, server) {
 /// ```rhai
 /// import "health" as health;
 /// import "wait" as wait;
-/// let a = agency::current();
-/// a.set("Supervision/Health/PRMR-good/Status", "GOOD");
-/// wait::wait_for(health::healthy_pred(a, "PRMR-good"), #{ timeout: 5 });
+/// let dbserver = cluster::current().find("dbserver1");
+/// dbserver.restart();
+/// wait::wait_for(health::healthy_pred(agency::current(), dbserver.id));
 /// ```
 fn healthy_pred(m, server) {
     status_pred(m, server, "GOOD")
@@ -162,9 +172,9 @@ fn healthy_pred(m, server) {
 /// ```rhai
 /// import "health" as health;
 /// import "wait" as wait;
-/// let a = agency::current();
-/// a.set("Supervision/Health/PRMR-failed/Status", "FAILED");
-/// wait::wait_for(health::failed_pred(a, "PRMR-failed"), #{ timeout: 5 });
+/// let dbserver = cluster::current().find("dbserver1");
+/// dbserver.kill();
+/// wait::wait_for(health::failed_pred(agency::current(), dbserver.id));
 /// ```
 fn failed_pred(m, server) {
     status_pred(m, server, "FAILED")
@@ -181,9 +191,7 @@ fn failed_pred(m, server) {
 /// ```rhai
 /// import "health" as health;
 /// import "wait" as wait;
-/// let a = agency::current();
-/// a.set("Supervision/Health", #{ "PRMR-1": #{ Status: "GOOD" }, "PRMR-2": #{ Status: "GOOD" } });
-/// wait::wait_for(health::all_healthy_pred(a), #{ timeout: 5 });
+/// wait::wait_for(health::all_healthy_pred(agency::current()), #{ timeout: 30 });
 /// ```
 fn all_healthy_pred(m) {
     wait::predicate("all servers are GOOD", calls::agency_of(m, #{}), ["Supervision/Health"], || all_healthy(m))
@@ -198,9 +206,10 @@ fn all_healthy_pred(m) {
 ///
 /// ```rhai
 /// import "health" as health;
-/// let a = agency::current();
-/// a.increment("Plan/Version");
-/// assert(health::wait_plan_version(a, 1) >= 1);
+/// let agency = agency::current();
+/// let version = agency.get("Plan/Version");
+/// agency.increment("Plan/Version");
+/// assert_eq(health::wait_plan_version(agency, version + 1), version + 1);
 /// ```
 fn wait_plan_version(m, version) {
     wait_plan_version(m, version, #{})
@@ -210,15 +219,18 @@ fn wait_plan_version(m, version, options) {
     if type_of(version) != "i64" {
         throw errors::of_kind("argument.invalid", `a version must be an integer, not ${term::compact(version)}`);
     }
+
     let predicate = #{
         check: || {
-            let found = am::get_at(m, "Plan/Version");
-            if type_of(found) == "i64" && found >= version { true } else { `Plan/Version is ${term::compact(found)}, expected ${version}` }
+            let actual = am::get_at(m, "Plan/Version");
+            let is_reached = type_of(actual) == "i64" && actual >= version;
+            if is_reached { true } else { `Plan/Version is ${term::compact(actual)}, expected ${version}` }
         },
         agency: calls::agency_of(m, #{}),
         paths: ["Plan/Version"],
         label: `Plan/Version ${version}`,
     };
+
     wait::wait_for(predicate, options);
     am::get_at(m, "Plan/Version")
 }
@@ -228,7 +240,13 @@ private fn status_pred(m, server, expected) {
     let key = status_key(id);
     let check = || {
         let actual = am::get_at(m, key);
-        if actual == expected { true } else if actual == () { `${id} has no health record` } else { `${id} is ${actual}, expected ${expected}` }
+        if actual == expected {
+            true
+        } else if actual == () {
+            `${id} has no health record`
+        } else {
+            `${id} is ${actual}, expected ${expected}`
+        }
     };
     wait::predicate(`${server} is ${expected}`, calls::agency_of(m, #{}), [key], check)
 }
@@ -238,18 +256,28 @@ private fn all_healthy(m) {
     let records = am::get_at(m, "Supervision/Health", #{});
     let cluster = calls::cluster_of(m);
     let servers = if cluster == () { [] } else { cluster.instances() };
+
     let problems = [];
     for server in servers {
-        if server.role in ["dbserver", "coordinator"] && server.id != () && server.state != "stopped" && !(server.id in records) {
+        let needs_record = server.role in ["dbserver", "coordinator"] && server.id != () && server.state != "stopped";
+        if needs_record && !(server.id in records) {
             problems.push(`${server.name} has no health record`);
         }
     }
+
     for id in records.keys() {
         if records[id].Status != "GOOD" {
             problems.push(`${id} is ${records[id].Status ?? "without a status"}`);
         }
     }
-    if records.is_empty() && problems.is_empty() { "there are no health records" } else if problems.is_empty() { true } else { keys::joined(problems) }
+
+    if !problems.is_empty() {
+        keys::joined(problems)
+    } else if records.is_empty() {
+        "there are no health records"
+    } else {
+        true
+    }
 }
 
 private fn status_key(id) {
@@ -265,8 +293,12 @@ private fn id_of(m, server) {
         return server.id;
     }
     if type_of(server) != "string" || server == "" {
-        throw errors::of_kind("argument.type", `a server must be an instance, an id or a name, not ${term::compact(server)}`);
+        let message = `a server must be an instance, an id or a name, not ${term::compact(server)}`;
+        throw errors::of_kind("argument.type", message);
     }
+
     let cluster = calls::cluster_of(m);
-    if cluster == () || server.starts_with("PRMR-") || server.starts_with("CRDN-") { server } else { cluster.find(server).id }
+    // an id is not looked up, as the agency may know servers that the cluster does not
+    let is_id = server.starts_with("PRMR-") || server.starts_with("CRDN-");
+    if cluster == () || is_id { server } else { cluster.find(server).id }
 }

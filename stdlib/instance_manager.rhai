@@ -5,7 +5,8 @@
 //!     im::suspend_and_wait_failed(c, "dbserver1");
 //!     im::resume_and_wait_healthy(c);
 //!
-//! `c` is a `Cluster`, or a map `#{ agency, cluster }` with one. A server is an `Instance`, or an id, name, short name, URL or endpoint.
+//! `c` is a `Cluster`, or a map `#{ agency, cluster }` with one. A server is an `Instance`, or an id, name, short name,
+//! URL or endpoint.
 
 import "agency_agents" as agents;
 import "agency_keys" as keys;
@@ -21,15 +22,17 @@ const FAIL_POINTS_PATH = "/_admin/debug/failat";
 /// `instance_manager::suspend_and_wait_failed(c: Cluster | map, server: Instance | string, options?: map) -> Instance`
 ///
 /// This takes at least the grace period of the supervision. Option: `timeout` (default 120 s).
-/// Errors: `cluster.unknown_server`; `cluster.wrong_state` unless the server is running; `usage.role` for an agent, which has no health status; `wait.timeout`.
+/// Errors: `cluster.unknown_server`; `cluster.wrong_state` unless the server is running; `usage.role` for an agent,
+/// which has no health status; `wait.timeout`.
 /// arangosh equivalent: `instanceManager.stopServerWaitFailed(server)`, which did not wait.
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1, supervision_grace_period: 2, supervision_ok_threshold: 1.5 });
-/// let server = im::suspend_and_wait_failed(c, "dbserver1");
+/// let quick_failure = #{ supervision_grace_period: 2, supervision_ok_threshold: 1.5 };
+/// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 } + quick_failure);
+/// let server = im::suspend_and_wait_failed(cluster, "dbserver1");
 /// assert_eq(server.state, "suspended");
-/// assert_eq(c.agency().get(`Supervision/Health/${server.id}/Status`), "FAILED");
+/// assert_eq(cluster.agency().get(`Supervision/Health/${server.id}/Status`), "FAILED");
 /// ```
 fn suspend_and_wait_failed(c, server) {
     suspend_and_wait_failed(c, server, #{})
@@ -40,8 +43,10 @@ fn suspend_and_wait_failed(c, server, options) {
     let cluster = cluster_of(c);
     let instance = instance_of(cluster, server);
     if instance.role == "agent" {
-        throw errors::of_kind("usage.role", `${instance.name} is an agent; only DB-servers and coordinators have a health status`);
+        let message = `${instance.name} is an agent; only DB-servers and coordinators have a health status`;
+        throw errors::of_kind("usage.role", message);
     }
+
     instance.suspend();
     instance.wait_until_failed(#{ timeout: timeout });
     instance
@@ -51,16 +56,17 @@ fn suspend_and_wait_failed(c, server, options) {
 ///
 /// `instance_manager::resume_and_wait_healthy(c: Cluster | map, server?: Instance | string, options?: map) -> array`
 ///
-/// Without `server`, or with `()`, all suspended servers are resumed. Option: `timeout` (default 120 s for each server). Returns the resumed instances.
+/// Without `server`, or with `()`, all suspended servers are resumed. Option: `timeout` (default 120 s for each
+/// server). Returns the resumed instances.
 /// Errors: `cluster.unknown_server`; `cluster.wrong_state` unless the server is suspended; `wait.timeout`.
 /// arangosh equivalent: `instanceManager.continueServerWaitOk(server)`, which did not wait.
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 2 });
-/// for server in c.instances("dbserver") { server.suspend(); }
-/// assert_eq(im::resume_and_wait_healthy(c).map(|one| one.name), ["dbserver1", "dbserver2"]);
-/// assert_eq(im::resume_and_wait_healthy(c), []);
+/// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 2 });
+/// for server in cluster.instances("dbserver") { server.suspend(); }
+/// assert_eq(im::resume_and_wait_healthy(cluster).map(|server| server.name), ["dbserver1", "dbserver2"]);
+/// assert_eq(im::resume_and_wait_healthy(cluster), []);
 /// ```
 fn resume_and_wait_healthy(c) {
     resume_and_wait_healthy(c, (), #{})
@@ -73,11 +79,15 @@ fn resume_and_wait_healthy(c, server) {
 fn resume_and_wait_healthy(c, server, options) {
     let timeout = options::checked(options, #{ timeout: 120 }).timeout;
     let cluster = cluster_of(c);
-    let resumed = if server == () { resume_all(cluster) } else {
+
+    let resumed = if server == () {
+        resume_all(cluster)
+    } else {
         let instance = instance_of(cluster, server);
         instance.resume();
         [instance]
     };
+
     for instance in resumed {
         if instance.role == "agent" {
             wait_response(instance, timeout);
@@ -97,10 +107,10 @@ fn resume_and_wait_healthy(c, server, options) {
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
-/// c.find("dbserver1").suspend();
-/// assert_eq(im::resume_all(c).len(), 1);
-/// assert_eq(c.find("dbserver1").state, "running");
+/// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
+/// cluster.find("dbserver1").suspend();
+/// assert_eq(im::resume_all(cluster).len(), 1);
+/// assert_eq(cluster.find("dbserver1").state, "running");
 /// ```
 fn resume_all(c) {
     let suspended = cluster_of(c).instances().filter(|instance| instance.state == "suspended");
@@ -114,8 +124,8 @@ fn resume_all(c) {
 ///
 /// `instance_manager::check_alive(c: Cluster | map) -> boolean`
 ///
-/// Errors: `cluster.crashed` with `crashes`, the result of `cluster.check_alive()`. The message has the exit status of each process and the end of the first
-/// log.
+/// Errors: `cluster.crashed` with `crashes`, the result of `cluster.check_alive()`. The message has the exit status of
+/// each process and the end of the first log.
 /// arangosh equivalent: `instanceManager.checkInstanceAlive()`.
 ///
 /// ```rhai
@@ -127,7 +137,9 @@ fn check_alive(c) {
     if crashes.is_empty() {
         return true;
     }
-    let text = keys::joined(crashes.map(|crash| `${crash.instance} (process ${crash.pid}) crashed: ${crash.end}`), "; ");
+
+    let descriptions = crashes.map(|crash| `${crash.instance} (process ${crash.pid}) crashed: ${crash.end}`);
+    let text = keys::joined(descriptions, "; ");
     if crashes[0].log != "" {
         text += "; the end of its log:\n" + crashes[0].log;
     }
@@ -144,8 +156,8 @@ fn check_alive(c) {
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
-/// assert(im::check_good(c));
+/// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
+/// assert(im::check_good(cluster));
 /// ```
 fn check_good(c) {
     check_good(c, #{})
@@ -155,23 +167,20 @@ fn check_good(c, options) {
     let timeout = options::checked(options, #{ timeout: 60 }).timeout;
     let cluster = cluster_of(c);
     check_alive(cluster);
+
     let members = cluster.instances().filter(|instance| instance.role != "agent");
     if members.is_empty() {
         return true;
     }
+
     let agency = cluster.agency();
-    let check = || {
-        check_alive(cluster);
-        let records = agency.get("Supervision/Health") ?? #{};
-        for member in members {
-            let status = records[member.id]?.Status;
-            if status != "GOOD" || member.state != "running" {
-                return `${member.name} is ${member.state}, its health status is ${status ?? "unknown"}`;
-            }
-        }
-        true
+    let predicate = #{
+        check: || members_good(cluster, agency, members),
+        agency: agency,
+        paths: ["Supervision/Health"],
+        label: "all servers are GOOD",
     };
-    wait::wait_for(#{ check: check, agency: agency, paths: ["Supervision/Health"], label: "all servers are GOOD" }, #{ timeout: timeout })
+    wait::wait_for(predicate, #{ timeout: timeout })
 }
 
 /// Starts or ends the maintenance mode of the supervision, and returns `on`.
@@ -179,16 +188,17 @@ fn check_good(c, options) {
 /// `instance_manager::set_maintenance(c: Cluster | map, on: boolean) -> boolean`
 ///
 /// The request goes to any running coordinator. The mode ends automatically after an hour.
-/// Errors: `cluster.no_coordinator` when none is running; `agency.forbidden` and others when the coordinator rejects the request.
+/// Errors: `cluster.no_coordinator` when none is running; `agency.forbidden` and others when the coordinator rejects
+/// the request.
 /// arangosh equivalent: PUT `/_admin/cluster/maintenance`.
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ backend: "embedded", agents: 1, coordinators: 1 });
-/// im::set_maintenance(c, true);
-/// assert(c.agency().exists("Supervision/Maintenance"));
-/// im::set_maintenance(c, false);
-/// assert(!c.agency().exists("Supervision/Maintenance"));
+/// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, coordinators: 1 });
+/// im::set_maintenance(cluster, true);
+/// assert(cluster.agency().exists("Supervision/Maintenance"));
+/// im::set_maintenance(cluster, false);
+/// assert(!cluster.agency().exists("Supervision/Maintenance"));
 /// ```
 fn set_maintenance(c, on) {
     let mode = if on { "on" } else { "off" };
@@ -207,8 +217,8 @@ fn set_maintenance(c, on) {
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ agents: 1, dbservers: 2 });
-/// assert_eq(im::fail_at(c, "LogicalCollection::insert", #{ role: "dbserver" }), ["dbserver1", "dbserver2"]);
+/// let cluster = cluster::launch(#{ agents: 1, dbservers: 2 });
+/// assert_eq(im::fail_at(cluster, "LogicalCollection::insert", #{ role: "dbserver" }), ["dbserver1", "dbserver2"]);
 /// ```
 fn fail_at(c, point) {
     fail_at(c, point, #{})
@@ -222,16 +232,17 @@ fn fail_at(c, point, selection) {
 ///
 /// `instance_manager::clear_fail_at(c: Cluster | map, point?: string | (), selection?: map) -> array`
 ///
-/// Without `point`, or with `()`, all are deactivated. `selection` is as for `fail_at`. Returns the names of the instances.
+/// Without `point`, or with `()`, all are deactivated. `selection` is as for `fail_at`. Returns the names of the
+/// instances.
 /// Errors: as for `fail_at`.
 /// arangosh equivalent: `instanceManager.debugClearFailAt(point, role, url)`.
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ agents: 1, dbservers: 1 });
-/// im::fail_at(c, "LogicalCollection::insert", #{ server: "dbserver1" });
-/// im::clear_fail_at(c);
-/// assert_eq(im::fail_points(c, "dbserver1"), []);
+/// let cluster = cluster::launch(#{ agents: 1, dbservers: 1 });
+/// im::fail_at(cluster, "LogicalCollection::insert", #{ server: "dbserver1" });
+/// im::clear_fail_at(cluster);
+/// assert_eq(im::fail_points(cluster, "dbserver1"), []);
 /// ```
 fn clear_fail_at(c) {
     clear_fail_at(c, (), #{})
@@ -242,7 +253,8 @@ fn clear_fail_at(c, point) {
 }
 
 fn clear_fail_at(c, point, selection) {
-    request_selected(c, selection, "DELETE", if point == () { global::FAIL_POINTS_PATH } else { fail_point_path(point) })
+    let path = if point == () { global::FAIL_POINTS_PATH } else { fail_point_path(point) };
+    request_selected(c, selection, "DELETE", path)
 }
 
 /// Returns whether a server has failure points; release builds of arangod have none.
@@ -270,9 +282,9 @@ fn has_fail_points(c, server) {
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ agents: 1, dbservers: 1 });
-/// im::fail_at(c, "SynchronizeShard::disable", #{ server: "dbserver1" });
-/// assert_eq(im::fail_points(c, "dbserver1"), ["SynchronizeShard::disable"]);
+/// let cluster = cluster::launch(#{ agents: 1, dbservers: 1 });
+/// im::fail_at(cluster, "SynchronizeShard::disable", #{ server: "dbserver1" });
+/// assert_eq(im::fail_points(cluster, "dbserver1"), ["SynchronizeShard::disable"]);
 /// ```
 fn fail_points(c, server) {
     json::parse(debug_request(instance_of(cluster_of(c), server), "GET", global::FAIL_POINTS_PATH + "/all"))
@@ -288,8 +300,8 @@ fn fail_points(c, server) {
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::current();
-/// assert_eq(im::wait_agents(c).leader, c.agency().leader());
+/// let cluster = cluster::current();
+/// assert_eq(im::wait_agents(cluster).leader, cluster.agency().leader());
 /// ```
 fn wait_agents(c) {
     wait_agents(c, #{})
@@ -311,13 +323,14 @@ fn wait_agents(c, options) {
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
-/// c.find("dbserver1").kill();
-/// assert_eq(im::restart_ended(c).map(|one| one.name), ["dbserver1"]);
+/// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
+/// cluster.find("dbserver1").kill();
+/// assert_eq(im::restart_ended(cluster).map(|server| server.name), ["dbserver1"]);
 /// ```
 fn restart_ended(c) {
     let cluster = cluster_of(c);
     let ended = cluster.instances().filter(|instance| instance.state in ["stopped", "crashed"]);
+
     // the other servers need the agents for their start
     let ended_agents = ended.filter(|instance| instance.role == "agent");
     for instance in ended_agents {
@@ -326,6 +339,7 @@ fn restart_ended(c) {
     if !ended_agents.is_empty() {
         wait_agents(cluster);
     }
+
     for instance in ended.filter(|instance| instance.role != "agent") {
         instance.restart();
     }
@@ -336,16 +350,17 @@ fn restart_ended(c) {
 ///
 /// `instance_manager::upgrade_all(c: Cluster | map, options?: map) -> array`
 ///
-/// Options: `roles` (default ["agent", "dbserver", "coordinator"]), `timeout` (default 120 s for each instance). If a coordinator is running, the supervision
-/// is in maintenance mode during the restart, and DB-servers resign their leaderships before. arangod runs with `--database.auto-upgrade true` and is then
-/// restarted; servers of the emulator are only restarted.
+/// Options: `roles` (default ["agent", "dbserver", "coordinator"]), `timeout` (default 120 s for each instance). If a
+/// coordinator is running, the supervision is in maintenance mode during the restart, and DB-servers resign their
+/// leaderships before. arangod runs with `--database.auto-upgrade true` and is then restarted; servers of the emulator
+/// are only restarted.
 /// Errors: `cluster.upgrade_failed` with the exit status; `wait.timeout`; those of `instance.restart`.
 /// arangosh equivalent: `instanceManager.upgradeCycleInstance()`.
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// let c = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
-/// assert_eq(im::upgrade_all(c), ["agent1", "dbserver1"]);
+/// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
+/// assert_eq(im::upgrade_all(cluster), ["agent1", "dbserver1"]);
 /// ```
 fn upgrade_all(c) {
     upgrade_all(c, #{})
@@ -356,20 +371,24 @@ fn upgrade_all(c, options) {
     let cluster = cluster_of(c);
     let has_api = cluster.capabilities().coordinator_api;
     let program = cluster.snapshot().options.arangod;
+
     let upgraded = [];
     for role in options.roles {
         for instance in cluster.instances(role) {
-            let maintenance = has_api && role != "coordinator" && cluster.instances("coordinator").some(|server| server.state == "running");
+            let maintenance = has_api && role != "coordinator" && has_running_coordinator(cluster);
             if maintenance && role == "dbserver" {
                 jobs::resign_leadership(manager_of(cluster), instance.id, #{ timeout: options.timeout });
             }
             if maintenance {
                 set_maintenance(cluster, true);
             }
+
             if program != () {
                 upgrade_data(instance, program, options.timeout);
             }
+
             instance.restart();
+
             if maintenance {
                 set_maintenance(cluster, false);
             }
@@ -386,8 +405,8 @@ fn upgrade_all(c, options) {
 ///
 /// `instance_manager::log_asserts(c: Cluster | map, options?: map) -> map`
 ///
-/// Option: `max_size` (default 512000 bytes); of a larger log only the end is read. Returns `asserts`, an array of `#{ instance, line }` for each line with
-/// `{crash}`, and `oversized`, the names of the instances with larger logs.
+/// Option: `max_size` (default 512000 bytes); of a larger log only the end is read. Returns `asserts`, an array of
+/// `#{ instance, line }` for each line with `{crash}`, and `oversized`, the names of the instances with larger logs.
 /// Errors: `cluster.no_log`.
 /// arangosh equivalent: `instanceManager.aggregateFatalErrors()`, `readAssertLogLines`.
 ///
@@ -401,6 +420,7 @@ fn log_asserts(c) {
 
 fn log_asserts(c, options) {
     let max_size = options::checked(options, #{ max_size: 512000 }).max_size;
+
     let asserts = [];
     let oversized = [];
     for instance in cluster_of(c).instances() {
@@ -408,6 +428,7 @@ fn log_asserts(c, options) {
         if text.bytes > max_size {
             oversized.push(instance.name);
         }
+
         let start = text.len - min(text.len, max_size);
         for line in text.sub_string(start).split("\n") {
             if line.contains("{crash}") {
@@ -434,6 +455,24 @@ private fn instance_of(cluster, server) {
     if type_of(server) == "Instance" { server } else { cluster.find(server) }
 }
 
+/// `true`, or the first of these servers that is not running and GOOD; throws after a crash.
+private fn members_good(cluster, agency, members) {
+    check_alive(cluster);
+
+    let records = agency.get("Supervision/Health") ?? #{};
+    for member in members {
+        let status = records[member.id]?.Status;
+        if status != "GOOD" || member.state != "running" {
+            return `${member.name} is ${member.state}, its health status is ${status ?? "unknown"}`;
+        }
+    }
+    true
+}
+
+private fn has_running_coordinator(cluster) {
+    cluster.instances("coordinator").some(|server| server.state == "running")
+}
+
 private fn wait_response(instance, timeout) {
     let check = || {
         try {
@@ -450,9 +489,11 @@ private fn selected_instances(cluster, selection) {
     let criteria = options::checked(selection, #{ role: (), server: () });
     let instances = if criteria.role == () { cluster.instances() } else { cluster.instances(criteria.role) };
     let name = if criteria.server == () { () } else { instance_of(cluster, criteria.server).name };
+
     let selected = instances.filter(|instance| instance.state == "running" && name in [(), instance.name]);
     if selected.is_empty() {
-        throw errors::of_kind("cluster.nobody_selected", "the selection contains no running instance", #{ selection: selection });
+        let message = "the selection contains no running instance";
+        throw errors::of_kind("cluster.nobody_selected", message, #{ selection: selection });
     }
     selected
 }
@@ -465,6 +506,7 @@ private fn fail_point_path(point) {
     `${global::FAIL_POINTS_PATH}/${js::encode_uri_component(point)}`
 }
 
+/// Sends a request about failure points to the selected servers, and returns their names.
 private fn request_selected(c, selection, method, path) {
     selected_instances(cluster_of(c), selection).map(|instance| {
         debug_request(instance, method, path);
@@ -491,8 +533,10 @@ private fn debug_request(instance, method, path) {
 private fn upgrade_data(instance, program, timeout) {
     let arguments = instance.arguments + ["--database.auto-upgrade", "true"];
     instance.stop();
+
     let status = process::run(program, arguments, #{ timeout: timeout });
     if status.status != "TERMINATED" || status.exit != 0 {
-        throw errors::of_kind("cluster.upgrade_failed", `the upgrade of ${instance.name} failed: ${term::compact(status)}`, #{ instance: instance.name, exit_status: status });
+        let message = `the upgrade of ${instance.name} failed: ${term::compact(status)}`;
+        throw errors::of_kind("cluster.upgrade_failed", message, #{ instance: instance.name, exit_status: status });
     }
 }

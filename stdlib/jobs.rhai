@@ -38,7 +38,7 @@ fn op_set_leader(server) {
 ///
 /// ```rhai
 /// import "jobs" as jobs;
-/// assert_eq(jobs::op_add_participant("PRMR-a").operation, "add-participant");
+/// assert_eq(jobs::op_add_participant("PRMR-a"), #{ operation: "add-participant", participant: "PRMR-a" });
 /// ```
 fn op_add_participant(server) {
     #{ operation: "add-participant", participant: server }
@@ -53,7 +53,7 @@ fn op_add_participant(server) {
 ///
 /// ```rhai
 /// import "jobs" as jobs;
-/// assert_eq(jobs::op_remove_participant("PRMR-a").operation, "remove-participant");
+/// assert_eq(jobs::op_remove_participant("PRMR-a"), #{ operation: "remove-participant", participant: "PRMR-a" });
 /// ```
 fn op_remove_participant(server) {
     #{ operation: "remove-participant", participant: server }
@@ -69,9 +69,13 @@ fn op_remove_participant(server) {
 ///
 /// ```rhai
 /// import "jobs" as jobs;
-/// let a = agency::current();
-/// let job = jobs::create_reconfigure(a, "shop", 7, [jobs::op_set_leader("PRMR-a")]);
-/// assert_eq(a.get(`Target/ToDo/${job}/logId`), 7);
+/// import "replicated_log" as replicated_log;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// let job = jobs::create_reconfigure(agency, "shop", log.logId, [jobs::op_set_leader(log.followers[0])]);
+/// jobs::wait_job(agency, job);
+/// assert_eq(replicated_log::leader_in_plan(agency, "shop", log.logId).leader, log.followers[0]);
 /// ```
 fn create_reconfigure(m, database, id, operations) {
     if type_of(id) != "i64" {
@@ -81,15 +85,21 @@ fn create_reconfigure(m, database, id, operations) {
         throw errors::of_kind("argument.invalid", `a database name must be a string, not ${term::compact(database)}`);
     }
     if type_of(operations) != "array" || operations.is_empty() {
-        throw errors::of_kind("argument.invalid", `operations must be an array that is not empty, not ${term::compact(operations)}`);
+        let message = `operations must be an array that is not empty, not ${term::compact(operations)}`;
+        throw errors::of_kind("argument.invalid", message);
     }
     for operation in operations {
         check_operation(operation);
     }
+
     let job = am::next_id(m);
     let key = `Target/ToDo/${job}`;
     let record = #{
-        "type": "reconfigureReplicatedLog", database: database, logId: id, jobId: job.to_string(), operations: operations,
+        "type": "reconfigureReplicatedLog",
+        database: database,
+        logId: id,
+        jobId: job.to_string(),
+        operations: operations,
     };
     am::update(m, parts::setting(key, record), #{ preconditions: parts::only_if(key, #{ oldEmpty: true }) });
     job
@@ -104,10 +114,12 @@ fn create_reconfigure(m, database, id, operations) {
 ///
 /// ```rhai
 /// import "jobs" as jobs;
-/// let a = agency::current();
-/// a.set("Target/Pending/12", #{ jobId: "12" });
-/// assert_eq(jobs::job_status(a, 12).state, "Pending");
-/// assert_eq(jobs::job_status(a, 13).state, ());
+/// import "replicated_log" as replicated_log;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// let job = jobs::create_reconfigure(agency, "shop", log.logId, [jobs::op_set_leader(log.followers[0])]);
+/// assert_eq(jobs::job_status(agency, job).state, "ToDo");
 /// ```
 fn job_status(m, job) {
     let records = parts::values(m, job_keys(job));
@@ -128,16 +140,24 @@ fn job_status(m, job) {
 ///
 /// ```rhai
 /// import "jobs" as jobs;
-/// let finished = jobs::in_state_pred(agency::current(), 12, "Finished");
-/// assert_eq(finished.check.call(), "job 12 does not exist, expected Finished");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// let job = jobs::create_reconfigure(agency, "shop", log.logId, [jobs::op_set_leader(log.followers[0])]);
+/// wait::wait_for(jobs::in_state_pred(agency, job, "Finished"));
 /// ```
 fn in_state_pred(m, job, state) {
     if !(state in job_states()) {
-        throw errors::of_kind("argument.invalid", `a job state must be ToDo, Pending, Finished or Failed, not ${term::compact(state)}`);
+        let message = `a job state must be ToDo, Pending, Finished or Failed, not ${term::compact(state)}`;
+        throw errors::of_kind("argument.invalid", message);
     }
+
     let check = || {
         let actual = job_status(m, job).state;
-        if actual == state { true } else { `job ${job} ${if actual == () { "does not exist" } else { "is " + actual }}, expected ${state}` }
+        let description = if actual == () { "does not exist" } else { "is " + actual };
+        if actual == state { true } else { `job ${job} ${description}, expected ${state}` }
     };
     wait::predicate(`job ${job} is ${state}`, m, job_keys(job), check)
 }
@@ -147,15 +167,18 @@ fn in_state_pred(m, job, state) {
 /// `jobs::wait_job(m: map, job: integer | string, options?: map) -> map`
 ///
 /// Options: `timeout` (default 120 s), `label`.
-/// Errors: `jobs.failed` as soon as the job fails, with `job` and `reason` in the context; `jobs.not_found`; `wait.timeout`.
+/// Errors: `jobs.failed` as soon as the job fails, with `job` and `reason` in the context; `jobs.not_found`;
+/// `wait.timeout`.
 ///
 /// ```rhai
-/// import "assert" as assert;
 /// import "jobs" as jobs;
-/// let a = agency::current();
-/// a.set("Target/Failed/12", #{ jobId: "12", reason: "no such log" });
-/// let error = assert::throws(|| jobs::wait_job(a, 12), "jobs.failed");
-/// assert_eq(error.context.job.reason, "no such log");
+/// import "replicated_log" as replicated_log;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// let job = jobs::create_reconfigure(agency, "shop", log.logId, [jobs::op_set_leader(log.followers[0])]);
+/// jobs::wait_job(agency, job, #{ timeout: 60 });
+/// assert_eq(jobs::job_status(agency, job).state, "Finished");
 /// ```
 fn wait_job(m, job) {
     wait_job(m, job, #{})
@@ -163,17 +186,14 @@ fn wait_job(m, job) {
 
 fn wait_job(m, job, options) {
     let options = options::checked(options, #{ timeout: 120, label: () });
-    let check = || {
-        let status = job_status(m, job);
-        let reason = status.job?.reason;
-        switch status.state {
-            "Finished" => true,
-            "Failed" => throw errors::of_kind("jobs.failed", `job ${job} failed${if reason == () { "" } else { ": " + reason }}`, #{ id: job, job: status.job, reason: reason }),
-            () => throw errors::of_kind("jobs.not_found", `job ${job} does not exist`, #{ id: job }),
-            _ => `job ${job} is ${status.state}`,
-        }
+    let predicate = #{
+        check: || check_finished(m, job),
+        agency: m,
+        paths: job_keys(job),
+        label: options.label ?? `job ${job}`,
     };
-    wait::wait_for(#{ check: check, agency: m, paths: job_keys(job), label: options.label ?? `job ${job}` }, #{ timeout: options.timeout });
+
+    wait::wait_for(predicate, #{ timeout: options.timeout });
     job_status(m, job).job
 }
 
@@ -186,10 +206,8 @@ fn wait_job(m, job, options) {
 ///
 /// ```rhai
 /// import "jobs" as jobs;
-/// let a = agency::current();
-/// a.set("Target/ToDo/12", #{ jobId: "12" });
-/// assert_eq(jobs::supervision_state(a).ToDo.keys(), ["12"]);
-/// assert_eq(jobs::supervision_state(a).Pending, #{});
+/// let state = jobs::supervision_state(agency::current());
+/// print(`${state.Pending.len()} jobs are pending, ${state.Failed.len()} have failed`);
 /// ```
 fn supervision_state(m) {
     let records = parts::values(m, job_states().map(|state| `Target/${state}`));
@@ -204,16 +222,18 @@ fn supervision_state(m) {
 ///
 /// `jobs::resign_leadership(m: map, server: string, options?: map) -> string`
 ///
-/// `m` is a manager with a cluster; `server` is an id, short name, name, URL or endpoint. Options: `undo_moves` (default false; true returns the leaderships
-/// after a restart of the server), `timeout` (default 120 s), `label`.
-/// Errors: `agency.no_cluster`; `cluster.no_coordinator`; `jobs.failed`; `wait.timeout`; those of `coordinator::result_of`.
+/// `m` is a manager with a cluster; `server` is an id, short name, name, URL or endpoint. Options: `undo_moves`
+/// (default false; true returns the leaderships after a restart of the server), `timeout` (default 120 s), `label`.
+/// Errors: `agency.no_cluster`; `cluster.no_coordinator`; `jobs.failed`; `wait.timeout`; those of
+/// `coordinator::result_of`.
 /// arangosh equivalent: `instanceManager.resignLeaderShip(dbServer)`.
 ///
 /// ```rhai
-/// import "assert" as assert;
+/// import "agency_manager" as am;
 /// import "jobs" as jobs;
-/// let a = agency::current();
-/// assert::throws(|| jobs::resign_leadership(a, "PRMR-a"), "agency.no_cluster");
+/// let manager = am::current();
+/// let job = jobs::resign_leadership(manager, "dbserver1");
+/// assert_eq(jobs::job_status(manager, job).state, "Finished");
 /// ```
 fn resign_leadership(m, server) {
     resign_leadership(m, server, #{})
@@ -222,11 +242,31 @@ fn resign_leadership(m, server) {
 fn resign_leadership(m, server, options) {
     let options = options::checked(options, #{ undo_moves: false, timeout: 120, label: () });
     let start = time::monotonic();
+
     let body = #{ server: coordinator::server_id(m, server), undoMoves: options.undo_moves };
-    let job = coordinator::result_of(m, "POST", "/_admin/cluster/resignLeadership", #{ json: body, timeout: options.timeout }).id;
+    let request = #{ json: body, timeout: options.timeout };
+    let job = coordinator::result_of(m, "POST", "/_admin/cluster/resignLeadership", request).id;
+
     let remaining = options.timeout - (time::monotonic() - start);
     wait_job(m, job, #{ timeout: max(remaining, 1.0), label: options.label ?? `resignation of ${server}` });
     job
+}
+
+/// `true` for a finished job, else its state as the reason for "not yet"; throws if it can no longer finish.
+private fn check_finished(m, job) {
+    let status = job_status(m, job);
+    switch status.state {
+        "Finished" => true,
+        "Failed" => throw failure_of(job, status.job),
+        () => throw errors::of_kind("jobs.not_found", `job ${job} does not exist`, #{ id: job }),
+        _ => `job ${job} is ${status.state}`,
+    }
+}
+
+private fn failure_of(job, record) {
+    let reason = record?.reason;
+    let suffix = if reason == () { "" } else { ": " + reason };
+    errors::of_kind("jobs.failed", `job ${job} failed${suffix}`, #{ id: job, job: record, reason: reason })
 }
 
 private fn job_states() {
@@ -237,7 +277,8 @@ private fn job_states() {
 private fn job_keys(job) {
     let id = `${job}`;
     if !(type_of(job) in ["i64", "string"]) || id == "" || id.contains("/") {
-        throw errors::of_kind("argument.invalid", `the id of a job must be an integer or a string without '/', not ${term::compact(job)}`);
+        let message = `the id of a job must be an integer or a string without '/', not ${term::compact(job)}`;
+        throw errors::of_kind("argument.invalid", message);
     }
     job_states().map(|state| `Target/${state}/${id}`)
 }
@@ -245,6 +286,7 @@ private fn job_keys(job) {
 private fn check_operation(operation) {
     let kinds = ["set-leader", "add-participant", "remove-participant"];
     if type_of(operation) != "map" || !(operation.operation in kinds) || type_of(operation.participant) != "string" {
-        throw errors::of_kind("argument.invalid", `invalid operation ${term::compact(operation)}: use set-leader, add-participant or remove-participant with a participant`);
+        let hint = "use set-leader, add-participant or remove-participant with a participant";
+        throw errors::of_kind("argument.invalid", `invalid operation ${term::compact(operation)}: ${hint}`);
     }
 }

@@ -11,6 +11,10 @@ import "agency_calls" as calls;
 import "agency_manager" as am;
 import "log_parts" as parts;
 
+// The parts of a log, as indexes of the result of `log_parts::keys`.
+const TARGET = 0;
+const PLAN = 1;
+
 /// Replaces the Target of a log.
 ///
 /// `log_edits::set_target(m: map, database: string, id: integer, spec: map) -> ()`
@@ -21,12 +25,12 @@ import "log_parts" as parts;
 ///
 /// ```rhai
 /// import "log_edits" as log_edits;
-/// let a = agency::current();
-/// log_edits::set_target(a, "shop", 7, #{ id: 7, participants: #{} });
-/// assert_eq(a.get("Target/ReplicatedLogs/shop/7/id"), 7);
+/// let agency = agency::current();
+/// log_edits::set_target(agency, "shop", 7, #{ id: 7, participants: #{} });
+/// assert_eq(agency.get("Target/ReplicatedLogs/shop/7/id"), 7);
 /// ```
 fn set_target(m, database, id, spec) {
-    set_part(m, database, id, 0, spec);
+    set_part(m, database, id, global::TARGET, spec);
 }
 
 /// Replaces the Plan of a log.
@@ -39,12 +43,12 @@ fn set_target(m, database, id, spec) {
 ///
 /// ```rhai
 /// import "log_edits" as log_edits;
-/// let a = agency::current();
-/// log_edits::set_plan(a, "shop", 7, #{ id: 7, currentTerm: #{ term: 1 } });
-/// assert_eq(a.get("Plan/ReplicatedLogs/shop/7/currentTerm/term"), 1);
+/// let agency = agency::current();
+/// log_edits::set_plan(agency, "shop", 7, #{ id: 7, currentTerm: #{ term: 1 } });
+/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm/term"), 1);
 /// ```
 fn set_plan(m, database, id, spec) {
-    set_part(m, database, id, 1, spec);
+    set_part(m, database, id, global::PLAN, spec);
 }
 
 /// Replaces the participants in the Target of a log.
@@ -57,14 +61,14 @@ fn set_plan(m, database, id, spec) {
 ///
 /// ```rhai
 /// import "log_edits" as log_edits;
-/// let a = agency::current();
-/// a.set("Target/ReplicatedLogs/shop/7", #{ id: 7 });
-/// log_edits::set_target_participants(a, "shop", 7, #{ "PRMR-a": #{} });
-/// assert_eq(a.get("Target/ReplicatedLogs/shop/7/participants").keys(), ["PRMR-a"]);
+/// let agency = agency::current();
+/// agency.set("Target/ReplicatedLogs/shop/7", #{ id: 7 });
+/// log_edits::set_target_participants(agency, "shop", 7, #{ "PRMR-a": #{} });
+/// assert_eq(agency.get("Target/ReplicatedLogs/shop/7/participants").keys(), ["PRMR-a"]);
 /// ```
 fn set_target_participants(m, database, id, participants) {
     parts::check_flags(participants);
-    set_member(m, database, id, 0, "participants", participants);
+    set_member(m, database, id, global::TARGET, "participants", participants);
 }
 
 /// Replaces the configuration of the participants in the Plan of a log.
@@ -72,20 +76,21 @@ fn set_target_participants(m, database, id, participants) {
 /// `log_edits::set_plan_participants_config(m: map, database: string, id: integer, config: map) -> ()`
 ///
 /// `config` is a result of `log_parts::participants_config`.
-/// Errors: `log.bad_spec` for a value that servers cannot read; `log.not_found` when there is no Plan; as for `agency.write`.
+/// Errors: `log.bad_spec` for a value that servers cannot read; `log.not_found` when there is no Plan; as for
+/// `agency.write`.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetPlanParticipantsConfig(database, logId, config)`.
 ///
 /// ```rhai
 /// import "log_edits" as log_edits;
-/// let a = agency::current();
-/// a.set("Plan/ReplicatedLogs/shop/7", #{ id: 7 });
-/// log_edits::set_plan_participants_config(a, "shop", 7, #{ generation: 2, participants: #{} });
-/// assert_eq(a.get("Plan/ReplicatedLogs/shop/7/participantsConfig/generation"), 2);
+/// let agency = agency::current();
+/// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7 });
+/// log_edits::set_plan_participants_config(agency, "shop", 7, #{ generation: 2, participants: #{} });
+/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/participantsConfig/generation"), 2);
 /// ```
 fn set_plan_participants_config(m, database, id, config) {
     check_integer(database, id, config, "generation");
     parts::check_flags(config.participants ?? #{});
-    set_member(m, database, id, 1, "participantsConfig", config);
+    set_member(m, database, id, global::PLAN, "participantsConfig", config);
 }
 
 /// Sets the number of the current term in the Plan of a log.
@@ -97,14 +102,14 @@ fn set_plan_participants_config(m, database, id, config) {
 ///
 /// ```rhai
 /// import "log_edits" as log_edits;
-/// let a = agency::current();
-/// a.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, currentTerm: #{ term: 1 } });
-/// log_edits::set_plan_term(a, "shop", 7, 5);
-/// assert_eq(a.get("Plan/ReplicatedLogs/shop/7/currentTerm"), #{ term: 5 });
+/// let agency = agency::current();
+/// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, currentTerm: #{ term: 1 } });
+/// log_edits::set_plan_term(agency, "shop", 7, 5);
+/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm"), #{ term: 5 });
 /// ```
 fn set_plan_term(m, database, id, number) {
     check_integer(database, id, #{ term: number }, "term");
-    set_member(m, database, id, 1, "currentTerm/term", number);
+    set_member(m, database, id, global::PLAN, "currentTerm/term", number);
 }
 
 /// Replaces the current term in the Plan of a log.
@@ -112,38 +117,43 @@ fn set_plan_term(m, database, id, number) {
 /// `log_edits::set_plan_term_spec(m: map, database: string, id: integer, spec: map) -> ()`
 ///
 /// `spec` is a result of `log_parts::term_spec`.
-/// Errors: `log.bad_spec` for a value that servers cannot read; `log.not_found` when there is no Plan; as for `agency.write`.
+/// Errors: `log.bad_spec` for a value that servers cannot read; `log.not_found` when there is no Plan; as for
+/// `agency.write`.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetPlanTermConfig(database, logId, spec)`.
 ///
 /// ```rhai
 /// import "log_edits" as log_edits;
-/// let a = agency::current();
-/// a.set("Plan/ReplicatedLogs/shop/7", #{ id: 7 });
-/// log_edits::set_plan_term_spec(a, "shop", 7, #{ term: 2 });
-/// assert_eq(a.get("Plan/ReplicatedLogs/shop/7/currentTerm/term"), 2);
+/// let agency = agency::current();
+/// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7 });
+/// log_edits::set_plan_term_spec(agency, "shop", 7, #{ term: 2 });
+/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm/term"), 2);
 /// ```
 fn set_plan_term_spec(m, database, id, spec) {
     check_integer(database, id, spec, "term");
-    set_member(m, database, id, 1, "currentTerm", spec);
+    set_member(m, database, id, global::PLAN, "currentTerm", spec);
 }
 
 /// Adds, changes and removes participants in the Target of a log.
 ///
 /// `log_edits::update_target_participants(m: map, database: string, id: integer, changes: map) -> ()`
 ///
-/// `changes` is a map from ids to flags, or to `()` for participants to remove; others are unchanged. Concurrent changes by other clients are preserved.
-/// Errors: `log.not_found` when there is no Target; `agency.cas_exhausted` after 30 seconds of conflicts with other clients.
+/// `changes` is a map from ids to flags, or to `()` for participants to remove; others are unchanged. Concurrent
+/// changes by other clients are preserved.
+/// Errors: `log.not_found` when there is no Target; `agency.cas_exhausted` after 30 seconds of conflicts with other
+/// clients.
 /// arangosh equivalent: `agencyMgr.replicatedLogUpdateTargetParticipants(database, logId, changes)`.
 ///
 /// ```rhai
 /// import "log_edits" as log_edits;
-/// let a = agency::current();
-/// a.set("Target/ReplicatedLogs/shop/7", #{ id: 7, participants: #{ "PRMR-a": #{}, "PRMR-b": #{} } });
-/// log_edits::update_target_participants(a, "shop", 7, #{ "PRMR-a": (), "PRMR-c": #{ forced: true } });
-/// assert_eq(a.get("Target/ReplicatedLogs/shop/7/participants").keys(), ["PRMR-b", "PRMR-c"]);
+/// let agency = agency::current();
+/// agency.set("Target/ReplicatedLogs/shop/7", #{ id: 7, participants: #{ "PRMR-a": #{}, "PRMR-b": #{} } });
+/// log_edits::update_target_participants(agency, "shop", 7, #{ "PRMR-a": (), "PRMR-c": #{ forced: true } });
+/// assert_eq(agency.get("Target/ReplicatedLogs/shop/7/participants").keys(), ["PRMR-b", "PRMR-c"]);
 /// ```
 fn update_target_participants(m, database, id, changes) {
-    compare_and_swap(m, database, id, 0, "participants", |old| merge(old ?? #{}, changes), |participants| parts::setting("participants", participants));
+    let change = |old| merge(old ?? #{}, changes);
+    let operations = |participants| parts::setting("participants", participants);
+    compare_and_swap(m, database, id, global::TARGET, "participants", change, operations);
 }
 
 /// Adds, changes and removes participants in the Plan of a log, and returns the new generation.
@@ -151,53 +161,53 @@ fn update_target_participants(m, database, id, changes) {
 /// `log_edits::update_plan_participants(m: map, database: string, id: integer, changes: map) -> integer`
 ///
 /// `changes` are as for `update_target_participants`.
-/// Errors: `log.not_found` when there is no Plan; `agency.cas_exhausted` after 30 seconds of conflicts with other clients.
+/// Errors: `log.not_found` when there is no Plan; `agency.cas_exhausted` after 30 seconds of conflicts with other
+/// clients.
 /// arangosh equivalent: `agencyMgr.replicatedLogUpdatePlanParticipantsConfigParticipants(database, logId, changes)`.
 ///
 /// ```rhai
 /// import "log_edits" as log_edits;
-/// let a = agency::current();
-/// a.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, participantsConfig: #{ generation: 4, participants: #{} } });
-/// assert_eq(log_edits::update_plan_participants(a, "shop", 7, #{ "PRMR-a": #{} }), 5);
+/// let agency = agency::current();
+/// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, participantsConfig: #{ generation: 4, participants: #{} } });
+/// assert_eq(log_edits::update_plan_participants(agency, "shop", 7, #{ "PRMR-a": #{} }), 5);
 /// ```
 fn update_plan_participants(m, database, id, changes) {
-    let change = |old| {
-        let config = old ?? #{ generation: 0, participants: #{} };
-        config.participants = merge(config.participants ?? #{}, changes);
-        config.generation = (config.generation ?? 0) + 1;
-        config
-    };
-    compare_and_swap(m, database, id, 1, "participantsConfig", change, |config| parts::setting("participantsConfig", config)).generation
+    let change = |old| next_config(old, changes);
+    let operations = |config| parts::setting("participantsConfig", config);
+    compare_and_swap(m, database, id, global::PLAN, "participantsConfig", change, operations).generation
 }
 
 /// Starts a term without a leader, so that the supervision runs an election; returns the new term.
 ///
 /// `log_edits::trigger_election(m: map, database: string, id: integer) -> integer`
 ///
-/// Errors: `log.not_found` when there is no Plan; `agency.cas_exhausted` after 30 seconds of conflicts with other clients.
+/// Errors: `log.not_found` when there is no Plan; `agency.cas_exhausted` after 30 seconds of conflicts with other
+/// clients.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection(database, logId)`.
 ///
 /// ```rhai
 /// import "log_edits" as log_edits;
-/// let a = agency::current();
-/// a.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, currentTerm: #{ term: 3, leader: #{ serverId: "PRMR-a", rebootId: 1 } } });
-/// assert_eq(log_edits::trigger_election(a, "shop", 7), 4);
-/// assert_eq(a.get("Plan/ReplicatedLogs/shop/7/currentTerm"), #{ term: 4 });
+/// let agency = agency::current();
+/// let term = #{ term: 3, leader: #{ serverId: "PRMR-a", rebootId: 1 } };
+/// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, currentTerm: term });
+/// assert_eq(log_edits::trigger_election(agency, "shop", 7), 4);
+/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm"), #{ term: 4 });
 /// ```
 fn trigger_election(m, database, id) {
     let operations = |term| #{ "currentTerm/term": #{ op: "increment" }, "currentTerm/leader": #{ op: "delete" } };
-    compare_and_swap(m, database, id, 1, "currentTerm/term", |old| (old ?? 0) + 1, operations)
+    compare_and_swap(m, database, id, global::PLAN, "currentTerm/term", |old| (old ?? 0) + 1, operations)
 }
 
-/// `part` is 0 for Target and 1 for Plan, here and below.
+/// `part` is `TARGET` or `PLAN`, here and below.
 private fn version_key(part) {
     ["Target/Version", "Plan/Version"][part]
 }
 
 private fn set_part(m, database, id, part, spec) {
     if type_of(spec) != "map" || spec.id != id {
-        let found = if type_of(spec) == "map" { `one with id ${term::compact(spec.id)}` } else { term::compact(spec) };
-        throw errors::of_kind("log.bad_spec", `log ${database}/${id} needs a map with its id, not ${found}`, #{ database: database, log_id: id });
+        let given = if type_of(spec) == "map" { `one with id ${term::compact(spec.id)}` } else { term::compact(spec) };
+        let message = `log ${database}/${id} needs a map with its id, not ${given}`;
+        throw errors::of_kind("log.bad_spec", message, #{ database: database, log_id: id });
     }
     am::update(m, parts::setting(parts::keys(database, id)[part], spec), #{ bump: [version_key(part)] });
 }
@@ -206,6 +216,7 @@ private fn set_member(m, database, id, part, member, value) {
     let key = parts::keys(database, id)[part];
     let outcome = am::try_update(m, parts::setting(`${key}/${member}`, value), #{
         bump: [version_key(part)],
+        // otherwise the write would create a log that has only this member
         preconditions: parts::only_if(key, #{ oldEmpty: false }),
     });
     if !outcome.applied {
@@ -216,8 +227,9 @@ private fn set_member(m, database, id, part, member, value) {
 /// Servers cannot read a Plan in which this member is not an integer.
 private fn check_integer(database, id, value, member) {
     if type_of(value) != "map" || type_of(value[member]) != "i64" {
-        let text = `the Plan of log ${database}/${id} needs a map with ${member}, an integer, not ${term::compact(value)}`;
-        throw errors::of_kind("log.bad_spec", text, #{ database: database, log_id: id });
+        let expected = `a map with ${member}, an integer`;
+        let message = `the Plan of log ${database}/${id} needs ${expected}, not ${term::compact(value)}`;
+        throw errors::of_kind("log.bad_spec", message, #{ database: database, log_id: id });
     }
 }
 
@@ -226,8 +238,17 @@ private fn missing_part(database, id, part) {
     parts::not_found(database, id, `log ${database}/${id} has no ${name}`, name)
 }
 
+/// The next generation of a configuration of participants.
+private fn next_config(old, changes) {
+    let config = old ?? #{ generation: 0, participants: #{} };
+    config.participants = merge(config.participants ?? #{}, changes);
+    config.generation = (config.generation ?? 0) + 1;
+    config
+}
+
 private fn merge(participants, changes) {
     parts::check_flags(changes);
+
     for server in changes.keys() {
         if changes[server] == () {
             participants.remove(server);
@@ -238,26 +259,32 @@ private fn merge(participants, changes) {
     participants
 }
 
-/// Computes a new value from that of a member, and writes it unless another client has changed the member; then it tries again.
+/// Computes a new value from that of a member, writes it, and returns it.
 ///
-/// `operations` returns the operations for the new value, with keys relative to the part.
+/// Tries again if another client has changed the member meanwhile. `operations` returns the operations for the new
+/// value, with keys relative to the part.
 private fn compare_and_swap(m, database, id, part, member, change, operations) {
     let key = parts::keys(database, id)[part];
     let member_key = `${key}/${member}`;
+
     calls::until_applied(key, || {
-        let found = parts::values(m, [key, member_key]);
-        if found[0] == () {
+        let stored = parts::values(m, [key, member_key]);
+        if stored[0] == () {
             throw missing_part(database, id, part);
         }
-        let old = found[1];
+
+        let old = stored[1];
         let preconditions = parts::only_if(key, #{ oldEmpty: false });
         preconditions[member_key] = if old == () { #{ oldEmpty: true } } else { #{ old: old } };
+
         let value = change.call(old);
         let relative = operations.call(value);
         let absolute = #{};
         for name in relative.keys() {
             absolute[`${key}/${name}`] = relative[name];
         }
-        if am::try_update(m, absolute, #{ bump: [version_key(part)], preconditions: preconditions }).applied { value } else { () }
+
+        let outcome = am::try_update(m, absolute, #{ bump: [version_key(part)], preconditions: preconditions });
+        if outcome.applied { value } else { () }
     })
 }

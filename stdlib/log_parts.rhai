@@ -21,11 +21,14 @@ import "options" as options;
 /// ```
 fn keys(database, id) {
     if type_of(id) != "i64" {
-        throw errors::of_kind("usage.log_id", `the id of a log must be an integer, not ${term::compact(id)}`, #{ database: database });
+        let message = `the id of a log must be an integer, not ${term::compact(id)}`;
+        throw errors::of_kind("usage.log_id", message, #{ database: database });
     }
     if type_of(database) != "string" || database == "" || database.contains("/") {
-        throw errors::of_kind("argument.invalid", `a database name must be a string without '/', not ${term::compact(database)}`, #{ log_id: id });
+        let message = `a database name must be a string without '/', not ${term::compact(database)}`;
+        throw errors::of_kind("argument.invalid", message, #{ log_id: id });
     }
+
     ["Target", "Plan", "Current"].map(|part| `${part}/ReplicatedLogs/${database}/${id}`)
 }
 
@@ -37,9 +40,9 @@ fn keys(database, id) {
 ///
 /// ```rhai
 /// import "log_parts" as parts;
-/// let a = agency::current();
-/// a.set("Test/values", 1);
-/// assert_eq(parts::values(a, ["Test/values", "Test/none"]), [1, ()]);
+/// let agency = agency::current();
+/// agency.set("Test/values", 1);
+/// assert_eq(parts::values(agency, ["Test/values", "Test/none"]), [1, ()]);
 /// ```
 fn values(m, keys) {
     let tree = am::read(m, keys);
@@ -50,7 +53,8 @@ fn values(m, keys) {
 ///
 /// `log_parts::participants_for(servers: array, flags?: map) -> map`
 ///
-/// `servers` are ids. Flags: `allowedInQuorum` (default true), `allowedAsLeader` (default true), `forced` (default false).
+/// `servers` are ids. Flags: `allowedInQuorum` (default true), `allowedAsLeader` (default true), `forced` (default
+/// false).
 /// Errors: `argument.invalid` for an unknown flag, and unless `servers` is an array of ids.
 /// arangosh equivalent: `agencyMgr.getParticipantsObjectForServers(servers)`, which returned nothing.
 ///
@@ -66,8 +70,10 @@ fn participants_for(servers) {
 fn participants_for(servers, flags) {
     let flags = options::checked(flags, default_flags());
     if type_of(servers) != "array" || servers.some(|server| type_of(server) != "string") {
-        throw errors::of_kind("argument.invalid", `participants must be an array of ids, not ${term::compact(servers)}`);
+        let message = `participants must be an array of ids, not ${term::compact(servers)}`;
+        throw errors::of_kind("argument.invalid", message);
     }
+
     let participants = #{};
     for server in servers {
         participants[server] = flags;
@@ -102,10 +108,10 @@ fn participants_config(generation, config, servers) {
 ///
 /// ```rhai
 /// import "log_parts" as parts;
-/// let a = agency::current();
-/// a.set("Current/ServersKnown/PRMR-a/rebootId", 4);
-/// assert_eq(parts::term_spec(a, 2, ["PRMR-a"], "PRMR-a"), #{ term: 2, leader: #{ serverId: "PRMR-a", rebootId: 4 } });
-/// assert_eq(parts::term_spec(a, 2, ["PRMR-a"]), #{ term: 2 });
+/// let agency = agency::current();
+/// agency.set("Current/ServersKnown/PRMR-a/rebootId", 4);
+/// assert_eq(parts::term_spec(agency, 2, ["PRMR-a"], "PRMR-a").leader, #{ serverId: "PRMR-a", rebootId: 4 });
+/// assert_eq(parts::term_spec(agency, 2, ["PRMR-a"]), #{ term: 2 });
 /// ```
 fn term_spec(m, number, servers) {
     term_spec(m, number, servers, ())
@@ -116,8 +122,10 @@ fn term_spec(m, number, servers, leader) {
         return #{ term: number };
     }
     if !(leader in servers) {
-        throw errors::of_kind("log.bad_spec", `leader ${leader} is not a participant`, #{ leader: leader, servers: servers });
+        let message = `leader ${leader} is not a participant`;
+        throw errors::of_kind("log.bad_spec", message, #{ leader: leader, servers: servers });
     }
+
     let reboot_id = am::get_at(m, `Current/ServersKnown/${leader}/rebootId`);
     if type_of(reboot_id) != "i64" {
         throw errors::of_kind("health.unknown_server", `server ${leader} has no reboot id`, #{ server: leader });
@@ -129,31 +137,34 @@ fn term_spec(m, number, servers, leader) {
 ///
 /// `log_parts::able_servers(m: map, any_health?: boolean) -> array`
 ///
-/// They are registered, GOOD, and neither suspended nor stopped by this run. With `any_health` (default false), all registered ones are returned.
+/// They are registered, GOOD, and neither suspended nor stopped by this run. With `any_health` (default false), all
+/// registered ones are returned.
 /// Errors: as for `agency.read`.
 /// arangosh equivalent: `agencyMgr.getDbServers()`, which returned all.
 ///
 /// ```rhai
 /// import "log_parts" as parts;
-/// let a = agency::current();
-/// a.set("Plan/DBServers", #{ "PRMR-a": "none", "PRMR-b": "none" });
-/// a.set("Supervision/Health", #{ "PRMR-a": #{ Status: "GOOD" }, "PRMR-b": #{ Status: "BAD" } });
-/// assert_eq(parts::able_servers(a), ["PRMR-a"]);
-/// assert_eq(parts::able_servers(a, true).len, 2);
+/// let agency = agency::current();
+/// agency.set("Plan/DBServers", #{ "PRMR-a": "none", "PRMR-b": "none" });
+/// agency.set("Supervision/Health", #{ "PRMR-a": #{ Status: "GOOD" }, "PRMR-b": #{ Status: "BAD" } });
+/// assert_eq(parts::able_servers(agency), ["PRMR-a"]);
+/// assert_eq(parts::able_servers(agency, true).len, 2);
 /// ```
 fn able_servers(m) {
     able_servers(m, false)
 }
 
 fn able_servers(m, any_health) {
-    let found = values(m, ["Plan/DBServers", "Supervision/Health"]);
-    let servers = (found[0] ?? #{}).keys();
+    let stored = values(m, ["Plan/DBServers", "Supervision/Health"]);
+    let servers = (stored[0] ?? #{}).keys();
     if any_health {
         return servers;
     }
-    let health = found[1] ?? #{};
+
+    let health = stored[1] ?? #{};
     let cluster = calls::cluster_of(m);
     let instances = if cluster == () { [] } else { cluster.instances("dbserver") };
+    // the agency reports a suspended or stopped server as GOOD until the supervision notices it
     let idle = instances.filter(|instance| instance.state != "running").map(|instance| instance.id);
     servers.filter(|id| health[id]?.Status == "GOOD" && !(id in idle))
 }
@@ -167,17 +178,20 @@ fn able_servers(m, any_health) {
 ///
 /// ```rhai
 /// import "log_parts" as parts;
-/// try { parts::check_flags(#{ "PRMR-a": #{ force: true } }); throw "accepted"; }
-/// catch (e) { assert_eq(e.kind, "argument.invalid"); }
+/// parts::check_flags(#{ "PRMR-a": #{ forced: true } });
+/// assert::throws(|| parts::check_flags(#{ "PRMR-a": #{ force: true } }), "argument.invalid");
 /// ```
 fn check_flags(participants) {
     if type_of(participants) != "map" {
-        throw errors::of_kind("argument.invalid", `participants must be a map from ids to flags, not ${term::compact(participants)}`);
+        let message = `participants must be a map from ids to flags, not ${term::compact(participants)}`;
+        throw errors::of_kind("argument.invalid", message);
     }
+
     for server in participants.keys() {
         let flags = participants[server];
         if !(type_of(flags) in ["map", "()"]) {
-            throw errors::of_kind("argument.invalid", `the flags of ${server} must be a map, not ${term::compact(flags)}`);
+            let message = `the flags of ${server} must be a map, not ${term::compact(flags)}`;
+            throw errors::of_kind("argument.invalid", message);
         }
         options::checked(flags ?? #{}, default_flags());
     }
@@ -207,10 +221,15 @@ fn default_flags() {
 /// parts::check_config(#{ writeConcern: 2, waitForSync: false }, "writeConcern");
 /// ```
 fn check_config(config, write_concern) {
-    let problem = if type_of(config) != "map" { `must be a map, not ${term::compact(config)}` }
-        else if type_of(config[write_concern]) != "i64" { `needs ${write_concern}, an integer, not ${term::compact(config[write_concern])}` }
-        else if type_of(config.waitForSync) != "bool" { `needs waitForSync, a boolean, not ${term::compact(config.waitForSync)}` }
-        else { return };
+    let problem = if type_of(config) != "map" {
+        `must be a map, not ${term::compact(config)}`
+    } else if type_of(config[write_concern]) != "i64" {
+        `needs ${write_concern}, an integer, not ${term::compact(config[write_concern])}`
+    } else if type_of(config.waitForSync) != "bool" {
+        `needs waitForSync, a boolean, not ${term::compact(config.waitForSync)}`
+    } else {
+        return;
+    };
     throw errors::of_kind("log.bad_spec", "the configuration of a log " + problem, #{ config: config });
 }
 

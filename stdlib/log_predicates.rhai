@@ -1,5 +1,5 @@
-//! Predicates about replicated logs for `wait::wait_for`. Each one is a map whose function `check` reads the log in one request and returns
-//! `true`, or a string with the reason for "not yet".
+//! Predicates about replicated logs for `wait::wait_for`. Each one is a map whose function `check` reads the log in one
+//! request and returns `true`, or a string with the reason for "not yet".
 //!
 //!     import "agency_manager" as am;
 //!     import "wait" as wait;
@@ -14,7 +14,8 @@ import "wait" as wait;
 
 /// Returns a predicate: all participants are ready in a term, and optionally `leader` is established.
 ///
-/// `log_predicates::ready_pred(m: map, database: string, id: integer, term: integer, participants: array, leader?: string) -> map`
+/// `log_predicates::ready_pred(m: map, database: string, id: integer, term: integer, participants: array,
+/// leader?: string) -> map`
 ///
 /// `participants` are ids of servers; all must have reached `term`.
 /// Errors: `usage.log_id`; `check` throws those of `agency.read`.
@@ -22,8 +23,12 @@ import "wait" as wait;
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let ready = log_predicates::ready_pred(agency::current(), "shop", 7, 1, ["PRMR-a"]);
-/// assert_eq(ready.check.call(), "log shop/7: not in Plan");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// wait::wait_for(log_predicates::ready_pred(agency, "shop", log.logId, log.term, log.servers, log.leader));
 /// ```
 fn ready_pred(m, database, id, term, participants) {
     ready_pred(m, database, id, term, participants, ())
@@ -35,14 +40,22 @@ fn ready_pred(m, database, id, term, participants, leader) {
         if problem != () {
             return problem;
         }
-        let states = if log.plan.currentTerm.leader == () { ["Connecting", "ServiceOperational"] } else { ["ServiceOperational"] };
-        participants_problem(log.current, participants, term, states) ?? if leader == () { () } else { leader_problem(log.current, leader, term) }
+
+        let has_leader = log.plan.currentTerm.leader != ();
+        let states = if has_leader { ["ServiceOperational"] } else { ["Connecting", "ServiceOperational"] };
+        let problem = participants_problem(log.current, participants, term, states);
+        if problem != () || leader == () {
+            return problem;
+        }
+
+        leader_problem(log.current, leader, term)
     })
 }
 
 /// Returns a predicate: the leader is established, and all `participants` have acknowledged the term.
 ///
-/// `log_predicates::established_pred(m: map, database: string, id: integer, term: integer | (), participants: array) -> map`
+/// `log_predicates::established_pred(m: map, database: string, id: integer, term: integer | (),
+/// participants: array) -> map`
 ///
 /// `term` is the minimum term; `()` means the one in Plan at the time of each check.
 /// Errors: as for `ready_pred`.
@@ -50,8 +63,12 @@ fn ready_pred(m, database, id, term, participants, leader) {
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let established = log_predicates::established_pred(agency::current(), "shop", 7, (), []);
-/// assert_eq(established.check.call(), "log shop/7: not in Plan");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// wait::wait_for(log_predicates::established_pred(agency, "shop", log.logId, log.term, log.servers));
 /// ```
 fn established_pred(m, database, id, term, participants) {
     log_predicate(m, database, id, "has an established leader", |log| {
@@ -59,6 +76,7 @@ fn established_pred(m, database, id, term, participants) {
         if problem != () {
             return problem;
         }
+
         let planned = log.plan.currentTerm;
         if term == () && planned?.term == () {
             return "no term in Plan";
@@ -66,6 +84,7 @@ fn established_pred(m, database, id, term, participants) {
         if term == () && planned.leader == () {
             return `term ${planned.term} in Plan has no leader`;
         }
+
         leader_problem(log.current, (), term ?? planned.term)
     })
 }
@@ -78,26 +97,47 @@ fn established_pred(m, database, id, term, participants) {
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// assert_eq(log_predicates::gone_pred(agency::current(), "shop", 7).check.call(), true);
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// replicated_log::delete_target(agency, "shop", log.logId);
+/// wait::wait_for(log_predicates::gone_pred(agency, "shop", log.logId));
 /// ```
 fn gone_pred(m, database, id) {
     log_predicate(m, database, id, "is removed", |log| {
-        if log.target != () { "still in Target" } else if log.plan != () { "still in Plan" } else if log.current != () { "still in Current" } else { () }
+        if log.target != () {
+            "still in Target"
+        } else if log.plan != () {
+            "still in Plan"
+        } else if log.current != () {
+            "still in Current"
+        }
     })
 }
 
 /// Returns a predicate: the committed configuration has certain participants and flags.
 ///
-/// `log_predicates::participants_flags_pred(m: map, database: string, id: integer, flags: map, generation?: integer) -> map`
+/// `log_predicates::participants_flags_pred(m: map, database: string, id: integer, flags: map,
+/// generation?: integer) -> map`
 ///
-/// `flags` is a map from ids to the expected flags, or to `()` for servers that must not be participants; other flags and servers can have any value.
-/// `generation` is the minimum generation of the configuration.
+/// `flags` is a map from ids to the expected flags, or to `()` for servers that must not be participants; other flags
+/// and servers can have any value. `generation` is the minimum generation of the configuration.
 /// Errors: as for `ready_pred`.
 ///
 /// ```rhai
+/// import "log_edits" as log_edits;
 /// import "log_predicates" as log_predicates;
-/// let flags = log_predicates::participants_flags_pred(agency::current(), "shop", 7, #{ "PRMR-a": () });
-/// assert_eq(flags.check.call(), "log shop/7: no committed configuration");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// let flags = #{};
+/// flags[log.followers[0]] = #{ allowedAsLeader: false };
+/// log_edits::update_target_participants(agency, "shop", log.logId, flags);
+/// wait::wait_for(log_predicates::participants_flags_pred(agency, "shop", log.logId, flags));
 /// ```
 fn participants_flags_pred(m, database, id, flags) {
     participants_flags_pred(m, database, id, flags, ())
@@ -113,6 +153,7 @@ fn participants_flags_pred(m, database, id, flags, generation) {
         if generation != () && !is_at_least(committed.generation, generation) {
             return `the committed generation is ${shown(committed.generation)}, expected ${generation}`;
         }
+
         for server in flags.keys() {
             let problem = flags_problem(committed.participants ?? #{}, server, flags[server]);
             if problem != () {
@@ -130,13 +171,20 @@ fn participants_flags_pred(m, database, id, flags, generation) {
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let reached = log_predicates::target_version_pred(agency::current(), "shop", 7, 2);
-/// assert_eq(reached.check.call(), "log shop/7: the reached version of Target is none, expected 2");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// agency.set(`Target/ReplicatedLogs/shop/${log.logId}/version`, 2);
+/// wait::wait_for(log_predicates::target_version_pred(agency, "shop", log.logId, 2));
 /// ```
 fn target_version_pred(m, database, id, version) {
     log_predicate(m, database, id, `reaches version ${version} of its Target`, |log| {
         let reached = log.current?.supervision?.targetVersion;
-        if is_at_least(reached, version) { () } else { `the reached version of Target is ${shown(reached)}, expected ${version}` }
+        if !is_at_least(reached, version) {
+            `the reached version of Target is ${shown(reached)}, expected ${version}`
+        }
     })
 }
 
@@ -149,9 +197,13 @@ fn target_version_pred(m, database, id, version) {
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let a = agency::current();
-/// a.set("Target/ReplicatedLogs/shop/7", #{ id: 7, leader: "PRMR-a" });
-/// assert_eq(log_predicates::leader_target_is_pred(a, "shop", 7, "PRMR-a").check.call(), true);
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// agency.set(`Target/ReplicatedLogs/shop/${log.logId}/leader`, log.followers[0]);
+/// wait::wait_for(log_predicates::leader_target_is_pred(agency, "shop", log.logId, log.followers[0]));
 /// ```
 fn leader_target_is_pred(m, database, id, server) {
     log_predicate(m, database, id, `has leader ${shown(server)} in Target`, |log| {
@@ -168,11 +220,18 @@ fn leader_target_is_pred(m, database, id, server) {
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let is_leader = log_predicates::leader_plan_is_pred(agency::current(), "shop", 7, "PRMR-a");
-/// assert_eq(is_leader.check.call(), "log shop/7: the leader in Plan is none, expected PRMR-a");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// agency.set(`Target/ReplicatedLogs/shop/${log.logId}/leader`, log.followers[0]);
+/// wait::wait_for(log_predicates::leader_plan_is_pred(agency, "shop", log.logId, log.followers[0]));
 /// ```
 fn leader_plan_is_pred(m, database, id, server) {
-    log_predicate(m, database, id, `has leader ${server} in Plan`, |log| mismatch("the leader in Plan", log.plan?.currentTerm?.leader?.serverId, server))
+    log_predicate(m, database, id, `has leader ${server} in Plan`, |log| {
+        mismatch("the leader in Plan", log.plan?.currentTerm?.leader?.serverId, server)
+    })
 }
 
 /// Returns a predicate: Plan has a leader other than `old`.
@@ -184,13 +243,22 @@ fn leader_plan_is_pred(m, database, id, server) {
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let changed = log_predicates::leader_plan_changed_pred(agency::current(), "shop", 7, "PRMR-a");
-/// assert_eq(changed.check.call(), "log shop/7: no leader in Plan");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// cluster::kill(log.leader);
+/// wait::wait_for(log_predicates::leader_plan_changed_pred(agency, "shop", log.logId, log.leader));
 /// ```
 fn leader_plan_changed_pred(m, database, id, old) {
     log_predicate(m, database, id, `has a leader other than ${old} in Plan`, |log| {
         let leader = log.plan?.currentTerm?.leader?.serverId;
-        if leader == () { "no leader in Plan" } else if leader == old { `the leader in Plan is still ${old}` } else { () }
+        if leader == () {
+            "no leader in Plan"
+        } else if leader == old {
+            `the leader in Plan is still ${old}`
+        }
     })
 }
 
@@ -203,13 +271,21 @@ fn leader_plan_changed_pred(m, database, id, old) {
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let stuck = log_predicates::commit_fail_pred(agency::current(), "shop", 7, "QuorumSizeNotReached");
-/// assert_eq(stuck.check.call(), "log shop/7: no leader in Current");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// // nothing keeps the leader from committing
+/// wait::wait_for(log_predicates::commit_fail_pred(agency, "shop", log.logId, ()));
 /// ```
 fn commit_fail_pred(m, database, id, reason) {
     log_predicate(m, database, id, `has commit failure ${shown(reason)}`, |log| {
         let leader = log.current?.leader;
-        if leader == () { "no leader in Current" } else { mismatch("the commit failure", leader.commitStatus?.reason, reason) }
+        if leader == () {
+            return "no leader in Current";
+        }
+        mismatch("the commit failure", leader.commitStatus?.reason, reason)
     })
 }
 
@@ -221,23 +297,32 @@ fn commit_fail_pred(m, database, id, reason) {
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let committed = log_predicates::generation_pred(agency::current(), "shop", 7, 2);
-/// assert_eq(committed.check.call(), "log shop/7: no committed configuration");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// wait::wait_for(log_predicates::generation_pred(agency, "shop", log.logId, 1));
 /// ```
 fn generation_pred(m, database, id, generation) {
     participants_flags_pred(m, database, id, #{}, generation)
 }
 
-/// Returns a predicate: the planned configuration is committed, and all participants have a snapshot and are operational in the planned term.
+/// Returns a predicate: the planned configuration is committed, and all participants have caught up.
 ///
 /// `log_predicates::replicated_pred(m: map, database: string, id: integer) -> map`
 ///
+/// Each participant must have a snapshot, and be operational in the planned term.
 /// Errors: as for `ready_pred`.
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let replicated = log_predicates::replicated_pred(agency::current(), "shop", 7);
-/// assert_eq(replicated.check.call(), "log shop/7: not in Plan");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// wait::wait_for(log_predicates::replicated_pred(agency, "shop", log.logId));
 /// ```
 fn replicated_pred(m, database, id) {
     log_predicate(m, database, id, "is replicated", |log| {
@@ -245,11 +330,13 @@ fn replicated_pred(m, database, id) {
         if problem != () {
             return problem;
         }
+
         let planned = log.plan.participantsConfig;
         let committed = log.current.leader?.committedParticipantsConfig?.generation;
         if committed != planned.generation {
             return `the committed generation is ${shown(committed)}, expected ${planned.generation}`;
         }
+
         for server in planned.participants.keys() {
             if log.current.localStatus[server].snapshotAvailable != true {
                 return `${server} has no snapshot`;
@@ -266,8 +353,12 @@ fn replicated_pred(m, database, id) {
 ///
 /// ```rhai
 /// import "log_predicates" as log_predicates;
-/// let operational = log_predicates::operational_pred(agency::current(), "shop", 7);
-/// assert_eq(operational.check.call(), "log shop/7: not in Plan");
+/// import "replicated_log" as replicated_log;
+/// import "wait" as wait;
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// wait::wait_for(log_predicates::operational_pred(agency, "shop", log.logId));
 /// ```
 fn operational_pred(m, database, id) {
     log_predicate(m, database, id, "is operational", |log| operational_problem(log))
@@ -288,6 +379,7 @@ private fn operational_problem(log) {
     if problem != () {
         return problem;
     }
+
     let participants = log.plan.participantsConfig?.participants ?? #{};
     if participants.is_empty() {
         return "no participants in Plan";
@@ -323,7 +415,9 @@ private fn leader_problem(current, server, term) {
     if !is_at_least(leader.term, term) {
         return `the term of leader ${leader.serverId} is ${shown(leader.term)}, expected ${term}`;
     }
-    if leader.leadershipEstablished == true { () } else { `leader ${leader.serverId} is not established in term ${leader.term}` }
+    if leader.leadershipEstablished != true {
+        return `leader ${leader.serverId} is not established in term ${leader.term}`;
+    }
 }
 
 private fn flags_problem(participants, server, expected) {
@@ -334,6 +428,7 @@ private fn flags_problem(participants, server, expected) {
     if flags == () {
         return `${server} is not a participant`;
     }
+
     let flags = parts::default_flags() + flags;
     for flag in expected.keys() {
         if flags[flag] != expected[flag] {
@@ -362,8 +457,8 @@ private fn shown(value) {
 private fn log_predicate(m, database, id, label, problem_of) {
     let keys = parts::keys(database, id);
     let check = || {
-        let found = parts::values(m, keys);
-        let problem = problem_of.call(#{ target: found[0], plan: found[1], current: found[2] });
+        let stored = parts::values(m, keys);
+        let problem = problem_of.call(#{ target: stored[0], plan: stored[1], current: stored[2] });
         if problem == () { true } else { `log ${database}/${id}: ${problem}` }
     };
     wait::predicate(`log ${database}/${id} ${label}`, m, keys, check)

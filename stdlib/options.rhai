@@ -7,8 +7,9 @@
 ///
 /// `options::checked(options: map, defaults: map) -> map`
 ///
-/// `defaults` has a value for each allowed option. Where it is a boolean, an integer, a string or an array, the option must have the same type. `timeout` must
-/// be a positive number of seconds, `label` a string. An option that is `()` gets its default.
+/// `defaults` has a value for each allowed option. Where it is a boolean, an integer, a string or an array, the option
+/// must have the same type. `timeout` must be a positive number of seconds, `label` a string. An option that is `()`
+/// gets its default.
 /// Errors: `argument.invalid` for an unknown option, with a suggestion, and for a value of the wrong type.
 ///
 /// ```rhai
@@ -20,6 +21,7 @@
 /// ```
 fn checked(options, defaults) {
     errors::check_options(options, defaults.keys());
+
     let complete = defaults;
     for name in options.keys() {
         if options[name] != () {
@@ -42,10 +44,16 @@ private fn check_value(name, value, default_value) {
         "i64" => "an integer",
         "string" => "a string",
         "array" => "an array",
+        // other defaults, such as `()`, do not determine a type
         _ => return,
     };
+
     let actual_type = type_of(value);
-    let is_valid = if expected_type == "seconds" { actual_type in ["i64", "f64"] && value > 0 } else { actual_type == expected_type };
+    let is_valid = if expected_type == "seconds" {
+        actual_type in ["i64", "f64"] && value > 0
+    } else {
+        actual_type == expected_type
+    };
     if !is_valid {
         let shown = if actual_type == "string" { value } else { term::compact(value) };
         throw errors::of_kind("argument.invalid", `${name} must be ${description}, not ${shown}`, #{ option: name });

@@ -19,6 +19,7 @@ fn show(value, text) {
     if type_of(text) == "array" {
         text = text.map(|line| term::escape(line)).join("\n");
     }
+
     switch env::options().format {
         "json" => print(term::escape(json::stringify(value, 2), true)),
         "yaml" => term::write(json::to_yaml(value)),
@@ -56,10 +57,12 @@ fn plain(value) {
 fn typed_strictly(text) {
     let start = text.sub_string(0, 1);
     if !(start in ["{", "[", "\""]) { return typed(text); }
+
     try {
         return parse_exactly(text);
     } catch (error) {
-        throw errors::of_kind("usage.value", `the value looks like JSON, but is broken: ${error.message}; --string takes it as text`, #{});
+        let message = `the value looks like JSON, but is broken: ${error.message}; --string takes it as text`;
+        throw errors::of_kind("usage.value", message, #{});
     }
 }
 
@@ -84,5 +87,6 @@ fn typed(text) {
 
 private fn parse_exactly(text) {
     let value = json::tree(text);
+    // an integer beyond the range of `i64` stays exact only as a part of a tree
     if type_of(value) == "f64" { json::get_exact(json::tree(`[${text}]`), [0]) } else { value }
 }

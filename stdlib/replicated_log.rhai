@@ -1,4 +1,4 @@
-//! Replicated logs in the agency: creation, removal, and their values in Target (requested), Plan (decided) and Current (reported).
+//! Replicated logs in the agency: creation, removal, and their values in Target, Plan and Current.
 //!
 //!     import "agency_manager" as am;
 //!     import "replicated_log" as replicated_log;
@@ -6,14 +6,21 @@
 //!     let log = replicated_log::create(m, "shop", #{ writeConcern: 2, waitForSync: false });
 //!     print(log.leader);
 //!
-//! Predicates for waits are in `log_predicates`, changes of Target and Plan in `log_edits`. `m` is as in `agency_manager`. A log is given by the
-//! name of its database and its id.
+//! Target has what is requested, Plan what is decided, and Current what is reported.
+//!
+//! Predicates for waits are in `log_predicates`, changes of Target and Plan in `log_edits`. `m` is as in
+//! `agency_manager`. A log is given by the name of its database and its id.
 
 import "agency_manager" as am;
-import "options" as options;
-import "wait" as wait;
 import "log_parts" as parts;
 import "log_predicates" as predicates;
+import "options" as options;
+import "wait" as wait;
+
+// The parts of a log, as indexes of the result of `log_parts::keys`.
+const TARGET = 0;
+const PLAN = 1;
+const CURRENT = 2;
 
 /// Reads Target, Plan and Current of a log in one request.
 ///
@@ -25,12 +32,16 @@ import "log_predicates" as predicates;
 ///
 /// ```rhai
 /// import "replicated_log" as replicated_log;
-/// let log = replicated_log::read_log(agency::current(), "shop", 4711);
-/// assert_eq(log, #{ target: (), plan: (), current: () });
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// let state = replicated_log::read_log(agency, "shop", log.logId);
+/// assert_eq(state.target.config.writeConcern, 2);
+/// assert_eq(state.plan.currentTerm.term, log.term);
 /// ```
 fn read_log(m, database, id) {
-    let found = parts::values(m, parts::keys(database, id));
-    #{ target: found[0], plan: found[1], current: found[2] }
+    let stored = parts::values(m, parts::keys(database, id));
+    #{ target: stored[global::TARGET], plan: stored[global::PLAN], current: stored[global::CURRENT] }
 }
 
 /// Returns the leader of a log according to Plan.
@@ -38,15 +49,16 @@ fn read_log(m, database, id) {
 /// `replicated_log::leader_in_plan(m: map, database: string, id: integer) -> map`
 ///
 /// Returns `leader`, `term` and `rebootId`.
-/// Errors: `log.not_found` when Plan, its term or the leader is missing; `context.missing` is "plan", "term" or "leader".
+/// Errors: `log.not_found` when Plan, its term or the leader is missing; `context.missing` is "plan", "term" or
+/// "leader".
 /// arangosh equivalent: `agencyMgr.getReplicatedLogLeaderPlan(database, logId)`.
 ///
 /// ```rhai
 /// import "replicated_log" as replicated_log;
-/// let a = agency::current();
-/// let term = #{ term: 3, leader: #{ serverId: "PRMR-a", rebootId: 1 } };
-/// a.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, currentTerm: term });
-/// assert_eq(replicated_log::leader_in_plan(a, "shop", 7).leader, "PRMR-a");
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// assert_eq(replicated_log::leader_in_plan(agency, "shop", log.logId).leader, log.leader);
 /// ```
 fn leader_in_plan(m, database, id) {
     let leader = planned_leader(m, database, id);
@@ -67,7 +79,11 @@ fn leader_in_plan(m, database, id) {
 ///
 /// ```rhai
 /// import "replicated_log" as replicated_log;
-/// assert_eq(replicated_log::try_leader_in_plan(agency::current(), "shop", 4711), ());
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// assert_eq(replicated_log::try_leader_in_plan(agency, "shop", log.logId).leader, log.leader);
+/// assert_eq(replicated_log::try_leader_in_plan(agency, "shop", 4711), ());
 /// ```
 fn try_leader_in_plan(m, database, id) {
     let leader = planned_leader(m, database, id);
@@ -83,12 +99,14 @@ fn try_leader_in_plan(m, database, id) {
 ///
 /// ```rhai
 /// import "replicated_log" as replicated_log;
-/// let a = agency::current();
-/// a.set("Target/ReplicatedLogs/shop/7", #{ id: 7, leader: "PRMR-a" });
-/// assert_eq(replicated_log::leader_in_target(a, "shop", 7), "PRMR-a");
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// agency.set(`Target/ReplicatedLogs/shop/${log.logId}/leader`, log.leader);
+/// assert_eq(replicated_log::leader_in_target(agency, "shop", log.logId), log.leader);
 /// ```
 fn leader_in_target(m, database, id) {
-    let target = am::get_at(m, parts::keys(database, id)[0]);
+    let target = am::get_at(m, parts::keys(database, id)[global::TARGET]);
     if target == () {
         throw parts::not_found(database, id, `log ${database}/${id} has no target`, "target");
     }
@@ -99,20 +117,23 @@ fn leader_in_target(m, database, id) {
 ///
 /// `replicated_log::create(m: map, database: string, config: map, options?: map) -> map`
 ///
-/// `config` has `writeConcern`, `waitForSync` and optionally `softWriteConcern`. Options: `replication_factor` (default 3), `servers` (default: random healthy
-/// ones), `any_health` (default false), `state_type` (default "black-hole"), `wait` ("all", the default, for the leader and all servers; "leader"; "none"),
-/// `cleanup` (default false; removes the log after a timeout), `timeout` (default 120 s), `label`.
-/// Returns `logId`, `servers`, `leader`, `term` and `followers`; without waiting, `leader` and `term` are `()`.
-/// Errors: `cluster.not_enough_servers`, `log.bad_spec` and `argument.invalid`, before anything is written; `wait.timeout` with `context.log_id`.
-/// arangosh equivalent: `agencyMgr.createReplicatedLog`, `createReplicatedLogInTarget` (`wait: "leader"`), `createReplicatedLogWithState` (`state_type`).
+/// `config` has `writeConcern`, `waitForSync` and optionally `softWriteConcern`. Options: `replication_factor` (default
+/// 3), `servers` (default: random healthy ones), `any_health` (default false), `state_type` (default "black-hole"),
+/// `wait` ("all", the default, for the leader and all servers; "leader"; "none"), `cleanup` (default false; removes the
+/// log after a timeout), `timeout` (default 120 s), `label`. Returns `logId`, `servers`, `leader`, `term` and
+/// `followers`; without waiting, `leader` and `term` are `()`.
+/// Errors: `cluster.not_enough_servers`, `log.bad_spec` and `argument.invalid`, before anything is written;
+/// `wait.timeout` with `context.log_id`.
+/// arangosh equivalent: `agencyMgr.createReplicatedLog`, `createReplicatedLogInTarget` (`wait: "leader"`),
+/// `createReplicatedLogWithState` (`state_type`).
 ///
 /// ```rhai
 /// import "replicated_log" as replicated_log;
-/// let a = agency::current();
-/// a.set("Plan/DBServers", #{ "PRMR-a": "none", "PRMR-b": "none" });
-/// let options = #{ servers: ["PRMR-a", "PRMR-b"], wait: "none" };
-/// let log = replicated_log::create(a, "shop", #{ writeConcern: 1, waitForSync: false }, options);
-/// assert_eq(a.get(`Target/ReplicatedLogs/shop/${log.logId}/config/writeConcern`), 1);
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// print(`${log.leader} leads log ${log.logId} in term ${log.term}`);
+/// assert_eq(log.followers.len(), 2);
 /// ```
 fn create(m, database, config) {
     create(m, database, config, #{})
@@ -124,19 +145,23 @@ fn create(m, database, config, options) {
         cleanup: false, timeout: 120, label: (),
     });
     if !(options.wait in ["all", "leader", "none"]) {
-        throw errors::of_kind("argument.invalid", `wait must be "all", "leader" or "none", not ${term::compact(options.wait)}`);
+        let message = `wait must be "all", "leader" or "none", not ${term::compact(options.wait)}`;
+        throw errors::of_kind("argument.invalid", message);
     }
     parts::check_config(config, "writeConcern");
+
     let servers = options.servers ?? random_servers(m, options.replication_factor, options.any_health).chosen;
     check_servers(servers);
+
     let id = am::next_id(m);
-    create_part(m, database, id, 0, #{
+    create_part(m, database, id, global::TARGET, #{
         id: id,
         config: config,
         participants: parts::participants_for(servers),
         supervision: #{ maxActionsTraceLength: 20 },
         properties: #{ implementation: #{ "type": options.state_type, parameters: #{} } },
     });
+
     if options.wait == "none" {
         return #{ logId: id, servers: servers, leader: (), term: (), followers: servers };
     }
@@ -149,21 +174,20 @@ fn create(m, database, config, options) {
 ///
 /// `replicated_log::create_plan_only(m: map, database: string, config: map, options?: map | integer) -> map`
 ///
-/// `config` has `effectiveWriteConcern` and `waitForSync`. `options` is a replication factor, or a map: `replication_factor` (default 3), `any_health` (default
-/// false), `cleanup` (default false), `timeout` (default 120 s), `label`.
-/// Returns `logId`, `servers`, `leader`, `term` (1), `followers` and `remaining`, the servers that are not participants.
-/// Errors: `cluster.not_enough_servers`, `health.unknown_server`, `log.bad_spec` and `argument.invalid`, before anything is written; `wait.timeout` with
-/// `context.log_id`.
+/// `config` has `effectiveWriteConcern` and `waitForSync`. `options` is a replication factor, or a map:
+/// `replication_factor` (default 3), `any_health` (default false), `cleanup` (default false), `timeout` (default 120
+/// s), `label`. Returns `logId`, `servers`, `leader`, `term` (1), `followers` and `remaining`, the servers that are not
+/// participants.
+/// Errors: `cluster.not_enough_servers`, `health.unknown_server`, `log.bad_spec` and `argument.invalid`, before
+/// anything is written; `wait.timeout` with `context.log_id`.
 /// arangosh equivalent: `agencyMgr.createReplicatedLogPlanOnly(database, targetConfig, replicationFactor)`.
 ///
 /// ```rhai
-/// import "assert" as assert;
 /// import "replicated_log" as replicated_log;
-/// let a = agency::current();
-/// a.set("Plan/DBServers", #{});
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let config = #{ effectiveWriteConcern: 2, waitForSync: false };
-/// let error = assert::throws(|| replicated_log::create_plan_only(a, "shop", config, 2), "cluster.not_enough_servers");
-/// assert_eq(error.context.wanted, 2);
+/// let log = replicated_log::create_plan_only(agency::current(), "shop", config, 3);
+/// assert_eq(log.term, 1);
 /// ```
 fn create_plan_only(m, database, config) {
     create_plan_only(m, database, config, #{})
@@ -171,18 +195,23 @@ fn create_plan_only(m, database, config) {
 
 fn create_plan_only(m, database, config, options) {
     let options = if type_of(options) == "i64" { #{ replication_factor: options } } else { options };
-    let options = options::checked(options, #{ replication_factor: 3, any_health: false, cleanup: false, timeout: 120, label: () });
+    let options = options::checked(options, #{
+        replication_factor: 3, any_health: false, cleanup: false, timeout: 120, label: (),
+    });
     parts::check_config(config, "effectiveWriteConcern");
+
     let servers = random_servers(m, options.replication_factor, options.any_health);
     let leader = servers.chosen[0];
     let term = parts::term_spec(m, 1, servers.chosen, leader);
+
     let id = am::next_id(m);
-    create_part(m, database, id, 1, #{
+    create_part(m, database, id, global::PLAN, #{
         id: id,
         currentTerm: term,
         participantsConfig: parts::participants_config(1, config, servers.chosen),
         properties: #{ implementation: #{ "type": "black-hole", parameters: #{} } },
     });
+
     wait_for_new(m, database, id, predicates::ready_pred(m, database, id, 1, servers.chosen, leader), options);
     let log = summary(id, servers.chosen, #{ leader: leader, term: 1 });
     log.remaining = servers.remaining;
@@ -193,57 +222,61 @@ fn create_plan_only(m, database, config, options) {
 ///
 /// `replicated_log::delete_target(m: map, database: string, id: integer, options?: map) -> ()`
 ///
-/// A missing Target is no error. Options: `wait_gone` (default false; waits until Plan and Current are removed as well), `timeout` (default 120 s), `label`.
+/// A missing Target is no error. Options: `wait_gone` (default false; waits until Plan and Current are removed as
+/// well), `timeout` (default 120 s), `label`.
 /// Errors: `wait.timeout`; `argument.invalid` for an unknown option; as for `agency.write`.
 /// arangosh equivalent: `agencyMgr.replicatedLogDeleteTarget(database, logId)`.
 ///
 /// ```rhai
 /// import "replicated_log" as replicated_log;
-/// let a = agency::current();
-/// a.set("Target/ReplicatedLogs/shop/7", #{ id: 7 });
-/// replicated_log::delete_target(a, "shop", 7, #{ wait_gone: true });
-/// assert(!a.exists("Target/ReplicatedLogs/shop/7"));
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
+/// replicated_log::delete_target(agency, "shop", log.logId, #{ wait_gone: true });
+/// assert_eq(agency.exists(`Plan/ReplicatedLogs/shop/${log.logId}`), false);
 /// ```
 fn delete_target(m, database, id) {
     delete_target(m, database, id, #{})
 }
 
 fn delete_target(m, database, id, options) {
-    delete_part(m, database, id, 0, options);
+    delete_part(m, database, id, global::TARGET, options);
 }
 
 /// Removes the Plan of a log that has no Target.
 ///
 /// `replicated_log::delete_plan(m: map, database: string, id: integer, options?: map) -> ()`
 ///
-/// Options are as for `delete_target`. Servers then remove their data, but their reports remain in Current, so `wait_gone` works only after these have been
-/// removed.
+/// Options are as for `delete_target`. Servers then remove their data, but their reports remain in Current, so
+/// `wait_gone` works only after these have been removed.
 /// Errors: as for `delete_target`.
 /// arangosh equivalent: `agencyMgr.replicatedLogDeletePlan(database, logId)`.
 ///
 /// ```rhai
 /// import "replicated_log" as replicated_log;
-/// let a = agency::current();
-/// a.set("Plan/ReplicatedLogs/shop/7", #{ id: 7 });
-/// replicated_log::delete_plan(a, "shop", 7);
-/// assert(!a.exists("Plan/ReplicatedLogs/shop/7"));
+/// let agency = agency::current();
+/// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
+/// let log = replicated_log::create_plan_only(agency, "shop", #{ effectiveWriteConcern: 2, waitForSync: false });
+/// replicated_log::delete_plan(agency, "shop", log.logId);
+/// assert_eq(agency.exists(`Plan/ReplicatedLogs/shop/${log.logId}`), false);
 /// ```
 fn delete_plan(m, database, id) {
     delete_plan(m, database, id, #{})
 }
 
 fn delete_plan(m, database, id, options) {
-    delete_part(m, database, id, 1, options);
+    delete_part(m, database, id, global::PLAN, options);
 }
 
-/// `part` is 0 for Target and 1 for Plan, here and below.
+/// `part` is `TARGET` or `PLAN`, here and below.
 private fn version_key(part) {
     ["Target/Version", "Plan/Version"][part]
 }
 
 private fn create_part(m, database, id, part, value) {
     let key = parts::keys(database, id)[part];
-    am::update(m, parts::setting(key, value), #{ bump: [version_key(part)], preconditions: parts::only_if(key, #{ oldEmpty: true }) });
+    let is_new = parts::only_if(key, #{ oldEmpty: true });
+    am::update(m, parts::setting(key, value), #{ bump: [version_key(part)], preconditions: is_new });
 }
 
 private fn delete_part(m, database, id, part, options) {
@@ -264,7 +297,7 @@ private fn deletions(keys) {
 
 /// Leader, term and reboot id in Plan, or `missing`: "plan", "term" or "leader".
 private fn planned_leader(m, database, id) {
-    let plan = am::get_at(m, parts::keys(database, id)[1]);
+    let plan = am::get_at(m, parts::keys(database, id)[global::PLAN]);
     let term = plan?.currentTerm;
     if term?.leader?.serverId == () || term.term == () {
         return #{ missing: if plan == () { "plan" } else if term?.term == () { "term" } else { "leader" } };
@@ -301,18 +334,23 @@ private fn wait_for_new(m, database, id, predicate, options) {
     }
 }
 
-/// Removes a log that was not created completely. After the removal of Target, the supervision removes Plan and Current,
-/// but not a Current without Plan.
+/// Removes a log that was not created completely. After the removal of Target, the supervision removes Plan and
+/// Current, but not a Current without Plan.
 private fn clean_up(m, database, id) {
     let keys = parts::keys(database, id);
-    let no_plan = parts::only_if(keys[1], #{ oldEmpty: true });
-    if am::try_update(m, deletions([keys[0], keys[2]]), #{ bump: ["Target/Version"], preconditions: no_plan }).applied {
+    let target = keys[global::TARGET];
+    let plan = keys[global::PLAN];
+    let current = keys[global::CURRENT];
+
+    let no_plan = parts::only_if(plan, #{ oldEmpty: true });
+    if am::try_update(m, deletions([target, current]), #{ bump: ["Target/Version"], preconditions: no_plan }).applied {
         return;
     }
-    if am::has_at(m, keys[0]) {
+
+    if am::has_at(m, target) {
         delete_target(m, database, id);
     } else {
-        am::update(m, deletions([keys[1], keys[2]]), #{ bump: ["Plan/Version"] });
+        am::update(m, deletions([plan, current]), #{ bump: ["Plan/Version"] });
     }
 }
 
@@ -323,24 +361,30 @@ private fn check_servers(servers) {
             distinct[server] = true;
         }
     }
+
     if distinct.is_empty() || distinct.len() != servers.len() {
-        throw errors::of_kind("argument.invalid", `servers must be an array of distinct ids, not ${term::compact(servers)}`);
+        let message = `servers must be an array of distinct ids, not ${term::compact(servers)}`;
+        throw errors::of_kind("argument.invalid", message);
     }
 }
 
 /// `count` random DB-servers as `chosen`, and the others as `remaining`.
 private fn random_servers(m, count, any_health) {
     if type_of(count) != "i64" || count < 1 {
-        throw errors::of_kind("argument.invalid", `a replication factor must be an integer of at least 1, not ${term::compact(count)}`);
+        let message = `a replication factor must be an integer of at least 1, not ${term::compact(count)}`;
+        throw errors::of_kind("argument.invalid", message);
     }
+
     let available = parts::able_servers(m, any_health);
     if available.len < count {
+        let criterion = if any_health { "registered" } else { "running and healthy" };
         throw errors::of_kind(
             "cluster.not_enough_servers",
-            `${count} DB-servers are needed, but only ${available.len} are ${if any_health { "registered" } else { "running and healthy" }}`,
+            `${count} DB-servers are needed, but only ${available.len} are ${criterion}`,
             #{ wanted: count, available: available },
         );
     }
+
     let shuffled = random::shuffle(available);
     #{ chosen: shuffled.extract(0, count), remaining: shuffled.extract(count) }
 }

@@ -19,6 +19,7 @@ fn run(name, suite, options) {
     let tests = tests_of(suite, options);
     let start = time::monotonic();
     let before = existing_things(options);
+
     let hooks = #{};
     for member in suite.keys().filter(|member| !member.starts_with("test_")) {
         hooks[member] = suite[member];
@@ -38,9 +39,16 @@ fn run(name, suite, options) {
     // a failed `set_up_all` counts only if there are no tests, as each of them has failed by it
     let is_counted = !tests.is_empty() && ended.failures.some(|failure| failure.phase == "set_up_all");
     let other_failures = messages.len() - if is_counted { 1 } else { 0 };
+
     let result = #{
-        name: name, messages: messages, tests: results, set_up_all: ended.set_up_all, tear_down_all: ended.tear_down_all,
-        total: tests.len(), failed: failed_tests + other_failures, status: failed_tests + other_failures == 0,
+        name: name,
+        messages: messages,
+        tests: results,
+        set_up_all: ended.set_up_all,
+        tear_down_all: ended.tear_down_all,
+        total: tests.len(),
+        failed: failed_tests + other_failures,
+        status: failed_tests + other_failures == 0,
         duration: time::monotonic() - start,
     };
     if options.note {
@@ -55,13 +63,16 @@ private fn tests_of(suite, options) {
     let names = suite.keys().filter(|member| member.starts_with("test_"));
     let unknown = suite.keys().find(|member| !(member in names) && !(member in hooks));
     if unknown != () {
-        throw errors::of_kind("argument.invalid", `unknown member '${unknown}' of a suite; it can have test_…, ${keys::joined(hooks)}`);
+        let message = `unknown member '${unknown}' of a suite; it can have test_…, ${keys::joined(hooks)}`;
+        throw errors::of_kind("argument.invalid", message);
     }
+
     let order = options.order;
     let missing = order.find(|name| !(name in names));
     if missing != () {
         throw errors::of_kind("argument.invalid", `'${missing}' in the order is not a test of the suite`);
     }
+
     let ordered = order + names.filter(|name| !(name in order));
     let filter = options.filter;
     ordered.filter(|name| filter == "" || test::is_found(name, filter))
@@ -106,6 +117,7 @@ private fn existing_things(options) {
     things
 }
 
+/// A message for each check that finds something that did not exist `before`.
 private fn left_behind(options, before) {
     let after = existing_things(options);
     let messages = [];
@@ -147,16 +159,16 @@ fn keys_at(m, key, prefix) {
 /// assert_eq(suites::jobs_and_logs(agency::current()), ["the replicated log shop/5"]);
 /// ```
 fn jobs_and_logs(m) {
-    let found = [];
+    let descriptions = [];
     for state in ["ToDo", "Pending"] {
         for job in keys_at(m, `Target/${state}`, "") {
-            found.push(`the job ${job} in ${state}`);
+            descriptions.push(`the job ${job} in ${state}`);
         }
     }
     for database in keys_at(m, "Target/ReplicatedLogs", "") {
-        found += keys_at(m, `Target/ReplicatedLogs/${database}`, `the replicated log ${database}/`);
+        descriptions += keys_at(m, `Target/ReplicatedLogs/${database}`, `the replicated log ${database}/`);
     }
-    found
+    descriptions
 }
 
 /// Describes all collections except system collections.
@@ -172,17 +184,17 @@ fn jobs_and_logs(m) {
 /// assert("the collection shop/orders" in suites::collections(agency::current()));
 /// ```
 fn collections(m) {
-    let found = [];
+    let descriptions = [];
     for database in keys_at(m, "Plan/Collections", "") {
         let collections = am::get_at(m, `Plan/Collections/${database}`, #{});
         for id in collections.keys() {
             let name = collections[id].name ?? id;
             if !name.starts_with("_") {
-                found.push(`the collection ${database}/${name}`);
+                descriptions.push(`the collection ${database}/${name}`);
             }
         }
     }
-    found
+    descriptions
 }
 
 /// Describes all servers with a health status other than GOOD.
@@ -197,15 +209,15 @@ fn collections(m) {
 /// assert_eq(suites::servers_not_good(agency::current()), ["the server PRMR-1, which is BAD"]);
 /// ```
 fn servers_not_good(m) {
-    let found = [];
+    let descriptions = [];
     let health = am::get_at(m, "Supervision/Health", #{});
     for id in health.keys() {
         let status = health[id].Status ?? "GOOD";
         if status != "GOOD" {
-            found.push(`the server ${health[id].ShortName ?? id}, which is ${status}`);
+            descriptions.push(`the server ${health[id].ShortName ?? id}, which is ${status}`);
         }
     }
-    found
+    descriptions
 }
 
 /// Writes the result files of suites. Like `testing::report`, but all options are required.
@@ -216,34 +228,39 @@ fn servers_not_good(m) {
 ///
 /// ```rhai
 /// import "suites" as suites;
-/// let tree = suites::report([], #{ directory: fixture_dir, suite: "logs" });
+/// let directory = fs::temp_dir();
+/// let tree = suites::report([], #{ directory: directory, suite: "logs" });
 /// assert(!tree.status && tree.crashed);
-/// assert_eq(fs::read(fixture_dir + "/UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), "false\n");
+/// assert_eq(fs::read(directory + "/UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), "false\n");
 /// ```
 fn report(results, options) {
     let is_complete = !results.is_empty();
     let suite = #{ failed: 0, shutdown: true, startupTime: 0.0, testDuration: 0.0, shutdownTime: 0.0 };
     let failures = if is_complete { "" } else { "incomplete test run\n" };
+
     for result in results {
         suite.failed += result.failed;
         suite.testDuration += result.duration;
         suite[result.name] = result_tree(result);
         failures += failure_text(options.suite, result);
     }
+
     suite.status = is_complete && suite.failed == 0;
     let tree = #{ status: suite.status, crashed: !is_complete };
     tree[options.suite] = suite;
-    fs::create_dir_all(options.directory);
-    let write = |name, text| fs::write(fs::join(options.directory, name), text);
+
+    let directory = options.directory;
+    fs::create_dir_all(directory);
     if is_complete {
-        write.call("UNITTEST_RESULT.json", json::stringify(tree, 2) + "\n");
+        fs::write(fs::join(directory, "UNITTEST_RESULT.json"), json::stringify(tree, 2) + "\n");
     }
-    write.call("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json", `${suite.status}` + "\n");
-    write.call("UNITTEST_RESULT_CRASHED.json", `${!is_complete}` + "\n");
-    write.call("testfailures.txt", failures);
+    fs::write(fs::join(directory, "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), `${suite.status}` + "\n");
+    fs::write(fs::join(directory, "UNITTEST_RESULT_CRASHED.json"), `${!is_complete}` + "\n");
+    fs::write(fs::join(directory, "testfailures.txt"), failures);
     tree
 }
 
+/// The result of a suite as `UNITTEST_RESULT.json` has it.
 private fn result_tree(result) {
     let tree = #{
         status: result.status,
@@ -256,11 +273,13 @@ private fn result_tree(result) {
         setUpAllDuration: #{},
         teardownAllDuration: #{},
     };
+
     tree.setUpAllDuration[result.name] = milliseconds(result.set_up_all);
     tree.teardownAllDuration[result.name] = milliseconds(result.tear_down_all);
     if !result.messages.is_empty() {
         tree.message = keys::joined(result.messages, "\n");
     }
+
     for name in result.tests.keys() {
         let test = result.tests[name];
         let entry = #{
@@ -272,6 +291,7 @@ private fn result_tree(result) {
         if !test.status {
             entry.message = keys::joined(test.messages, "\n");
         }
+
         tree.totalSetUp += entry.setUpDuration;
         tree.totalTearDown += entry.tearDownDuration;
         tree[name] = entry;
@@ -279,10 +299,12 @@ private fn result_tree(result) {
     tree
 }
 
+/// The lines of `testfailures.txt` for the result of a suite.
 private fn failure_text(suite, result) {
     if result.status {
         return "";
     }
+
     let text = `* ${suite}: ${result.name}` + "\n";
     for name in result.tests.keys() {
         if !result.tests[name].status {

@@ -1,4 +1,4 @@
-//! For tests: timestamps of tests in the agency, a fixture for replicated logs, suites as maps of functions, checks for leftovers.
+//! For tests: timestamps in the agency, a fixture for replicated logs, suites as maps, checks for leftovers.
 //!
 //!     import "testing" as testing;
 //!     fn test_suite() { testing::run_suite("logs", #{ test_one: || 1 }); }
@@ -15,8 +15,9 @@ import "wait" as wait;
 ///
 /// `testing::mark_begin(m: map | Agency, name: string, options?: map) -> boolean`
 ///
-/// The time is ISO 8601 in UTC with milliseconds. `/` in `name` is replaced by `~`. Option: `strict` (default false) throws errors of the write instead of
-/// logging a warning. Returns true if the write succeeded; it has a timeout of 5 s.
+/// The time is ISO 8601 in UTC with milliseconds. `/` in `name` is replaced by `~`. Option: `strict` (default false)
+/// throws errors of the write instead of logging a warning. Returns true if the write succeeded; it has a timeout of 5
+/// s.
 /// Errors: with `strict`, those of `agency_manager::update`.
 /// arangosh equivalent: `agencyMgr.registerAgencyTestBegin(testName)`.
 ///
@@ -61,12 +62,14 @@ fn mark_end(m, name, options) {
 }
 
 private fn test_key(name) {
+    // a slash would add levels to the tree
     name.replace("/", "~");
     `Testing/${name}`
 }
 
 private fn write_mark(m, name, operations, options) {
     let options = options::checked(options, #{ strict: false });
+
     try {
         wait::with_deadline(5, || am::update(m, operations, #{ timeout: 5 }));
         return true;
@@ -83,11 +86,12 @@ private fn write_mark(m, name, operations, options) {
 ///
 /// `testing::log_fixture(cluster: Cluster, database: string, options?: map) -> map`
 ///
-/// `database` is created before the tests and dropped after them. Options: `database_options` (default `#{ replicationVersion: "2" }`); `set_up` and
-/// `tear_down`, additional functions that get the name of the test.
-/// Returns `set_up_all`, `set_up`, `tear_down` and `tear_down_all`. The first one creates and selects the database. `set_up` writes the start time of the test
-/// to the agency. `tear_down` writes the end time, resumes all suspended servers, and waits up to 60 s until they are GOOD. The last one also resumes servers,
-/// selects the previous database, and drops the new one.
+/// `database` is created before the tests and dropped after them. Options: `database_options` (default
+/// `#{ replicationVersion: "2" }`); `set_up` and `tear_down`, additional functions that get the name of the test.
+/// Returns `set_up_all`, `set_up`, `tear_down` and `tear_down_all`. The first one creates and selects the database.
+/// `set_up` writes the start time of the test to the agency. `tear_down` writes the end time, resumes all suspended
+/// servers, and waits up to 60 s until they are GOOD. The last one also resumes servers, selects the previous database,
+/// and drops the new one.
 /// Errors: none; the hooks throw those of `coordinator::result_of` and `wait::wait_for`.
 /// arangosh equivalent: `testHelperFunctions(database, dbOptions)`.
 ///
@@ -101,9 +105,11 @@ fn log_fixture(cluster, database) {
 }
 
 fn log_fixture(cluster, database, options) {
-    let options = options::checked(options, #{ database_options: #{ replicationVersion: "2" }, set_up: (), tear_down: () });
+    let defaults = #{ database_options: #{ replicationVersion: "2" }, set_up: (), tear_down: () };
+    let options = options::checked(options, defaults);
     let current = arango::database();
     let previous = if current == database { "_system" } else { current };
+
     #{
         set_up_all: || {
             let body = #{ name: database, options: options.database_options };
@@ -131,16 +137,18 @@ fn log_fixture(cluster, database, options) {
     }
 }
 
-/// Resumes all suspended servers, waits up to 60 s until all DB-servers and coordinators are GOOD, and returns the number of resumed servers.
+/// Resumes all suspended servers, and returns their number.
 ///
 /// `testing::resume_all(cluster: Cluster) -> integer`
 ///
+/// Waits up to 60 s until all DB-servers and coordinators are GOOD.
 /// Errors: `wait.timeout`.
 /// arangosh equivalent: `continueServers` of `testHelperFunctions`.
 ///
 /// ```rhai
 /// import "testing" as testing;
-/// assert_eq(testing::resume_all(cluster::current()), 0);
+/// cluster::suspend("dbserver1");
+/// assert_eq(testing::resume_all(cluster::current()), 1);
 /// ```
 fn resume_all(cluster) {
     let resumed = im::resume_all(cluster).len();
@@ -154,21 +162,25 @@ fn resume_all(cluster) {
 ///
 /// `testing::run_suite(name: string, suite: map, options?: map) -> map`
 ///
-/// `suite` has functions `test_…`, and optionally `set_up_all`, `set_up`, `tear_down` and `tear_down_all`; `set_up` and `tear_down` get the name of the test.
-/// When `set_up` fails, the test does not run, but `tear_down` does. When `set_up_all` fails, all tests count as failed, and only `tear_down_all` runs.
-/// Options: `order` (names of tests that run first; the others follow by name), `suffix` (for the names of tests in the result), `filter` (a regular expression
-/// for names), `checks` (an array as returned by `isolation_checks`), `m` (the manager for the checks), `note` (reports failures as failures of the calling
-/// test; default true if there is one).
-/// Returns `name`, `status`, `failed`, `total`, `duration`, `set_up_all`, `tear_down_all`, `messages` and `tests`, a map by name of `status`, `duration`,
-/// `set_up`, `tear_down`, `messages` and `order`. Durations are in seconds.
+/// `suite` has functions `test_…`, and optionally `set_up_all`, `set_up`, `tear_down` and `tear_down_all`; `set_up` and
+/// `tear_down` get the name of the test. When `set_up` fails, the test does not run, but `tear_down` does. When
+/// `set_up_all` fails, all tests count as failed, and only `tear_down_all` runs.
+/// Options: `order` (names of tests that run first; the others follow by name), `suffix` (for the names of tests in the
+/// result), `filter` (a regular expression for names), `checks` (an array as returned by `isolation_checks`), `m` (the
+/// manager for the checks), `note` (reports failures as failures of the calling test; default true if there is one).
+/// Returns `name`, `status`, `failed`, `total`, `duration`, `set_up_all`, `tear_down_all`, `messages` and `tests`, a
+/// map by name of `status`, `duration`, `set_up`, `tear_down`, `messages` and `order`. Durations are in seconds.
 /// Errors: `argument.invalid` for other members of `suite`; errors of its functions are part of the result.
 /// arangosh equivalent: `jsunity.run(suite)`.
 ///
 /// ```rhai
 /// import "testing" as testing;
-/// let result = testing::run_suite("sums", #{ test_one: || if 1 + 1 != 2 { throw "no" }, test_two: || { throw "oops"; } });
-/// assert_eq([result.total, result.failed, result.status], [2, 1, false]);
-/// assert_eq(result.tests.test_two.messages, ["test: oops"]);
+/// let result = testing::run_suite("plan", #{
+///     test_has_version: || assert::is_true(agency::current().exists("Plan/Version")),
+///     test_has_databases: || assert::not_empty(agency::current().get("Plan/Databases")),
+/// });
+/// assert_eq(result.total, 2);
+/// assert_eq(result.failed, 0);
 /// ```
 fn run_suite(name, suite) {
     run_suite(name, suite, #{})
@@ -183,15 +195,15 @@ fn run_suite(name, suite, options) {
 ///
 /// `testing::isolation_checks() -> array`
 ///
-/// Each check has a `name` and `look`, a function of a manager that returns a string for each thing that exists. Whatever exists after a test and did not exist
-/// before was left behind.
+/// Each check has a `name` and `look`, a function of a manager that returns a string for each thing that exists.
+/// Whatever exists after a test and did not exist before was left behind.
 /// Errors: none; `look` throws those of `agency_manager::get_at`.
 /// arangosh equivalent: the SUT checkers of the test framework, as far as they use the agency.
 ///
 /// ```rhai
 /// import "testing" as testing;
 /// let m = agency::current();
-/// let check = testing::isolation_checks().find(|one| one.name == "agency");
+/// let check = testing::isolation_checks().find(|check| check.name == "agency");
 /// m.set("Target/ToDo/5", #{});
 /// assert_eq(check.look.call(m), ["the job 5 in ToDo"]);
 /// ```
@@ -209,18 +221,19 @@ fn isolation_checks() {
 ///
 /// `testing::report(results: array, options?: map) -> map`
 ///
-/// `results` are those of `run_suite`. An empty array before the tests writes files that report a failure, in case the run crashes. Options: `directory`
-/// (default "out"), `suite` (default "agencysh").
-/// Files: `UNITTEST_RESULT.json`, `UNITTEST_RESULT_EXECUTIVE_SUMMARY.json`, `UNITTEST_RESULT_CRASHED.json` and `testfailures.txt`. Durations of tests and files
-/// are in milliseconds, those of the suite in seconds.
+/// `results` are those of `run_suite`. An empty array before the tests writes files that report a failure, in case the
+/// run crashes. Options: `directory` (default "out"), `suite` (default "agencysh"). Files: `UNITTEST_RESULT.json`,
+/// `UNITTEST_RESULT_EXECUTIVE_SUMMARY.json`, `UNITTEST_RESULT_CRASHED.json` and `testfailures.txt`. Durations of tests
+/// and files are in milliseconds, those of the suite in seconds.
 /// Errors: those of `fs::write`.
 /// arangosh equivalent: `unitTestPrettyPrintResults` and its files.
 ///
 /// ```rhai
 /// import "testing" as testing;
 /// let result = testing::run_suite("sums", #{ test_one: || 1 });
-/// let tree = testing::report([result], #{ directory: fixture_dir });
-/// assert(tree.status && fs::exists(fixture_dir + "/UNITTEST_RESULT.json"));
+/// let directory = fs::temp_dir();
+/// let tree = testing::report([result], #{ directory: directory });
+/// assert(tree.status && fs::exists(directory + "/UNITTEST_RESULT.json"));
 /// ```
 fn report(results) {
     report(results, #{})

@@ -5,6 +5,9 @@
 
 import "options" as options;
 
+const MAX_SHOWN_CHARS = 200;
+const MAX_SHOWN_LOSSES = 5;
+
 /// Returns a line of text for each change in the result of `agency.preview`.
 ///
 /// `transactions::change_lines(changes: array) -> array`
@@ -20,11 +23,17 @@ fn change_lines(changes) {
     changes.map(|change| {
         let before = json::stringify(json::get_exact(change, "before"));
         let after = json::stringify(json::get_exact(change, "after"));
-        if after.len > 200 { after = after.sub_string(0, 200) + "…"; }
+        if after.len > global::MAX_SHOWN_CHARS {
+            after = after.sub_string(0, global::MAX_SHOWN_CHARS) + "…";
+        }
 
-        if !("after" in change) { `would remove ${change.path}: ${before}` }
-        else if !("before" in change) { `would add ${change.path}: ${after}` }
-        else { `would change ${change.path}: ${before} -> ${after}` }
+        if !("after" in change) {
+            `would remove ${change.path}: ${before}`
+        } else if !("before" in change) {
+            `would add ${change.path}: ${after}`
+        } else {
+            `would change ${change.path}: ${before} -> ${after}`
+        }
     })
 }
 
@@ -60,11 +69,11 @@ fn check_path(path) {
 ///
 /// ```rhai
 /// import "transactions" as transactions;
-/// let a = agency::current();
-/// let file = fixture_dir + "/undo.json";
-/// transactions::send(a, [[#{ "Test/send": 1 }]], #{ undo: file });
-/// a.write(json::parse(fs::read(file)));
-/// assert(!a.exists("Test/send"));
+/// let agency = agency::current();
+/// let file = fs::temp_dir() + "/undo.json";
+/// transactions::send(agency, [[#{ "Test/send": 1 }]], #{ undo: file });
+/// agency.write(json::parse(fs::read(file)));
+/// assert(!agency.exists("Test/send"));
 /// ```
 fn send(agency, transactions) {
     send(agency, transactions, #{})
@@ -79,6 +88,7 @@ fn send(agency, transactions, options) {
             for path in part.keys() { check_path(path); }
         }
     }
+
     if options.dry_run { return show(agency.preview(transactions)); }
     if options.undo != () && fs::exists(options.undo) {
         throw errors::of_kind("usage.undo", `'${options.undo}' exists already`, #{ path: options.undo });
@@ -105,11 +115,13 @@ fn send(agency, transactions, options) {
     result
 }
 
+/// Prints a preview in the format of `--format`, and returns whether all transactions would be `applied`.
 private fn show(preview) {
     let lines = change_lines(preview.changes)
         + preview.failed.map(|path| `precondition failed: ${path}`)
         + preview.rejected.map(|reason| `would be rejected: ${reason}`);
     let escaped = lines.map(|line| term::escape(line));
+
     let shown = #{};
     for key in ["applied", "failed", "rejected", "changes", "lost"] { shown[key] = preview[key]; }
 
@@ -124,8 +136,9 @@ private fn show(preview) {
 private fn check_losses(lost) {
     if lost.is_empty() { return; }
 
-    let more = if lost.len() > 5 { ` and ${lost.len() - 5} more` } else { "" };
-    let message = `data would be lost: ${lost.extract(0, 5).join(", ")}${more}; --dry-run shows it, --force accepts it`;
+    let shown = lost.extract(0, global::MAX_SHOWN_LOSSES);
+    let more = if lost.len() > shown.len() { ` and ${lost.len() - shown.len()} more` } else { "" };
+    let message = `data would be lost: ${shown.join(", ")}${more}; --dry-run shows it, --force accepts it`;
     throw errors::of_kind("usage.force", message, #{});
 }
 

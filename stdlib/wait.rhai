@@ -4,29 +4,35 @@
 //!     wait::wait_for(|| agency::current().get("Test/ready") == true, #{ label: "the test is ready" });
 //!
 //! A predicate is a function that returns `true`, or `false`, a string or a map as the reason for "not yet"; or a map
-//! `#{ check, agency, paths, label }` of such a function and of the paths on which it depends, so that a change there triggers the next try.
+//! `#{ check, agency, paths, label }` of such a function and of the paths on which it depends, so that a change there
+//! triggers the next try.
 
 import "agency_keys" as keys;
 import "options" as options;
+
+const MAX_REASONS = 100;
 
 /// Waits until a predicate returns `true`.
 ///
 /// `wait::wait_for(predicate: function | map, options?: map) -> boolean`
 ///
-/// `predicate` is a function, or a map of `check` (the function), `agency`, `paths` (a change below one of them triggers the next try) and `label`. Errors that
-/// may be temporary, such as a missing leader or a timeout, count as "not yet".
-/// Options: `max_tries` (default 240), `timeout` (default 120 s), `policy` (default "poll"), `label` (for messages), `log_every` (default 10 tries),
-/// `on_timeout` (a function of the last reason; its result replaces the error unless it is `()`), `args` (for the predicate), `watch` (paths) and `agency`. The
-/// first try is immediate; the pauses are 0.1, 0.1, 0.2, 0.2, 0.2, 0.3, and then 0.5 s.
-/// Errors: `wait.timeout` with `label`, `tries`, `elapsed`, `reason`, `reasons` (each with `first_after`, `times`); `wait.bad_predicate`; `deadline.reached`;
-/// errors of the predicate.
+/// `predicate` is a function, or a map of `check` (the function), `agency`, `paths` (a change below one of them
+/// triggers the next try) and `label`. Errors that may be temporary, such as a missing leader or a timeout, count as
+/// "not yet".
+/// Options: `max_tries` (default 240), `timeout` (default 120 s), `policy` (default "poll"), `label` (for messages),
+/// `log_every` (default 10 tries), `on_timeout` (a function of the last reason; its result replaces the error unless it
+/// is `()`), `args` (for the predicate), `watch` (paths) and `agency`. The first try is immediate; the pauses are 0.1,
+/// 0.1, 0.2, 0.2, 0.2, 0.3, and then 0.5 s.
+/// Errors: `wait.timeout` with `label`, `tries`, `elapsed`, `reason`, `reasons` (each with `first_after`, `times`);
+/// `wait.bad_predicate`; `deadline.reached`; errors of the predicate.
 /// arangosh equivalent: `waitFor(check, maxTries, onError)`.
 ///
 /// ```rhai
 /// import "wait" as wait;
-/// let a = agency::current();
-/// a.set("Test/wait_for", 1);
-/// assert(wait::wait_for(|| if a.get("Test/wait_for") == 1 { true } else { "no 1 yet" }, #{ timeout: 5, watch: ["Test/wait_for"] }));
+/// let agency = agency::current();
+/// agency.set("Shop/open", true);
+/// let is_open = || if agency.get("Shop/open") == true { true } else { "the shop is still closed" };
+/// wait::wait_for(is_open, #{ timeout: 5, watch: ["Shop/open"] });
 /// ```
 fn wait_for(predicate) {
     wait_for(predicate, #{})
@@ -34,7 +40,8 @@ fn wait_for(predicate) {
 
 fn wait_for(predicate, options) {
     let options = options::checked(options, #{
-        max_tries: 240, timeout: 120, policy: "poll", label: (), log_every: 10, on_timeout: (), args: [], watch: (), agency: (),
+        max_tries: 240, timeout: 120, policy: "poll", label: (), log_every: 10, on_timeout: (),
+        args: [], watch: (), agency: (),
     });
     if options.on_timeout != () && type_of(options.on_timeout) != "Fn" {
         throw errors::of_kind("argument.invalid", `on_timeout must be a function, not ${shown(options.on_timeout)}`);
@@ -44,12 +51,15 @@ fn wait_for(predicate, options) {
     check_max_tries(options.max_tries);
     // throws for an unknown policy
     pause_of(options.policy, 0);
-    let progress = #{ label: condition.label, tries: 0, start: time::monotonic(), reasons: [], last_error: () };
+
+    let progress = new_progress(condition.label);
+    // a test that times out reports the wait for as long as this variable holds it
     let waiting = test::note_wait(`${condition.label}`, ());
     let changes = ();
     // tries after a pause; those that a change triggered do not count towards `max_tries`
     let rounds = 0;
     let triggered = false;
+
     loop {
         check_deadline(progress);
         let result = evaluate(condition.check, options.args);
@@ -57,19 +67,24 @@ fn wait_for(predicate, options) {
         if result.done {
             return true;
         }
+
         waiting = test::note_wait(`${condition.label}`, result.reason);
         progress.last_error = result.error;
         let elapsed = time::monotonic() - progress.start;
         progress.reasons = with_reason(progress.reasons, result.reason, elapsed);
+
         if !triggered {
             rounds += 1;
             if options.log_every > 0 && rounds % options.log_every == 0 {
-                log::info(`${condition.label}: not yet after ${progress.tries} tries and ${rounded(elapsed)} s: ${shown(result.reason)}`);
+                let effort = `${progress.tries} tries and ${rounded(elapsed)} s`;
+                log::info(`${condition.label}: not yet after ${effort}: ${shown(result.reason)}`);
             }
         }
+
         if rounds >= options.max_tries || elapsed >= timeout {
             break;
         }
+
         let pause = min(pause_of(options.policy, rounds - 1), timeout - elapsed);
         try {
             if changes == () && condition.paths != () {
@@ -86,12 +101,13 @@ fn wait_for(predicate, options) {
             throw;
         }
     }
+
     check_deadline(progress);
     let context = error_context(progress);
     let replacement = if options.on_timeout == () { () } else { options.on_timeout.call(context.reason) };
     if replacement == () {
-        let text = `${condition.label}: timeout after ${rounded(context.elapsed)} s and ${context.tries} tries; ${history(context.reasons)}`;
-        throw errors::of_kind("wait.timeout", text, context);
+        let message = `${condition.label}: timeout after ${effort_of(context)}; ${history(context.reasons)}`;
+        throw errors::of_kind("wait.timeout", message, context);
     }
     replacement
 }
@@ -105,9 +121,10 @@ fn wait_for(predicate, options) {
 ///
 /// ```rhai
 /// import "wait" as wait;
-/// let a = agency::current();
-/// a.set("Test/ready", true);
-/// wait::wait_for(wait::predicate("the test is ready", a, ["Test/ready"], || a.get("Test/ready") == true));
+/// let agency = agency::current();
+/// let is_open = wait::predicate("the shop is open", agency, ["Shop/open"], || agency.get("Shop/open") == true);
+/// agency.set("Shop/open", true);
+/// wait::wait_for(is_open);
 /// ```
 fn predicate(label, agency, paths, check) {
     test::note_predicate(label, false);
@@ -122,12 +139,14 @@ fn predicate(label, agency, paths, check) {
 ///
 /// `wait::retry(action: function, options?: map) -> any`
 ///
-/// Options: `timeout` (default 30 s), `policy` (default "retry"), `max_tries`, `label`, `kinds` (additional error kinds to retry).
+/// Options: `timeout` (default 30 s), `policy` (default "retry"), `max_tries`, `label`, `kinds` (additional error kinds
+/// to retry).
 /// Errors: the last error of `action`, with `tries` and `elapsed` in its context; `deadline.reached`.
 ///
 /// ```rhai
 /// import "wait" as wait;
-/// assert_eq(wait::retry(|| agency::current().get("Test/none"), #{ timeout: 5 }), ());
+/// let databases = wait::retry(|| agency::current().get("Plan/Databases"), #{ timeout: 5 });
+/// assert_eq(databases.keys(), ["_system"]);
 /// ```
 fn retry(action) {
     retry(action, #{})
@@ -139,8 +158,11 @@ fn retry(action, options) {
     // throws for an unknown policy
     pause_of(options.policy, 0);
     if options.max_tries != () { check_max_tries(options.max_tries); }
-    let progress = #{ label: options.label ?? "the retried call", tries: 0, start: time::monotonic(), reasons: [], last_error: () };
+
+    let progress = new_progress(options.label ?? "the retried call");
+    // a test that times out reports the wait for as long as this variable holds it
     let waiting = test::note_wait(`${progress.label}`, ());
+
     loop {
         check_deadline(progress);
         let failure = ();
@@ -153,6 +175,7 @@ fn retry(action, options) {
         if failure == () {
             return result;
         }
+
         progress.tries += 1;
         let elapsed = time::monotonic() - progress.start;
         failure.context.tries = progress.tries;
@@ -162,6 +185,7 @@ fn retry(action, options) {
         }
         waiting = test::note_wait(`${progress.label}`, failure.message);
         progress.last_error = failure;
+
         if failure.kind == "deadline.script" {
             check_deadline(progress);
         }
@@ -169,6 +193,7 @@ fn retry(action, options) {
         if !is_temporary || elapsed >= timeout || (options.max_tries != () && progress.tries >= options.max_tries) {
             throw failure;
         }
+
         try {
             time::sleep(min(pause_of(options.policy, progress.tries - 1), timeout - elapsed));
         } catch {
@@ -183,8 +208,8 @@ fn retry(action, options) {
 ///
 /// `wait::policy(name: string) -> map`
 ///
-/// Returns `pauses` (seconds, in order), `growth` (factor for each pause after the last one), `cap` (maximum in seconds) and `jitter` (maximum random
-/// deviation, as a fraction of the pause).
+/// Returns `pauses` (seconds, in order), `growth` (factor for each pause after the last one), `cap` (maximum in
+/// seconds) and `jitter` (maximum random deviation, as a fraction of the pause).
 /// Errors: `argument.invalid` for any other name.
 ///
 /// ```rhai
@@ -197,7 +222,10 @@ fn policy(name) {
         "retry" => #{ pauses: [0.01], growth: 2.0, cap: 2.0, jitter: 0.2 },
         "startup" => #{ pauses: [0.5], growth: 1.0, cap: 0.5, jitter: 0.0 },
         "removal" => #{ pauses: [0.2], growth: 2.0, cap: 5.0, jitter: 0.2 },
-        _ => throw errors::of_kind("argument.invalid", `unknown policy ${shown(name)}; use poll, retry, startup or removal`),
+        _ => throw errors::of_kind(
+            "argument.invalid",
+            `unknown policy ${shown(name)}; use poll, retry, startup or removal`,
+        ),
     }
 }
 
@@ -215,12 +243,14 @@ fn policy(name) {
 fn pause_of(policy_name, round) {
     let policy = policy(policy_name);
     let last = policy.pauses.len() - 1;
+
     let pause = if round <= last {
         policy.pauses[round]
     } else {
         // the exponent is limited, as the cap is reached long before
         min(policy.pauses[last] * policy.growth ** min(round - last, 60), policy.cap)
     };
+
     if policy.jitter > 0.0 {
         pause *= 1.0 + policy.jitter * (2.0 * random::float() - 1.0);
     }
@@ -234,6 +264,7 @@ fn pause_of(policy_name, round) {
 /// ```rhai
 /// import "wait" as wait;
 /// assert_eq(wait::remaining(), ());
+/// wait::with_deadline(5, || print(`${wait::remaining()} s are left`));
 /// ```
 fn remaining() {
     time::deadline_remaining()
@@ -247,13 +278,15 @@ fn remaining() {
 ///
 /// ```rhai
 /// import "wait" as wait;
-/// assert_eq(wait::with_deadline(5, || wait::clamp(60) <= 5.0), true);
+/// let timeout = wait::with_deadline(5, || wait::clamp(60));
+/// assert(timeout <= 5.0);
 /// ```
 fn clamp(seconds) {
     if type_of(seconds) != "i64" && type_of(seconds) != "f64" {
         throw errors::of_kind("argument.type", `seconds must be a number, not ${type_of(seconds)}`);
     }
-    check_deadline(#{ label: "a call", tries: 0, start: time::monotonic(), reasons: [], last_error: () });
+
+    check_deadline(new_progress("a call"));
     let left = remaining();
     if left == () { seconds.to_float() } else { min(seconds.to_float(), left) }
 }
@@ -263,12 +296,13 @@ fn clamp(seconds) {
 /// `wait::with_deadline(seconds: integer | float, action: function) -> any`
 ///
 /// An earlier deadline stays in force; the previous one is restored afterwards.
-/// Errors: `argument.invalid` unless `seconds` is greater than 0; errors of `action`, such as `deadline.script` or `deadline.reached` after the deadline.
+/// Errors: `argument.invalid` unless `seconds` is greater than 0; errors of `action`, such as `deadline.script` or
+/// `deadline.reached` after the deadline.
 ///
 /// ```rhai
 /// import "wait" as wait;
-/// assert_eq(wait::with_deadline(5, || 42), 42);
-/// assert_eq(wait::remaining(), ());
+/// let databases = wait::with_deadline(5, || agency::current().get("Plan/Databases"));
+/// assert_eq(databases.keys(), ["_system"]);
 /// ```
 fn with_deadline(seconds, action) {
     time::with_deadline(seconds, action)
@@ -291,9 +325,17 @@ fn is_transient(error) {
     ] {
         return true;
     }
-    let is_agency_or_http = error.kind.starts_with("agency.") || error.kind.starts_with("http.") || error.kind.starts_with("arango.");
+
+    let is_agency_or_http = error.kind.starts_with("agency.")
+        || error.kind.starts_with("http.")
+        || error.kind.starts_with("arango.");
     let permanent = ["agency.unknown_outcome", "agency.redirect_loop"];
     is_agency_or_http && !(error.kind in permanent) && error.code != () && (error.code == 408 || error.code >= 500)
+}
+
+/// The state of a wait that begins now.
+private fn new_progress(label) {
+    #{ label: label, tries: 0, start: time::monotonic(), reasons: [], last_error: () }
 }
 
 /// The predicate as a map `#{ check, agency, paths, label }`; options take precedence.
@@ -306,9 +348,11 @@ private fn condition_of(predicate, options) {
         condition.paths = condition.paths ?? predicate.paths;
         condition.label = condition.label ?? predicate.label;
     }
+
     if type_of(condition.check) != "Fn" {
         throw errors::of_kind("wait.bad_predicate", `a predicate must be a function, not ${shown(condition.check)}`);
     }
+
     if type_of(condition.agency) == "map" {
         condition.agency = condition.agency.agency;
     }
@@ -334,13 +378,15 @@ private fn evaluate(check, args) {
         }
         return #{ done: false, reason: `${error.kind}: ${error.message}`, error: error };
     }
+
     switch type_of(value) {
         "bool" if value => #{ done: true },
         "bool" => #{ done: false, reason: "predicate is false", error: () },
         "string" | "map" => #{ done: false, reason: value, error: () },
         _ => throw errors::of_kind(
             "wait.bad_predicate",
-            `a predicate must return true, or false, a string or a map for "not yet", but this one returned ${shown(value)}`,
+            `a predicate must return true, or false, a string or a map for "not yet", `
+                + `but this one returned ${shown(value)}`,
             #{ value: value },
         ),
     }
@@ -365,14 +411,18 @@ private fn with_reason(reasons, reason, elapsed) {
         reasons[index].last_after = elapsed;
         return reasons;
     }
-    // of more than 100 reasons, the newest one is retained
-    if reasons.len() == 100 { reasons.pop(); }
+
+    // at the limit, the newest reason replaces the one before it
+    if reasons.len() == global::MAX_REASONS { reasons.pop(); }
     reasons.push(#{ reason: reason, first_after: elapsed, last_after: elapsed, times: 1 });
     reasons
 }
 
 private fn last_reason(reasons) {
-    reasons.reduce(|last, reason| if last == () || reason.last_after >= last.last_after { reason } else { last })?.reason
+    let latest = reasons.reduce(|last, entry| {
+        if last == () || entry.last_after >= last.last_after { entry } else { last }
+    });
+    latest?.reason
 }
 
 private fn error_context(progress) {
@@ -394,19 +444,27 @@ private fn check_deadline(progress) {
     if !time::deadline_reached() {
         return;
     }
+
     let context = error_context(progress);
     let reasons = if context.reasons.is_empty() { "" } else { "; " + history(context.reasons) };
     throw errors::of_kind(
         "deadline.reached",
-        `${time::deadline_reason()} while waiting for ${context.label}, after ${rounded(context.elapsed)} s and ${context.tries} tries${reasons}`,
+        `${time::deadline_reason()} while waiting for ${context.label}, after ${effort_of(context)}${reasons}`,
         context,
     );
+}
+
+/// Duration and tries of a wait, for the message of its error.
+private fn effort_of(context) {
+    `${rounded(context.elapsed)} s and ${context.tries} tries`
 }
 
 /// All reasons in one line, the last one first.
 private fn history(reasons) {
     let last = last_reason(reasons);
-    let earlier = reasons.filter(|reason| reason.reason != last).map(|reason| `${shown(reason.reason)} (from ${rounded(reason.first_after)} s on, ${reason.times} times)`);
+    let earlier = reasons
+        .filter(|entry| entry.reason != last)
+        .map(|entry| `${shown(entry.reason)} (from ${rounded(entry.first_after)} s on, ${entry.times} times)`);
     `last reason: ${shown(last)}${if earlier.is_empty() { "" } else { "; before that: " + keys::joined(earlier) }}`
 }
 

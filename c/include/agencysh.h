@@ -1,32 +1,34 @@
 /*
  * agencysh: runs Rhai scripts against ArangoDB's agency, in this process.
  *
- * Strings are UTF-8 and NUL-terminated; values are passed as JSON. 64-bit integers stay exact; those above INT64_MAX become
- * floating-point numbers. NaN and infinities become null. Functions and handles, such as agency::current(), have no JSON
- * representation: a run with such a value ends with an error.
+ * Strings are UTF-8 and NUL-terminated; values are passed as JSON. 64-bit integers stay exact; those above INT64_MAX
+ * become floating-point numbers. NaN and infinities become null. Functions and handles, such as agency::current(), have
+ * no JSON representation: a run with such a value ends with an error.
  *
- * Errors. A function with `agencysh_error **error` sets it to an error if it fails, and to NULL otherwise; `error` itself
- * may be NULL. After a failure it returns NULL or false. NULL for a required argument, and strings that are not UTF-8 or not
- * JSON, are errors of the kind "argument.invalid".
+ * Errors. A function with `agencysh_error **error` sets it to an error if it fails, and to NULL otherwise; `error`
+ * itself may be NULL. After a failure it returns NULL or false. NULL for a required argument, and strings that are not
+ * UTF-8 or not JSON, are errors of the kind "argument.invalid".
  *
- * Memory. The caller frees what it gets, once, with the matching ..._free function: builders, hosts, interrupters, errors,
- * and each `char *` (agencysh_string_free). A `const char *` belongs to the handle it came from. Arguments are borrowed for
- * the call and copied if needed. Handles may be freed in any order, and all ..._free functions ignore NULL.
+ * Memory. The caller frees what it gets, once, with the matching ..._free function: builders, hosts, interrupters,
+ * errors, and each `char *` (agencysh_string_free). A `const char *` belongs to the handle it came from. Arguments are
+ * borrowed for the call and copied if needed. Handles may be freed in any order, and all ..._free functions ignore
+ * NULL.
  *
- * Threads. All functions may be called from any thread. Several threads may use the same host: its runs are executed one at
- * a time, in parallel with those of other hosts. A handle may be freed only when no other call with it is in progress; for
- * threads that cannot know that, there is agencysh_interrupter.
+ * Threads. All functions may be called from any thread. Several threads may use the same host: its runs are executed
+ * one at a time, in parallel with those of other hosts. A handle may be freed only when no other call with it is in
+ * progress; for threads that cannot know that, there is agencysh_interrupter.
  *
  * Callbacks run on the thread that called the host, with its locks and thread-local values; only agencysh_tests() calls
- * them from other threads, several at the same time. The functions and `user` must stay valid until all hosts built with
- * them are freed. No C++ exception and no longjmp may leave a callback. It may use other hosts, but not call or free its
- * own, which waits for it: that is the error "host.busy". It may always interrupt.
+ * them from other threads, several at the same time. The functions and `user` must stay valid until all hosts built
+ * with them are freed. No C++ exception and no longjmp may leave a callback. It may use other hosts, but not call or
+ * free its own, which waits for it: that is the error "host.busy". It may always interrupt.
  *
  * Processes. A host belongs to the process that created it. In a forked child, functions with it fail with the error
  * "host.forked", and freeing it does not affect the parent; the child creates its own hosts.
  *
- * Permissions. Scripts may only compute and use the target, unless the setting `permissions` allows more. The library prints
- * nothing, never exits the process and installs no signal handler. Do not unload it with dlclose() while hosts exist.
+ * Permissions. Scripts may only compute and use the target, unless the setting `permissions` allows more. The library
+ * prints nothing, never exits the process and installs no signal handler. Do not unload it with dlclose() while hosts
+ * exist.
  */
 
 #ifndef AGENCYSH_H
@@ -133,8 +135,8 @@ typedef struct {
 typedef void (*agencysh_log_function)(const agencysh_log_record *record, void *user);
 
 /**
- * A function that scripts call. It sets its result with agencysh_native_return() or agencysh_native_fail(); the last call
- * counts, and without one the result is (). No C++ exception and no longjmp may leave it.
+ * A function that scripts call. It sets its result with agencysh_native_return() or agencysh_native_fail(); the last
+ * call counts, and without one the result is (). No C++ exception and no longjmp may leave it.
  */
 typedef void (*agencysh_native_function)(agencysh_native_call *call, void *user);
 
@@ -146,16 +148,15 @@ extern "C" {
  * Creates a builder with these settings: a JSON object, or NULL for the defaults.
  *
  * All members are optional; times are in seconds: one of `embedded` (number of agents in this process),
- * `launch` (a cluster, with the options of `cluster::launch`), `endpoints` (an array, optionally with `coordinator`) and
- * `topology` (a file); `jwt_secret`, `jwt_secret_file`, `jwt_token`, or `username` and `password`; `ca_file`, `insecure`;
- * `deadline` of each run, `timeout` of each operation, `connect_timeout`; `database`; `arguments`; `seed`; `log_levels`
- * such as "agency=debug"; `module_folders`, `modules` (scripts by name); `temp_dir`; `pretty`, `color`;
+ * `launch` (a cluster, with the options of `cluster::launch`), `endpoints` (an array, optionally with `coordinator`)
+ * and `topology` (a file); `jwt_secret`, `jwt_secret_file`, `jwt_token`, or `username` and `password`; `ca_file`,
+ * `insecure`; `deadline` of each run, `timeout` of each operation, `connect_timeout`; `database`; `arguments`; `seed`;
+ * `log_levels` such as "agency=debug"; `module_folders`, `modules` (scripts by name); `temp_dir`; `pretty`, `color`;
  * `permissions`: "none" (the default), "all", or an object of `files`, `network`, `environment` (true, or an array
  * each), `ports`, `processes`, `read_only`; `limits`: `operations`, `string_size`, `array_size`, `map_size`,
  * `call_depth`, `output`.
  */
-agencysh_builder *agencysh_builder_new(const char *settings_json,
-                                       agencysh_error **error);
+agencysh_builder *agencysh_builder_new(const char *settings_json, agencysh_error **error);
 
 /**
  * Sets the function for the output of scripts, including newlines. By default output is discarded.
@@ -206,6 +207,11 @@ agencysh_host *agencysh_builder_build(const agencysh_builder *builder, agencysh_
 void agencysh_builder_free(agencysh_builder *builder);
 
 /**
+ * Creates a host with these settings, see agencysh_builder_new(), and without callbacks.
+ */
+agencysh_host *agencysh_host_new(const char *settings_json, agencysh_error **error);
+
+/**
  * Returns the stable error kind, such as "agency.no_leader" or "script.unknown_variable".
  *
  * "argument.invalid": a NULL or malformed argument; "host.busy": a callback of the host calls the host;
@@ -246,18 +252,13 @@ const char *agencysh_error_json(const agencysh_error *error);
 void agencysh_error_free(agencysh_error *error);
 
 /**
- * Creates a host with these settings, see agencysh_builder_new(), and without callbacks.
- */
-agencysh_host *agencysh_host_new(const char *settings_json, agencysh_error **error);
-
-/**
  * Runs code and returns its value as JSON.
  */
 char *agencysh_eval(const agencysh_host *host, const char *code, agencysh_error **error);
 
 /**
- * Runs a script file and returns its value as JSON. `arguments_json` is an array of strings; if it is empty or NULL, the
- * setting `arguments` applies. The argument of `exit` is stored in `*exit_code`, 0 if the script does not call it;
+ * Runs a script file and returns its value as JSON. `arguments_json` is an array of strings; if it is empty or NULL,
+ * the setting `arguments` applies. The argument of `exit` is stored in `*exit_code`, 0 if the script does not call it;
  * `exit_code` may be NULL.
  */
 char *agencysh_run_file(const agencysh_host *host,
@@ -289,19 +290,17 @@ char *agencysh_call(const agencysh_host *host,
  * Runs the tests in scripts and returns the results as JSON; failed tests are not errors of this function.
  *
  * The options are a JSON object: `paths` of files and folders, which is required, and optionally `filters`
- * (words, or patterns such as "test_a*"), `only` (tests as "file::test"), `shard` ("1/3"), `skip_markers`, `only_markers`, `jobs`,
- * `timeout` of each test and `deadline` of all (in seconds), `retries`, `rounds`, `marks`, `strict`, `skipped_checks`,
- * `dumps` (a folder).
+ * (words, or patterns such as "test_a*"), `only` (tests as "file::test"), `shard` ("1/3"), `skip_markers`,
+ * `only_markers`, `jobs`, `timeout` of each test and `deadline` of all (in seconds), `retries`, `rounds`, `marks`,
+ * `strict`, `skipped_checks`, `dumps` (a folder).
  *
- * The result is an object: `passed`, `flaky`, `failed`, `skipped`, `failures` (numbers), `success`, `duration`, `stopped`
- * (null, "interrupted" or "deadline"), and `files`: each with `file`, `round`, `success`, `duration`, `failures`,
- * `skip_reason`, `output`, `notes` and `tests`; those with `test` (the name), `verdict` ("passed", "flaky", "failed",
- * "skipped"), `attempts`, `duration`, `set_up`, `tear_down`, `failures` (errors, as agencysh_error_json() has them, with
- * `phase`), `skip_reason`, `output`, `notes`.
+ * The result is an object: `passed`, `flaky`, `failed`, `skipped`, `failures` (numbers), `success`, `duration`,
+ * `stopped` (null, "interrupted" or "deadline"), and `files`: each with `file`, `round`, `success`, `duration`,
+ * `failures`, `skip_reason`, `output`, `notes` and `tests`; those with `test` (the name), `verdict` ("passed",
+ * "flaky", "failed", "skipped"), `attempts`, `duration`, `set_up`, `tear_down`, `failures` (errors, as
+ * agencysh_error_json() has them, with `phase`), `skip_reason`, `output`, `notes`.
  */
-char *agencysh_tests(const agencysh_host *host,
-                     const char *options_json,
-                     agencysh_error **error);
+char *agencysh_tests(const agencysh_host *host, const char *options_json, agencysh_error **error);
 
 /**
  * Aborts the current run of the host with an error whose `stop` is "interrupted"; later runs are not affected. May be
@@ -310,8 +309,8 @@ char *agencysh_tests(const agencysh_host *host,
 void agencysh_interrupt(const agencysh_host *host);
 
 /**
- * Frees a host and stops its servers. No other call with it may be in progress; inside one of its own callbacks this has
- * no effect. NULL is ignored.
+ * Frees a host and stops its servers. No other call with it may be in progress; inside one of its own callbacks this
+ * has no effect. NULL is ignored.
  */
 void agencysh_host_free(agencysh_host *host);
 

@@ -1,29 +1,22 @@
-//! Boundary between C and Rust: panics and errors become error handles.
+//! Boundary between C and Rust: handles that may be NULL, panics, and the errors that stand for them.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use agencysh_rs::HostError;
+use agencysh_rs::host::ScriptError;
 
-use super::error::{Error, failure, invalid};
+/// An error of the C interface itself.
+pub(crate) fn failure(kind: &str, message: String) -> HostError {
+    let mut error = ScriptError::default();
+    error.kind = kind.to_owned();
+    error.message = message;
+    error.into()
+}
 
-/// Runs the body of an exported function. After an error or panic it returns `default` and stores the error in `*error`,
-/// else NULL; `error` may be NULL.
-///
-/// # Safety
-/// `error` is NULL or can be written to.
-pub(crate) unsafe fn guarded<T>(error: *mut *mut Error, default: T, body: impl FnOnce() -> Result<T, HostError>) -> T {
-    let (result, failed) = match catch_unwind(AssertUnwindSafe(body)) {
-        Ok(Ok(result)) => (result, None),
-        Ok(Err(failed)) => (default, Some(failed)),
-        Err(payload) => (default, Some(panic_error(payload.as_ref()))),
-    };
-    if !error.is_null() {
-        let handle = failed.map_or(std::ptr::null_mut(), |failed| Error::new(&failed).into_handle());
-        // SAFETY: it is not NULL, and the caller guarantees that it can be written to
-        unsafe { error.write(handle) };
-    }
-    result
+/// An error for an invalid argument.
+pub(crate) fn invalid(message: String) -> HostError {
+    failure("argument.invalid", message)
 }
 
 /// Runs the body of an exported function without an error parameter; returns `default` after a panic.
@@ -52,7 +45,8 @@ pub(crate) unsafe fn deref<'a, T>(handle: *const T, name: &str) -> Result<&'a T,
     unsafe { handle.as_ref() }.ok_or_else(|| invalid(format!("{name} is NULL")))
 }
 
-fn panic_error(payload: &(dyn Any + Send)) -> HostError {
+/// Converts a panic, whose payload is a `&str` for a literal message and a `String` for a formatted one.
+pub(crate) fn panic_error(payload: &(dyn Any + Send)) -> HostError {
     let text = payload.downcast_ref::<&str>().copied();
     let text = text.or_else(|| payload.downcast_ref::<String>().map(String::as_str));
     failure("host.panic", format!("bug in agencysh: {}", text.unwrap_or("a panic")))

@@ -1,4 +1,4 @@
-//! Configuration of hosts.
+//! Configuration of hosts, and the functions that create them.
 
 use std::ffi::{c_char, c_void};
 use std::ptr::null_mut;
@@ -7,9 +7,9 @@ use std::sync::{Mutex, PoisonError};
 use agencysh_rs::HostError;
 use agencysh_rs::host::{HostBuilder, HostSettings};
 
-use crate::boundary::{deref, free, guarded};
+use crate::boundary::{deref, free, invalid};
 use crate::callback::{HostId, UserPointer};
-use crate::error::{Error, invalid};
+use crate::error::{Error, guarded};
 use crate::host::Host;
 use crate::native::{Native, NativeFunction};
 use crate::sinks::{LogFunction, RecordSink, TextFunction, TextSink};
@@ -18,7 +18,8 @@ use crate::text::{json, required};
 /// Configuration of a host. Free it with agencysh_builder_free().
 pub struct Builder(Mutex<HostConfig>);
 
-pub(crate) struct HostConfig {
+/// Settings and callbacks, from which any number of hosts can be built.
+struct HostConfig {
     settings: HostBuilder,
     output: Option<TextSink>,
     notes: Option<TextSink>,
@@ -29,16 +30,16 @@ pub(crate) struct HostConfig {
 impl HostConfig {
     /// # Safety
     /// See [`json`].
-    pub(crate) unsafe fn new(settings_json: *const c_char) -> Result<Self, HostError> {
+    unsafe fn new(settings_json: *const c_char) -> Result<Self, HostError> {
         // SAFETY: guaranteed by the caller
         let settings = unsafe { json(settings_json, "settings") }?;
         let settings = match settings {
             Some(object) => HostSettings::from_json(&object)?,
             None => HostSettings::default(),
         };
-        let settings = settings.builder()?;
+
         Ok(Self {
-            settings,
+            settings: settings.builder()?,
             output: None,
             notes: None,
             log: None,
@@ -46,7 +47,7 @@ impl HostConfig {
         })
     }
 
-    pub(crate) fn build(&self) -> Result<Host, HostError> {
+    fn build(&self) -> Result<Host, HostError> {
         let id = HostId::next();
         let mut builder = self.settings.clone();
 
@@ -187,8 +188,8 @@ pub unsafe extern "C" fn agencysh_builder_native(
         let name = unsafe { required(name, "name") }?;
 
         let function = function.ok_or_else(no_function)?;
-        let native = Native::new((namespace, name), arity, function, UserPointer(user))?;
-        if config.natives.iter().any(|other| other.has_same_signature(&native)) {
+        let native = Native::new(namespace, name, arity, function, UserPointer(user))?;
+        if config.natives.iter().any(|known| known.has_same_signature(&native)) {
             return Err(invalid(format!(
                 "{namespace}::{name} with {arity} arguments is registered already"
             )));
@@ -221,6 +222,18 @@ pub unsafe extern "C" fn agencysh_builder_build(builder: *const Builder, error: 
 pub unsafe extern "C" fn agencysh_builder_free(builder: *mut Builder) {
     // SAFETY: `agencysh_builder_new` made it, and the caller has not freed it yet
     unsafe { free(builder) };
+}
+
+/// Creates a host with these settings, see agencysh_builder_new(), and without callbacks.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn agencysh_host_new(settings_json: *const c_char, error: *mut *mut Error) -> *mut Host {
+    let body = || {
+        // SAFETY: the caller passes NULL or a string that is valid during the call
+        let config = unsafe { HostConfig::new(settings_json) }?;
+        Ok(config.build()?.into_handle())
+    };
+    // SAFETY: the caller passes NULL or a valid pointer for the error
+    unsafe { guarded(error, null_mut(), body) }
 }
 
 fn no_function() -> HostError {

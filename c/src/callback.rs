@@ -1,4 +1,4 @@
-//! Callbacks of the program that are running.
+//! Tracks which hosts are inside a callback of the program, so that a callback cannot wait for its own host.
 
 use std::cell::RefCell;
 use std::ffi::c_void;
@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use agencysh_rs::HostError;
 use agencysh_rs::host::on_caller_stack;
 
-use crate::error::failure;
+use crate::boundary::failure;
 
 thread_local! {
     /// Hosts whose callbacks run on this thread, innermost last.
@@ -30,6 +30,7 @@ impl UserPointer {
     }
 }
 
+/// Identifies a host in its callbacks, which are created before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct HostId(u64);
 
@@ -55,12 +56,9 @@ impl HostId {
     /// `host.busy` inside a callback of the host: the call would wait for itself.
     pub(crate) fn check(self) -> Result<(), HostError> {
         if self.is_in_callback() {
-            Err(failure(
-                "host.busy",
-                "a callback cannot call its own host, which waits for the callback".to_owned(),
-            ))
-        } else {
-            Ok(())
+            let message = "a callback cannot call its own host, which waits for the callback";
+            return Err(failure("host.busy", message.to_owned()));
         }
+        Ok(())
     }
 }

@@ -1,13 +1,13 @@
-//! Error handles.
+//! Error handles, and [`guarded`], through which exported functions return them.
 
 use std::ffi::{CString, c_char};
-use std::ptr::null;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::ptr::{null, null_mut};
 
 use agencysh_rs::HostError;
-use agencysh_rs::host::ScriptError;
 use serde_json::Value;
 
-use super::boundary::free;
+use super::boundary::{free, panic_error};
 use super::text::to_c;
 
 /// An error. Free it with agencysh_error_free().
@@ -20,30 +20,15 @@ pub struct Error {
     json: CString,
 }
 
-/// An error of the C interface itself.
-pub(crate) fn failure(kind: &str, message: String) -> HostError {
-    let mut error = ScriptError::default();
-    error.kind = kind.to_owned();
-    error.message = message;
-    error.into()
-}
-
-/// An error for an invalid argument.
-pub(crate) fn invalid(message: String) -> HostError {
-    failure("argument.invalid", message)
-}
-
 impl Error {
     pub(crate) fn new(error: &HostError) -> Self {
         let json = error.to_json();
-        let text = |name: &str| json[name].as_str().unwrap_or_default();
-        let number = |name: &str| number(&json[name]);
         Self {
-            kind: to_c(text("kind")),
-            message: to_c(text("message")),
+            kind: to_c(json["kind"].as_str().unwrap_or_default()),
+            message: to_c(json["message"].as_str().unwrap_or_default()),
             file: json["file"].as_str().map(to_c),
-            line: number("line"),
-            column: number("column"),
+            line: position(&json["line"]),
+            column: position(&json["column"]),
             json: to_c(&json.to_string()),
         }
     }
@@ -53,7 +38,28 @@ impl Error {
     }
 }
 
-fn number(value: &Value) -> u32 {
+/// Runs the body of an exported function. After an error or panic it returns `default` and stores the error in
+/// `*error`, else NULL; `error` may be NULL.
+///
+/// # Safety
+/// `error` is NULL or can be written to.
+pub(crate) unsafe fn guarded<T>(error: *mut *mut Error, default: T, body: impl FnOnce() -> Result<T, HostError>) -> T {
+    let (result, failure) = match catch_unwind(AssertUnwindSafe(body)) {
+        Ok(Ok(result)) => (result, None),
+        Ok(Err(failure)) => (default, Some(failure)),
+        Err(payload) => (default, Some(panic_error(payload.as_ref()))),
+    };
+
+    if !error.is_null() {
+        let handle = failure.map_or(null_mut(), |failure| Error::new(&failure).into_handle());
+        // SAFETY: it is not NULL, and the caller guarantees that it can be written to
+        unsafe { error.write(handle) };
+    }
+    result
+}
+
+/// A line or column; 0 if there is none.
+fn position(value: &Value) -> u32 {
     value
         .as_u64()
         .and_then(|number| u32::try_from(number).ok())

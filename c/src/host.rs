@@ -7,10 +7,9 @@ use agencysh_rs::HostError;
 use agencysh_rs::host::{InterruptHandle, ScriptOutcome};
 use serde_json::Value;
 
-use crate::boundary::{catch_panic, deref, guarded};
-use crate::builder::HostConfig;
+use crate::boundary::{catch_panic, deref, invalid};
 use crate::callback::HostId;
-use crate::error::{Error, invalid};
+use crate::error::{Error, guarded};
 use crate::tests_options::TestsOptions;
 use crate::text::{into_json, json, required, strings};
 
@@ -69,18 +68,6 @@ unsafe fn store_outcome(outcome: &ScriptOutcome, exit_code: *mut i64) -> Result<
         unsafe { exit_code.write(outcome.exit_code.unwrap_or_default()) };
     }
     Ok(outcome.to_json()?)
-}
-
-/// Creates a host with these settings, see agencysh_builder_new(), and without callbacks.
-#[unsafe(no_mangle)]
-pub unsafe extern "C" fn agencysh_host_new(settings_json: *const c_char, error: *mut *mut Error) -> *mut Host {
-    let body = || {
-        // SAFETY: the caller passes NULL or a string that is valid during the call
-        let config = unsafe { HostConfig::new(settings_json) }?;
-        Ok(config.build()?.into_handle())
-    };
-    // SAFETY: the caller passes NULL or a valid pointer for the error
-    unsafe { guarded(error, null_mut(), body) }
 }
 
 /// Runs code and returns its value as JSON.

@@ -2,8 +2,8 @@
 
 use agencysh_rs::host::InterruptHandle;
 
-use crate::boundary::{catch_panic, deref, free, guarded};
-use crate::error::Error;
+use crate::boundary::{catch_panic, deref, free};
+use crate::error::{Error, guarded};
 use crate::host::Host;
 
 /// Interrupts the runs of a host, and may outlive the host. Free it with agencysh_interrupter_free().

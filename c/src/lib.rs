@@ -3,7 +3,7 @@
 //! * `builder`, `host`, `interrupter`, `error`: handles
 //! * `native`, `sinks`, `callback`: functions of the program that scripts and hosts call
 //! * `text`: strings and JSON; `tests_options`: options of `agencysh_tests`; `version`
-//! * `boundary`: converts panics and errors
+//! * `boundary`: NULL handles and panics
 //!
 //! All `unsafe` code of agencysh is in this package. It relies on the rules in the header: pointers are NULL, handles
 //! that have not been freed, or NUL-terminated strings.

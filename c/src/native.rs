@@ -1,7 +1,7 @@
 //! C functions that scripts call.
 
 use std::collections::BTreeMap;
-use std::ffi::{CStr, CString, c_char, c_void};
+use std::ffi::{CString, c_char, c_void};
 use std::ptr::null;
 use std::sync::{Mutex, PoisonError};
 
@@ -11,12 +11,11 @@ use agencysh_rs::natives::{ErrorName, NativeContext, NativeError, NativeResult, 
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc};
 use serde_json::Value;
 
-use crate::boundary::catch_panic;
+use crate::boundary::{catch_panic, invalid};
 use crate::callback::{HostId, UserPointer};
-use crate::error::invalid;
-use crate::text::{json, to_c};
+use crate::text::{json, lossy, to_c};
 
-/// Maximum number of arguments.
+/// Maximum arity of a registered function.
 const MAX_ARGUMENTS: usize = 16;
 
 /// A function that scripts call. It sets its result with agencysh_native_return() or agencysh_native_fail(); the last
@@ -45,7 +44,8 @@ impl Native {
     /// # Errors
     /// Too many arguments, or a name that is not an identifier.
     pub(crate) fn new(
-        (namespace, name): (&str, &str),
+        namespace: &str,
+        name: &str,
         arity: usize,
         function: unsafe extern "C" fn(*mut NativeCall, *mut c_void),
         user: UserPointer,
@@ -55,18 +55,14 @@ impl Native {
         }
 
         for (argument, identifier) in [("namespace", namespace), ("name", name)] {
-            let is_valid = identifier
-                .chars()
-                .all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
-            let call = format!("{identifier}::{identifier}()");
-            if !is_valid || Engine::new_raw().compile(call).is_err() {
+            if !is_identifier(identifier) {
                 return Err(invalid(format!("{argument} '{identifier}' is not an identifier")));
             }
         }
-        let (namespace, name) = (namespace.to_owned(), name.to_owned());
+
         Ok(Self {
-            namespace,
-            name,
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
             arity,
             function,
             user,
@@ -88,6 +84,10 @@ impl Native {
         modules
     }
 
+    fn full_name(&self) -> String {
+        format!("{}::{}", self.namespace, self.name)
+    }
+
     fn register(self, module: &mut Module, host: HostId) {
         let registration = FuncRegistration::new(self.name.as_str());
         let types = vec![std::any::TypeId::of::<Dynamic>(); self.arity];
@@ -95,10 +95,8 @@ impl Native {
             let position = context
                 .as_ref()
                 .map_or(Position::NONE, |context| context.call_position());
-            self.call(context.as_ref(), arguments, host).map_err(|error| {
-                let name = format!("{}::{}", self.namespace, self.name);
-                error.with_context("func", name).into_engine_error(position)
-            })
+            self.call(context.as_ref(), arguments, host)
+                .map_err(|error| error.with_context("func", self.full_name()).into_engine_error(position))
         };
 
         registration.set_into_module_raw(
@@ -108,6 +106,7 @@ impl Native {
                 func: rhai::Shared::new(call),
                 has_context: true,
                 is_pure: true,
+                // the function may have side effects, so Rhai's optimizer must not evaluate it
                 is_volatile: true,
             },
         );
@@ -129,7 +128,7 @@ impl Native {
         });
         let arguments = Value::Array(arguments.collect::<NativeResult<_>>()?);
         let call = NativeCall {
-            name: format!("{}::{}", self.namespace, self.name),
+            name: self.full_name(),
             arguments: to_c(&arguments.to_string()),
             deadline,
             result: Mutex::new(Ok(Value::Null)),
@@ -146,6 +145,15 @@ impl Native {
             .unwrap_or_else(PoisonError::into_inner)
             .map(from_json)
     }
+}
+
+/// Returns whether scripts can use this as a namespace and as the name of a function.
+fn is_identifier(text: &str) -> bool {
+    let has_valid_characters = text
+        .chars()
+        .all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
+    // only Rhai's parser knows which words are reserved
+    has_valid_characters && Engine::new_raw().compile(format!("{text}::{text}()")).is_ok()
 }
 
 impl NativeCall {
@@ -202,12 +210,10 @@ pub unsafe extern "C" fn agencysh_native_fail(call: *mut NativeCall, kind: *cons
     // SAFETY: the caller passes NULL or a call that has not ended
     let Some(call) = (unsafe { call.as_ref() }) else { return };
     catch_panic((), || {
-        let text = |pointer: *const c_char, default: &str| match pointer.is_null() {
-            true => default.to_owned(),
-            // SAFETY: the caller passes strings that are valid during the call
-            false => unsafe { CStr::from_ptr(pointer) }.to_string_lossy().into_owned(),
-        };
-        let (kind, message) = (text(kind, "native.failed"), text(message, ""));
+        // SAFETY: the caller passes NULL or a string that is valid during the call
+        let kind = unsafe { lossy(kind) }.unwrap_or_else(|| "native.failed".to_owned());
+        // SAFETY: as above
+        let message = unsafe { lossy(message) }.unwrap_or_default();
         call.set_result(Err(NativeError::without_number(kind, ErrorName::Error, message)));
     });
 }

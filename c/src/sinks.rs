@@ -49,6 +49,7 @@ pub struct Record {
     pub message_length: usize,
 }
 
+/// A [`TextFunction`] that is not NULL, with its `user` pointer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct TextSink {
     pub(crate) function: unsafe extern "C" fn(*const c_char, usize, *mut c_void),
@@ -63,6 +64,7 @@ impl TextSink {
     }
 }
 
+/// A [`LogFunction`] that is not NULL, with its `user` pointer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct RecordSink {
     pub(crate) function: unsafe extern "C" fn(*const Record, *mut c_void),
@@ -71,7 +73,8 @@ pub(crate) struct RecordSink {
 
 impl RecordSink {
     pub(crate) fn write(&self, record: &LogRecord) {
-        let (topic, message) = (to_c(&record.topic), NulTerminated::new(&record.message));
+        let topic = to_c(&record.topic);
+        let message = NulTerminated::new(&record.message);
         let time = record.time.duration_since(UNIX_EPOCH).unwrap_or_default();
         let record = Record {
             time: time.as_secs_f64(),

@@ -5,11 +5,12 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use agencysh_rs::HostError;
+use agencysh_rs::host::positive_seconds;
 use agencysh_rs::host::testing::{FileTags, Glob, Selection, TestSettings, TestShard, validate_isolation_check};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::error::invalid;
+use crate::boundary::invalid;
 
 /// See `agencysh_tests`.
 #[derive(Debug, Default, Deserialize)]
@@ -42,10 +43,9 @@ impl TestsOptions {
         let options: Self =
             serde_json::from_value(options).map_err(|error| invalid(format!("invalid options: {error}")))?;
         if options.paths.is_empty() {
-            Err(invalid("options: paths must contain a file or folder".to_owned()))
-        } else {
-            Ok(options)
+            return Err(invalid("options: paths must contain a file or folder".to_owned()));
         }
+        Ok(options)
     }
 
     pub(crate) fn paths(&self) -> &[PathBuf] {
@@ -67,11 +67,12 @@ impl TestsOptions {
     }
 
     pub(crate) fn settings(&self) -> Result<TestSettings, HostError> {
-        let defaults = TestSettings::default();
         for check in &self.skipped_checks {
             validate_isolation_check(check)
                 .map_err(|problem| invalid(format!("options: skipped_checks: {problem}")))?;
         }
+
+        let defaults = TestSettings::default();
         let timeout = self.timeout.map(|limit| seconds("timeout", limit)).transpose()?;
         let deadline = self.deadline.map(|limit| seconds("deadline", limit)).transpose()?;
         Ok(TestSettings {
@@ -99,6 +100,5 @@ fn at_least_one<T: Default + PartialEq>(option: &str, number: T) -> Result<T, Ho
 }
 
 fn seconds(option: &str, value: f64) -> Result<Duration, HostError> {
-    let limit = Duration::try_from_secs_f64(value).ok().filter(|limit| !limit.is_zero());
-    limit.ok_or_else(|| invalid(format!("options: {option}: {value} is not a number of seconds above 0")))
+    positive_seconds(option, value).map_err(|error| invalid(format!("options: {error}")))
 }

@@ -5,7 +5,7 @@ use std::ffi::{CStr, CString, c_char};
 use agencysh_rs::HostError;
 use serde_json::Value;
 
-use super::error::invalid;
+use super::boundary::invalid;
 
 /// Converts a string to C; NUL bytes in it become U+FFFD.
 pub(crate) fn to_c(text: &str) -> CString {
@@ -41,6 +41,20 @@ pub(crate) unsafe fn optional<'a>(pointer: *const c_char, name: &str) -> Result<
 pub(crate) unsafe fn required<'a>(pointer: *const c_char, name: &str) -> Result<&'a str, HostError> {
     // SAFETY: guaranteed by the caller
     unsafe { optional(pointer, name) }?.ok_or_else(|| invalid(format!("{name} is NULL")))
+}
+
+/// Like [`optional`], but invalid UTF-8 is replaced.
+///
+/// # Safety
+/// See [`optional`].
+pub(crate) unsafe fn lossy(pointer: *const c_char) -> Option<String> {
+    if pointer.is_null() {
+        return None;
+    }
+
+    // SAFETY: it is not NULL; the caller guarantees the rest
+    let text = unsafe { CStr::from_ptr(pointer) };
+    Some(text.to_string_lossy().into_owned())
 }
 
 /// Parses the JSON at `pointer`; `None` for NULL.

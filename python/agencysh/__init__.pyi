@@ -6,17 +6,15 @@ from typing import Any, Final, Literal, Union, final
 
 from typing_extensions import Self, TypeAlias, disjoint_base
 
-from agencysh._errors import (
-    AgencyshError as AgencyshError,
-    AssertionFailed as AssertionFailed,
-    ConnectionFailed as ConnectionFailed,
-    DeadlineExceeded as DeadlineExceeded,
-    Interrupted as Interrupted,
-    PermissionDenied as PermissionDenied,
-    PreconditionFailed as PreconditionFailed,
-    ScriptError as ScriptError,
-    ScriptExit as ScriptExit,
-)
+from agencysh._errors import AgencyshError as AgencyshError
+from agencysh._errors import AssertionFailed as AssertionFailed
+from agencysh._errors import ConnectionFailed as ConnectionFailed
+from agencysh._errors import DeadlineExceeded as DeadlineExceeded
+from agencysh._errors import Interrupted as Interrupted
+from agencysh._errors import PermissionDenied as PermissionDenied
+from agencysh._errors import PreconditionFailed as PreconditionFailed
+from agencysh._errors import ScriptError as ScriptError
+from agencysh._errors import ScriptExit as ScriptExit
 
 __all__ = [
     "ABSENT",
@@ -123,8 +121,6 @@ class Shell:
         color: bool | None = None,
         functions: Mapping[str, Mapping[str, Callable[..., Any]]] | None = None,
         output: Callable[[str], object] | None = None,
-        # the former name of functions
-        natives: Mapping[str, Mapping[str, Callable[..., Any]]] | None = None,
     ) -> None: ...
     def eval(self, code: str) -> Any: ...
     def run(self, path: _Path, *arguments: str) -> Any: ...
@@ -169,9 +165,7 @@ class Agency:
     def read(self, paths: str | Iterable[str]) -> dict[str, Any]: ...
     def transact(self, transactions: Sequence[Sequence[Any]]) -> list[Any]: ...
     def watch(self, path: str, timeout: float | None = None) -> Changes: ...
-    def wait_until(
-        self, path: str, predicate: Callable[[Any], object] | Any, timeout: float | None = 30.0
-    ) -> Any: ...
+    def wait_until(self, path: str, predicate: Callable[[Any], object] | Any, timeout: float | None = 30.0) -> Any: ...
     def leader(self) -> str: ...
     def agents(self) -> list[dict[str, Any]]: ...
     def health(self) -> dict[str, Any]: ...

@@ -16,10 +16,12 @@ def main() -> int:
 
     # the Rust code handles Ctrl-C
     signal.signal(signal.SIGINT, signal.SIG_DFL)
+
     # program for server processes, as the current executable is Python
     script = program()
     if script is not None:
         os.environ.setdefault("AGENCYSH_PROGRAM", script)
+
     return _agencysh.command_line(["agencysh", *sys.argv[1:]])
 
 

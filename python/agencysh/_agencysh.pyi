@@ -2,17 +2,15 @@ from collections.abc import Callable, Sequence
 from os import PathLike
 from typing import Any, Union, final
 
-from agencysh import (
-    ABSENT as ABSENT,
-    Absent as Absent,
-    Agency as Agency,
-    Change as Change,
-    Changes as Changes,
-    Cluster as Cluster,
-    Shell as Shell,
-    TestRun as TestRun,
-    __version__ as __version__,
-)
+from agencysh import ABSENT as ABSENT
+from agencysh import Absent as Absent
+from agencysh import Agency as Agency
+from agencysh import Change as Change
+from agencysh import Changes as Changes
+from agencysh import Cluster as Cluster
+from agencysh import Shell as Shell
+from agencysh import TestRun as TestRun
+from agencysh import __version__ as __version__
 
 __all__ = [
     "ABSENT",

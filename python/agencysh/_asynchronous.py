@@ -10,12 +10,19 @@ from typing import TYPE_CHECKING, Any, Callable
 if TYPE_CHECKING:
     from agencysh import Shell
 
+# Time between two interrupts of a cancelled call, in seconds.
+_CANCEL_INTERVAL = 0.02
+
 
 async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, ...]) -> Any:
-    """Calls a method on another thread, with the context of the caller. Cancelling it interrupts the method and waits for it."""
+    """Calls a method on another thread, with the context of the caller.
+
+    Cancelling the call interrupts the method and waits for it.
+    """
     from agencysh._agencysh import AsyncCall
 
-    context, started = contextvars.copy_context(), AsyncCall(shell)
+    context = contextvars.copy_context()
+    async_call = AsyncCall(shell)
 
     def run() -> Any:
         try:
@@ -26,8 +33,9 @@ async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, .
 
     # calls that wait for a busy shell must not occupy the threads of the default executor
     executor = ThreadPoolExecutor(1, "agencysh")
-    running = asyncio.get_running_loop().run_in_executor(executor, started.run, run)
+    running = asyncio.get_running_loop().run_in_executor(executor, async_call.run, run)
     executor.shutdown(wait=False)
+
     try:
         return await asyncio.shield(running)
     except asyncio.CancelledError:
@@ -35,6 +43,6 @@ async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, .
         running.add_done_callback(lambda done: done.cancelled() or done.exception())
         while not running.done():
             # again, as the beginning of a run clears interrupts
-            started.cancel(shell)
-            await asyncio.wait([running], timeout=0.02)
+            async_call.cancel(shell)
+            await asyncio.wait([running], timeout=_CANCEL_INTERVAL)
         raise

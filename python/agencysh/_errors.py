@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+# not that of `typing`, which is slow to import
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -9,12 +10,20 @@ if TYPE_CHECKING:
 
 
 class AgencyshError(Exception):
-    """Base class of all exceptions of agencysh. ``str()`` shows the message, the location in the script, the causes and a suggested fix.
+    """Base class of all exceptions of agencysh.
 
-    ``message``: the message alone. ``kind``: the stable error kind, such as ``agency.no_leader``. ``error_num``: ArangoDB's error number.
-    ``code``: the HTTP status. ``context``: details such as ``path`` or ``endpoint``. ``hint``: suggested fix. ``causes``: strings, nearest cause
-    first. ``file``, ``line`` and ``column`` (counted from 1), ``source_line``: location in a script. ``trace``: the call stack, outermost call first,
-    each a dict of ``function``, ``file``, ``line``, ``column``. Attributes that do not apply are None or empty.
+    ``str()`` shows the message, the location in the script, the causes and a suggested fix. Attributes that do not
+    apply are None or empty:
+
+    * ``message``: the message alone
+    * ``kind``: the stable error kind, such as ``agency.no_leader``
+    * ``error_num``: ArangoDB's error number
+    * ``code``: the HTTP status
+    * ``context``: details such as ``path`` or ``endpoint``
+    * ``hint``: suggested fix
+    * ``causes``: strings, nearest cause first
+    * ``file``, ``line`` and ``column`` (counted from 1), ``source_line``: location in a script
+    * ``trace``: the call stack, outermost call first, each a dict of ``function``, ``file``, ``line``, ``column``
     """
 
     message: str
@@ -45,11 +54,17 @@ class AgencyshError(Exception):
         if self.file is not None:
             source = "" if self.source_line is None else f": {self.source_line.strip()}"
             lines.append(f"  at {self.file}:{self.line}:{self.column or 1}{source}")
+
         for call in reversed(self.trace):
             location = (call["file"], call["line"])
             # skip the standard library and the location above
-            if call["line"] is not None and not call["file"].startswith("<stdlib>") and location != (self.file, self.line):
+            if (
+                call["line"] is not None
+                and not call["file"].startswith("<stdlib>")
+                and location != (self.file, self.line)
+            ):
                 lines.append(f"  in {call['function']}, called at {call['file']}:{call['line']}")
+
         lines.extend(f"  caused by: {cause}" for cause in self.causes)
         if self.hint is not None:
             lines.append(f"  help: {self.hint}")
@@ -116,6 +131,7 @@ def add_script_error(error: BaseException, script_error: AgencyshError) -> None:
             # the exception has been raised before
             return
         error = error.__cause__
+
     if not error.__suppress_context__:
         # a cause hides the context
         script_error.__context__ = error.__context__
@@ -125,7 +141,8 @@ def add_script_error(error: BaseException, script_error: AgencyshError) -> None:
 # By reason why the run was aborted.
 _BY_STOP: dict[str, type[AgencyshError]] = {"deadline": DeadlineExceeded, "interrupted": Interrupted}
 
-# By kind, or by the part of a kind up to its dot. Other errors are a ScriptError if a script raised them, else an AgencyshError.
+# By kind, or by the part of a kind up to its dot. Other errors are a ScriptError if a script raised them, else an
+# AgencyshError.
 _BY_KIND: dict[str, type[AgencyshError]] = {
     "assert.": AssertionFailed,
     "deadline.": DeadlineExceeded,
@@ -162,14 +179,14 @@ _TEST_OUTCOMES = {"_pytest.outcomes.Exit", "unittest.case.SkipTest", "hypothesis
 
 def ends_run(error: BaseException) -> bool:
     """Returns whether an exception of a Python function ends the run, whatever the script catches."""
-    names = {f"{one.__module__}.{one.__qualname__}" for one in type(error).__mro__}
+    names = {f"{base.__module__}.{base.__qualname__}" for base in type(error).__mro__}
     return not isinstance(error, Exception) or not names.isdisjoint(_TEST_OUTCOMES)
 
 
 def _class_of(kind: str, stop: str | None, script: bool) -> type[AgencyshError]:
     group = kind.partition(".")[0] + "."
-    found = _BY_STOP.get(stop or "") or _BY_KIND.get(kind) or _BY_KIND.get(group)
-    return found or (ScriptError if script else AgencyshError)
+    specific = _BY_STOP.get(stop or "") or _BY_KIND.get(kind) or _BY_KIND.get(group)
+    return specific or (ScriptError if script else AgencyshError)
 
 
 def from_members(members: Mapping[str, Any], script: bool) -> AgencyshError:

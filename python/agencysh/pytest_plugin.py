@@ -1,16 +1,21 @@
 """agencysh for pytest: fixtures with agencies and clusters, and tests in scripts.
 
-``agency``: an `agencysh.Agency` with a path prefix of its own per test. ``agency_cluster``: an `agencysh.Cluster` per test, for failure tests.
-``agency_shell``: an `agencysh.Shell` on the agency of ``agency``::
+* ``agency``: an `agencysh.Agency` with a path prefix of its own per test
+* ``agency_cluster``: an `agencysh.Cluster` per test, for failure tests
+* ``agency_shell``: an `agencysh.Shell` on the agency of ``agency``
+
+For example::
 
     def test_a_new_leader_knows_everything(agency_cluster):
         agency_cluster.agency.set("Plan/Version", 1)
         agency_cluster.kill(agency_cluster.leader())
         assert agency_cluster.agency.get("Plan/Version") == 1
 
-The report of a failed test contains the path of an agency dump, and for simulated servers the command that repeats it with the same seed.
-Functions ``test_…`` in files ``test_*.rhai`` and ``*_test.rhai`` are tests as well.
-The options ``--agencysh-…`` are in ``pytest --help``.
+The report of a failed test contains the path of an agency dump, and for simulated servers the command that repeats it
+with the same seed. Functions ``test_…`` in files ``test_*.rhai`` and ``*_test.rhai`` are tests as well. The options
+``--agencysh-…`` are in ``pytest --help``.
+
+pytest loads this plugin in every run, so the hooks import the rest of the package only when a test needs it.
 """
 
 from __future__ import annotations
@@ -28,15 +33,16 @@ from agencysh._pytest import options
 
 if TYPE_CHECKING:
     from agencysh import Agency, Cluster, Shell
-    from agencysh._pytest.clusters import TestCluster
     from agencysh._pytest.agencies import TestAgency
+    from agencysh._pytest.clusters import TestCluster
 
 # Error in the markers of a test.
 _MARKER_ERROR = pytest.StashKey[str]()
 
 _MARKERS = [
     "agency(fresh=False): with fresh=True, the fixture agency is a new agency",
-    "agency_cluster(agents=3, dbservers=0, coordinators=0, backend='embedded', ...): options of the fixture agency_cluster",
+    "agency_cluster(agents=3, dbservers=0, coordinators=0, backend='embedded', ...): "
+    "options of the fixture agency_cluster",
     "rhai: tests in agencysh scripts",
 ]
 
@@ -49,6 +55,8 @@ def pytest_configure(config: pytest.Config) -> None:
     for line in _MARKERS:
         config.addinivalue_line("markers", line)
     config.stash[options.PROCESS] = os.getpid()
+
+    # for their errors only, so that invalid options are rejected before any test
     given = options.PluginOptions(config, environment=False)
     given.target()
     given.deadline()
@@ -89,7 +97,8 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> Optional[p
 def start_cluster(request: pytest.FixtureRequest, **options: Any) -> contextlib.AbstractContextManager[Cluster]:
     """Starts an agencysh.Cluster for a fixture of your own, of any scope; takes its options.
 
-    The cluster is stopped at the end of the ``with`` block. If a test with the fixture fails, its report contains the path of a dump::
+    The cluster is stopped at the end of the ``with`` block. If a test with the fixture fails, its report contains the
+    path of a dump::
 
         @pytest.fixture(scope="module")
         def cluster(request):
@@ -123,7 +132,8 @@ def _agencysh_agency(request: pytest.FixtureRequest) -> Iterator[TestAgency]:
 def agency(_agencysh_agency: TestAgency) -> Agency:
     """An agencysh.Agency with a path prefix of its own for the test; its keys are removed afterwards.
 
-    With ``@pytest.mark.agency(fresh=True)`` it is a new agency; in a test that also uses ``agency_cluster``, the whole agency of that cluster.
+    With ``@pytest.mark.agency(fresh=True)`` it is a new agency; in a test that also uses ``agency_cluster``, the whole
+    agency of that cluster.
     """
     return _agencysh_agency.agency
 
@@ -132,7 +142,8 @@ def agency(_agencysh_agency: TestAgency) -> Agency:
 def agency_cluster(_agencysh_cluster: TestCluster, request: pytest.FixtureRequest) -> Cluster:
     """An agencysh.Cluster for this test alone, for failure tests; it is stopped after the test.
 
-    ``@pytest.mark.agency_cluster(agents=3, dbservers=2, coordinators=1)`` takes the options of agencysh.Cluster. A crashed server fails the test.
+    ``@pytest.mark.agency_cluster(agents=3, dbservers=2, coordinators=1)`` takes the options of agencysh.Cluster. A
+    crashed server fails the test.
     """
     from agencysh._pytest import clusters
 
@@ -172,6 +183,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
         if isinstance(item, scripts.ScriptTest):
             scripts.complete(item, outcome.get_result())
         return
+
     # not loaded means not used
     dumps = sys.modules.get("agencysh._pytest.dumps")
     report: pytest.TestReport = outcome.get_result()

@@ -17,6 +17,7 @@ impl Absent {
         "ABSENT"
     }
 
+    /// Names the global variable, so that `copy` and `pickle` preserve the singleton.
     fn __reduce__(&self) -> &'static str {
         "ABSENT"
     }

@@ -1,30 +1,26 @@
 //! `Agency`: access to an agency without a script.
 
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
 
 use agencysh::AgencyClient;
 use agencysh::agency::path::{absolute_path, segments};
 use agencysh::client::{Agent, ClientError, json_excerpt};
 use agencysh::deadline::Deadline;
-use agencysh::environment::Environment;
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
-use pyo3::types::PyString;
-use serde_json::{Map, Value, json};
+use pyo3::types::{PyDict, PyString};
+use serde_json::{Value, json};
 
 use crate::absent::Absent;
 use crate::changes::Changes;
-use crate::clients::ClientPool;
+use crate::clients::{ClientPool, Lease};
 use crate::errors::{self, Failure};
 use crate::exit::attach_unless_exiting;
 use crate::signals::run_interruptible;
-use crate::tests;
+use crate::timeouts::{MAX_TIMEOUT, deadline_within, parse_timeout, remaining};
 use crate::transactions;
 use crate::values::{self, from_json};
-
-/// Stands for no timeout.
-pub(crate) const MAX_TIMEOUT: Duration = Duration::from_secs(100 * 365 * 86_400);
 
 #[doc = include_str!("../docs/agency.txt")]
 #[pyclass(frozen, weakref, module = "agencysh")]
@@ -57,6 +53,15 @@ impl Agency {
         }
     }
 
+    /// Takes a client for one operation.
+    ///
+    /// # Errors
+    /// The agency is closed, or belongs to the parent process.
+    fn lease(&self, py: Python<'_>) -> PyResult<Lease<'_>> {
+        errors::check_owner(py, self.clients.owner())?;
+        self.clients.lease().ok_or_else(|| errors::closed(py, "agency"))
+    }
+
     /// Runs an operation without the GIL and with its own client.
     ///
     /// # Errors
@@ -66,20 +71,22 @@ impl Agency {
         py: Python<'_>,
         work: impl FnOnce(&AgencyClient) -> Result<T, E> + Send,
     ) -> PyResult<T> {
-        errors::check_owner(py, self.clients.owner())?;
-        let lease = self.clients.lease().ok_or_else(|| errors::closed(py, "agency"))?;
-        let (client, deadline) = (&lease.client, lease.client.deadline().clone());
+        let lease = self.lease(py)?;
+        let client = &lease.client;
+        let deadline = client.deadline().clone();
         if self.deadline.is_some() {
             deadline.set_run_timeout(remaining(self.clients.environment(), self.deadline));
         }
 
         let handle = deadline.clone();
         let result = run_interruptible(py, move || handle.interrupt(), || work(client));
+        // the client returns to the pool, and its next operation may have no deadline
         if self.deadline.is_some() {
             deadline.set_run_timeout(None);
         }
-        let result = result?;
-        result.map_err(|error| match error.into() {
+
+        result?.map_err(|error| match error.into() {
+            // closing the pool interrupts its operations
             Failure::Client(ClientError::Stopped(_)) if self.clients.is_closed() => errors::closed(py, "agency"),
             failure => failure.into_exception(py),
         })
@@ -128,9 +135,9 @@ impl Agency {
         self.run(py, |client| client.remove(&path))
     }
 
-    /// Compare and swap: sets ``new`` if the value at a path equals ``old``; None and `ABSENT` mean that the key does not exist.
+    /// Compare and swap: sets ``new`` if the value at a path equals ``old``.
     ///
-    /// Returns False if the key has another value::
+    /// None and `ABSENT` as ``old`` mean that the key does not exist. Returns False if the key has another value::
     ///
     ///     if agency.cas("Target/Leader", None, "A"):
     ///         ...
@@ -141,26 +148,20 @@ impl Agency {
         self.run(py, |client| client.cas(&path, old, new))
     }
 
-    /// Read-modify-write: sets the result of ``fn(value)``, with retries if another client wrote in between. Returns the final value.
+    /// Read-modify-write: sets the result of ``fn(value)``, with retries if another client wrote in between.
     ///
-    /// ``fn`` gets None if the key does not exist; if it returns None, nothing is written. Its exceptions are passed on. Errors:
-    /// `PreconditionFailed` after too many retries::
+    /// Returns the final value. ``fn`` gets None if the key does not exist; if it returns None, nothing is written. Its
+    /// exceptions are passed on. Errors: `PreconditionFailed` after too many retries::
     ///
     ///     agency.update("Target/Counter", lambda n: (n or 0) + 1)
     #[pyo3(signature = (path, r#fn))]
     fn update<'py>(&self, py: Python<'py>, path: &str, r#fn: Py<PyAny>) -> PyResult<Bound<'py, PyAny>> {
         let path = self.path(path);
-        let change = |old: Option<&Value>| {
-            attach_unless_exiting(|py| -> Result<_, Failure> {
-                let new = r#fn.bind(py).call1((optional(py, old)?,))?;
-                Ok(if new.is_none() {
-                    None
-                } else {
-                    Some(argument("the new value", &new)?)
-                })
-            })?
-        };
-        let value = self.run(py, |client| client.update(&path, change))?;
+        let value = self.run(py, |client| {
+            client.update(&path, |old: Option<&Value>| {
+                attach_unless_exiting(|py| updated_value(r#fn.bind(py), old))?
+            })
+        })?;
         optional(py, value.as_ref())
     }
 
@@ -181,7 +182,9 @@ impl Agency {
         self.run(py, |client| client.push(&path, value))
     }
 
-    /// Reads one or several paths and returns one tree with the values, from the root of the agency or from the path of `prefix`::
+    /// Reads one or several paths and returns one tree with the values.
+    ///
+    /// The tree begins at the root of the agency, or at the path of `prefix`::
     ///
     ///     agency.read(["Plan/Version", "Current/Version"])["arango"]["Plan"]["Version"]
     fn read<'py>(&self, py: Python<'py>, paths: &Bound<'py, PyAny>) -> PyResult<Bound<'py, PyAny>> {
@@ -198,46 +201,48 @@ impl Agency {
 
         let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
         let tree = self.run(py, |client| client.read(&paths))?;
-        let subtree = segments(&self.prefix).try_fold(&tree, |tree, step| tree.get(step));
-        from_json(py, subtree.unwrap_or(&Value::Object(Map::new())))
+        subtree(py, &tree, &self.prefix)
     }
 
     /// Runs transactions in order and returns a result for each.
     ///
-    /// A transaction is ``[operations, preconditions, client id]``, of which the last two are optional: ``operations`` maps paths to values or to
-    /// operators such as ``{"op": "increment", "step": 2}``; ``preconditions`` maps paths to conditions such as ``{"old": 1}`` or
-    /// ``{"oldEmpty": True}``. The result is the log index. A list of paths is a read; its result is a tree, as for `read`.
+    /// A transaction is ``[operations, preconditions, client id]``, of which the last two are optional. ``operations``
+    /// maps paths to values or to operators such as ``{"op": "increment", "step": 2}``; ``preconditions`` maps paths to
+    /// conditions such as ``{"old": 1}`` or ``{"oldEmpty": True}``. The result is the log index. A list of paths is a
+    /// read; its result is a tree, as for `read`.
     ///
     /// Errors: `PreconditionFailed` if a precondition failed; its ``outcomes`` are the results, with 0 for rejected
     /// transactions. `PermissionDenied` and ``agency.operation_failed`` have them, too. `ConnectionFailed` of the kind
     /// ``agency.unknown_outcome`` if the result is unknown::
     ///
-    ///     agency.transact([[{"Plan/Version": {"op": "increment"}}, {"Target/Leader": {"old": "A"}}], ["Plan/Version"]])
+    ///     increment = [{"Plan/Version": {"op": "increment"}}, {"Target/Leader": {"old": "A"}}]
+    ///     index, tree = agency.transact([increment, ["Plan/Version"]])
     fn transact<'py>(&self, py: Python<'py>, transactions: &Bound<'py, PyAny>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         let items = argument("transactions", transactions)?;
         let items =
             transactions::items(&items, |path| self.path(path)).map_err(|error| errors::of_client(py, error))?;
 
         let outcome = self.run(py, |client| transactions::run(client, &items))?;
-        let results = outcome.results.iter().zip(&items).map(|(result, item)| {
-            let prefix = if transactions::is_read(item) {
-                self.prefix.as_str()
+
+        let mut results = Vec::new();
+        for (result, item) in outcome.results.iter().zip(&items) {
+            results.push(if transactions::is_read(item) {
+                subtree(py, result, &self.prefix)?
             } else {
-                ""
-            };
-            let subtree = segments(prefix).try_fold(result, |tree, step| tree.get(step));
-            from_json(py, subtree.unwrap_or(&Value::Object(Map::new())))
-        });
-        let results = results.collect::<PyResult<Vec<_>>>()?;
+                from_json(py, result)?
+            });
+        }
+
         match outcome.rejection(&items) {
             None => Ok(results),
             Some(rejection) => Err(rejection.into_exception(py, results)),
         }
     }
 
-    /// Returns an iterator of `Change`: the current value, then each new one, until ``timeout`` seconds have passed (None: without end).
+    /// Returns an iterator of `Change`: the current value, then each new one.
     ///
-    /// Several quick changes may be reported as one. Close the iterator, or use it in a ``with`` block, to stop early. Iterating raises errors::
+    /// It ends after ``timeout`` seconds (None: never). Several quick changes may be reported as one. Close the
+    /// iterator, or use it in a ``with`` block, to stop early. Iterating raises errors::
     ///
     ///     for change in agency.watch("Current/Version", timeout=5):
     ///         print(change.value)
@@ -245,8 +250,9 @@ impl Agency {
     fn watch(&self, py: Python<'_>, path: &str, timeout: Option<f64>) -> PyResult<Changes> {
         let timeout = parse_timeout(timeout)?;
         let timeout = timeout.min(remaining(self.clients.environment(), self.deadline).unwrap_or(MAX_TIMEOUT));
-        errors::check_owner(py, self.clients.owner())?;
-        let lease = self.clients.lease().ok_or_else(|| errors::closed(py, "agency"))?;
+
+        // the watch outlives this call and the lease, so it needs a deadline of its own
+        let lease = self.lease(py)?;
         let environment = lease.client.deadline().environment().clone();
         let client = lease.client.with_deadline(Deadline::in_environment(environment));
         Changes::start(Arc::clone(&self.clients), client, self.path(path), timeout)
@@ -268,51 +274,15 @@ impl Agency {
         timeout: Option<f64>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let (path, timeout) = (self.path(path), parse_timeout(timeout)?);
-        let is_function = predicate.bind(py).is_callable();
-        let last_value = Mutex::new(None);
-        let last = || last_value.lock().unwrap_or_else(PoisonError::into_inner);
-        let holds = |value: Option<&Value>| {
-            *last() = Some(value.cloned());
-            attach_unless_exiting(|py| -> Result<bool, Failure> {
-                let predicate = predicate.bind(py);
-                if predicate.is_instance_of::<Absent>() {
-                    return Ok(value.is_none());
-                }
-                let value = optional(py, value)?;
-                Ok(if is_function {
-                    predicate.call1((value,))?.is_truthy()?
-                } else {
-                    predicate.eq(value)?
-                })
-            })?
-        };
-        let expected = match predicate.bind(py) {
-            value if is_function => value.getattr("__name__").map(|name| format!("{name}(value)")),
-            value if value.is_instance_of::<Absent>() => Ok("no value".to_owned()),
-            value => Ok(values::json(value).map_or_else(|_| value.to_string(), |value| json_excerpt(&value))),
-        };
-        let add_expected = |mut error| {
-            if let Failure::Client(ClientError::WaitTimeout { expected: text, .. }) = &mut error
-                && let Ok(expected) = &expected
-            {
-                text.clone_from(expected);
-            }
-            error
-        };
-        let wait = |client: &AgencyClient| client.wait_until(&path, timeout, holds).map_err(add_expected);
-        let value = self.run(py, wait).inspect_err(|error| {
-            // the deadline of `within` has come before the timeout
-            let is_stopped = error
-                .value(py)
-                .getattr("kind")
-                .is_ok_and(|kind| kind.to_string().starts_with("deadline."));
-            if is_stopped && let (Some(last), Ok(expected)) = (&*last(), &expected) {
-                let last = last.as_ref().map_or_else(|| "absent".to_owned(), json_excerpt);
-                let _ = error
-                    .value(py)
-                    .setattr("causes", [format!("'{path}' is {last}, expected {expected}")]);
-            }
-        })?;
+        let wait = Wait::new(predicate.bind(py));
+
+        let result = self.run(py, |client| {
+            client
+                .wait_until(&path, timeout, |value: Option<&Value>| wait.check(value))
+                .map_err(|failure| wait.add_expected(failure))
+        });
+
+        let value = result.inspect_err(|error| wait.explain_deadline(py, error, &path))?;
         optional(py, value.as_ref())
     }
 
@@ -333,9 +303,11 @@ impl Agency {
         from_json(py, &agents.iter().map(agent_json).collect())
     }
 
-    /// Queries all agents and returns a dict with ``healthy`` (all respond and agree on the leader), ``leader_id`` (the leader according to a
-    /// majority) and ``agents``: a list of dicts with ``id``, ``endpoint``, ``leading``, ``reachable``, ``leader_id``, ``term``, ``commit_index``,
-    /// ``error``::
+    /// Queries all agents and returns a dict with their health.
+    ///
+    /// ``healthy``: all respond and agree on the leader. ``leader_id``: the leader according to a majority. ``agents``:
+    /// a list of dicts with ``id``, ``endpoint``, ``leading``, ``reachable``, ``leader_id``, ``term``,
+    /// ``commit_index``, ``error``::
     ///
     ///     agency.health()["healthy"]
     fn health<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
@@ -350,15 +322,18 @@ impl Agency {
             agent["error"] = member.error.clone().into();
             agent
         });
-        let agents: Value = agents.collect();
-        let (healthy, leader_id) = (health.healthy, health.leader_id);
-        from_json(
-            py,
-            &json!({"healthy": healthy, "leader_id": leader_id, "agents": agents}),
-        )
+
+        let health = json!({
+            "healthy": health.healthy,
+            "leader_id": health.leader_id,
+            "agents": agents.collect::<Value>(),
+        });
+        from_json(py, &health)
     }
 
-    /// Returns the configuration of the agent with this id, or else of the probable leader: the response of ``/_api/agency/config``::
+    /// Returns the configuration of the agent with this id, or else of the probable leader.
+    ///
+    /// It is the response of ``/_api/agency/config``::
     ///
     ///     agency.config()["configuration"]["pool"]
     #[pyo3(signature = (agent=None))]
@@ -367,7 +342,9 @@ impl Agency {
         from_json(py, &config)
     }
 
-    /// Returns tree and log of the agent with this id, or else of the leader: the response of ``/_api/agency/state``, which can be very large::
+    /// Returns tree and log of the agent with this id, or else of the leader.
+    ///
+    /// It is the response of ``/_api/agency/state``, which can be very large::
     ///
     ///     agency.state(agency.leader())
     #[pyo3(signature = (agent=None))]
@@ -381,10 +358,9 @@ impl Agency {
     ///     own = agency.prefix("Tests/mine")
     ///     own.set("x", 1)              # at /arango/Tests/mine/x
     fn prefix(&self, path: &str) -> Self {
-        let (clients, prefix) = (Arc::clone(&self.clients), self.path(path));
         Self {
-            clients,
-            prefix,
+            clients: Arc::clone(&self.clients),
+            prefix: self.path(path),
             deadline: self.deadline,
         }
     }
@@ -395,10 +371,9 @@ impl Agency {
     ///     agency.within(10).wait_until("Current/Version", 3, timeout=None)
     fn within(&self, seconds: f64) -> PyResult<Self> {
         let deadline = deadline_within(self.clients.environment(), self.deadline, seconds)?;
-        let (clients, prefix) = (Arc::clone(&self.clients), self.prefix.clone());
         Ok(Self {
-            clients,
-            prefix,
+            clients: Arc::clone(&self.clients),
+            prefix: self.prefix.clone(),
             deadline,
         })
     }
@@ -411,6 +386,102 @@ impl Agency {
     }
 }
 
+/// The condition of one call of `Agency.wait_until`, and the details for its errors.
+struct Wait {
+    /// A function, `ABSENT`, or the expected value.
+    predicate: Py<PyAny>,
+    is_function: bool,
+    /// The condition as messages show it; `None` for a function without a name.
+    expected: Option<String>,
+    /// `None` before the first check; `Some(None)` if the key did not exist.
+    last_value: Mutex<Option<Option<Value>>>,
+}
+
+impl Wait {
+    fn new(predicate: &Bound<'_, PyAny>) -> Self {
+        let is_function = predicate.is_callable();
+        let expected = if is_function {
+            predicate.getattr("__name__").ok().map(|name| format!("{name}(value)"))
+        } else if predicate.is_instance_of::<Absent>() {
+            Some("no value".to_owned())
+        } else {
+            Some(values::json(predicate).map_or_else(|_| predicate.to_string(), |value| json_excerpt(&value)))
+        };
+
+        Self {
+            predicate: predicate.clone().unbind(),
+            is_function,
+            expected,
+            last_value: Mutex::new(None),
+        }
+    }
+
+    /// Records a value and returns whether the condition holds for it. The caller does not hold the GIL.
+    fn check(&self, value: Option<&Value>) -> Result<bool, Failure> {
+        *self.last_value() = Some(value.cloned());
+        Ok(attach_unless_exiting(|py| self.holds(py, value))??)
+    }
+
+    fn holds(&self, py: Python<'_>, value: Option<&Value>) -> PyResult<bool> {
+        let predicate = self.predicate.bind(py);
+        if predicate.is_instance_of::<Absent>() {
+            return Ok(value.is_none());
+        }
+
+        let value = optional(py, value)?;
+        if self.is_function {
+            predicate.call1((value,))?.is_truthy()
+        } else {
+            predicate.eq(value)
+        }
+    }
+
+    /// Names the condition in the error of a timeout; the client knows it only as a closure.
+    fn add_expected(&self, mut failure: Failure) -> Failure {
+        if let Failure::Client(ClientError::WaitTimeout { expected: text, .. }) = &mut failure
+            && let Some(expected) = &self.expected
+        {
+            text.clone_from(expected);
+        }
+        failure
+    }
+
+    /// Adds the last and the expected value to an exception, if the deadline of `within` came before the timeout.
+    fn explain_deadline(&self, py: Python<'_>, error: &PyErr, path: &str) {
+        let exception = error.value(py);
+        let is_deadline = exception
+            .getattr("kind")
+            .is_ok_and(|kind| kind.to_string().starts_with("deadline."));
+
+        if is_deadline && let (Some(last), Some(expected)) = (&*self.last_value(), &self.expected) {
+            let last = last.as_ref().map_or_else(|| "absent".to_owned(), json_excerpt);
+            // a failure to add this detail must not hide the exception itself
+            let _ = exception.setattr("causes", [format!("'{path}' is {last}, expected {expected}")]);
+        }
+    }
+
+    fn last_value(&self) -> MutexGuard<'_, Option<Option<Value>>> {
+        self.last_value.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Calls the function of `Agency.update`; `None` if nothing is to be written.
+fn updated_value(function: &Bound<'_, PyAny>, old: Option<&Value>) -> Result<Option<Value>, Failure> {
+    let new = function.call1((optional(function.py(), old)?,))?;
+    if new.is_none() {
+        return Ok(None);
+    }
+    Ok(Some(argument("the new value", &new)?))
+}
+
+/// Converts the part of a tree below `prefix` to Python; an empty dict if there is none.
+fn subtree<'py>(py: Python<'py>, tree: &Value, prefix: &str) -> PyResult<Bound<'py, PyAny>> {
+    match segments(prefix).try_fold(tree, |tree, step| tree.get(step)) {
+        Some(subtree) => from_json(py, subtree),
+        None => Ok(PyDict::new(py).into_any()),
+    }
+}
+
 /// Converts an argument to JSON.
 fn argument(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
     values::json(value).map_err(|error| error.into_error(name))
@@ -419,31 +490,6 @@ fn argument(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
 /// Converts a value to Python; a missing one becomes None.
 fn optional<'py>(py: Python<'py>, value: Option<&Value>) -> PyResult<Bound<'py, PyAny>> {
     from_json(py, value.unwrap_or(&Value::Null))
-}
-
-/// Converts a timeout in seconds; None means no timeout.
-fn parse_timeout(timeout: Option<f64>) -> PyResult<Duration> {
-    let Some(timeout) = timeout else { return Ok(MAX_TIMEOUT) };
-    let time = Duration::try_from_secs_f64(timeout).map(|time| time.min(MAX_TIMEOUT));
-    time.map_err(|_| PyValueError::new_err(format!("timeout: {timeout} is not a number of seconds")))
-}
-
-/// The earlier of a deadline and the time `seconds` from now, on the clock of the servers.
-///
-/// # Errors
-/// `seconds` is not above 0.
-pub(crate) fn deadline_within(
-    environment: &Environment,
-    deadline: Option<Instant>,
-    seconds: f64,
-) -> PyResult<Option<Instant>> {
-    let own = environment.now().checked_add(tests::seconds("seconds", seconds)?);
-    Ok(own.into_iter().chain(deadline).min())
-}
-
-/// Time until a deadline.
-pub(crate) fn remaining(environment: &Environment, deadline: Option<Instant>) -> Option<Duration> {
-    deadline.map(|deadline| deadline.saturating_duration_since(environment.now()))
 }
 
 fn agent_json(agent: &Agent) -> Value {

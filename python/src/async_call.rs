@@ -1,23 +1,13 @@
 //! Calls of asyncio, each of which can be cancelled alone.
 
-use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, ThreadId};
 
 use pyo3::prelude::*;
 
+use crate::cancellation;
 use crate::shell::Shell;
-
-thread_local! {
-    /// Set if this thread works for asyncio: whether the call has been cancelled.
-    static CANCELLED: RefCell<Option<Arc<AtomicBool>>> = const { RefCell::new(None) };
-}
-
-/// Returns whether this thread works for a call that has been cancelled.
-pub(crate) fn is_cancelled() -> bool {
-    CANCELLED.with_borrow(|call| call.as_ref().is_some_and(|it| it.load(Ordering::SeqCst)))
-}
 
 /// A call of a shell that asyncio runs on another thread.
 #[pyclass(frozen, module = "agencysh")]
@@ -45,9 +35,11 @@ impl AsyncCall {
     /// Calls the function on this thread.
     fn run<'py>(&self, function: &Bound<'py, PyAny>) -> PyResult<Bound<'py, PyAny>> {
         *self.thread() = Some(thread::current().id());
-        CANCELLED.set(Some(Arc::clone(&self.cancelled)));
+        cancellation::set_flag(Some(Arc::clone(&self.cancelled)));
+
         let result = function.call0();
-        CANCELLED.set(None);
+
+        cancellation::set_flag(None);
         // the next call of this thread is another one
         *self.thread() = None;
         result

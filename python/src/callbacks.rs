@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use agencysh::deadline::{Deadline, Stop};
-use agencysh::host::{InterruptHandle, on_caller_stack};
+use agencysh::host::{HostError, InterruptHandle, on_caller_stack};
 use agencysh::natives::NativeError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -36,7 +36,7 @@ pub(crate) struct Callbacks {
 
 #[derive(Default)]
 struct Exceptions {
-    next: i64,
+    next_number: i64,
     /// Exceptions of called functions, by number; scripts may catch them.
     of_functions: Vec<(i64, PyErr)>,
     /// Exception that scripts cannot catch: of a callback such as `output`, or one that ends the run.
@@ -46,13 +46,11 @@ struct Exceptions {
 impl Callbacks {
     pub(crate) fn new() -> Self {
         static NEXT: AtomicU64 = AtomicU64::new(0);
-        let shell = NEXT.fetch_add(1, Ordering::Relaxed);
-        let (exceptions, functions) = (Mutex::default(), Mutex::default());
         Self {
-            shell,
+            shell: NEXT.fetch_add(1, Ordering::Relaxed),
             interrupts: OnceLock::new(),
-            exceptions,
-            functions,
+            exceptions: Mutex::default(),
+            functions: Mutex::default(),
         }
     }
 
@@ -116,31 +114,56 @@ impl Callbacks {
     ) -> Result<T, NativeError> {
         // the script may have caught the error that ended the run
         run.check_run()?;
-        let ended = || NativeError::internal("python.ended", "Python has shut down");
-        let error = match self.call(function).ok_or_else(ended)? {
+
+        let error = match self.call(function).ok_or_else(python_has_ended)? {
             Ok(value) => return Ok(value),
             Err(error) => error,
         };
-        let describe = |py: Python<'_>| (errors::describe(py, &error), errors::ends_run(py, &error));
-        let (described, ends_run) = on_caller_stack(|| attach_unless_exiting(describe).ok()).ok_or_else(ended)?;
+
+        let inspected = on_caller_stack(|| {
+            attach_unless_exiting(|py| (errors::describe(py, &error), errors::ends_run(py, &error))).ok()
+        });
+        let (described, ends_run) = inspected.ok_or_else(python_has_ended)?;
+
         if ends_run {
             // scripts can catch an interrupt, but not this
             run.stop_run(Stop::Interrupted);
             self.abort(error);
             return Err(described);
         }
+
+        let number = self.store_exception(error);
+        Err(described.with_context(EXCEPTION_KEY, number))
+    }
+
+    /// Keeps the exception of a function in case the script does not catch its error, and returns its number.
+    fn store_exception(&self, error: PyErr) -> i64 {
         let mut exceptions = self.exceptions();
-        let number = exceptions.next;
-        exceptions.next += 1;
+        let number = exceptions.next_number;
+        exceptions.next_number += 1;
+
         if exceptions.of_functions.len() == MAX_EXCEPTIONS {
             exceptions.of_functions.remove(0);
         }
         exceptions.of_functions.push((number, error));
-        Err(described.with_context(EXCEPTION_KEY, number))
+        number
+    }
+
+    /// The exception for a failed run; if a Python callback caused the error, its own exception.
+    pub(crate) fn exception_of_run(&self, py: Python<'_>, error: &HostError) -> PyErr {
+        if let Some(exception) = self.take_uncaught() {
+            return exception;
+        }
+
+        let exception = errors::of_host(py, error);
+        match error.script().and_then(|script| self.take_exception(&script.context)) {
+            Some(original) => errors::with_script_error(py, original, &exception),
+            None => exception,
+        }
     }
 
     /// Takes the exception behind an error that the script did not catch.
-    pub(crate) fn take_exception(&self, context: &serde_json::Map<String, serde_json::Value>) -> Option<PyErr> {
+    fn take_exception(&self, context: &serde_json::Map<String, serde_json::Value>) -> Option<PyErr> {
         let number = context.get(EXCEPTION_KEY)?.as_i64()?;
         let mut exceptions = self.exceptions();
         let index = exceptions.of_functions.iter().position(|(known, _)| *known == number)?;
@@ -162,6 +185,10 @@ impl Callbacks {
     fn exceptions(&self) -> MutexGuard<'_, Exceptions> {
         self.exceptions.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn python_has_ended() -> NativeError {
+    NativeError::internal("python.ended", "Python has shut down")
 }
 
 /// Removes the innermost callback, also after a panic.

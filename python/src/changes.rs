@@ -9,7 +9,7 @@ use std::time::Duration;
 use agencysh::AgencyClient;
 use agencysh::client::ClientError;
 use agencysh::deadline::{Deadline, Stop};
-use agencysh::owner::OwnerProcess;
+use agencysh::os::OwnerProcess;
 use pyo3::prelude::*;
 use serde_json::Value;
 
@@ -53,6 +53,7 @@ enum Update {
     Failed(ClientError),
 }
 
+/// Result of waiting for the next change.
 enum Next {
     Value(Option<Value>),
     Failed(ClientError),
@@ -110,15 +111,17 @@ impl Changes {
     ) -> PyResult<Self> {
         // without a buffer, changes during a blocked `send` are reported as one
         let (sender, updates) = sync_channel(0);
-        let (deadline, watched) = (client.deadline().clone(), path.clone());
-        let thread = std::thread::Builder::new().name("agencysh-watch".to_owned());
-        let thread = thread.spawn(move || watch(&client, &watched, timeout, &sender))?;
-        let (updates, thread) = (Mutex::new(Some(updates)), Mutex::new(Some(thread)));
+        let deadline = client.deadline().clone();
+        let watched = path.clone();
+        let thread = std::thread::Builder::new()
+            .name("agencysh-watch".to_owned())
+            .spawn(move || watch(&client, &watched, timeout, &sender))?;
+
         let watcher = Arc::new(Watcher {
             owner: OwnerProcess::default(),
             deadline,
-            updates,
-            thread,
+            updates: Mutex::new(Some(updates)),
+            thread: Mutex::new(Some(thread)),
         });
         Ok(Self {
             path,
@@ -129,6 +132,26 @@ impl Changes {
 
     fn watcher(&self) -> Option<Arc<Watcher>> {
         self.watcher.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Waits up to `interval` for an update. `interrupts` is the number of interrupts at the beginning of the wait.
+    fn poll(&self, watcher: &Watcher, interrupts: u64, interval: Duration) -> Option<Next> {
+        if self.clients.is_closed() {
+            return Some(Next::AgencyClosed);
+        }
+        if self.clients.interrupts() != interrupts {
+            return Some(Next::Failed(Stop::Interrupted.into()));
+        }
+
+        let updates = watcher.updates.lock().unwrap_or_else(PoisonError::into_inner);
+        match updates.as_ref().map(|updates| updates.recv_timeout(interval)) {
+            // another thread may have closed the iterator
+            Some(Err(RecvTimeoutError::Timeout)) if self.watcher().is_some() => None,
+            Some(Ok(Update::Paused)) => None,
+            Some(Ok(Update::Value(value))) => Some(Next::Value(value)),
+            Some(Ok(Update::Failed(error))) => Some(Next::Failed(error)),
+            Some(Err(_)) | None => Some(Next::Ended),
+        }
     }
 }
 
@@ -166,23 +189,8 @@ impl Changes {
         errors::check_owner(py, watcher.owner)?;
 
         let interrupts = self.clients.interrupts();
-        let next = poll_until(py, |interval| {
-            if self.clients.is_closed() {
-                return Some(Next::AgencyClosed);
-            }
-            if self.clients.interrupts() != interrupts {
-                return Some(Next::Failed(Stop::Interrupted.into()));
-            }
-            let updates = watcher.updates.lock().unwrap_or_else(PoisonError::into_inner);
-            match updates.as_ref().map(|updates| updates.recv_timeout(interval)) {
-                // another thread may have closed it
-                Some(Err(RecvTimeoutError::Timeout)) if self.watcher().is_some() => None,
-                Some(Ok(Update::Paused)) => None,
-                Some(Ok(Update::Value(value))) => Some(Next::Value(value)),
-                Some(Ok(Update::Failed(error))) => Some(Next::Failed(error)),
-                Some(Err(_)) | None => Some(Next::Ended),
-            }
-        })?;
+        let next = poll_until(py, |interval| self.poll(&watcher, interrupts, interval))?;
+
         match next.unwrap_or(Next::Ended) {
             Next::Value(value) => {
                 let value = match value {
@@ -213,6 +221,7 @@ impl Changes {
     /// Stops watching; the iterator ends.
     fn close(&self) {
         let watcher = self.watcher.lock().unwrap_or_else(PoisonError::into_inner).take();
+        // after unlocking, as this waits for the thread
         drop(watcher);
     }
 

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use agencysh::deadline::Deadline;
 use agencysh::environment::Environment;
-use agencysh::owner::OwnerProcess;
+use agencysh::os::OwnerProcess;
 use agencysh::{AgencyClient, Cluster};
 
 use crate::signals::drop_detached;
@@ -23,8 +23,8 @@ pub(crate) struct ClientPool {
 #[derive(Default)]
 struct PoolState {
     idle: Vec<AgencyClient>,
-    next: u64,
-    /// Deadlines of running operations.
+    next_lease_number: u64,
+    /// Deadlines of running operations, by the number of their lease.
     active: Vec<(u64, Deadline)>,
     /// Number of interrupts so far.
     interrupts: u64,
@@ -39,11 +39,10 @@ impl Drop for ClientPool {
 impl ClientPool {
     /// `servers` are those of the agency, unless others have started them.
     pub(crate) fn new(base: AgencyClient, servers: Option<Cluster>) -> Self {
-        let (owner, servers) = (OwnerProcess::default(), Mutex::new(servers));
         Self {
-            owner,
+            owner: OwnerProcess::default(),
             base,
-            servers,
+            servers: Mutex::new(servers),
             state: Mutex::default(),
             closed: AtomicBool::new(false),
         }
@@ -69,10 +68,14 @@ impl ClientPool {
         if self.is_closed() {
             return None;
         }
-        let new = || self.base.with_deadline(self.base.deadline().independent());
-        let client = state.idle.pop().unwrap_or_else(new);
-        let number = state.next;
-        state.next += 1;
+
+        let client = state
+            .idle
+            .pop()
+            .unwrap_or_else(|| self.base.with_deadline(self.base.deadline().independent()));
+
+        let number = state.next_lease_number;
+        state.next_lease_number += 1;
         state.active.push((number, client.deadline().clone()));
         Some(Lease {
             clients: self,
@@ -96,6 +99,8 @@ impl ClientPool {
     /// Interrupts all running operations and rejects new ones. The caller has another handle of the servers.
     pub(crate) fn close(&self) {
         drop(self.take_servers());
+
+        // under the lock, so that each lease is either interrupted or rejected
         let mut state = self.state();
         self.closed.store(true, Ordering::Relaxed);
         state.active.iter().for_each(|(_, deadline)| deadline.interrupt());
@@ -122,6 +127,8 @@ impl Drop for Lease<'_> {
     fn drop(&mut self) {
         let mut state = self.clients.state();
         state.active.retain(|(number, _)| *number != self.number);
+
+        // an interrupt was meant for this operation, not for the client's next one
         self.client.deadline().clear_interrupt();
         if !self.clients.is_closed() {
             state.idle.push(self.client.clone());

@@ -4,23 +4,23 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Instant;
 
-use agencysh::Cluster as Servers;
-use agencysh::Target;
 use agencysh::cluster::{ClusterError, Fault};
 use agencysh::host::{Host, HostError};
-use agencysh::owner::OwnerProcess;
+use agencysh::os::OwnerProcess;
+use agencysh::{Cluster as Servers, Target};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyString};
 
-use crate::agency::{Agency, deadline_within, remaining};
+use crate::agency::Agency;
 use crate::clients::ClientPool;
 use crate::cluster_json::{crash_json, instance_json};
 use crate::cluster_options::launch_options;
 use crate::shell::Shell;
 use crate::signals::{check_signals, drop_detached, run_detached, run_interruptible};
+use crate::timeouts::{self, deadline_within, remaining};
 use crate::values::from_json;
-use crate::{errors, program, tests};
+use crate::{errors, program};
 
 #[doc = include_str!("../docs/cluster.txt")]
 #[pyclass(frozen, subclass, weakref, module = "agencysh")]
@@ -144,10 +144,9 @@ impl Cluster {
     #[staticmethod]
     fn adopt(py: Python<'_>, topology: PathBuf) -> PyResult<Self> {
         let adopted = py.detach(|| Servers::adopt(topology));
-        Ok(Self::of(
-            adopted.map_err(|error| errors::of_host(py, &error.into()))?,
-            Owner::Other,
-        ))
+
+        let servers = adopted.map_err(|error| errors::of_host(py, &error.into()))?;
+        Ok(Self::of(servers, Owner::Other))
     }
 
     /// ``"simulated"``, ``"embedded"``, ``"processes"`` or ``"attached"``.
@@ -175,6 +174,7 @@ impl Cluster {
     ///     cluster.agency.set("Plan/Version", 1)
     #[getter]
     fn agency(&self, py: Python<'_>) -> PyResult<Agency> {
+        // fails for a closed cluster, even if it has clients
         self.servers(py)?;
 
         if self.clients.get().is_none() {
@@ -185,7 +185,10 @@ impl Cluster {
             let client = client.with_deadline(deadline);
 
             // objects of `within` are not closed with their shell, which has to stop the servers
-            let servers = (self.owner != Owner::Other).then(|| self.servers(py)).transpose()?;
+            let servers = match self.owner {
+                Owner::This | Owner::Shell => Some(self.servers(py)?),
+                Owner::Other => None,
+            };
             self.clients.get_or_init(|| Arc::new(ClientPool::new(client, servers)));
         }
 
@@ -193,12 +196,13 @@ impl Cluster {
         Ok(Agency::new(Arc::clone(clients)).with_deadline(self.deadline))
     }
 
-    /// Returns all servers, agents first, then DB-servers and coordinators, each in start order: a list of dicts with ``name`` (such as
-    /// ``agent1``), ``role`` (``agent``, ``dbserver``, ``coordinator``), ``id``, ``pid``, ``url``, ``endpoint``, ``state`` (``running``,
-    /// ``suspended``, ``stopped``, ``crashed``), ``exit`` (None, or a dict with ``code`` and ``signal``), ``data_dir``, ``log_file``,
-    /// ``arguments``::
+    /// Returns all servers, agents first, then DB-servers and coordinators, each in start order.
     ///
-    ///     [one["name"] for one in cluster.instances() if one["state"] == "running"]
+    /// Each is a dict with ``name`` (such as ``agent1``), ``role`` (``agent``, ``dbserver``, ``coordinator``), ``id``,
+    /// ``pid``, ``url``, ``endpoint``, ``state`` (``running``, ``suspended``, ``stopped``, ``crashed``), ``exit``
+    /// (None, or a dict with ``code`` and ``signal``), ``data_dir``, ``log_file``, ``arguments``::
+    ///
+    ///     [server["name"] for server in cluster.instances() if server["state"] == "running"]
     fn instances<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
         let instances = self.run(py, Servers::servers)?;
         from_json(py, &instances.iter().map(instance_json).collect())
@@ -245,7 +249,9 @@ impl Cluster {
         self.run(py, move |servers| servers.stop(&name))
     }
 
-    /// Restarts a server with the same id and endpoint; a running one is stopped first. Errors: see `kill`; ``cluster.start``::
+    /// Restarts a server with the same id and endpoint; a running one is stopped first.
+    ///
+    /// Errors: see `kill`; ``cluster.start``::
     ///
     ///     cluster.restart("agent1")
     fn restart(&self, py: Python<'_>, name: String) -> PyResult<()> {
@@ -263,6 +269,7 @@ impl Cluster {
         let mut names = Vec::new();
         for group in groups.try_iter()? {
             let group = group?;
+            // a string is iterable too, and would become a group of its letters
             if group.is_instance_of::<PyString>() {
                 return Err(PyTypeError::new_err("groups: each must be a list of names"));
             }
@@ -273,7 +280,9 @@ impl Cluster {
         self.run(py, move |servers| servers.partition(&names))
     }
 
-    /// Drops all that ``sender`` sends to ``receiver``, until `heal`; the opposite direction works. Errors: see `partition`::
+    /// Drops all that ``sender`` sends to ``receiver``, until `heal`; the opposite direction works.
+    ///
+    /// Errors: see `partition`::
     ///
     ///     cluster.cut("agent1", "agent2")
     fn cut(&self, py: Python<'_>, sender: String, receiver: String) -> PyResult<()> {
@@ -289,7 +298,7 @@ impl Cluster {
     ///
     ///     cluster.delay("agent1", 0.05)
     fn delay(&self, py: Python<'_>, name: String, seconds: f64) -> PyResult<()> {
-        let delay = tests::seconds("seconds", seconds)?;
+        let delay = timeouts::seconds("seconds", seconds)?;
         self.run(py, move |servers| servers.inject(Fault::Delay { server: name, delay }))
     }
 
@@ -307,7 +316,9 @@ impl Cluster {
         })
     }
 
-    /// Kills a server like a crash of its machine: it loses what it has not synced. Errors: see `kill` and `partition`::
+    /// Kills a server like a crash of its machine: it loses what it has not synced.
+    ///
+    /// Errors: see `kill` and `partition`::
     ///
     ///     cluster.power_off("agent1")
     fn power_off(&self, py: Python<'_>, name: String) -> PyResult<()> {
@@ -318,7 +329,7 @@ impl Cluster {
     ///
     ///     cluster.sleep(0.1)
     fn sleep(&self, py: Python<'_>, seconds: f64) -> PyResult<()> {
-        let duration = tests::seconds("seconds", seconds)?;
+        let duration = timeouts::seconds("seconds", seconds)?;
         self.run(py, move |servers| Ok(servers.deadline().sleep(duration)?))
     }
 
@@ -346,13 +357,14 @@ impl Cluster {
         path(py, archive)
     }
 
-    /// Returns the crashes so far: a list of dicts with ``instance`` (the name), ``pid``, ``code``, ``signal``, ``end`` (a description), ``log``
+    /// Returns the crashes so far.
+    ///
+    /// Each is a dict with ``instance`` (the name), ``pid``, ``code``, ``signal``, ``end`` (a description), ``log``
     /// (its last lines), ``files`` (core files and sanitizer reports)::
     ///
     ///     assert not cluster.crashes()
     fn crashes<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        let servers = self.servers(py)?;
-        let crashes = py.detach(move || servers.crashes());
+        let crashes = self.run(py, Servers::crashes)?;
         from_json(py, &crashes.iter().map(crash_json).collect())
     }
 
@@ -368,8 +380,9 @@ impl Cluster {
         py.get_type::<Shell>().call((), Some(&settings))
     }
 
-    /// Returns the same cluster with a deadline ``seconds`` from now: later operations, also of its `agency`, raise `DeadlineExceeded`. This object
-    /// still owns the servers::
+    /// Returns the same cluster with a deadline ``seconds`` from now.
+    ///
+    /// Later operations, also of its `agency`, raise `DeadlineExceeded`. This object still owns the servers::
     ///
     ///     cluster.within(10).agency.wait_until("Current/Version", 3)
     fn within(&self, py: Python<'_>, seconds: f64) -> PyResult<Self> {
@@ -380,9 +393,10 @@ impl Cluster {
         Ok(same)
     }
 
-    /// Shuts down all servers, even if others use the cluster. Calling it again has no effect, nor has it in a forked child.
+    /// Shuts down all servers, even if others use the cluster.
     ///
-    /// Errors: an `AgencyshError` if the servers cannot be controlled from this process::
+    /// Calling it again has no effect, nor has it in a forked child. Errors: an `AgencyshError` if the servers cannot
+    /// be controlled from this process::
     ///
     ///     cluster.shutdown()
     fn shutdown(&self, py: Python<'_>) -> PyResult<()> {

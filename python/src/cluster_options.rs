@@ -10,8 +10,7 @@ use serde_json::{Map, Value, json};
 
 use crate::errors;
 use crate::exit::ExitGuard;
-use crate::settings::normalize;
-use crate::values::json as value_of;
+use crate::values::{self, normalize};
 
 /// Converts the arguments of `Cluster`.
 ///
@@ -27,16 +26,15 @@ pub(crate) fn launch_options(
     launch: Option<Bound<'_, PyDict>>,
 ) -> PyResult<LaunchOptions> {
     let _guard = ExitGuard::new()?;
-    let mut options = match launch {
-        None => Map::new(),
-        Some(launch) => {
-            let options = value_of(&normalize(&launch)?);
-            match options.map_err(|error| error.into_error("launch"))? {
-                Value::Object(options) => options,
-                _ => Map::new(),
-            }
+
+    let mut options = Map::new();
+    if let Some(launch) = launch {
+        let keywords = values::json(&normalize(&launch)?).map_err(|error| error.into_error("launch"))?;
+        if let Value::Object(keywords) = keywords {
+            options = keywords;
         }
-    };
+    }
+
     let known = json!({
         "agents": agents, "dbservers": dbservers, "coordinators": coordinators,
         "backend": backend, "arangod": arangod,

@@ -3,13 +3,12 @@
 use agencysh::client::ClientError;
 use agencysh::host::HostError;
 use agencysh::natives::{ErrorName, NativeError};
-use agencysh::owner::OwnerProcess;
+use agencysh::os::OwnerProcess;
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::PyType;
 
-use crate::callbacks::Callbacks;
 use crate::exit::ExitGuard;
 use crate::values::from_json;
 
@@ -60,32 +59,21 @@ pub(crate) fn of_host(py: Python<'_>, error: &HostError) -> PyErr {
 fn new_exception(py: Python<'_>, error: &HostError) -> PyResult<PyErr> {
     static FROM_MEMBERS: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     let _guard = ExitGuard::new()?;
-    let make = FROM_MEMBERS.import(py, MODULE, "from_members")?;
+
+    let from_members = FROM_MEMBERS.import(py, MODULE, "from_members")?;
     let members = from_json(py, &error.to_json())?;
-    Ok(PyErr::from_value(make.call1((members, error.script().is_some()))?))
+    let exception = from_members.call1((members, error.script().is_some()))?;
+    Ok(PyErr::from_value(exception))
 }
 
-/// Exception for a run; if a Python callback caused the error, its own exception.
-pub(crate) fn of_run(py: Python<'_>, error: &HostError, callbacks: &Callbacks) -> PyErr {
-    if let Some(exception) = callbacks.take_uncaught() {
-        return exception;
-    }
-    let exception = of_host(py, error);
-    let Some(script) = error.script() else { return exception };
-    match callbacks.take_exception(&script.context) {
-        None => exception,
-        Some(original) => {
-            static ADD: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
-            let added = ExitGuard::new().and_then(|_guard| {
-                let add = ADD.import(py, MODULE, "add_script_error")?;
-                add.call1((original.value(py), exception.value(py)))
-            });
-            match added {
-                Ok(_) => original,
-                Err(error) => error,
-            }
-        }
-    }
+/// Adds the script's error, with its location, to the causes of the exception of a Python function.
+pub(crate) fn with_script_error(py: Python<'_>, original: PyErr, script_error: &PyErr) -> PyErr {
+    static ADD: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
+    let added = ExitGuard::new().and_then(|_guard| {
+        let add = ADD.import(py, MODULE, "add_script_error")?;
+        add.call1((original.value(py), script_error.value(py)))
+    });
+    added.err().unwrap_or(original)
 }
 
 /// The error that a script gets when a Python function raises.
@@ -96,10 +84,11 @@ pub(crate) fn describe(py: Python<'_>, error: &PyErr) -> NativeError {
         .name()
         .map(|name| name.to_string())
         .unwrap_or_default();
-    let text = |name| value.getattr(name).ok().and_then(|text| text.extract::<String>().ok());
-    let is_own = base(py).is_ok_and(|base| error.is_instance(py, base));
+
+    // an error of agencysh keeps its kind, so that scripts can tell it as if they had made the call themselves
+    let is_own = base_class(py).is_ok_and(|base| error.is_instance(py, base));
     let (kind, message) = if is_own {
-        (text("kind"), text("message"))
+        (string_attribute(value, "kind"), string_attribute(value, "message"))
     } else {
         (None, value.str().ok().map(|text| text.to_string()))
     };
@@ -107,6 +96,10 @@ pub(crate) fn describe(py: Python<'_>, error: &PyErr) -> NativeError {
     let message = message.filter(|text| !text.is_empty()).unwrap_or_else(|| name.clone());
     let kind = kind.unwrap_or_else(|| format!("python.{name}"));
     NativeError::without_number(kind, ErrorName::Error, message).with_context("exception", name)
+}
+
+fn string_attribute(object: &Bound<'_, PyAny>, name: &str) -> Option<String> {
+    object.getattr(name).ok()?.extract().ok()
 }
 
 /// Returns whether an exception ends the run, whatever the script catches.
@@ -118,7 +111,7 @@ pub(crate) fn ends_run(py: Python<'_>, error: &PyErr) -> bool {
         .unwrap_or(true)
 }
 
-fn base<'py>(py: Python<'py>) -> PyResult<&'py Bound<'py, PyAny>> {
+fn base_class<'py>(py: Python<'py>) -> PyResult<&'py Bound<'py, PyAny>> {
     static BASE: PyOnceLock<Py<PyType>> = PyOnceLock::new();
     Ok(BASE.import(py, MODULE, "AgencyshError")?.as_any())
 }
@@ -131,13 +124,15 @@ pub(crate) fn named<'py>(
     attribute: &str,
     value: impl IntoPyObject<'py>,
 ) -> PyErr {
-    let make = || {
-        let _guard = ExitGuard::new()?;
-        let error = py.import(MODULE)?.getattr(class)?.call1((message,))?;
-        error.setattr(attribute, value)?;
-        Ok::<_, PyErr>(PyErr::from_value(error))
-    };
-    make().unwrap_or_else(|error| error)
+    let created = ExitGuard::new().and_then(|_guard| {
+        let exception = py.import(MODULE)?.getattr(class)?.call1((message,))?;
+        exception.setattr(attribute, value)?;
+        Ok(exception)
+    });
+    match created {
+        Ok(exception) => PyErr::from_value(exception),
+        Err(error) => error,
+    }
 }
 
 /// Fails in a forked child, which must not use objects of its parent.
@@ -164,6 +159,7 @@ pub(crate) fn busy() -> PyErr {
 /// The error for a call that waits for a run which does not end.
 pub(crate) fn blocked() -> PyErr {
     PyRuntimeError::new_err(
-        "this shell is past its deadline in a Python function, which may be waiting for this call: use another shell here",
+        "this shell is past its deadline in a Python function, which may be waiting for this call: \
+         use another shell here",
     )
 }

@@ -1,4 +1,7 @@
-//! The exit of the interpreter. It ends daemon threads when they need the GIL, which aborts the process if they run Python code that Rust has called.
+//! The exit of the interpreter.
+//!
+//! It ends daemon threads when they need the GIL, which aborts the process if they run Python code that Rust has
+//! called.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -26,6 +29,7 @@ impl ExitGuard {
     /// # Errors
     /// `SystemExit`, which ends a thread silently, if another thread has begun the exit.
     pub(crate) fn new() -> PyResult<Self> {
+        // counted before the check, so that the exiting thread either waits for this guard or is noticed here
         GUARDS.fetch_add(1, Ordering::SeqCst);
         let guard = Self(());
 
@@ -55,7 +59,7 @@ pub(crate) fn attach_unless_exiting<T>(function: impl FnOnce(Python<'_>) -> T) -
     Python::try_attach(function).ok_or_else(exiting)
 }
 
-/// Handler for `atexit`.
+/// Handler for `atexit`: refuses new guards of other threads, and waits for the existing ones.
 #[pyfunction]
 pub(crate) fn finish_callbacks(py: Python<'_>) {
     EXITING_THREAD.get_or_init(|| thread::current().id());

@@ -7,7 +7,7 @@ use agencysh::natives::NativeContext;
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyTuple};
-use rhai::{Dynamic, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc, Shared};
+use rhai::{Dynamic, EvalAltResult, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc, Shared};
 
 use crate::callbacks::Callbacks;
 use crate::values::{dynamic, from_dynamic};
@@ -29,12 +29,9 @@ pub(crate) fn modules(functions: &Bound<'_, PyAny>, callbacks: &Arc<Callbacks>) 
                 let problem = format!("{path}[{function_name:?}] cannot be called");
                 return Err(PyTypeError::new_err(problem));
             }
-            register(
-                &mut module,
-                &function_name,
-                callbacks.share(function.unbind()),
-                callbacks,
-            );
+
+            let function = callbacks.share(function.unbind());
+            register(&mut module, &function_name, &function, callbacks);
         }
         modules.push((name, module));
     }
@@ -42,6 +39,7 @@ pub(crate) fn modules(functions: &Bound<'_, PyAny>, callbacks: &Arc<Callbacks>) 
     Ok(modules)
 }
 
+/// Returns the members of any mapping; `name` is its name in errors.
 fn members<'py>(mapping: &Bound<'py, PyAny>, name: &str) -> PyResult<Vec<(String, Bound<'py, PyAny>)>> {
     let dict = PyDict::new(mapping.py());
     let invalid = |_| PyTypeError::new_err(format!("{name} must be a dict with keys of type str"));
@@ -52,31 +50,43 @@ fn members<'py>(mapping: &Bound<'py, PyAny>, name: &str) -> PyResult<Vec<(String
         .collect()
 }
 
-fn register(module: &mut Module, name: &str, function: Arc<Py<PyAny>>, callbacks: &Arc<Callbacks>) {
+/// Registers a function once for each number of arguments, as Rhai has no variadic functions.
+fn register(module: &mut Module, name: &str, function: &Arc<Py<PyAny>>, callbacks: &Arc<Callbacks>) {
     for count in 0..=MAX_ARGUMENTS {
-        let (function, callbacks) = (Arc::clone(&function), Arc::clone(callbacks));
-        let call = move |context: Option<NativeCallContext<'_>>, arguments: &mut [&mut Dynamic]| {
-            let run = context.as_ref().and_then(|call| NativeContext::of(call).ok());
-            let deadline = run.map(|run| run.deadline.clone()).unwrap_or_default();
-            let result = callbacks.call_function(&deadline, |py| {
-                let arguments = arguments.iter().map(|one| from_dynamic(py, one));
-                let arguments = PyTuple::new(py, arguments.collect::<PyResult<Vec<_>>>()?)?;
-                let result = function.bind(py).call1(arguments)?;
-                dynamic(&result).map_err(|error| error.into_error("the result"))
-            });
-            let position = context.map_or(Position::NONE, |context| context.call_position());
-            result.map_err(|error| error.into_engine_error(position))
+        let (function, callbacks) = (Arc::clone(function), Arc::clone(callbacks));
+        let method = RhaiFunc::Method {
+            func: Shared::new(
+                move |context: Option<NativeCallContext<'_>>, arguments: &mut [&mut Dynamic]| {
+                    call(&function, &callbacks, context.as_ref(), arguments)
+                },
+            ),
+            has_context: true,
+            is_pure: true,
+            // so that the engine does not evaluate it at compile time
+            is_volatile: true,
         };
 
         let types = vec![TypeId::of::<Dynamic>(); count];
-        // volatile, so that the engine does not evaluate it at compile time
-        let (has_context, is_pure, is_volatile) = (true, true, true);
-        let call = RhaiFunc::Method {
-            func: Shared::new(call),
-            has_context,
-            is_pure,
-            is_volatile,
-        };
-        FuncRegistration::new(name).set_into_module_raw(module, types, call);
+        FuncRegistration::new(name).set_into_module_raw(module, types, method);
     }
+}
+
+fn call(
+    function: &Py<PyAny>,
+    callbacks: &Callbacks,
+    context: Option<&NativeCallContext<'_>>,
+    arguments: &mut [&mut Dynamic],
+) -> Result<Dynamic, Box<EvalAltResult>> {
+    let run = context.and_then(|context| NativeContext::of(context).ok());
+    let deadline = run.map(|run| run.deadline.clone()).unwrap_or_default();
+
+    let result = callbacks.call_function(&deadline, |py| {
+        let arguments = arguments.iter().map(|argument| from_dynamic(py, argument));
+        let arguments = PyTuple::new(py, arguments.collect::<PyResult<Vec<_>>>()?)?;
+        let result = function.bind(py).call1(arguments)?;
+        dynamic(&result).map_err(|error| error.into_error("the result"))
+    });
+
+    let position = context.map_or(Position::NONE, NativeCallContext::call_position);
+    result.map_err(|error| error.into_engine_error(position))
 }

@@ -1,18 +1,22 @@
-//! agencysh as a Python module.
+//! agencysh as a Python module. Begin with `shell`.
 //!
-//! * `shell`, `open_shell`, `settings`, `tests`: `Shell`; `run_lock`: one run at a time
+//! * `shell`, `open_shell`, `settings`, `test_run`: `Shell`
 //! * `agency`, `transactions`, `changes`, `clients`: `Agency`
 //! * `cluster`, `cluster_options`, `cluster_json`: `Cluster`
-//! * `async_call`: cancellation of asyncio calls
+//! * `async_call`, `cancellation`: asyncio calls and their cancellation
 //! * `signals`: blocking calls without the GIL that Ctrl-C can interrupt
 //! * `callbacks`, `functions`, `sinks`: Python functions that scripts call; `exit`: their end
-//! * `values`, `absent`, `errors`: conversion of values and errors
+//! * `values`, `absent`, `timeouts`, `errors`: conversion of values and errors
 //! * `program`: the command line
+//!
+//! `cluster` and `shell` (with its `settings`) use each other, because the two classes do so in Python:
+//! `Cluster.shell()` creates a shell, and a shell takes or provides a `Cluster`.
 
 mod absent;
 mod agency;
 mod async_call;
 mod callbacks;
+mod cancellation;
 mod changes;
 mod clients;
 mod cluster;
@@ -23,12 +27,12 @@ mod exit;
 mod functions;
 mod open_shell;
 mod program;
-mod run_lock;
 mod settings;
 mod shell;
 mod signals;
 mod sinks;
-mod tests;
+mod test_run;
+mod timeouts;
 mod transactions;
 mod values;
 
@@ -49,8 +53,9 @@ fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_class::<changes::Changes>()?;
     module.add_class::<cluster::Cluster>()?;
     module.add_class::<shell::Shell>()?;
-    module.add_class::<tests::TestRun>()?;
+    module.add_class::<test_run::TestRun>()?;
+
     module.add_function(wrap_pyfunction!(cluster_options::check_launch, module)?)?;
-    module.add_function(wrap_pyfunction!(tests::tests_of, module)?)?;
+    module.add_function(wrap_pyfunction!(test_run::tests_of, module)?)?;
     module.add_function(wrap_pyfunction!(program::command_line, module)?)
 }

@@ -4,21 +4,36 @@ use std::sync::{Arc, OnceLock, PoisonError, RwLock, TryLockError};
 use std::time::Duration;
 
 use agencysh::Host;
-use agencysh::host::{HostError, InterruptHandle, ScriptOutcome};
+use agencysh::deadline::Stop;
+use agencysh::host::{HostError, InterruptHandle, RunGuard, RunLock, ScriptOutcome};
 use pyo3::prelude::*;
 
 use crate::callbacks::Callbacks;
+use crate::cancellation::is_cancelled;
 use crate::clients::ClientPool;
 use crate::errors;
-use crate::run_lock::RunLock;
 use crate::signals::{drop_detached, poll_until, run_detached, run_interruptible};
 use crate::values::from_dynamic;
+
+/// A run that has ignored its deadline for this long is blocked in a Python function.
+const OVERDUE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The end of a wait for the run lock.
+enum Acquisition<'a> {
+    Locked(RunGuard<'a>),
+    /// The run that holds the lock is past its deadline.
+    Overdue,
+    Cancelled,
+}
 
 /// State of a shell that has not been closed.
 pub(crate) struct OpenShell {
     /// `None` after `close`; users hold a read lock.
     pub(crate) host: RwLock<Option<Host>>,
+    /// Held longer than the lock of the host: until the exceptions of the callbacks have been collected.
     pub(crate) run_lock: RunLock,
+    /// Time limit of each run.
+    deadline: Option<Duration>,
     pub(crate) interrupts: InterruptHandle,
     pub(crate) callbacks: Arc<Callbacks>,
     pub(crate) clients: OnceLock<Arc<ClientPool>>,
@@ -36,10 +51,10 @@ impl OpenShell {
     pub(crate) fn new(host: Host, callbacks: Arc<Callbacks>, deadline: Option<Duration>) -> Self {
         let interrupts = host.interrupt_handle();
         callbacks.interrupt_with(interrupts.clone());
-        let (host, run_lock) = (RwLock::new(Some(host)), RunLock::new(deadline));
         Self {
-            host,
-            run_lock,
+            host: RwLock::new(Some(host)),
+            run_lock: RunLock::default(),
+            deadline,
             interrupts,
             callbacks,
             clients: OnceLock::new(),
@@ -56,7 +71,7 @@ impl OpenShell {
 
     /// Returns whether this thread runs a script of the shell, or is inside a callback of one.
     pub(crate) fn is_busy(&self) -> bool {
-        self.callbacks.is_in_callback() || self.run_lock.is_held_by(std::thread::current().id())
+        self.callbacks.is_in_callback() || self.run_lock.is_held_by_this_thread()
     }
 
     /// Interrupts everything and drops the host.
@@ -69,6 +84,7 @@ impl OpenShell {
         }
 
         let host = poll_until(py, |interval| {
+            // in each round, as the beginning of a run clears interrupts
             self.interrupts.interrupt();
             match self.host.try_write() {
                 Ok(mut host) => Some(host.take()),
@@ -103,6 +119,48 @@ impl OpenShell {
         )
     }
 
+    /// Waits until no other thread runs a script; Ctrl-C interrupts the wait.
+    ///
+    /// # Errors
+    /// This thread runs one; another run is past its deadline and may be waiting for this thread; the asyncio call has
+    /// been cancelled; the exception of a signal handler.
+    pub(crate) fn lock_run(&self, py: Python<'_>) -> PyResult<RunGuard<'_>> {
+        if self.run_lock.is_held_by_this_thread() {
+            return Err(errors::busy());
+        }
+
+        // a free lock is taken without releasing the GIL
+        if !is_cancelled()
+            && let Some(guard) = self.run_lock.try_lock_for(Duration::ZERO)
+        {
+            return Ok(guard);
+        }
+
+        let acquired = poll_until(py, |interval| {
+            if is_cancelled() {
+                return Some(Acquisition::Cancelled);
+            }
+            match self.run_lock.try_lock_for(interval) {
+                Some(guard) => Some(Acquisition::Locked(guard)),
+                None if self.is_run_overdue() => Some(Acquisition::Overdue),
+                None => None,
+            }
+        })?;
+
+        match acquired {
+            Some(Acquisition::Locked(guard)) => Ok(guard),
+            Some(Acquisition::Overdue) => Err(errors::blocked()),
+            Some(Acquisition::Cancelled) | None => Err(errors::of_native(py, Stop::Interrupted.into())),
+        }
+    }
+
+    fn is_run_overdue(&self) -> bool {
+        match (self.run_lock.held_for(), self.deadline) {
+            (Some(held), Some(deadline)) => held > deadline.saturating_add(OVERDUE_TIMEOUT),
+            _ => false,
+        }
+    }
+
     /// Runs a script, one at a time.
     ///
     /// # Errors
@@ -115,7 +173,8 @@ impl OpenShell {
         if self.callbacks.is_in_callback() {
             return Err(errors::busy());
         }
-        let _guard = self.run_lock.acquire(py)?;
+
+        let _guard = self.lock_run(py)?;
         let outcome = self.with_host(py, work);
         let value = outcome.and_then(|outcome| self.value(py, outcome));
         self.callbacks.clear();
@@ -129,7 +188,9 @@ impl OpenShell {
         outcome: Option<Result<ScriptOutcome, HostError>>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let outcome = outcome.ok_or_else(|| errors::closed(py, "shell"))?;
-        let outcome = outcome.map_err(|error| errors::of_run(py, &error, &self.callbacks))?;
+        let outcome = outcome.map_err(|error| self.callbacks.exception_of_run(py, &error))?;
+
+        // a script may reach its end before it notices the interrupt of a failed callback
         if let Some(exception) = self.callbacks.take_uncaught() {
             return Err(exception);
         }

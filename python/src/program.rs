@@ -13,8 +13,11 @@ use crate::exit::ExitGuard;
 pub(crate) fn server_program(py: Python<'_>) -> PyResult<Option<PathBuf>> {
     static PROGRAM: PyOnceLock<Option<PathBuf>> = PyOnceLock::new();
     let _guard = ExitGuard::new()?;
-    let find = || py.import("agencysh._program")?.getattr("program")?.call0()?.extract();
-    PROGRAM.get_or_try_init(py, find).cloned()
+    PROGRAM
+        .get_or_try_init(py, || {
+            py.import("agencysh._program")?.getattr("program")?.call0()?.extract()
+        })
+        .cloned()
 }
 
 /// Runs a command line, including the program name; returns the exit code.

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use agencysh::Target;
 use agencysh::host::{HostBuilder, HostError, HostSettings};
 use pyo3::prelude::*;
-use pyo3::types::{PyDict, PyList, PyString, PyTuple};
 use serde_json::{Map, Value};
 
 use crate::callbacks::Callbacks;
@@ -57,34 +56,10 @@ impl ShellSettings<'_, '_> {
 
 /// Converts a setting; `endpoints` may be a single string.
 fn setting(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
-    let value = normalize(value)?;
+    let value = values::normalize(value)?;
     let value = values::json(&value).map_err(|error| error.into_error(name))?;
     Ok(match value {
         endpoint @ Value::String(_) if name == "endpoints" => Value::Array(vec![endpoint]),
         value => value,
     })
-}
-
-/// Converts `os.PathLike` objects to strings and other mappings to dicts, recursively.
-pub(crate) fn normalize<'py>(value: &Bound<'py, PyAny>) -> PyResult<Bound<'py, PyAny>> {
-    let py = value.py();
-    if value.is_instance_of::<PyString>() {
-        return Ok(value.clone());
-    }
-    if value.is_instance_of::<PyList>() || value.is_instance_of::<PyTuple>() {
-        let items = value.try_iter()?.map(|item| normalize(&item?));
-        return Ok(PyList::new(py, items.collect::<PyResult<Vec<_>>>()?)?.into_any());
-    }
-    if value.hasattr("__fspath__")? {
-        return value.call_method0("__fspath__");
-    }
-    if value.hasattr("keys")? {
-        let members = PyDict::new(py);
-        for key in value.call_method0("keys")?.try_iter()? {
-            let key = key?;
-            members.set_item(&key, normalize(&value.get_item(&key)?)?)?;
-        }
-        return Ok(members.into_any());
-    }
-    Ok(value.clone())
 }

@@ -6,7 +6,7 @@ use std::thread::ThreadId;
 use std::time::Duration;
 
 use agencysh::host::HostError;
-use agencysh::owner::OwnerProcess;
+use agencysh::os::OwnerProcess;
 use agencysh::{AgencyClient, Host};
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
@@ -22,8 +22,8 @@ use crate::errors;
 use crate::exit::ExitGuard;
 use crate::open_shell::OpenShell;
 use crate::settings::ShellSettings;
-use crate::tests::{EventCallback, TestArguments, TestRun};
-use crate::values::{ConversionError, dynamic};
+use crate::test_run::{EventCallback, TestArguments, TestRun};
+use crate::values::dynamic;
 
 /// Pairs of name and value for variables.
 macro_rules! named {
@@ -78,7 +78,7 @@ impl Shell {
                           arguments=None, permissions=None, limits=None, seed=None, log_levels=None, modules=None, \
                           module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None, \
                           username=None, password=None, ca_file=None, insecure=None, temp_dir=None, pretty=None, \
-                          color=None, functions=None, output=None, natives=None)"
+                          color=None, functions=None, output=None)"
     )]
     fn new(_arguments: &Bound<'_, PyTuple>, _settings: Option<&Bound<'_, PyDict>>) -> Self {
         Self {
@@ -94,7 +94,7 @@ impl Shell {
         timeout=None, connect_timeout=None, database=None, arguments=None, permissions=None, limits=None, seed=None,
         log_levels=None, modules=None, module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None,
         username=None, password=None, ca_file=None, insecure=None, temp_dir=None, pretty=None, color=None,
-        functions=None, output=None, natives=None,
+        functions=None, output=None,
     ))]
     #[expect(clippy::too_many_arguments, reason = "keyword arguments in Python")]
     fn __init__<'py>(
@@ -129,13 +129,12 @@ impl Shell {
         color: Option<Bound<'py, PyAny>>,
         functions: Option<Bound<'py, PyAny>>,
         output: Option<Bound<'py, PyAny>>,
-        natives: Option<Bound<'py, PyAny>>,
     ) -> PyResult<()> {
         if self.lock().is_some() {
             return Err(PyRuntimeError::new_err("the shell has been initialized already"));
         }
-        let callbacks = Arc::new(Callbacks::new());
-        // the settings report an invalid value
+
+        // an invalid value is ignored here, as the settings report it
         let seconds = deadline.as_ref().and_then(|seconds| seconds.extract().ok());
         let run_timeout = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
 
@@ -167,17 +166,14 @@ impl Shell {
             pretty,
             color
         ];
-        if functions.is_some() && natives.is_some() {
-            let message = "natives is the former name of functions: give only one";
-            return Err(pyo3::exceptions::PyTypeError::new_err(message));
-        }
-        let functions = functions.or(natives);
         let settings = ShellSettings {
             host,
             cluster: cluster.as_ref(),
             functions,
             output,
         };
+
+        let callbacks = Arc::new(Callbacks::new());
         let builder = settings.builder(py, &callbacks)?;
         let host = py
             .detach(|| builder.build())
@@ -201,9 +197,9 @@ impl Shell {
         self.open(py)?.run(py, |host| host.eval(code))
     }
 
-    /// Runs a script file with arguments for ``env::args()`` (default: those of the shell) and returns the value of its last expression.
+    /// Runs a script file and returns the value of its last expression.
     ///
-    /// Errors: see `eval`::
+    /// ``arguments`` are those of ``env::args()``; default: those of the shell. Errors: see `eval`::
     ///
     ///     report = shell.run("maintenance/report.rhai", "--all")
     #[pyo3(signature = (path, *arguments))]
@@ -240,8 +236,7 @@ impl Shell {
         arguments: &Bound<'py, PyTuple>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let converted = arguments.iter().enumerate().map(|(index, argument)| {
-            let name = |error: ConversionError| error.into_error(&format!("argument {}", index + 1));
-            dynamic(&argument).map_err(name)
+            dynamic(&argument).map_err(|error| error.into_error(&format!("argument {}", index + 1)))
         });
         let converted = converted.collect::<PyResult<Vec<_>>>()?;
 
@@ -286,15 +281,24 @@ impl Shell {
     /// With ``embedded`` or ``launch`` each file gets its own servers; otherwise the files run one at a time on those
     /// of the shell.
     ///
-    /// ``filter``: patterns with ``*`` and ``?`` for whole names, ``file::test`` or the name of the test; a string or several. ``only``: exact names,
-    /// ``file::test``. ``timeout``: seconds for each test and hook (900). ``jobs``: number of parallel files (number of processors). ``retries`` of a
-    /// failed test. ``strict``: also fail files that leave something behind in their own servers. ``dumps``: folder for dumps of the agency, one for
-    /// each failed test.
+    /// * ``filter``: patterns with ``*`` and ``?`` for whole names, ``file::test`` or the name of the test; a string or
+    ///   several
+    /// * ``only``: exact names, ``file::test``
+    /// * ``timeout``: seconds for each test and hook (900)
+    /// * ``jobs``: number of parallel files (number of processors)
+    /// * ``retries`` of a failed test
+    /// * ``strict``: also fail files that leave something behind in their own servers
+    /// * ``dumps``: folder for dumps of the agency, one for each failed test
     ///
-    /// ``on_event`` is called with a dict for each event, from several threads: ``event`` is ``run_began`` (with ``files`` and ``tests``,
-    /// numbers), ``file_began`` (``file``), ``test_began`` (``file``, ``test``), ``test_ended`` (``file``, and the members of a test of `TestRun`), or
-    /// ``file_ended`` (the members of a file of `TestRun`). If it returns False for ``test_began``, the test is skipped. An exception aborts
-    /// the run and is passed on.
+    /// ``on_event`` is called with a dict for each event, from several threads. Its ``event`` is one of these:
+    ///
+    /// * ``run_began``, with the numbers ``files`` and ``tests``
+    /// * ``file_began``, with ``file``
+    /// * ``test_began``, with ``file`` and ``test``; if the function returns False, the test is skipped
+    /// * ``test_ended``, with ``file`` and the members of a test of `TestRun`
+    /// * ``file_ended``, with the members of a file of `TestRun`
+    ///
+    /// An exception of ``on_event`` aborts the run and is passed on.
     ///
     /// Errors: an `AgencyshError` of the kind ``test.not_found`` for a path that does not exist::
     ///
@@ -340,10 +344,13 @@ impl Shell {
         }
 
         let run = run.ok_or_else(|| errors::closed(py, "shell"))?;
-        Ok(run.map_err(|error| errors::of_run(py, &error, &open.callbacks))?.into())
+        let run = run.map_err(|error| open.callbacks.exception_of_run(py, &error))?;
+        Ok(run.into())
     }
 
-    /// Interrupts running scripts, tests and operations of `agency`, which raise `Interrupted`. May be called from any thread::
+    /// Interrupts running scripts, tests and operations of `agency`, which raise `Interrupted`.
+    ///
+    /// May be called from any thread::
     ///
     ///     threading.Timer(5, shell.interrupt).start()
     fn interrupt(&self) {
@@ -357,7 +364,9 @@ impl Shell {
         }
     }
 
-    /// Interrupts everything and stops the servers of this shell. Calling it again has no effect, nor has it in a forked child::
+    /// Interrupts everything and stops the servers of this shell.
+    ///
+    /// Calling it again has no effect, nor has it in a forked child::
     ///
     ///     shell.close()
     fn close(&self, py: Python<'_>) -> PyResult<()> {
@@ -393,21 +402,21 @@ impl Shell {
         }
 
         let client = if open.callbacks.is_in_callback() {
+            // the script that called this function holds the run lock
             open.with_host(py, agency_during_run)?
         } else {
-            let _guard = open.run_lock.acquire(py)?;
+            let _guard = open.lock_run(py)?;
             open.with_host(py, Host::agency)?
         };
         let client = client.ok_or_else(|| errors::closed(py, "shell"))?;
         let client = client.map_err(|error| match error {
             HostError::Busy => errors::busy(),
-            error => errors::of_run(py, &error, &open.callbacks),
+            error => open.callbacks.exception_of_run(py, &error),
         })?;
 
         let servers = open.with_host(py, |host| host.cluster().ok())?.flatten();
         let clients = open.clients.get_or_init(|| Arc::new(ClientPool::new(client, servers)));
-        let clients = Arc::clone(clients);
-        let agency = Py::new(py, Agency::new(clients))?;
+        let agency = Py::new(py, Agency::new(Arc::clone(clients)))?;
         Ok(self.agency.get_or_init(py, || agency).clone_ref(py))
     }
 
@@ -463,7 +472,9 @@ impl Shell {
     }
 }
 
-/// Client for a Python function that a script calls. While a script runs, [`Host::agency`] cannot start the servers, but their cluster can.
+/// Client for a Python function that a script calls.
+///
+/// While a script runs, [`Host::agency`] cannot start the servers, but their cluster can.
 fn agency_during_run(host: &Host) -> Result<AgencyClient, HostError> {
     match host.agency() {
         Err(HostError::Busy) => host

@@ -40,10 +40,12 @@ thread_local! {
 
 /// Lets Python handle signals on its main thread. Loops that block the thread call this often.
 pub(crate) fn check_signals() {
-    if !IS_MAIN.get()
-        || LAST_CHECK
-            .get()
-            .is_some_and(|last| last.elapsed() < SIGNAL_CHECK_INTERVAL)
+    if !IS_MAIN.get() {
+        return;
+    }
+    if LAST_CHECK
+        .get()
+        .is_some_and(|last| last.elapsed() < SIGNAL_CHECK_INTERVAL)
     {
         return;
     }
@@ -62,14 +64,16 @@ pub(crate) fn check_signals() {
     }
 }
 
+/// Returns whether this is Python's main thread, the only one that handles signals.
 fn is_main(py: Python<'_>) -> PyResult<bool> {
+    static MAIN_THREAD: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
+    static CURRENT_IDENT: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
+
     if IS_MAIN.get() {
         return Ok(true);
     }
 
     let _guard = ExitGuard::new()?;
-    static MAIN_THREAD: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
-    static CURRENT_IDENT: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     let main = MAIN_THREAD
         .import(py, "threading", "main_thread")?
         .call0()?
@@ -111,6 +115,7 @@ pub(crate) fn run_interruptible<T: Send>(
 struct CallGuard;
 
 impl CallGuard {
+    /// Removes the call, and returns the exception of a signal handler.
     fn finish(self) -> Option<PyErr> {
         std::mem::forget(self);
         BLOCKING_CALLS.with_borrow_mut(Vec::pop).and_then(|call| call.raised)
@@ -123,7 +128,9 @@ impl Drop for CallGuard {
     }
 }
 
-/// Calls `poll` without the GIL until it returns a value; `None` after an interrupt. `poll` may block for the given time.
+/// Calls `poll` without the GIL until it returns a value; `None` after an interrupt.
+///
+/// `poll` may block for the given time.
 ///
 /// # Errors
 /// The exception of a signal handler.
@@ -158,8 +165,9 @@ pub(crate) fn run_detached<T: Send + 'static>(
 ) -> PyResult<Option<T>> {
     let deadline = Deadline::default();
     deadline.set_wait_hook(Arc::new(check_signals));
-    let ends = deadline.clone();
-    let result = run_interruptible(py, move || ends.interrupt(), move || deadline.run_detached(work))?;
+
+    let handle = deadline.clone();
+    let result = run_interruptible(py, move || handle.interrupt(), move || deadline.run_detached(work))?;
     Ok(result.ok())
 }
 
@@ -167,6 +175,7 @@ pub(crate) fn run_detached<T: Send + 'static>(
 pub(crate) fn drop_detached<T: Send>(value: T) {
     let value = Mutex::new(Some(value));
     let take = || drop(value.lock().unwrap_or_else(PoisonError::into_inner).take());
+    // after the shutdown of the interpreter there is no GIL to release
     if Python::try_attach(|py| py.detach(take)).is_none() {
         take();
     }

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use agencysh::host::HostBuilder;
-use agencysh::natives::log::LogLevel;
-use agencysh::natives::log::LogRecord;
+use agencysh::natives::log::{LogLevel, LogRecord};
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 
@@ -38,6 +37,7 @@ fn log(py: Python<'_>, record: &LogRecord) -> PyResult<()> {
     static GET_LOGGER: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     let name = format!("agencysh.{}", record.topic);
     let logger = GET_LOGGER.import(py, "logging", "getLogger")?.call1((name,))?;
+    // as an argument, since the message may contain `%`
     logger.call_method1("log", (level(record.level), "%s", &record.message))?;
     Ok(())
 }

@@ -25,11 +25,12 @@ pub(crate) enum Rejection {
 /// # Errors
 /// An item is neither a transaction nor a list of paths.
 pub(crate) fn items(given: &Value, path: impl Fn(&str) -> String) -> Result<Vec<Value>, ClientError> {
-    let bad = |reason: &str| ClientError::BadArgument {
-        reason: reason.to_owned(),
+    let Some(given) = given.as_array().filter(|items| !items.is_empty()) else {
+        return Err(ClientError::BadArgument {
+            reason: "a list with at least one transaction is needed".to_owned(),
+        });
     };
-    let given = given.as_array().filter(|items| !items.is_empty());
-    let given = given.ok_or_else(|| bad("a list with at least one transaction is needed"))?;
+
     given
         .iter()
         .map(|item| AgencyClient::parse_transact_request_item(&with_paths(item, &path)))
@@ -43,15 +44,15 @@ fn with_paths(item: &Value, path: &impl Fn(&str) -> String) -> Value {
     };
 
     let is_read = is_read(item);
-    let part = |part: &Value| match part {
-        Value::String(one) if is_read => path(one).into(),
+    let parts = parts.iter().map(|part| match part {
+        Value::String(relative) if is_read => path(relative).into(),
         Value::Object(members) => {
-            let members = members.iter().map(|(one, value)| (path(one), value.clone()));
+            let members = members.iter().map(|(relative, value)| (path(relative), value.clone()));
             Value::Object(members.collect::<Map<_, _>>())
         }
-        other => other.clone(),
-    };
-    parts.iter().map(part).collect()
+        _ => part.clone(),
+    });
+    parts.collect()
 }
 
 /// Returns whether an item is a list of paths to read.
@@ -87,9 +88,10 @@ pub(crate) fn run(client: &AgencyClient, items: &[Value]) -> Result<TransactOutc
 impl TransactOutcome {
     /// The reason why a transaction was rejected, if any was.
     pub(crate) fn rejection(&self, items: &[Value]) -> Option<Rejection> {
-        let writes = self.results.iter().zip(items).filter(|(_, item)| !is_read(item));
-        let (_, first) = writes.into_iter().find(|(result, _)| result.as_u64() == Some(0))?;
-        let operations = first.get(0).and_then(Value::as_object);
+        let mut writes = self.results.iter().zip(items).filter(|(_, item)| !is_read(item));
+        let (_, rejected) = writes.find(|(result, _)| result.as_u64() == Some(0))?;
+
+        let operations = rejected.get(0).and_then(Value::as_object);
         let path = operations.and_then(|operations| operations.keys().next());
         let path = path.cloned().unwrap_or_default();
 
@@ -113,7 +115,7 @@ impl Rejection {
                 let error = errors::of_client(py, error);
                 match error.value(py).setattr("outcomes", results) {
                     Ok(()) => error,
-                    Err(other) => other,
+                    Err(failure) => failure,
                 }
             }
         }

@@ -40,7 +40,10 @@ def simulated() -> Iterator[agencysh.Cluster]:
 
 @pytest.fixture
 def with_enough_time() -> Callable[[float, Callable[[float], object]], None]:
-    """Runs a check of a time limit that is meant to expire, but only after some work; doubles the limit up to 8 s if it fails."""
+    """Runs a check of a time limit that is meant to expire, but only after some work.
+
+    If the check fails, the limit is doubled, up to 8 s.
+    """
 
     def run(seconds: float, check: Callable[[float], object]) -> None:
         while seconds < 8:

@@ -17,8 +17,10 @@ def test_tests_are_skipped_if_the_filter_returns_false(shell: agencysh.Shell, tm
     file.write_text('fn set_up_all() { print("first") }\nfn test_a() { throw 1 }\nfn test_b() { }\nfn test_c() { }')
 
     def select(event: dict[str, Any]) -> Any:
-        # only False skips a test
-        return {"test_a": False, "test_b": None, "test_c": 0}[event["test"]] if event["event"] == "test_began" else False
+        # only False skips a test, and only at its beginning
+        if event["event"] != "test_began":
+            return False
+        return {"test_a": False, "test_b": None, "test_c": 0}[event["test"]]
 
     run = shell.test(file, on_event=select)
     assert [test["verdict"] for test in run.files[0]["tests"]] == ["skipped", "passed", "passed"]
@@ -35,6 +37,7 @@ def test_tests_are_listed_with_their_lines(tmp_path: Path) -> None:
     file = tmp_path / "some_test.rhai"
     file.write_text("throw 1;\nfn test_b() { }\n\nfn test_a() { }\nfn other() { }")
     assert listed(file) == [("test_b", 2), ("test_a", 4)]
+
     file.write_text("\nfn test_b(x) { }")
     with pytest.raises(agencysh.ScriptError) as raised:
         listed(file)

@@ -16,17 +16,21 @@ def test_basic_operations(agency: agencysh.Agency) -> None:
     assert agency.get("x") is None
     assert agency.get("x", ABSENT) is ABSENT
     assert agency.get("x", 7) == 7
+
     first = agency.set("x", {"a": 1})
     assert agency.get("x") == {"a": 1}
     assert agency.get("x/a") == 1
     assert agency.exists("x/a") and not agency.exists("x/b")
+
     assert agency.increment("x/a") > first
     agency.increment("x/a", 5)
     agency.increment("x/a", step=-2)
     assert agency.get("x/a") == 5
+
     agency.push("list", 1)
     agency.push("list", [2])
     assert agency.get("list") == [1, [2]]
+
     agency.remove("x")
     agency.remove("x")
     assert not agency.exists("x")
@@ -83,6 +87,7 @@ def test_exceptions_of_callbacks_are_raised(agency: agencysh.Agency) -> None:
         with pytest.raises(LookupError) as raised:
             use()
         assert raised.value is error
+
     with pytest.raises(TypeError, match="the new value: set is not None, bool"):
         agency.update("x", lambda old: {1})
 
@@ -99,8 +104,10 @@ def test_read_returns_one_tree(shell: agencysh.Shell, agency: agencysh.Agency) -
     assert agency.read(["a/b", "c", "missing"]) == {"a": {"b": 1}, "c": 2}
     assert agency.read("a") == {"a": {"b": 1}}
     assert agency.read("missing") == {}
+
     whole = shell.agency.read("Tests/test_read_returns_one_tree/c")
     assert whole == {"arango": {"Tests": {"test_read_returns_one_tree": {"c": 2}}}}
+
     with pytest.raises(ValueError):
         agency.read([])
 
@@ -110,6 +117,7 @@ def test_write_returns_a_result_per_transaction(agency: agencysh.Agency) -> None
         [[{"n": 1}], ({"n": {"op": "increment", "step": 2}, "m": [1]}, {"n": {"old": 1}}, "an id of ours")]
     )
     assert 0 < first < second
+
     results = agency.transact([["n", "m"], [{"n": 9}], ["n"]])
     assert results[0] == {"n": 3, "m": [1]}
     assert results[1] > second
@@ -121,6 +129,7 @@ def test_prefixes_apply_to_all_operations(shell: agencysh.Shell, agency: agencys
     own.set("/a", 1)
     own.set("b/c", 2)
     own.set("arango", 3)
+
     path = "Tests/test_prefixes_apply_to_all_operations/deep/er"
     assert shell.agency.get(path) == {"a": 1, "b": {"c": 2}, "arango": 3}
     assert own.get("") == own.get("/") == {"a": 1, "b": {"c": 2}, "arango": 3}
@@ -136,8 +145,10 @@ def test_watch_yields_each_change(agency: agencysh.Agency) -> None:
             change = next(changes)
             assert change.value == value
             assert change.path == "/arango/Tests/test_watch_yields_each_change/x"
+
         agency.set("x/below", 1)
         assert next(changes).value == {"below": 1}
+
         agency.remove("x")
         assert next(changes).value is ABSENT
     assert list(changes) == []
@@ -154,6 +165,7 @@ def test_closing_the_shell_ends_a_watch() -> None:
     next(changes)
     closing = threading.Timer(0.05, shell.close)
     closing.start()
+
     with pytest.raises(agencysh.AgencyshError) as raised:
         next(changes)
     closing.join()
@@ -167,6 +179,7 @@ def test_wait_until_sees_changes_of_other_clients(agency: agencysh.Agency) -> No
     assert agency.wait_until("x/n", lambda n: n is not None and n >= 3, timeout=60) == 3
     timer.join()
     assert agency.wait_until("x", {"n": 3}, timeout=60) == {"n": 3}
+
     assert agency.wait_until("y", ABSENT) is None
     assert agency.wait_until("y", None, timeout=None) is None
 
@@ -194,12 +207,15 @@ def test_agents_report_their_configuration() -> None:
             if health["healthy"] and leaders == [leader] * 3:
                 break
             assert time.monotonic() < end, (leader, leaders, health)
+
         assert len(agents) == 3
         assert all(agent["reachable"] for agent in health["agents"])
         assert set(agency.config()["configuration"]["pool"]) == {agent["id"] for agent in agents}
+
         agency.set("x", 1)
         assert agency.state()["agency"]["arango"]["x"] == 1
         assert "log" in agency.state(leader)
+
         with pytest.raises(agencysh.AgencyshError) as raised:
             agency.config("nobody")
         assert raised.value.kind == "agency.unknown_agent"

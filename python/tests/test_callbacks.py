@@ -19,15 +19,11 @@ def test_functions_are_called_with_any_number_of_arguments() -> None:
             assert shell.eval(f"own::count({arguments})") == count
         assert shell.eval('own::same(#{ a: [1, (), "x"] })') == {"a": [1, None, "x"]}
         assert shell.eval('own::text("a", 1)') == "a 1"
-        # called each time, also with the same arguments
-        counter = iter(range(10))
+
+    # called each time, also with the same arguments
+    counter = iter(range(10))
     with agencysh.Shell(functions={"own": {"next": lambda: next(counter)}}) as shell:
         assert shell.eval("[own::next(), own::next(), own::next()]") == [0, 1, 2]
-
-
-def test_natives_is_the_former_name_of_the_setting() -> None:
-    with agencysh.Shell(natives={"own": {"number": lambda: 7}}) as shell:
-        assert shell.eval("own::number()") == 7
 
 
 def test_exceptions_of_functions_are_raised_unchanged() -> None:
@@ -69,6 +65,7 @@ def test_scripts_catch_exceptions_of_functions() -> None:
         assert caught["kind"] == "python.ValueError"
         assert caught["message"] == "mine"
         assert caught["context"]["exception"] == "ValueError"
+
         with pytest.raises(ValueError, match="mine"):
             shell.eval("try { own::fail() } catch (error) { throw error }")
         with pytest.raises(agencysh.ScriptError, match="another"):
@@ -76,7 +73,9 @@ def test_scripts_catch_exceptions_of_functions() -> None:
 
 
 def test_errors_of_agencysh_keep_their_kind_in_functions(shell: agencysh.Shell) -> None:
-    request = lambda: shell.agency.config("nobody")
+    def request() -> object:
+        return shell.agency.config("nobody")
+
     with agencysh.Shell(functions={"own": {"request": request}}) as other:
         code = "let caught; try { own::request() } catch (error) { caught = error } caught"
         assert other.eval(code)["kind"] == "agency.unknown_agent"
@@ -108,6 +107,7 @@ def test_recursive_use_of_a_shell_is_an_error() -> None:
         for name in ("run", "close"):
             with pytest.raises(RuntimeError, match="the script that made this call"):
                 shell.eval(f"own::{name}()")
+
         shell.agency.set("x", 1)
         # also without a script
         assert shell.eval("own::agency()") == 1
@@ -158,7 +158,8 @@ def test_log_lines_are_records_of_logging(caplog: pytest.LogCaptureFixture) -> N
         shell.eval(
             'log::fatal("a"); log::error("agency", "b"); log::warn("c"); log::info("100%"); log::trace("agency", "t")'
         )
-    lines = [(one.name, one.levelno, one.getMessage()) for one in caplog.records if one.name.startswith("agencysh.")]
+    records = [record for record in caplog.records if record.name.startswith("agencysh.")]
+    lines = [(record.name, record.levelno, record.getMessage()) for record in records]
     assert lines == [
         ("agencysh.general", logging.CRITICAL, "a"),
         ("agencysh.agency", logging.ERROR, "b"),
@@ -172,7 +173,7 @@ def test_log_levels_filter_lines(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(1)
     with agencysh.Shell(log_levels=["general=error"]) as shell:
         shell.eval('log::info("a"); log::error("b")')
-    assert [one.getMessage() for one in caplog.records if one.name == "agencysh.general"] == ["b"]
+    assert [record.getMessage() for record in caplog.records if record.name == "agencysh.general"] == ["b"]
 
 
 def test_failing_log_handlers_abort_the_run() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ import agencysh
 
 
 def states(cluster: agencysh.Cluster) -> dict[str, str]:
-    return {one["name"]: one["state"] for one in cluster.instances()}
+    return {server["name"]: server["state"] for server in cluster.instances()}
 
 
 def test_a_cluster_survives_its_leader() -> None:
@@ -19,11 +20,13 @@ def test_a_cluster_survives_its_leader() -> None:
         assert (cluster.backend, cluster.seed) == ("embedded", None)
         assert cluster.root is None
         cluster.agency.set("x", 1)
+
         leader = cluster.leader()
         cluster.kill(leader)
         assert states(cluster)[leader] == "stopped"
         assert cluster.agency.get("x") == 1
         assert cluster.leader() != leader
+
         cluster.restart(leader)
         assert set(states(cluster).values()) == {"running"}
         cluster.stop(leader)
@@ -37,6 +40,7 @@ def test_servers_are_suspended_and_resumed() -> None:
         assert states(cluster)["dbserver1"] == "suspended"
         cluster.resume("dbserver1")
         assert states(cluster)["dbserver1"] == "running"
+
         assert cluster.add_dbserver() == "dbserver2"
         assert states(cluster)["dbserver2"] == "running"
 
@@ -49,8 +53,10 @@ def test_a_partitioned_leader_is_replaced() -> None:
         cluster.sleep(10)
         cluster.agency.set("x", 2)
         assert cluster.leader() != leader
+
         cluster.heal()
         assert cluster.agency.get("x") == 2
+
         for groups in ("agent1", ["agent1"], 7):
             with pytest.raises(TypeError):
                 cluster.partition(groups)  # type: ignore[arg-type]
@@ -87,11 +93,11 @@ def test_invalid_cluster_options_are_rejected(options: dict[str, object], kind: 
 
 def test_shells_share_a_cluster() -> None:
     with agencysh.Cluster(agents=1) as cluster:
-        with cluster.shell(deadline=60) as one, agencysh.Shell(cluster=cluster) as other:
-            one.eval('agency::current().set("x", 1)')
-            assert other.eval('agency::current().get("x")') == 1
-            assert other.agency.get("x") == cluster.agency.get("x") == 1
-            assert one.cluster is cluster
+        with cluster.shell(deadline=60) as first, agencysh.Shell(cluster=cluster) as second:
+            first.eval('agency::current().set("x", 1)')
+            assert second.eval('agency::current().get("x")') == 1
+            assert second.agency.get("x") == cluster.agency.get("x") == 1
+            assert first.cluster is cluster
         # the cluster is still running
         cluster.agency.set("x", 2)
 
@@ -101,15 +107,18 @@ def test_a_shell_keeps_its_cluster() -> None:
         cluster = shell.cluster
         assert shell.cluster is cluster
         shell.agency.set("x", 1)
+
         leader = cluster.leader()
         cluster.kill(leader)
         assert shell.eval('agency::current().get("x")') == 1
         others = {agent["id"] for agent in cluster.agency.agents()} - {leader}
         assert {cluster.agency.leader(), shell.agency.leader()} <= others
+
         url = cluster.instances()[0]["url"]
         with cluster:
             pass
         assert shell.agency.get("x") == 1
+
     # its servers are terminated
     with agencysh.Shell(endpoints=url, connect_timeout=0.1) as other, pytest.raises(agencysh.ConnectionFailed):
         other.agency.get("x")
@@ -118,8 +127,6 @@ def test_a_shell_keeps_its_cluster() -> None:
 
 
 def test_dumps_are_archives(tmp_path: Path) -> None:
-    import zipfile
-
     with agencysh.Cluster(agents=1) as cluster:
         archive = cluster.dump(tmp_path / "dumps")
         assert isinstance(archive, Path) and archive.parent == tmp_path / "dumps"
@@ -145,22 +152,26 @@ def test_processes_are_servers_of_this_installation(tmp_path: Path) -> None:
         pid = agent["pid"]
         os.kill(pid, 0)
         cluster.agency.set("x", 1)
+
         cluster.suspend("agent1")
         assert states(cluster) == {"agent1": "suspended"}
         cluster.resume("agent1")
+
         cluster.kill("agent1")
         with pytest.raises(ProcessLookupError):
             os.kill(pid, 0)
+
         cluster.restart("agent1")
         assert cluster.agency.get("x") == 1
         (agent,) = cluster.instances()
+
     with pytest.raises(ProcessLookupError):
         os.kill(agent["pid"], 0)
 
 
 def test_scripts_launch_processes_of_this_installation(tmp_path: Path) -> None:
     with agencysh.Shell(launch={"agents": 1, "root": str(tmp_path / "root")}) as shell:
-        assert shell.eval('cluster::current().backend') == "processes"
+        assert shell.eval("cluster::current().backend") == "processes"
         shell.eval('agency::current().set("x", 1)')
         assert shell.agency.get("x") == 1
 

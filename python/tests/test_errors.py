@@ -17,11 +17,13 @@ def test_script_errors_have_a_location_and_calls(shell: agencysh.Shell, tmp_path
     script.write_text("fn inner() {\n    let x = 1;\n    x.no_such_thing(2)\n}\ninner();\n")
     with pytest.raises(agencysh.ScriptError) as raised:
         shell.run(script)
+
     error = raised.value
     assert (error.file, error.line) == (str(script), 3)
     assert error.source_line is not None and error.source_line.strip() == "x.no_such_thing(2)"
     assert [(call["function"], call["line"]) for call in error.trace] == [("inner", 5)]
     assert error.kind == "script.unknown_function"
+
     text = str(error)
     assert error.message in text
     assert f"at {script}:3:" in text
@@ -79,6 +81,7 @@ def test_restrictions_are_permission_errors(shell: agencysh.Shell) -> None:
             strict.eval('fs::read("/etc/hostname")')
         assert isinstance(raised.value, agencysh.PermissionDenied)
         assert raised.value.kind == "permission.files"
+
     endpoint = shell.agency.agents()[0]["endpoint"]
     with agencysh.Shell(endpoints=endpoint, permissions={"read_only": True}) as reader:
         with pytest.raises(PermissionError):
@@ -97,6 +100,7 @@ def test_failed_transactions_have_a_result_for_each(agency: agencysh.Agency) -> 
     first, second, third = raised.value.outcomes
     assert first > 0 and second == 0 and third > first
     assert agency.get("b") == 3
+
     with pytest.raises(agencysh.PreconditionFailed) as raised:
         agency.transact([["b"], *transactions[1:2]])
     assert raised.value.outcomes == [{"b": 3}, 0]

@@ -108,6 +108,7 @@ def test_a_forked_child_cannot_use_the_objects_of_its_parent() -> None:
         ]
         for use in uses:
             assert in_child(use) == "host.forked"
+
         # they still belong to the parent
         assert in_child(lambda: (shell.close(), cluster.shutdown(), changes.close())) == "(None, None, None)"
         assert shell.eval('agency::current().set("x", 1); agency::current().get("x")') == 1
@@ -146,7 +147,12 @@ def test_a_child_that_exits_leaves_the_servers_of_its_parent_alone(python: Any, 
 
 
 def test_by_default_scripts_only_compute_and_use_their_agency() -> None:
-    codes = ['fs::read("/etc/passwd")', 'env::get("HOME")', 'process::run("true", [])', 'http::get("http://127.0.0.1:1")']
+    codes = [
+        'fs::read("/etc/passwd")',
+        'env::get("HOME")',
+        'process::run("true", [])',
+        'http::get("http://127.0.0.1:1")',
+    ]
     with agencysh.Shell(embedded=1) as shell:
         shell.eval('agency::current().set("x", 1)')
         for code in codes:
@@ -157,7 +163,13 @@ def test_by_default_scripts_only_compute_and_use_their_agency() -> None:
 
 
 def test_messages_name_settings_instead_of_options() -> None:
-    codes = ["loop {}", 'fs::read("/etc/passwd")', "agency::current()", "cluster::current()", 'let a = "x"; loop { a += a; }']
+    codes = [
+        "loop {}",
+        'fs::read("/etc/passwd")',
+        "agency::current()",
+        "cluster::current()",
+        'let a = "x"; loop { a += a; }',
+    ]
     with agencysh.Shell(deadline=0.3, limits={"string_size": 1000}) as shell:
         for code in codes:
             with pytest.raises(agencysh.AgencyshError) as raised:
@@ -284,17 +296,22 @@ sys.stdin.read()
 """
     environment = {**os.environ, "TMPDIR": str(tmp_path)}
     # the end of the block closes stdin, which ends the child
-    with subprocess.Popen([sys.executable, "-c", program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment) as harness:
+    with subprocess.Popen(
+        [sys.executable, "-c", program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment
+    ) as harness:
         assert harness.stdout is not None
         agent = int(harness.stdout.readline())
         harness.kill()
+
         deadline = time.monotonic() + 60
         while is_running(agent):
             assert time.monotonic() < deadline, "the agent still runs"
             time.sleep(0.05)
 
 
-def test_an_interrupted_start_leaves_no_incomplete_cluster(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_interrupted_start_leaves_no_incomplete_cluster(
+    tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     read = 'agency::current().get("Plan/Version")'
 
@@ -322,7 +339,12 @@ def test_a_function_that_waits_for_a_call_of_its_shell_fails() -> None:
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             return str(pool.submit(shell.eval, "1").exception(60))
 
-    functions = {"own": {"on_thread": lambda: seen.append(on_thread()), "with_asyncio": lambda: asyncio.run(shell.eval_async("1"))}}
+    functions = {
+        "own": {
+            "on_thread": lambda: seen.append(on_thread()),
+            "with_asyncio": lambda: asyncio.run(shell.eval_async("1")),
+        }
+    }
     seen: list[str] = []
     with agencysh.Shell(deadline=60, functions=functions) as shell:
         with pytest.raises(RuntimeError, match="use another shell"):

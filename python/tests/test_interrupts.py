@@ -126,6 +126,7 @@ def test_ctrl_c_interrupts_every_wait(wait: str, python: Any, tmp_path: Any) -> 
     program = tmp_path / "program"
     program.write_text("#!/bin/sh\nexec sleep 60\n")
     program.chmod(0o755)
+
     text = textwrap.dedent(PRELUDE) + textwrap.dedent(WAITS[wait])
     word, after, seconds = python(text, str(program)).split()
     assert (word, after) == ("ended", "after")
@@ -225,8 +226,10 @@ def test_other_threads_interrupt_and_close_watches(shell: agencysh.Shell, agency
     finally:
         ended.set()
         thread.join()
+
     agency.set("x", 1)
     assert next(changes).value == 1
+
     timer = threading.Timer(0.05, changes.close)
     timer.start()
     assert list(changes) == []

@@ -26,9 +26,11 @@ def run(command: list[str], *arguments: str, folder: Path) -> subprocess.Complet
 def test_the_command_line_matches_the_program(command: list[str], tmp_path: Path) -> None:
     done = run(command, "eval", "--exit-code", "print(40 + 2); 7", folder=tmp_path)
     assert (done.returncode, done.stdout.splitlines()[0]) == (7, "42")
+
     done = run(command, "--version", folder=tmp_path)
     # a build from a git checkout adds the commit
     assert done.stdout.split(" (")[0].strip() == f"agencysh {agencysh.__version__}"
+
     done = run(command, "--no-such-option", folder=tmp_path)
     assert done.returncode == 2
     assert "Usage: agencysh" in done.stderr
@@ -49,7 +51,9 @@ def test_ctrl_c_terminates_the_program(tmp_path: Path) -> None:
 
 
 def test_the_program_starts_servers(tmp_path: Path) -> None:
-    code = 'let c = cluster::launch(#{ agents: 1 }); c.agency().set("x", 9); let x = c.agency().get("x"); c.shutdown(); x'
+    code = (
+        'let c = cluster::launch(#{ agents: 1 }); c.agency().set("x", 9); let x = c.agency().get("x"); c.shutdown(); x'
+    )
     done = run([SCRIPT], "eval", "--exit-code", code, folder=tmp_path)
     assert done.returncode == 9, done.stdout + done.stderr
 
@@ -68,6 +72,7 @@ def test_the_program_runs_cluster_up(tmp_path: Path) -> None:
                 cluster.kill("agent1")
                 cluster.restart("agent1")
                 assert cluster.agency.get("x") == 1
+
             with agencysh.Shell(topology=topology) as shell:
                 assert shell.agency.get("x") == 1
                 assert shell.cluster.backend == "attached"

@@ -29,6 +29,7 @@ def test_results_are_data(shell: agencysh.Shell, folder: Path) -> None:
     assert not run and not run.success
     assert (run.passed, run.failed, run.flaky, run.skipped, run.failures) == (3, 1, 0, 0, 1)
     assert run.stopped is None and run.duration > 0
+
     tests = {test["test"]: test for file in run.files for test in file["tests"]}
     assert {name: test["verdict"] for name, test in tests.items()} == {
         "test_good": "passed",
@@ -37,6 +38,7 @@ def test_results_are_data(shell: agencysh.Shell, folder: Path) -> None:
         "test_more": "passed",
     }
     assert tests["test_good"]["output"] == "from good\n"
+
     (failure,) = tests["test_bad"]["failures"]
     assert (failure["kind"], failure["phase"]) == ("assert.equal", "test")
     assert failure["context"] == {"actual": 1, "expected": 2, "func": "assert::equal"}
@@ -55,7 +57,9 @@ def test_tests_are_filtered(shell: agencysh.Shell, folder: Path) -> None:
 
 
 def test_each_file_has_its_own_servers(folder: Path) -> None:
-    (folder / "some_test.rhai").write_text('fn test_alone() { if agency::current().exists("x") { throw "not alone" } agency::current().set("x", 1); }')
+    (folder / "some_test.rhai").write_text(
+        'fn test_alone() { if agency::current().exists("x") { throw "not alone" } agency::current().set("x", 1); }'
+    )
     (folder / "more_test.rhai").write_text((folder / "some_test.rhai").read_text())
     with agencysh.Shell(embedded=1) as shell:
         run = shell.test(folder, jobs=2, timeout=60)

@@ -106,7 +106,7 @@ def test_a_shell_without_agency_reports_it() -> None:
                 use()
             assert raised.value.kind == "agency.no_target"
         with pytest.raises(agencysh.AgencyshError) as raised:
-            shell.cluster
+            _ = shell.cluster
         assert raised.value.kind == "cluster.not_ours"
 
 
@@ -125,6 +125,7 @@ def test_a_closed_shell_rejects_all_calls() -> None:
     agency.set("x", 1)
     shell.close()
     shell.close()
+
     uses = (
         lambda: shell.eval("1"),
         lambda: shell.agency,

@@ -69,7 +69,7 @@ def test_a_watch_lets_time_pass_only_while_it_is_awaited(simulated: agencysh.Clu
 
 def test_a_server_without_power_fails_and_returns() -> None:
     with agencysh.Cluster(dbservers=2, backend="simulated", seed=1) as cluster:
-        server = next(one for one in cluster.instances() if one["name"] == "dbserver1")
+        server = next(instance for instance in cluster.instances() if instance["name"] == "dbserver1")
         status = f"Supervision/Health/{server['id']}/Status"
         assert cluster.agency.get(status) == "GOOD"
 
@@ -84,8 +84,8 @@ def test_a_server_without_power_fails_and_returns() -> None:
 
 def test_a_leader_that_cannot_send_is_replaced(simulated: agencysh.Cluster) -> None:
     leader = simulated.leader()
-    for other in {"agent1", "agent2", "agent3"} - {leader}:
-        simulated.cut(leader, other)
+    for follower in {"agent1", "agent2", "agent3"} - {leader}:
+        simulated.cut(leader, follower)
     simulated.sleep(10)
     assert simulated.leader() != leader
 

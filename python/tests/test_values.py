@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import copy
 import math
+import pickle
 from typing import Any
 
 import pytest
@@ -132,9 +134,6 @@ def test_script_functions_cannot_be_converted(shell: agencysh.Shell) -> None:
 
 
 def test_absent_is_a_falsy_singleton() -> None:
-    import copy
-    import pickle
-
     assert not agencysh.ABSENT
     assert repr(agencysh.ABSENT) == "ABSENT"
     assert copy.deepcopy(agencysh.ABSENT) is agencysh.ABSENT

@@ -11,5 +11,6 @@ if findings.is_empty() {
 // the worst finding comes first
 let worst = findings[0];
 let is_critical = worst.impact == "unavailable";
-print(`${if is_critical { "CRITICAL" } else { "WARNING" }}: ${worst.consequence}: ${worst.cause}`);
+let level = if is_critical { "CRITICAL" } else { "WARNING" };
+print(`${level}: ${worst.consequence}: ${worst.cause}`);
 exit(if is_critical { 2 } else { 1 });

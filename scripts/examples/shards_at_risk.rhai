@@ -18,5 +18,6 @@ let rows = at_risk.map(|shard| #{
     replicas: shard.planned.len,
     complete: shard.complete_copies.len,
 });
+
 let columns = ["collection", "shard", "leader", "replicas", "complete"];
 print(if rows.is_empty() { "every shard can fail over" } else { term::table(rows, columns) });

@@ -26,6 +26,7 @@ fn tear_down(name) {
             agent.restart();
         }
     }
+
     agents::wait_ready(m);
     am::remove_at(m, "Test");
 }
@@ -48,11 +49,14 @@ fn start_worker(m, file) {
         }
         print(json::stringify(all));
         ()`;
+
     let arguments = [];
     for agent in m.cluster.instances("agent") {
         arguments += ["--endpoint", agent.endpoint];
     }
-    process::start(program(), arguments + ["eval", code], #{ stdout: #{ file: file }, stderr: #{ file: file + ".err" } }).pid
+
+    let options = #{ stdout: #{ file: file }, stderr: #{ file: file + ".err" } };
+    process::start(program(), arguments + ["eval", code], options).pid
 }
 
 fn wait_count(m, min) {
@@ -78,7 +82,7 @@ fn instance_of(m, id) {
     m.cluster.find(agent.endpoint)
 }
 
-fn test_counting_continues_while_leaders_fail() {
+fn test_z5_counting_continues_while_leaders_fail() {
     let m = am::current();
     let folder = fs::temp_dir();
     let files = [0, 1, 2, 3].map(|n| `${folder}/agencysh-${process::id()}-${random::alphanumeric(8)}-${n}`);
@@ -91,6 +95,7 @@ fn test_counting_continues_while_leaders_fail() {
     let count = am::get_at(m, "Test/counter");
     // the workers may be done already
     wait_count(m, min(count + 1, 4 * increments()));
+
     let second = wait_other_leader(m, first);
     suspended.resume();
     instance_of(m, second).kill();
@@ -105,6 +110,7 @@ fn test_counting_continues_while_leaders_fail() {
         fs::remove_file(files[i]);
         fs::remove_file(files[i] + ".err");
     }
+
     all.sort();
     let expected = [];
     for n in 0..4 * increments() {
@@ -114,12 +120,13 @@ fn test_counting_continues_while_leaders_fail() {
     assert::equal(am::get_at(m, "Test/counter"), 4 * increments());
 }
 
-fn test_a_call_ends_in_time_when_no_agent_responds() {
+fn test_z5_a_call_ends_in_time_when_no_agent_responds() {
     let m = am::current();
     am::set_at(m, "Test/counter", 0);
     for agent in m.cluster.instances("agent") {
         agent.suspend();
     }
+
     let is_unavailable = || {
         try {
             am::get_at(m, "Test/counter", (), #{ timeout: 0.5 });
@@ -129,6 +136,7 @@ fn test_a_call_ends_in_time_when_no_agent_responds() {
         }
     };
     wait::wait_for(is_unavailable, #{ label: "no agent responds" });
+
     let start = time::monotonic();
     let error = assert::throws(|| am::cas_add(m, "Test/counter", 1, #{ timeout: 3 }));
     let elapsed = time::monotonic() - start;

@@ -65,9 +65,11 @@ fn run_suite(folder, backend, timeout) {
         "#{ agents: 3 }"
     };
     fs::write(folder + "/small_test.rhai", suite(cluster));
+
     let arguments = [
-        "test", "--backend", backend, "--test-timeout", timeout.to_string(), "--deadline", "120", "--show-output", "--output-directory", "out",
-        "--report", "junit=reports/junit.xml", "--legacy-reports", "reports", "small_test.rhai",
+        "test", "--backend", backend, "--test-timeout", timeout.to_string(), "--deadline", "120", "--show-output",
+        "--output-directory", "out", "--report", "junit=reports/junit.xml", "--legacy-reports", "reports",
+        "small_test.rhai",
     ];
     process::run(program(), arguments, #{ cwd: folder, capture: true, timeout: 150 })
 }
@@ -91,7 +93,8 @@ fn check_no_secret(name, text) {
 /// True if a dump ran out of time or met an election.
 fn is_disturbed(folder) {
     fs::list(folder + "/out").filter(|name| name.ends_with(".zip")).some(|name| {
-        let agents = json::parse(files_of(`${folder}/out/${name}`, `${folder}/files-of-${name}`)["manifest.json"]).agents;
+        let files = files_of(`${folder}/out/${name}`, `${folder}/files-of-${name}`);
+        let agents = json::parse(files["manifest.json"]).agents;
         let leaders = agents.filter(|agent| agent.leader == true);
         agents.some(|agent| !agent.errors.is_empty()) || leaders.len() != 1 || leaders[0].plan_source != "read"
     })
@@ -101,21 +104,25 @@ fn is_disturbed(folder) {
 fn check_archive(files, test) {
     let manifest = json::parse(files["manifest.json"]);
     assert::equal([manifest.reason, manifest.test], ["test_failed", test]);
+
     let skipped = manifest.agents.filter(|agent| agent.skipped != ());
     let dumped = manifest.agents.filter(|agent| agent.skipped == ());
     assert::equal([skipped.len(), dumped.len()], [1, 2]);
     assert::is_true(skipped[0].skipped.contains("suspended"), skipped[0].skipped);
     assert::equal(skipped[0].files, []);
+
     for agent in dumped {
         assert::equal(agent.errors, []);
         let kinds = agent.files.map(|file| file.name.split("_")[0]);
         kinds.sort();
         assert::equal(kinds, ["agencyConfig", "agencyPlan", "agencyState"]);
+
         // followers return their own tree from `stores` only
         assert::equal(agent.plan_source, if agent.leader { "read" } else { "stores" });
         let plan = agent.files.find(|file| file.name.starts_with("agencyPlan")).name;
         assert::equal(json::parse(files[plan])[0].arango.Test.users.password, "***");
     }
+
     assert::equal(dumped.filter(|agent| agent.leader).len(), 1);
     assert::equal(files.len(), 7);
     for name in files.keys() {
@@ -124,19 +131,22 @@ fn check_archive(files, test) {
 }
 
 fn check_reports(folder, timeout) {
-    let read = |name| fs::read(`${folder}/${name}`);
-    assert::equal(json::parse(read.call("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json")), false);
-    assert::equal(json::parse(read.call("UNITTEST_RESULT_CRASHED.json")), false);
-    let results = json::parse(read.call("UNITTEST_RESULT.json")).agencysh["small_test.rhai"];
+    assert::equal(json::parse(fs::read(folder + "/UNITTEST_RESULT_EXECUTIVE_SUMMARY.json")), false);
+    assert::equal(json::parse(fs::read(folder + "/UNITTEST_RESULT_CRASHED.json")), false);
+
+    let results = json::parse(fs::read(folder + "/UNITTEST_RESULT.json")).agencysh["small_test.rhai"];
+
     assert::equal([results.total, results.failed], [3, 2]);
     assert::equal(results.test_a_passes.status, true);
     assert::matches(results.test_b_fails.message, "first failure: 1 is not the expected 2");
     assert::is_false("timeout" in results.test_b_fails);
     assert::equal(results.test_c_does_not_end.timeout, true);
     assert::matches(results.test_c_does_not_end.message, `test_c_does_not_end took longer than ${timeout} s`);
-    let junit = read.call("junit.xml");
+
+    let junit = fs::read(folder + "/junit.xml");
     assert::matches(junit, "tests=\"3\" skipped=\"0\" failures=\"2\" errors=\"0\"");
     assert::equal(junit.split("<failure ").len() - 1, 2);
+
     for name in fs::list(folder) {
         check_no_secret(name, fs::read(`${folder}/${name}`));
     }
@@ -145,6 +155,7 @@ fn check_reports(folder, timeout) {
 fn test_z4_each_failure_leaves_a_dump_and_no_secret() {
     let folder = fs::temp_file();
     let backend = if cluster::current().backend == "processes" { "processes" } else { "simulated" };
+
     let result = ();
     // a dump gets a tenth of this timeout, which may be too short for processes on a busy machine
     let timeout = 12;
@@ -157,6 +168,7 @@ fn test_z4_each_failure_leaves_a_dump_and_no_secret() {
         fs::remove_dir_all(folder);
         timeout *= 2;
     }
+
     let output = result.stdout + result.stderr;
     assert::equal(result.exit, 1, output);
     check_no_secret("the output", output);
@@ -165,11 +177,13 @@ fn test_z4_each_failure_leaves_a_dump_and_no_secret() {
     let archives = fs::list(folder + "/out").filter(|name| name.ends_with(".zip"));
     archives.sort();
     assert::equal(archives, ["small_test-test_b_fails.zip", "small_test-test_c_does_not_end.zip"]);
+
     let failed = ["test_b_fails", "test_c_does_not_end"];
     for i in 0..2 {
         let files = files_of(`${folder}/out/${archives[i]}`, `${folder}/${failed[i]}`);
         check_archive(files, failed[i]);
     }
+
     check_reports(folder + "/reports", timeout);
     fs::remove_dir_all(folder);
 }

@@ -34,6 +34,7 @@ fn set_up(name) {
 fn tear_down(name) {
     let m = am::current();
     testing::mark_end(m, name);
+
     let mark = am::get_at(m, `Testing/${name}`);
     assert::is_true(mark.End >= mark.Begin);
     am::remove_at(m, `Testing/${name}`);
@@ -54,11 +55,14 @@ fn insert_documents(m, first, count) {
     if !m.cluster.capabilities().collections {
         return;
     }
+
     let documents = [];
     for n in first..first + count {
         documents.push(#{ "_key": `k${n}`, n: n });
     }
-    let results = coordinator::result_of(m, "POST", "/_db/shop/_api/document/orders", #{ json: documents, timeout: 60 });
+
+    let options = #{ json: documents, timeout: 60 };
+    let results = coordinator::result_of(m, "POST", "/_db/shop/_api/document/orders", options);
     assert::is_true(results.all(|result| result.error != true));
 }
 
@@ -81,27 +85,31 @@ fn terms(m, logs) {
 fn check_recovered(m, logs, before, version, recovered) {
     let after = terms(m, logs);
     assert::equal(recovered.len(), logs.len());
+
     for i in 0..logs.len {
         let id = logs[i];
         assert::equal(type_of(id), "i64");
         assert::equal(replicated_log::leader_in_target(m, "shop", id), ());
         assert::is_true(after[i].planned > before[i].planned);
         assert::is_true(after[i].reported > before[i].reported);
+
         let result = recovered[id.to_string()];
         assert::equal(result.old_term, before[i].planned);
         assert::is_true(result.new_term > result.old_term);
         assert::equal(type_of(result.leader), "string");
         wait::wait_for(log_predicates::established_pred(m, "shop", id, result.new_term, []));
     }
+
     assert::is_true(am::get_at(m, "Plan/Version") >= version + logs.len());
 }
 
-fn test_leaders_of_a_collection_recover() {
+fn test_z1_leaders_of_a_collection_recover() {
     let m = am::current();
     make_collection(m, "shop", "orders");
     insert_documents(m, 0, 100);
     let logs = recovery::shards_and_logs(m, "shop", "orders").logs;
     assert::equal(logs.len(), 4);
+
     // a second run increases the terms again
     for round in 1..=2 {
         let before = terms(m, logs);
@@ -113,10 +121,11 @@ fn test_leaders_of_a_collection_recover() {
     }
 }
 
-fn test_a_collection_without_logs_is_rejected_before_any_write() {
+fn test_z1_a_collection_without_logs_is_rejected_before_any_write() {
     let m = am::current();
     make_collection(m, "old", "orders");
     let index = m.agency.increment("Test/mark") + 1;
+
     assert::throws(|| recovery::recover_collection(m, "old", "orders"), "recovery.not_replicated_by_logs");
     let changes = m.agency.poll(index, 0.2).log;
     assert::equal(changes.filter(|entry| entry.operations.keys().some(|key| key.contains("/ReplicatedLogs/old/"))), []);

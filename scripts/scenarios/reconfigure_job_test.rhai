@@ -42,13 +42,14 @@ fn written(entries, state, job) {
     if entry == () { () } else { entry.operations[key]["new"] }
 }
 
-fn test_a_job_replaces_leader_and_participant() {
+fn test_z3_a_job_replaces_leader_and_participant() {
     let m = am::current();
     let log = replicated_log::create(m, "shop", #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false });
     let old = log.leader;
     let next = log.followers[0];
     let leaving = log.followers[1];
     let spare = parts::able_servers(m).find(|server| !(server in log.servers));
+
     let before = replicated_log::read_log(m, "shop", log.logId);
     let index = m.agency.increment("Test/mark") + 1;
     let operations = [jobs::op_set_leader(next), jobs::op_remove_participant(leaving), jobs::op_add_participant(spare)];
@@ -66,10 +67,12 @@ fn test_a_job_replaces_leader_and_participant() {
         jobId: job.to_string(),
         operations: operations,
     });
+
     let expected = (before.target.version ?? 1) + 1;
     assert::equal(written(entries, "Pending", job).expectedVersion, expected);
     let after = replicated_log::read_log(m, "shop", log.logId);
     assert::equal(after.current.supervision.targetVersion, expected);
+
     let participants = [old, next, spare];
     participants.sort();
     assert::equal(after.plan.participantsConfig.participants.keys(), participants);

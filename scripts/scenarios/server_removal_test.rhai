@@ -18,7 +18,14 @@ fn grace() {
 }
 
 fn cluster() {
-    #{ agents: 3, dbservers: 4, coordinators: 1, supervision_grace_period: grace(), supervision_ok_threshold: 1.5, supervision_frequency: 0.2 }
+    #{
+        agents: 3,
+        dbservers: 4,
+        coordinators: 1,
+        supervision_grace_period: grace(),
+        supervision_ok_threshold: 1.5,
+        supervision_frequency: 0.2,
+    }
 }
 
 fn set_up_all() {
@@ -52,13 +59,20 @@ fn states_of(m, index, server) {
     states
 }
 
-fn test_a_failed_server_is_replaced_and_removed() {
+/// Whether a log entry writes the health or the registration of a server.
+fn is_about(entry, server) {
+    entry.operations.keys().some(|key| key.contains(`/Health/${server}`) || key.contains(`DBServers/${server}`))
+}
+
+fn test_z2_a_failed_server_is_replaced_and_removed() {
     let m = am::current();
     assert::equal(recovery::remove_server(m, "PRMR-nobody"), "already_gone");
+
     let index = m.agency.increment("Test/mark") + 1;
     let start = time::monotonic();
+    let config = #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false };
     // on a busy machine, any server may be BAD for a moment
-    let log = replicated_log::create(m, "shop", #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false }, #{ any_health: true });
+    let log = replicated_log::create(m, "shop", config, #{ any_health: true });
     let victim = log.leader;
     let spare = parts::able_servers(m, true).find(|server| !(server in log.servers));
 
@@ -68,10 +82,12 @@ fn test_a_failed_server_is_replaced_and_removed() {
 
     wait::wait_for(log_predicates::leader_plan_changed_pred(m, "shop", log.logId, victim));
     wait::wait_for(log_predicates::established_pred(m, "shop", log.logId, (), []));
+
     let changes = #{};
     changes[victim] = ();
     changes[spare] = #{};
     log_edits::update_target_participants(m, "shop", log.logId, changes);
+
     let flags = #{};
     flags[victim] = ();
     flags[spare] = #{ allowedInQuorum: true, allowedAsLeader: true, forced: false };
@@ -85,6 +101,7 @@ fn test_a_failed_server_is_replaced_and_removed() {
         assert::is_false(am::has_at(m, `${path}/${victim}`), path);
     }
     assert::is_true(am::has_at(m, `Target/RemovedServers/${victim}`));
+
     let key = `/arango/Target/RemovedServers/${victim}`;
     let removing = m.agency.poll(removal, 1).log.filter(|entry| key in entry.operations);
     assert::equal(removing.len, 1);
@@ -92,11 +109,12 @@ fn test_a_failed_server_is_replaced_and_removed() {
 
     // the resumed server stays removed: nothing writes entries for it
     m.cluster.find(victim).resume();
-    let is_about_victim = |entry| entry.operations.keys().some(|key| key.contains(`/Health/${victim}`) || key.contains(`DBServers/${victim}`));
     let interval = am::get_at(m, "Sync/HeartbeatIntervalMs") ?? 1000;
     time::sleep(3.0 * interval / 1000.0);
-    assert::equal(m.agency.poll(removal + 1, 0.1).log.filter(|entry| entry.index > removing[0].index && is_about_victim.call(entry)), []);
+    let later = m.agency.poll(removal + 1, 0.1).log.filter(|entry| entry.index > removing[0].index);
+    assert::equal(later.filter(|entry| is_about(entry, victim)), []);
     assert::is_false(am::has_at(m, `Supervision/Health/${victim}`));
+
     replicated_log::delete_target(m, "shop", log.logId, #{ wait_gone: true });
     assert::equal(m.cluster.instances().filter(|server| server.state == "suspended"), []);
 }

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use super::config_file::ConfigFiles;
+use super::config_file::{ConfigFileError, ConfigFiles};
 
 /// An option of arangosh.
 #[derive(Clone, Copy)]
@@ -101,7 +101,7 @@ pub(super) struct RewrittenArgs {
 ///
 /// # Errors
 /// A configuration file cannot be read or is invalid.
-pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<RewrittenArgs, String> {
+pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<RewrittenArgs, ConfigFileError> {
     let mut rest = VecDeque::from(argv);
     let mut result = RewrittenArgs::default();
     result.args.extend(rest.pop_front());
@@ -109,7 +109,9 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
     let mut config = ConfigFiles::default();
     // names of the options that have been translated
     let mut given = Vec::new();
-    let (mut has_command, mut script_tail) = (false, 0);
+    let mut has_command = false;
+    // number of arguments at the end that belong to the script
+    let mut script_tail = 0;
     while let Some(arg) = rest.pop_front() {
         let text = arg.to_str().unwrap_or_default();
         let has_steps = !result.steps.is_empty();
@@ -129,7 +131,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
                     result.has_arangosh_options = true;
                     given.push(name);
                 } else {
-                    let value = takes_value(text, command).then(|| rest.pop_front()).flatten();
+                    let value = take_value(text, &mut rest, command);
                     result.args.push(arg);
                     result.args.extend(value);
                 }
@@ -159,6 +161,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
     }
     result.args.extend(rest);
 
+    // our own arguments end where those of the script begin, or at `--`
     let end = result.args.len() - script_tail;
     let end = result.args[..end].iter().position(|arg| arg == "--").unwrap_or(end);
     result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
@@ -199,8 +202,8 @@ fn take_arangosh_option(text: &str, rest: &mut VecDeque<OsString>) -> Option<(&'
     let value = match (value, option) {
         (Some(value), _) => value.to_owned(),
         (None, Flag(..)) => {
-            let is_bool = |next: &mut OsString| next.to_str().and_then(parse_bool).is_some();
-            rest.pop_front_if(is_bool).map_or_else(|| "true".to_owned(), lossy)
+            let value = rest.pop_front_if(|next| next.to_str().and_then(parse_bool).is_some());
+            value.map_or_else(|| "true".to_owned(), lossy)
         }
         // clap reports an option without its value
         (None, _) => lossy(rest.pop_front()?),
@@ -217,9 +220,8 @@ fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool
     match option {
         Flag(if_true, if_false) => {
             let Some(is_set) = parse_bool(value) else { return false };
-            result
-                .args
-                .extend(if is_set { if_true } else { if_false }.map(OsString::from));
+            let flag = if is_set { if_true } else { if_false };
+            result.args.extend(flag.map(OsString::from));
         }
         Script(action) => result.steps.push(action(value.to_owned())),
         // 0 seconds mean no deadline
@@ -233,13 +235,15 @@ fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool
 
 /// Expands the values of the options that are aliases of ours, and returns whether there are any.
 fn expand_aliases(args: &mut [OsString], command: &clap::Command, config: &ConfigFiles) -> bool {
-    let (mut has_alias, mut is_value) = (false, false);
+    let mut has_alias = false;
+    // whether the argument is the value of the alias before it
+    let mut is_value = false;
     for arg in args {
         let text = arg.to_str().unwrap_or_default();
         let (name, value) = split_option(text);
         // clap does not tell which alias it has matched; only those of arangosh have dots
         let is_alias = !is_value && name.contains('.') && is_known_option(name, command);
-        let has_value = is_value || is_alias && value.is_some();
+        let has_value = is_value || (is_alias && value.is_some());
 
         has_alias |= is_alias;
         is_value = is_alias && takes_value(text, command);
@@ -258,38 +262,55 @@ fn configured_options(
     given: &[&str],
     args: &[OsString],
     command: &clap::Command,
-) -> Result<RewrittenArgs, String> {
-    let names = command.get_arguments().flat_map(|argument| {
-        argument
-            .get_all_aliases()
-            .unwrap_or_default()
-            .into_iter()
-            .chain(argument.get_long())
-    });
-    let translated = ARANGOSH_OPTIONS.iter().map(|(name, _)| *name);
-    let known: Vec<&str> = names.filter(|name| name.contains('.')).chain(translated).collect();
-
-    let is_given = |option: &str| {
-        let argument = command.get_arguments().find(|argument| is_named(argument, option));
-        let mut names = args.iter().filter_map(|arg| Some(split_option(arg.to_str()?).0));
-        argument.is_some_and(|argument| names.any(|name| name.starts_with('-') && is_named(argument, name)))
-    };
-    let is_replaced = |name: &str| {
-        let mut overrides = OVERRIDES.iter().filter(|(option, _)| *option == name);
-        given.contains(&name) || overrides.any(|(_, ours)| ours.iter().copied().any(is_given))
-    };
+) -> Result<RewrittenArgs, ConfigFileError> {
+    let known: Vec<&str> = command
+        .get_arguments()
+        .flat_map(long_names)
+        .filter(|name| name.contains('.'))
+        .chain(ARANGOSH_OPTIONS.iter().map(|(name, _)| *name))
+        .collect();
 
     let mut result = RewrittenArgs::default();
     for (name, value) in config.read(&known)? {
-        if !is_replaced(&name) && !translate_option(&name, &value, &mut result) {
+        let is_replaced = given.contains(&name.as_str()) || is_overridden(&name, args, command);
+        if !is_replaced && !translate_option(&name, &value, &mut result) {
             result.args.push(format!("--{name}={value}").into());
         }
     }
 
     result
         .args
-        .retain(|arg| !is_given(split_option(&arg.to_string_lossy()).0));
+        .retain(|arg| !is_given(split_option(&arg.to_string_lossy()).0, args, command));
     Ok(result)
+}
+
+/// The aliases and the long name of an option.
+fn long_names(argument: &clap::Arg) -> impl Iterator<Item = &str> {
+    let aliases = argument.get_all_aliases().unwrap_or_default();
+    aliases.into_iter().chain(argument.get_long())
+}
+
+/// Returns whether `args` contain an option of ours, under any of its names.
+fn is_given(option: &str, args: &[OsString], command: &clap::Command) -> bool {
+    let Some(argument) = command.get_arguments().find(|argument| is_named(argument, option)) else {
+        return false;
+    };
+    args.iter()
+        .filter_map(|arg| Some(split_option(arg.to_str()?).0))
+        .any(|name| name.starts_with('-') && is_named(argument, name))
+}
+
+/// Returns whether `args` contain one of the [`OVERRIDES`] for an option of a configuration file.
+fn is_overridden(name: &str, args: &[OsString], command: &clap::Command) -> bool {
+    OVERRIDES
+        .iter()
+        .filter(|(option, _)| *option == name)
+        .any(|(_, ours)| ours.iter().any(|option| is_given(option, args, command)))
+}
+
+/// Takes the next argument if it is the value of this option.
+fn take_value(option: &str, rest: &mut VecDeque<OsString>, command: &clap::Command) -> Option<OsString> {
+    rest.pop_front_if(|_| takes_value(option, command))
 }
 
 /// Splits `NAME=VALUE` or `NAME`.
@@ -304,9 +325,12 @@ fn take_script(rest: &mut VecDeque<OsString>, result: &mut RewrittenArgs, comman
     while let Some(arg) = rest.pop_front() {
         let text = arg.to_str().unwrap_or_default();
         let is_option = text.len() > 1 && text.starts_with('-');
-        let value = (is_option && takes_value(text, command))
-            .then(|| rest.pop_front())
-            .flatten();
+        let value = if is_option {
+            take_value(text, rest, command)
+        } else {
+            None
+        };
+
         let is_separator = text == "--";
         result.args.push(arg);
         result.args.extend(value);
@@ -338,10 +362,7 @@ fn is_known_option(text: &str, command: &clap::Command) -> bool {
 /// Returns whether an option such as `--format` or `-o` is this one.
 fn is_named(argument: &clap::Arg, option: &str) -> bool {
     match option.strip_prefix("--") {
-        Some(name) => {
-            let aliases = argument.get_all_aliases().unwrap_or_default();
-            argument.get_long() == Some(name) || aliases.contains(&name)
-        }
+        Some(name) => long_names(argument).any(|long| long == name),
         None => {
             let name = option.strip_prefix('-').unwrap_or_default();
             argument.get_short().is_some_and(|short| name == short.to_string())
@@ -426,7 +447,8 @@ mod tests {
 
     #[test]
     fn scripts_keep_their_order_and_their_arguments() {
-        let line = "a --javascript.execute x.js --server.endpoint none --javascript.execute-string=1 w --javascript.check-syntax y.js -- --z";
+        let line = "a --javascript.execute x.js --server.endpoint none --javascript.execute-string=1 w \
+                    --javascript.check-syntax y.js -- --z";
         let rewritten = rewritten(line);
         assert_eq!(
             rewritten.steps,

@@ -14,8 +14,8 @@ use crate::cluster::processes::{
 };
 use crate::cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, State};
 use crate::deadline::{Deadline, Stop};
+use crate::dump::replay::read_tree;
 use crate::natives::with_causes;
-use crate::replay::read_tree;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -94,9 +94,11 @@ pub(super) struct UpArgs {
     supervision_frequency: Duration,
 }
 
-/// Accepts up to 100 DB-servers or coordinators.
+/// Maximum number of DB-servers, and of coordinators.
+const MAX_MEMBERS: u64 = 100;
+
 fn member_count() -> RangedU64ValueParser<usize> {
-    RangedU64ValueParser::new().range(0..=100)
+    RangedU64ValueParser::new().range(0..=MAX_MEMBERS)
 }
 
 #[derive(Debug, Args)]
@@ -109,7 +111,9 @@ pub(super) struct ServerNames {
 /// The message and exit code of an error.
 fn failure(error: ProcessClusterError) -> Failure {
     let code = match &error {
-        ProcessClusterError::NotRunning { .. } | ProcessClusterError::NotReady { .. } => ExitCode::UNREACHABLE,
+        ProcessClusterError::NotRunning { .. }
+        | ProcessClusterError::NoResponse { .. }
+        | ProcessClusterError::NotReady { .. } => ExitCode::UNREACHABLE,
         ProcessClusterError::Topology { .. }
         | ProcessClusterError::NoTopology { .. }
         | ProcessClusterError::NoFolder { .. }
@@ -136,10 +140,16 @@ pub(super) fn run(options: &GlobalOptions, command: &ClusterCommand) -> ExitCode
     result.unwrap_or_else(|(message, code)| options.fail(&message, code))
 }
 
-/// Starts a cluster and watches it until it is stopped.
-fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
-    let usage = |problem: String| (problem, ExitCode::USAGE);
-    let absolute_path = |path: &Path| std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+fn usage(problem: String) -> Failure {
+    (problem, ExitCode::USAGE)
+}
+
+fn absolute_path(path: &Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
+}
+
+/// The checked options of the cluster to start.
+fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions, Failure> {
     let launch = LaunchOptions {
         agents: up.agents,
         dbservers: up.dbservers,
@@ -156,6 +166,13 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
         ..LaunchOptions::default()
     };
     launch.check().map_err(|error| usage(error.to_string()))?;
+    Ok(launch)
+}
+
+/// Starts a cluster and watches it until it is stopped.
+fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
+    let launch = launch_options(options, up)?;
+
     let servers = up.agents + up.dbservers + up.coordinators;
     let port_base = up.port_base.map(NonZeroU16::get);
     if let Some(base) = port_base
@@ -188,8 +205,8 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
         contents,
         ..launch.cluster_options(&data).map_err(failure)?
     };
-    let stop = || deadline.check().is_err();
-    let started = WatchedCluster::start(cluster_options, &stop, Box::new(report_exit));
+
+    let started = WatchedCluster::start(cluster_options, &|| deadline.check().is_err(), Box::new(report_exit));
     let cluster = started.map_err(|error| match error {
         ProcessClusterError::Interrupted if is_expired() => {
             let message = "the deadline has passed while the cluster was starting";
@@ -209,10 +226,8 @@ fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {
     let ServerStatus {
         server, state, exit, ..
     } = status;
-    let (process, exit) = (
-        format!("{} (process {})", server.name, server.pid),
-        exit.unwrap_or_default(),
-    );
+    let process = format!("{} (process {})", server.name, server.pid);
+    let exit = exit.unwrap_or_default();
     output::eprintln(&match state {
         State::Crashed => format!("{process} crashed: {exit}; the end of its log:\n{log}"),
         _ => format!("{process} was stopped by another process: {exit}"),
@@ -233,18 +248,18 @@ fn succeed(result: Result<(), ClusterError>) -> Result<ExitCode, Failure> {
 
 /// The cluster of a `cluster up`.
 fn attach(options: &GlobalOptions) -> Result<Cluster, Failure> {
-    let topology = options.connection.announced_topology_file().ok_or_else(|| {
-        (
-            "--topology FILE is needed; `cluster up` prints it".to_owned(),
-            ExitCode::USAGE,
-        )
-    })?;
+    let Some(topology) = options.connection.announced_topology_file() else {
+        return Err(usage("--topology FILE is needed; `cluster up` prints it".to_owned()));
+    };
+
     let cluster = Cluster::adopt(&topology).map_err(cluster_failure)?;
     if !cluster.backend().capabilities().control {
         let source = std::io::ErrorKind::NotFound.into();
         return Err(failure(ProcessClusterError::NotRunning { topology, source }));
     }
-    Ok(cluster.with_operation_timeout(Some(options.connection.timeout.unwrap_or(SHORT_NAME_TIMEOUT))))
+
+    let timeout = options.connection.timeout.unwrap_or(SHORT_NAME_TIMEOUT);
+    Ok(cluster.with_operation_timeout(Some(timeout)))
 }
 
 fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Result<ExitCode, Failure> {
@@ -266,7 +281,8 @@ fn status(options: &GlobalOptions) -> Result<ExitCode, Failure> {
         ..
     } in &servers
     {
-        let (pid, id) = (pid.unwrap_or_default(), id.as_deref().unwrap_or_default());
+        let pid = pid.unwrap_or_default();
+        let id = id.as_deref().unwrap_or_default();
         let exit = exit.map_or_else(String::new, |exit| format!("  {exit}"));
         output::write(&format!("{name:<12} {state:<9} {pid:>8}  {url}  {id}{exit}\n"));
     }

@@ -50,14 +50,16 @@ fn write_files(folder: &Path) -> std::io::Result<usize> {
 
 /// Replaces the Rust types in signatures by those that scripts see.
 fn with_script_types(text: &str) -> String {
-    let line = |line: &str| {
+    let mut result = String::new();
+    for line in text.lines() {
         if line.starts_with("fn ") {
-            signatures(line)
+            result.push_str(&signatures(line));
         } else {
-            line.to_owned()
+            result.push_str(line);
         }
-    };
-    text.lines().map(|one| line(one) + "\n").collect()
+        result.push('\n');
+    }
+    result
 }
 
 /// Returns a signature for each number of arguments. Optional parameters are of type `Option<T>`, results of type
@@ -66,21 +68,30 @@ fn signatures(line: &str) -> String {
     let (start, rest) = line.split_once('(').unwrap_or((line, ""));
     let (parameters, result) = rest.rsplit_once(") -> ").unwrap_or((rest, ""));
     let result = result.strip_prefix("EngineResult<").map_or(result, script_type);
-    let parameters: Vec<&str> = parameters.split(", ").filter(|one| !one.is_empty()).collect();
-    let required = parameters.iter().filter(|one| !one.contains(": Option<")).count();
-    let typed = parameters.iter().map(|one| match one.split_once(": Option<") {
+    let result = result.trim_end_matches(';');
+
+    let parameters: Vec<&str> = parameters
+        .split(", ")
+        .filter(|parameter| !parameter.is_empty())
+        .collect();
+    let required = parameters
+        .iter()
+        .filter(|parameter| !parameter.contains(": Option<"))
+        .count();
+    let typed: Vec<String> = parameters.into_iter().map(without_option).collect();
+
+    let signatures: Vec<String> = (required..=typed.len())
+        .map(|count| format!("{start}({}) -> {result};", typed[..count].join(", ")))
+        .collect();
+    signatures.join("\n\n")
+}
+
+/// Turns `name: Option<T>` into `name: T`, with the script name of the type.
+fn without_option(parameter: &str) -> String {
+    match parameter.split_once(": Option<") {
         Some((name, inner)) => format!("{name}: {}", script_type(inner)),
-        None => (*one).to_owned(),
-    });
-    let typed: Vec<String> = typed.collect();
-    let signature = |count: usize| {
-        format!(
-            "{start}({}) -> {};",
-            typed[..count].join(", "),
-            result.trim_end_matches(';')
-        )
-    };
-    (required..=typed.len()).map(signature).collect::<Vec<_>>().join("\n\n")
+        None => parameter.to_owned(),
+    }
 }
 
 /// Returns the script name of a Rust type, given with the end of the generic type around it.
@@ -103,7 +114,8 @@ mod tests {
 
     #[test]
     fn results_are_those_that_a_script_gets() {
-        let text = "/// EngineResult<x>\nfn read(path: string) -> EngineResult<String >;\nfn a() -> EngineResult<Agency >;\nfn b() -> bool;\n";
+        let text = "/// EngineResult<x>\nfn read(path: string) -> EngineResult<String >;\n\
+                    fn a() -> EngineResult<Agency >;\nfn b() -> bool;\n";
         let expected = "/// EngineResult<x>\nfn read(path: string) -> string;\nfn a() -> Agency;\nfn b() -> bool;\n";
         assert_eq!(with_script_types(text), expected);
 

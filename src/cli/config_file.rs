@@ -1,19 +1,40 @@
 //! Configuration files of arangod and arangosh, and the placeholders `@NAME@` in their options.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use agencysh_runtime::did_you_mean;
 
 /// Nesting limit of `@include`.
 const MAX_INCLUDES: usize = 10;
 
+const BYTE_ORDER_MARK: char = '\u{feff}';
+
 /// The options `--configuration` and `--define` of a command line.
 #[derive(Debug, Default)]
 pub(super) struct ConfigFiles {
     files: Vec<PathBuf>,
     definitions: BTreeMap<String, String>,
+}
+
+/// A configuration file that cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ConfigFileError {
+    #[error("cannot read the configuration file '{}': {error}", .file.display())]
+    Unreadable { file: PathBuf, error: io::Error },
+    #[error("configuration files include each other too deeply: '{}'", .file.display())]
+    TooManyIncludes { file: PathBuf },
+    #[error("{}:{line}: expected [section], NAME = VALUE, @include FILE or a comment, not '{text}'", .file.display())]
+    MalformedLine { file: PathBuf, line: usize, text: String },
+    #[error("{}:{line}: there is no option '{name}'{hint}", .file.display())]
+    UnknownOption {
+        file: PathBuf,
+        line: usize,
+        name: String,
+        /// Empty, or a comma and a suggestion.
+        hint: String,
+    },
 }
 
 impl ConfigFiles {
@@ -31,7 +52,7 @@ impl ConfigFiles {
     }
 
     /// Returns name and value of the options in all files. A name that is not in `known` is an error.
-    pub(super) fn read(&self, known: &[&str]) -> Result<Vec<(String, String)>, String> {
+    pub(super) fn read(&self, known: &[&str]) -> Result<Vec<(String, String)>, ConfigFileError> {
         let mut options = Vec::new();
         for file in &self.files {
             self.read_file(file, known, 0, &mut options)?;
@@ -46,17 +67,18 @@ impl ConfigFiles {
         known: &[&str],
         depth: usize,
         options: &mut Vec<(String, String)>,
-    ) -> Result<(), String> {
-        let file = path.display();
+    ) -> Result<(), ConfigFileError> {
         if depth > MAX_INCLUDES {
-            return Err(format!("configuration files include each other too deeply: '{file}'"));
+            return Err(ConfigFileError::TooManyIncludes { file: path.to_owned() });
         }
-        let text = fs::read_to_string(path)
-            .map_err(|error| format!("cannot read the configuration file '{file}': {error}"))?;
+        let text = fs::read_to_string(path).map_err(|error| ConfigFileError::Unreadable {
+            file: path.to_owned(),
+            error,
+        })?;
 
         let mut section = "";
-        for (index, line) in text.trim_start_matches('\u{feff}').lines().enumerate() {
-            let (line, number) = (line.trim(), index + 1);
+        for (number, line) in (1..).zip(text.trim_start_matches(BYTE_ORDER_MARK).lines()) {
+            let line = line.trim();
             if line.is_empty() || line.starts_with(['#', ';']) {
                 continue;
             }
@@ -71,8 +93,11 @@ impl ConfigFiles {
             }
 
             let Some((name, value)) = line.split_once('=') else {
-                let expected = "[section], NAME = VALUE, @include FILE or a comment";
-                return Err(format!("{file}:{number}: expected {expected}, not '{line}'"));
+                return Err(ConfigFileError::MalformedLine {
+                    file: path.to_owned(),
+                    line: number,
+                    text: line.to_owned(),
+                });
             };
             let name = match name.trim() {
                 name if section.is_empty() || name.contains('.') => name.to_owned(),
@@ -80,8 +105,12 @@ impl ConfigFiles {
             };
             if !known.contains(&name.as_str()) {
                 let hint = did_you_mean(&name, known).map(|hint| format!(", {hint}"));
-                let hint = hint.unwrap_or_default();
-                return Err(format!("{file}:{number}: there is no option '{name}'{hint}"));
+                return Err(ConfigFileError::UnknownOption {
+                    file: path.to_owned(),
+                    line: number,
+                    name,
+                    hint: hint.unwrap_or_default(),
+                });
             }
             options.push((name, self.expand(value.trim())));
         }
@@ -90,21 +119,24 @@ impl ConfigFiles {
 
     /// Replaces `@NAME@` by a definition or an environment variable, and `@@` by `@`. Unknown names stay.
     pub(super) fn expand(&self, mut text: &str) -> String {
-        let value_of = |name: &str| match name {
-            "" => Some("@".to_owned()),
-            name => self.definitions.get(name).cloned().or_else(|| std::env::var(name).ok()),
-        };
-
         let mut expanded = String::new();
         while let Some((before, after)) = text.split_once('@') {
             let known = after
                 .split_once('@')
-                .and_then(|(name, rest)| Some((value_of(name)?, rest)));
+                .and_then(|(name, rest)| Some((self.value_of(name)?, rest)));
             let (value, rest) = known.unwrap_or_else(|| ("@".to_owned(), after));
             expanded.extend([before, &value]);
             text = rest;
         }
         expanded + text
+    }
+
+    /// The replacement for `@NAME@`; the name is empty in `@@`.
+    fn value_of(&self, name: &str) -> Option<String> {
+        if name.is_empty() {
+            return Some("@".to_owned());
+        }
+        self.definitions.get(name).cloned().or_else(|| std::env::var(name).ok())
     }
 }
 

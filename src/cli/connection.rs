@@ -8,10 +8,9 @@ use std::time::Duration;
 use clap::Args;
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 
-use super::options::parse_seconds;
-use super::{CommandResult, output};
-use crate::cluster::processes::Topology;
-use crate::cluster::{BackendKind, LaunchOptions};
+use super::seconds::parse_seconds;
+use super::{CommandResult, UsageError, output};
+use crate::cluster::{BackendKind, LaunchOptions, Topology};
 use crate::environment::random_seed;
 use crate::host::{HostSettings, SettingsError, Target};
 use crate::http::Endpoint;
@@ -19,6 +18,9 @@ use crate::natives::with_causes;
 
 /// The server that arangosh connects to without `--server.endpoint`.
 const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";
+
+/// Size of the agency unless an option says otherwise.
+const DEFAULT_AGENTS: usize = 3;
 
 /// Heading of these options in the help.
 pub(super) const HELP_HEADING: &str = "Connection";
@@ -126,6 +128,12 @@ impl TargetSummary {
         let endpoint = self.endpoint.as_deref()?;
         Some(endpoint.split_once("://").map_or(endpoint, |(_, authority)| authority))
     }
+
+    /// Describes servers that are yet to be started.
+    fn set_servers(&mut self, name: &str, agents: usize) {
+        self.name = Some(name.to_owned());
+        self.agents = (1..=agents).map(|number| format!("agent{number}")).collect();
+    }
 }
 
 impl ConnectionArgs {
@@ -152,11 +160,12 @@ impl ConnectionArgs {
 
     /// The variable that selects the servers, as `NAME=VALUE`.
     pub(super) fn target_variable(&self) -> Option<String> {
-        let assignment = |name| Some(format!("{name}={}", variable(name)?));
-        let found = ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"]
+        if self.is_explicit() {
+            return None;
+        }
+        ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"]
             .into_iter()
-            .find_map(assignment);
-        found.filter(|_| !self.is_explicit())
+            .find_map(|name| Some(format!("{name}={}", variable(name)?)))
     }
 
     /// Names a target from the environment on stderr, once: an `export` is easily forgotten.
@@ -166,20 +175,28 @@ impl ConnectionArgs {
         }
     }
 
+    /// The file of --ca-file, unless --insecure turns verification off.
+    pub(super) fn effective_ca_file(&self) -> Option<PathBuf> {
+        self.ca_file.clone().filter(|_| !self.insecure)
+    }
+
     /// The seed of the simulation that --simulated selects.
     pub(super) fn simulation_seed(&self) -> Option<u64> {
-        self.simulated
-            .map(|_| self.seed.unwrap_or_else(|| *self.chosen_seed.get_or_init(random_seed)))
+        self.simulated?;
+        Some(self.seed.unwrap_or_else(|| *self.chosen_seed.get_or_init(random_seed)))
     }
 
     /// The backend selected by --processes, --embedded or --simulated.
     pub(super) fn backend(&self) -> Option<BackendKind> {
-        let embedded = self.embedded.map(|_| BackendKind::Embedded);
-        let simulated = self.simulated.map(|_| BackendKind::Simulated);
-        self.processes
-            .map(|_| BackendKind::Processes)
-            .or(embedded)
-            .or(simulated)
+        if self.processes.is_some() {
+            Some(BackendKind::Processes)
+        } else if self.embedded.is_some() {
+            Some(BackendKind::Embedded)
+        } else if self.simulated.is_some() {
+            Some(BackendKind::Simulated)
+        } else {
+            None
+        }
     }
 
     /// The numbers of servers after one of these options, unless they are its default.
@@ -187,25 +204,23 @@ impl ConnectionArgs {
         self.processes
             .or(self.embedded)
             .or(self.simulated)
-            .filter(|size| size.agents != 3 || size.has_members())
+            .filter(|size| size.agents != DEFAULT_AGENTS || size.has_members())
     }
 
     /// Running servers selected by options or environment; `None` if servers have to be started.
     pub(super) fn existing_target(&self) -> CommandResult<Option<Target>> {
         if self.arangod.is_some() {
-            let second = if self.topology.is_some() {
-                "--topology"
-            } else {
-                "--endpoint"
-            };
-            return if self.endpoint.is_empty() && self.topology.is_none() {
-                Ok(None)
-            } else {
-                Err(format!("--arangod cannot be used with {second}"))
-            };
+            if self.topology.is_some() {
+                return Err(UsageError::Conflict("--arangod", "--topology"));
+            }
+            if !self.endpoint.is_empty() {
+                return Err(UsageError::Conflict("--arangod", "--endpoint"));
+            }
+            return Ok(None);
         }
-        let is_running = |target: &Target| !matches!(target, Target::Embedded { .. } | Target::Launched(_));
-        Ok(self.selected_target()?.filter(is_running))
+
+        let target = self.selected_target()?;
+        Ok(target.filter(|target| !matches!(target, Target::Embedded { .. } | Target::Launched(_))))
     }
 
     /// Members of `env::options()` that describe the connection; no secrets.
@@ -245,40 +260,17 @@ impl ConnectionArgs {
             ("--embedded", self.embedded.is_some()),
             ("--simulated", self.simulated.is_some()),
             ("--processes", self.processes.is_some()),
-        ])?;
-        if let Some(ClusterSize {
-            agents,
-            dbservers,
-            coordinators,
-        }) = self.processes
-        {
-            let absolute = |path: &PathBuf| std::path::absolute(path).unwrap_or_else(|_| path.clone());
-            let options = LaunchOptions {
-                agents,
-                dbservers,
-                coordinators,
-                arangod: self.arangod.clone(),
-                jwt_secret_file: self.jwt_secret_file.as_ref().map(absolute),
-                ..LaunchOptions::default()
-            };
-            options.check().map_err(|error| format!("--processes: {error}"))?;
-            return Ok(Some(Target::Launched(Box::new(options))));
+        ])
+        .map_err(UsageError::of)?;
+
+        if let Some(size) = self.processes {
+            return self.processes_target(size).map(Some);
         }
         if self.arangod.is_some() {
-            return Err("--arangod needs --processes".to_owned());
+            return Err(UsageError::Needs("--arangod", "--processes"));
         }
-        if let Some(ClusterSize {
-            agents,
-            dbservers,
-            coordinators,
-        }) = self.simulated
-        {
-            let options = LaunchOptions::new(BackendKind::Simulated, agents, dbservers, coordinators);
-            options.check().map_err(|error| format!("--simulated: {error}"))?;
-            return Ok(Some(Target::Launched(Box::new(LaunchOptions {
-                seed: self.simulation_seed(),
-                ..options
-            }))));
+        if let Some(size) = self.simulated {
+            return self.simulated_target(size).map(Some);
         }
         if let Some(servers) = self.embedded {
             return embedded_target(servers).map(Some);
@@ -302,9 +294,41 @@ impl ConnectionArgs {
         self.running_target(option, servers).map(Some)
     }
 
+    fn processes_target(&self, size: ClusterSize) -> CommandResult<Target> {
+        let jwt_secret_file = self
+            .jwt_secret_file
+            .as_ref()
+            .map(|path| std::path::absolute(path).unwrap_or_else(|_| path.clone()));
+        let options = LaunchOptions {
+            agents: size.agents,
+            dbservers: size.dbservers,
+            coordinators: size.coordinators,
+            arangod: self.arangod.clone(),
+            jwt_secret_file,
+            ..LaunchOptions::default()
+        };
+
+        options
+            .check()
+            .map_err(|error| UsageError::option("--processes", error))?;
+        Ok(Target::Launched(Box::new(options)))
+    }
+
+    fn simulated_target(&self, size: ClusterSize) -> CommandResult<Target> {
+        let mut options = LaunchOptions::new(BackendKind::Simulated, size.agents, size.dbservers, size.coordinators);
+        options
+            .check()
+            .map_err(|error| UsageError::option("--simulated", error))?;
+
+        options.seed = self.simulation_seed();
+        Ok(Target::Launched(Box::new(options)))
+    }
+
     /// The selected servers; three embedded agents by default.
     pub(super) fn target(&self) -> CommandResult<Target> {
-        Ok(self.selected_target()?.unwrap_or_else(|| Target::embedded(3)))
+        Ok(self
+            .selected_target()?
+            .unwrap_or_else(|| Target::embedded(DEFAULT_AGENTS)))
     }
 
     pub(super) fn target_summary(&self) -> CommandResult<TargetSummary> {
@@ -312,13 +336,10 @@ impl ConnectionArgs {
             user: self.username.clone(),
             ..TargetSummary::default()
         };
-        let mut set_servers = |name: &str, agents: usize| {
-            summary.name = Some(name.to_owned());
-            summary.agents = (1..=agents).map(|number| format!("agent{number}")).collect();
-        };
+
         match self.target()? {
-            Target::Embedded { agents, .. } => set_servers("embedded", agents),
-            Target::Launched(options) => set_servers(&options.backend.to_string(), options.agents),
+            Target::Embedded { agents, .. } => summary.set_servers("embedded", agents),
+            Target::Launched(options) => summary.set_servers(&options.backend.to_string(), options.agents),
             Target::Running {
                 topology: Some(file),
                 agency,
@@ -365,7 +386,7 @@ impl ConnectionArgs {
         }
         if endpoints.iter().any(|endpoint| endpoint == "none") {
             let problem = "'none' selects no agent: it cannot be combined with other endpoints";
-            return Err(format!("{option}: {problem}"));
+            return Err(UsageError::option(option, problem));
         }
 
         let endpoints = endpoints.iter().map(|text| text.trim().to_owned()).collect();
@@ -382,19 +403,21 @@ impl ConnectionArgs {
             ("--jwt-secret-file", self.jwt_secret_file.is_some()),
             ("--jwt-token", self.jwt_token.is_some()),
             ("--username", self.username.is_some()),
-        ])?;
+        ])
+        .map_err(UsageError::of)?;
+
+        // like arangosh, take a password without a user name for that of root
         let has_token = self.jwt_secret_file.is_some() || self.jwt_token.is_some();
-        // like arangosh
         let root = self.password.as_ref().filter(|_| !has_token).map(|_| "root".to_owned());
         let username = self.username.clone().or(root);
         let password = match (&username, &self.password_file) {
             (Some(_), Some(file)) => {
                 let text = std::fs::read_to_string(file)
-                    .map_err(|error| format!("--password-file: '{}': {error}", file.display()))?;
+                    .map_err(|error| UsageError::option("--password-file", format!("'{}': {error}", file.display())))?;
                 Some(text.trim_end_matches(['\r', '\n']).to_owned())
             }
             (None, Some(_)) if self.jwt_token.is_none() => {
-                return Err("--password-file needs --username".to_owned());
+                return Err(UsageError::Needs("--password-file", "--username"));
             }
             (Some(name), None) if self.password.is_none() => {
                 self.typed_password.get_or_init(|| read_password(name)).clone()
@@ -415,10 +438,10 @@ impl ConnectionArgs {
         };
 
         settings.target().map_err(|error| match &error {
-            SettingsError::Endpoint { source, .. } => format!("{option}: {source}"),
-            SettingsError::Topology { .. } => format!("{option}: {}", with_causes(&error)),
-            SettingsError::JwtSecret(_) => format!("--jwt-secret-file: {}", with_causes(&error)),
-            _ => format!("--ca-file: {}", with_causes(&error)),
+            SettingsError::Endpoint { source, .. } => UsageError::option(option, source),
+            SettingsError::Topology { .. } => UsageError::option(option, with_causes(&error)),
+            SettingsError::JwtSecret(_) => UsageError::option("--jwt-secret-file", with_causes(&error)),
+            _ => UsageError::option("--ca-file", with_causes(&error)),
         })
     }
 }
@@ -439,10 +462,14 @@ fn read_password(user: &str) -> Option<String> {
     let mut hidden = settings.clone();
     hidden.local_flags.remove(LocalFlags::ECHO);
     hidden.local_flags.insert(LocalFlags::ECHONL);
+
+    // the password can be entered without the prompt
     let _ = write!(&terminal, "password of {user}: ");
     tcsetattr(&terminal, SetArg::TCSAFLUSH, &hidden).ok()?;
     let mut line = String::new();
     let read = BufReader::new(&terminal).read_line(&mut line);
+
+    // the echo is restored also if reading has failed
     let restored = tcsetattr(&terminal, SetArg::TCSAFLUSH, &settings);
     read.ok().and(restored.ok())?;
     Some(line.trim_end_matches(['\r', '\n']).to_owned())
@@ -459,7 +486,7 @@ const MAX_AGENTS: usize = 99;
 /// Maximum number of DB-servers and of coordinators in this process.
 const MAX_MEMBERS: usize = 50;
 
-const FORMAT: &str = "AGENTS,DBSERVERS,COORDINATORS or agents=A,dbservers=D,coordinators=C";
+const SIZE_SYNTAX: &str = "AGENTS,DBSERVERS,COORDINATORS or agents=A,dbservers=D,coordinators=C";
 
 /// Number of servers by role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -475,11 +502,22 @@ impl ClusterSize {
     }
 }
 
+/// A text that is no [`ClusterSize`].
+#[derive(Debug, thiserror::Error)]
+enum ClusterSizeError {
+    #[error("'{0}' is not valid: expected {SIZE_SYNTAX}")]
+    UnknownRole(String),
+    #[error("'{0}' is given twice")]
+    RepeatedRole(String),
+    #[error("'{0}' is not a number")]
+    NotANumber(String),
+}
+
 /// Parses `3`, `3,3,1` or `agents=3,dbservers=3,coordinators=1`; each number is optional.
-fn parse_servers(text: &str) -> Result<ClusterSize, String> {
+fn parse_servers(text: &str) -> Result<ClusterSize, ClusterSizeError> {
     let roles = ["agents", "dbservers", "coordinators"];
     let mut servers = ClusterSize {
-        agents: 3,
+        agents: DEFAULT_AGENTS,
         dbservers: 0,
         coordinators: 0,
     };
@@ -494,16 +532,16 @@ fn parse_servers(text: &str) -> Result<ClusterSize, String> {
             "agents" => &mut servers.agents,
             "dbservers" => &mut servers.dbservers,
             "coordinators" => &mut servers.coordinators,
-            _ => return Err(format!("'{part}' is not valid: expected {FORMAT}")),
+            _ => return Err(ClusterSizeError::UnknownRole(part.to_owned())),
         };
         if seen.contains(&role) {
-            return Err(format!("'{role}' is given twice"));
+            return Err(ClusterSizeError::RepeatedRole(role.to_owned()));
         }
 
         *count = number
             .trim()
             .parse()
-            .map_err(|_| format!("'{number}' is not a number"))?;
+            .map_err(|_| ClusterSizeError::NotANumber(number.to_owned()))?;
         seen.push(role);
     }
 
@@ -517,10 +555,10 @@ fn servers_json(servers: ClusterSize) -> serde_json::Value {
         dbservers,
         coordinators,
     } = servers;
-    if !servers.has_members() {
-        agents.into()
-    } else {
+    if servers.has_members() {
         format!("agents={agents},dbservers={dbservers},coordinators={coordinators}").into()
+    } else {
+        agents.into()
     }
 }
 
@@ -531,18 +569,20 @@ fn embedded_target(servers: ClusterSize) -> CommandResult<Target> {
         dbservers,
         coordinators,
     } = servers;
-    let problem = if agents.is_multiple_of(2) || agents > MAX_AGENTS {
-        format!("the number of agents must be odd and at most {MAX_AGENTS}, not {agents}")
-    } else if dbservers > MAX_MEMBERS || coordinators > MAX_MEMBERS {
-        format!("at most {MAX_MEMBERS} DB-servers and {MAX_MEMBERS} coordinators are possible")
-    } else {
-        return Ok(Target::Embedded {
-            agents,
-            dbservers,
-            coordinators,
-        });
-    };
-    Err(format!("--embedded: {problem}"))
+    if agents.is_multiple_of(2) || agents > MAX_AGENTS {
+        let problem = format!("the number of agents must be odd and at most {MAX_AGENTS}, not {agents}");
+        return Err(UsageError::option("--embedded", problem));
+    }
+    if dbservers > MAX_MEMBERS || coordinators > MAX_MEMBERS {
+        let problem = format!("at most {MAX_MEMBERS} DB-servers and {MAX_MEMBERS} coordinators are possible");
+        return Err(UsageError::option("--embedded", problem));
+    }
+
+    Ok(Target::Embedded {
+        agents,
+        dbservers,
+        coordinators,
+    })
 }
 
 #[cfg(test)]

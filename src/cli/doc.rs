@@ -21,13 +21,17 @@ pub(super) fn print(name: Option<&str>, list_command: &str) -> ExitCode {
     }
 
     let name = name.unwrap_or_default();
-    let all = format!("`{list_command}` lists all");
-    unknown(&format!("unknown name '{name}'"), nearest_name(name).as_deref(), all)
+    let fallback_hint = format!("`{list_command}` lists all names");
+    unknown(
+        &format!("unknown name '{name}'"),
+        nearest_name(name).as_deref(),
+        fallback_hint,
+    )
 }
 
 /// Reports an unknown name: with the nearest one, or else how to find all.
-fn unknown(problem: &str, near: Option<&str>, all: String) -> ExitCode {
-    let hint = near.map_or(all, |near| format!("did you mean '{near}'?"));
+fn unknown(problem: &str, near: Option<&str>, fallback_hint: String) -> ExitCode {
+    let hint = near.map_or(fallback_hint, |near| format!("did you mean '{near}'?"));
     output::eprintln(&format!("{problem}; {hint}"));
     ExitCode::FAILED
 }
@@ -57,12 +61,11 @@ fn nearest_name(name: &str) -> Option<String> {
     let docs = functions();
     let mut known: Vec<String> = namespaces().iter().map(|&name| name.to_owned()).collect();
     for doc in docs {
-        let full = doc.full_name();
-        known.push(if doc.is_method {
-            full.replacen("::", ".", 1)
-        } else {
-            full
-        });
+        let mut full_name = doc.full_name();
+        if doc.is_method {
+            full_name = full_name.replacen("::", ".", 1);
+        }
+        known.push(full_name);
         known.extend(arangosh_names::replaced_names(doc).into_iter().map(str::to_owned));
     }
 
@@ -105,26 +108,27 @@ fn text(name: Option<&str>) -> Option<String> {
     if let Some(text) = finding_text(name) {
         return Some(text);
     }
-    let all = || docs.iter().chain(language_reference());
-    let members: Vec<&NativeDoc> = all().filter(|doc| doc.namespace == name).collect();
+
+    let all = docs.iter().chain(language_reference());
+    let members: Vec<&NativeDoc> = all.clone().filter(|doc| doc.namespace == name).collect();
     if !members.is_empty() {
         return Some(summaries(&members));
     }
+
+    // a bare name of the language also finds the built-in functions that share it
     let called = name.trim_end_matches("()");
-    let same: Vec<&NativeDoc> = if language_reference().iter().any(|doc| doc.name == called) {
-        all().filter(|doc| doc.name == called).collect()
+    let matching: Vec<&NativeDoc> = if language_reference().iter().any(|doc| doc.name == called) {
+        all.filter(|doc| doc.name == called).collect()
     } else {
         language_reference()
             .iter()
             .filter(|doc| doc.full_name() == called)
             .collect()
     };
-    if !same.is_empty() {
-        return Some(if let [doc] = same[..] {
-            details(doc)
-        } else {
-            summaries(&same)
-        });
+    match matching.as_slice() {
+        [] => {}
+        [doc] => return Some(details(doc)),
+        several => return Some(summaries(several)),
     }
 
     match reference::find(docs, name).as_slice() {
@@ -144,13 +148,13 @@ fn finding_text(name: &str) -> Option<String> {
     if name != "findings" {
         return explain(name).map(|text| format!("{name}\n\n{text}\n"));
     }
-    let summary = |id: &str| {
-        Some(format!(
-            "{id}\n    {}\n",
-            explain(id)?.split("\n\n").next()?.replace('\n', "\n    ")
-        ))
-    };
-    Some(finding_ids().into_iter().filter_map(summary).collect())
+    Some(finding_ids().into_iter().filter_map(finding_summary).collect())
+}
+
+fn finding_summary(id: &str) -> Option<String> {
+    let explanation = explain(id)?;
+    let first_paragraph = explanation.split("\n\n").next()?;
+    Some(format!("{id}\n    {}\n", first_paragraph.replace('\n', "\n    ")))
 }
 
 fn overview(docs: &[NativeDoc]) -> String {
@@ -158,10 +162,13 @@ fn overview(docs: &[NativeDoc]) -> String {
     for doc in docs {
         namespaces.entry(&doc.namespace).or_default().push(&doc.name);
     }
+
+    let mut language_names: Vec<&str> = language_reference().iter().map(|doc| doc.name.as_str()).collect();
+    language_names.dedup();
+    namespaces.insert(LANGUAGE_NAMESPACE, language_names);
+
     let mut text = String::new();
-    let mut own: Vec<&str> = language_reference().iter().map(|doc| doc.name.as_str()).collect();
-    own.dedup();
-    namespaces.insert(LANGUAGE_NAMESPACE, own);
+
     for (namespace, names) in namespaces {
         text.push_str(&format!("{namespace}\n    {}\n", names.join(" ")));
     }
@@ -176,28 +183,35 @@ fn summaries(docs: &[&NativeDoc]) -> String {
         .collect()
 }
 
-fn details(doc: &NativeDoc) -> String {
-    let mut facts = String::new();
-    let mut add = |label: &str, text: &str| {
-        if !text.is_empty() {
-            facts.push_str(&format!("{label}: {text}\n"));
-        }
-    };
-    add("Option names", &doc.option_names());
-    add("Errors", &doc.errors);
-    add("arangosh equivalent", &doc.arangosh_equivalent);
+/// The labelled lines in the reference of a function; empty ones are left out.
+fn facts(doc: &NativeDoc) -> String {
+    let mut facts = vec![
+        ("Option names", doc.option_names()),
+        ("Errors", doc.errors.clone()),
+        ("arangosh equivalent", doc.arangosh_equivalent.clone()),
+    ];
     if let Some(needs) = required_permissions(&doc.full_name()) {
-        let options = |permissions: &[Permission]| {
-            permissions
-                .iter()
-                .map(|needed| needed.option())
-                .collect::<Vec<_>>()
-                .join(", ")
-        };
-        add("Restricted by", &options(needs.always));
-        add("Restricted for some arguments by", &options(needs.sometimes));
-        add("Limited by", &doc.limit_options().join(", "));
+        facts.extend([
+            ("Restricted by", restricting_options(needs.always)),
+            ("Restricted for some arguments by", restricting_options(needs.sometimes)),
+            ("Limited by", doc.limit_options().join(", ")),
+        ]);
     }
+
+    facts
+        .iter()
+        .filter(|(_, text)| !text.is_empty())
+        .map(|(label, text)| format!("{label}: {text}\n"))
+        .collect()
+}
+
+fn restricting_options(permissions: &[Permission]) -> String {
+    let options: Vec<_> = permissions.iter().map(|permission| permission.option()).collect();
+    options.join(", ")
+}
+
+fn details(doc: &NativeDoc) -> String {
+    let facts = facts(doc);
     let example: String = doc.example.lines().map(|line| format!("\n    {line}")).collect();
     let example = if example.is_empty() {
         example
@@ -206,7 +220,7 @@ fn details(doc: &NativeDoc) -> String {
     };
 
     let mut paragraphs = vec![
-        &*doc.signature,
+        doc.signature.as_str(),
         &doc.summary,
         &doc.description,
         facts.trim_end(),

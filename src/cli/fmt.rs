@@ -7,6 +7,7 @@ use agencysh_runtime::script::read_script_bytes;
 use clap::Args;
 use similar::TextDiff;
 
+use super::output::ansi;
 use super::script_files::scripts_below;
 use super::{ExitCode, GlobalOptions, output};
 use crate::natives::{escape_within_lines, with_causes};
@@ -35,14 +36,15 @@ pub(super) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
     let mut code = ExitCode::OK;
     let mut files = Vec::new();
     let stdin_only = [PathBuf::from(STDIN)];
-    for path in if args.files.is_empty() {
+    let paths = if args.files.is_empty() {
         &stdin_only
     } else {
         args.files.as_slice()
-    } {
+    };
+    for path in paths {
         match scripts_below(path) {
             _ if path == Path::new(STDIN) => files.push(path.clone()),
-            Ok(found) => files.extend(found),
+            Ok(scripts) => files.extend(scripts),
             Err(error) => {
                 let message = format!("cannot read '{}': {error}", path.display());
                 code = options.fail(&message, ExitCode::FAILED);
@@ -51,15 +53,32 @@ pub(super) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
     }
 
     for file in &files {
-        if let Err(problem) = format_file(options, args, file) {
-            code = options.fail(&problem, ExitCode::FAILED);
+        if let Err(error) = format_file(options, args, file) {
+            code = options.fail(&error.to_string(), ExitCode::FAILED);
         }
     }
     code
 }
 
+/// Why a file is not formatted in the end. The strings are its name.
+#[derive(Debug, thiserror::Error)]
+enum FmtError {
+    #[error("{}", with_causes(.0))]
+    Open(crate::host::ScriptFileError),
+    #[error("cannot read '{0}': {1}")]
+    Read(String, io::Error),
+    #[error("{NO_INPUT}")]
+    NoInput,
+    #[error("{0}: {1}")]
+    Syntax(String, agencysh_syntax::FormatError),
+    #[error("cannot write '{0}': {1}")]
+    Write(String, io::Error),
+    #[error("'{0}' is not formatted")]
+    NotFormatted(String),
+}
+
 /// Formats or checks a file, or stdin for `-`.
-fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(), String> {
+fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(), FmtError> {
     let is_stdin = file == Path::new(STDIN);
     let is_check = args.check || args.diff;
     let name = if is_stdin {
@@ -71,16 +90,16 @@ fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(
     let text = if is_stdin {
         io::read_to_string(stdin())
     } else {
-        let bytes = read_script_bytes(file).map_err(|error| with_causes(&error))?;
+        let bytes = read_script_bytes(file).map_err(FmtError::Open)?;
         String::from_utf8(bytes).map_err(io::Error::other)
     };
-    let text = text.map_err(|error| format!("cannot read '{name}': {error}"))?;
+    let text = text.map_err(|error| FmtError::Read(name.to_string(), error))?;
     // in CI, `fmt --check` without files would pass forever
     if is_check && args.files.is_empty() && text.is_empty() {
-        return Err(NO_INPUT.to_owned());
+        return Err(FmtError::NoInput);
     }
 
-    let formatted = agencysh_syntax::format(&text).map_err(|error| format!("{name}: {error}"))?;
+    let formatted = agencysh_syntax::format(&text).map_err(|error| FmtError::Syntax(name.to_string(), error))?;
     if is_stdin && !is_check {
         output::write(&formatted);
         return Ok(());
@@ -90,13 +109,13 @@ fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(
     }
     if !is_check {
         let written = std::fs::write(file, &formatted);
-        return written.map_err(|error| format!("cannot write '{name}': {error}"));
+        return written.map_err(|error| FmtError::Write(name.to_string(), error));
     }
 
     if args.diff {
         print_diff(&name, &text, &formatted, options.colors_stdout());
     }
-    Err(format!("'{name}' is not formatted"))
+    Err(FmtError::NotFormatted(name.to_string()))
 }
 
 /// Prints a unified diff, which `patch -p0` applies.
@@ -112,11 +131,11 @@ fn print_diff(name: &str, old: &str, new: &str, is_colored: bool) {
 
     for line in escape_within_lines(&diff).lines() {
         let color = match line.chars().next() {
-            Some('-') => 31,
-            Some('+') => 32,
-            Some('@') => 36,
-            _ => 0,
+            Some('-') => ansi::RED,
+            Some('+') => ansi::GREEN,
+            Some('@') => ansi::CYAN,
+            _ => ansi::PLAIN,
         };
-        output::write(&format!("\x1b[{color}m{line}\x1b[0m\n"));
+        output::write(&format!("{}\n", ansi::paint(color, line)));
     }
 }

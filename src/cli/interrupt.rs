@@ -6,7 +6,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Mutex, Once};
 use std::time::{Duration, Instant};
 
-use agencysh_client::lock;
+use agencysh_os::lock;
 
 use super::exit::ExitCode;
 use super::report::Reporter;
@@ -41,26 +41,34 @@ pub(super) fn on_ctrl_c(handle: InterruptHandle) {
     on_first_ctrl_c(move || handle.interrupt());
 }
 
+/// The action for the first Ctrl-C. The signal handler itself can be installed only once.
+static HANDLER: Mutex<Option<Box<dyn Fn() + Send>>> = Mutex::new(None);
+
 /// Sets the handler for the first Ctrl-C, in place of an earlier one; the second Ctrl-C exits the process.
 pub(super) fn on_first_ctrl_c(handler: impl Fn() + Send + 'static) {
     static INSTALL: Once = Once::new();
-    static HANDLER: Mutex<Option<Box<dyn Fn() + Send>>> = Mutex::new(None);
+
     *lock(&HANDLER) = Some(Box::new(handler));
-    let handle = || {
-        if EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
-            std::process::exit(i32::from(ExitCode::INTERRUPTED.0));
-        }
-        if let Some(handler) = &*lock(&HANDLER) {
-            handler();
-        }
-    };
+
     // fails only if the calling program has a handler of its own
-    INSTALL.call_once(|| drop(ctrlc::set_handler(handle)));
+    INSTALL.call_once(|| drop(ctrlc::set_handler(handle_ctrl_c)));
 }
 
-/// Runs a script of a host until it ends, or until Ctrl-C or the deadline. Exits the process if a single call continues after that.
+fn handle_ctrl_c() {
+    if EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
+        std::process::exit(i32::from(ExitCode::INTERRUPTED.0));
+    }
+    if let Some(handler) = &*lock(&HANDLER) {
+        handler();
+    }
+}
+
+/// Runs a script of a host until it ends, or until Ctrl-C or the deadline. Exits the process if a single call continues
+/// after that.
 pub(super) fn run_script<T>(handle: InterruptHandle, reporter: Reporter, run: impl FnOnce() -> T) -> T {
     on_ctrl_c(handle.clone());
+
+    // nothing is sent: dropping `running` ends the watchdog
     let (running, ended) = channel::<()>();
     std::thread::spawn(move || {
         let mut stopped = None;

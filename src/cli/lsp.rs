@@ -28,7 +28,7 @@ impl ScriptHost for EditorHost {
         match self.0.host_for(path) {
             Ok(host) => host.diagnostics(path, text).unwrap_or_default(),
             Err(problem) => {
-                let error = ScriptError::new("usage.project", problem);
+                let error = ScriptError::new("usage.project", problem.to_string());
                 vec![Diagnostic {
                     error,
                     range: 0..0,

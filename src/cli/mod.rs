@@ -1,4 +1,12 @@
 //! The command line of agencysh: options, commands and their output.
+//!
+//! This file lists the commands and calls them. Each has a file or folder of its name, except for those in `inspect`,
+//! `admin` and `script_commands`; `run` is the one to read first. They share:
+//!
+//! * `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
+//! * `output`, `report`, `exit`: stdout and stderr, errors, exit codes
+//! * `session`: the cluster of `inspect` and `admin`; it also runs their commands for the REPL, and so knows both
+//! * `interrupt`: Ctrl-C
 
 mod admin;
 mod arangod;
@@ -20,7 +28,7 @@ mod options;
 mod output;
 mod port;
 mod project;
-mod reference_page;
+mod reference_pages;
 mod repl;
 mod replay;
 mod report;
@@ -28,9 +36,11 @@ mod restrictions;
 mod run;
 mod script_commands;
 mod script_files;
+mod seconds;
 mod session;
 mod test;
 mod ui;
+mod usage;
 mod watch;
 
 use std::ffi::OsString;
@@ -41,11 +51,14 @@ use argv::ScriptAction;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use exit::ExitCode;
 use help::examples;
-use options::{GlobalOptions, OutputFormat, parse_seconds};
+use options::GlobalOptions;
+use output::OutputFormat;
 use report::Reporter;
+use seconds::parse_seconds;
+use usage::UsageError;
 
-/// Result of a command, or the message about an error in its options.
-type CommandResult<T = ExitCode> = Result<T, String>;
+/// Result of a command, or the error in its options.
+type CommandResult<T = ExitCode> = Result<T, UsageError>;
 
 /// The message and exit code of a failed command.
 type Failure = (String, ExitCode);
@@ -192,9 +205,9 @@ enum Command {
     Doc {
         /// A function, a namespace, a name in arangosh such as SYS_DOWNLOAD, a finding of doctor, or `findings`
         name: Option<String>,
-        /// Print everything as one Markdown page
-        #[arg(long, conflicts_with = "name")]
-        markdown: bool,
+        /// Write the whole reference, with the commands, as Markdown pages into this folder
+        #[arg(long, value_name = "DIR", conflicts_with = "name")]
+        markdown: Option<PathBuf>,
         /// Print the source of a command or module of the standard library
         #[arg(long, requires = "name", conflicts_with = "markdown")]
         source: bool,
@@ -236,65 +249,66 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
 
     let command = script_commands::add_mentioned_commands(base_command(), &argv);
     let mut command = without_empty_variables(options::add_format_shortcuts(command));
-    let rewritten = argv::rewrite(argv, &command).map_err(|problem| {
+    let code = parse_and_run(&mut command, argv).unwrap_or_else(|error| print_clap_error(&error.format(&mut command)));
+    code.0
+}
+
+/// Parses the command line and runs it. As usual with clap, the help and the version are errors, too.
+fn parse_and_run(command: &mut clap::Command, argv: Vec<OsString>) -> clap::error::Result<ExitCode> {
+    let rewritten = argv::rewrite(argv, command).map_err(|problem| {
         clap::Error::raw(
             clap::error::ErrorKind::InvalidValue,
             format!("--configuration: {problem}"),
         )
-    });
-    let result = rewritten.and_then(|rewritten| {
-        let argv::RewrittenArgs {
-            args,
-            steps,
-            script_args,
-            has_arangosh_options,
-        } = rewritten;
-        let matches = parse(&mut command, &args)?;
-        if let Some((name, arguments)) = script_commands::selected_command(&matches) {
-            let mut options = GlobalOptions::from_arg_matches(&matches)?.with_shortcuts(&matches);
-            options.connection.has_arangosh_options = has_arangosh_options;
-            return Ok(usage_error(&options, script_commands::run(&options, name, arguments)));
-        }
-        let mut cli = Cli::from_arg_matches(&matches)?;
-        cli.options = cli.options.with_shortcuts(&matches);
-        cli.options.connection.has_arangosh_options = has_arangosh_options;
-        let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
-        let name = matches.subcommand_name().unwrap_or_default();
-        // the report of tests has the seed of each file
-        let seed = cli.options.connection.simulation_seed().filter(|_| name != "test");
+    })?;
+    let matches = parse(command, &rewritten.args)?;
 
-        let code = if steps.is_empty() {
-            dispatch(cli, name, selected.transpose()?)
-        } else {
-            run_steps(&cli.options, &steps, &script_args)
-        };
-        if let Some(seed) = seed.filter(|_| ![ExitCode::OK, ExitCode::USAGE].contains(&code)) {
-            output::eprintln(&format!(
-                "note: the same command with `--seed {seed}` repeats this simulation"
-            ));
-        }
-        Ok(code)
-    });
-    let code = result.unwrap_or_else(|error| {
-        let error = error.format(&mut command);
-        let code = ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
-        match error.print() {
-            // requested help that could not be written
-            Err(lost) if code == ExitCode::OK && lost.kind() != ErrorKind::BrokenPipe => ExitCode::FAILED,
-            _ => code,
-        }
-    });
-    code.0
+    if let Some((name, arguments)) = script_commands::selected_command(&matches) {
+        let mut options = GlobalOptions::from_arg_matches(&matches)?.with_shortcuts(&matches);
+        options.connection.has_arangosh_options = rewritten.has_arangosh_options;
+        return Ok(usage_error(&options, script_commands::run(&options, name, arguments)));
+    }
+
+    let mut cli = Cli::from_arg_matches(&matches)?;
+    cli.options = cli.options.with_shortcuts(&matches);
+    cli.options.connection.has_arangosh_options = rewritten.has_arangosh_options;
+    let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
+    let name = matches.subcommand_name().unwrap_or_default();
+    // the report of tests has the seed of each file
+    let seed = cli.options.connection.simulation_seed().filter(|_| name != "test");
+
+    let code = if rewritten.steps.is_empty() {
+        dispatch(cli, name, selected.transpose()?)
+    } else {
+        run_steps(&cli.options, &rewritten.steps, &rewritten.script_args)
+    };
+    if let Some(seed) = seed
+        && ![ExitCode::OK, ExitCode::USAGE].contains(&code)
+    {
+        output::eprintln(&format!(
+            "note: the same command with `--seed {seed}` repeats this simulation"
+        ));
+    }
+    Ok(code)
 }
 
-/// Parses with only the commands that `args` mention, as clap copies the shared options into each command: a tenth of the start-up time.
-/// Help and errors come from the whole of `command`, which gets its pages only then.
+/// Prints an error of the command line, the help or the version, and returns the exit code.
+fn print_clap_error(error: &clap::Error) -> ExitCode {
+    let code = ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
+    match error.print() {
+        // requested help that could not be written
+        Err(lost) if code == ExitCode::OK && lost.kind() != ErrorKind::BrokenPipe => ExitCode::FAILED,
+        _ => code,
+    }
+}
+
+/// Parses with only the commands that `args` mention, as clap copies the shared options into each command: a tenth of
+/// the start-up time. Help and errors come from the whole of `command`, which gets its pages only then.
 fn parse(command: &mut clap::Command, args: &[OsString]) -> clap::error::Result<ArgMatches> {
-    let is_mentioned = |one: &&clap::Command| {
-        let mut names = one.get_all_aliases().chain([one.get_name()]);
-        names.any(|name| args.iter().any(|arg| arg == name))
-    };
-    let mentioned = command.get_subcommands().filter(is_mentioned).cloned();
+    let mentioned = command
+        .get_subcommands()
+        .filter(|child| is_mentioned(child, args))
+        .cloned();
     let root = without_empty_variables(options::add_format_shortcuts(root_command()));
     let matches = root.subcommands(mentioned).try_get_matches_from(args);
 
@@ -307,6 +321,11 @@ fn parse(command: &mut clap::Command, args: &[OsString]) -> clap::error::Result<
             .try_get_matches_from_mut(args)
             .map_err(|error| help::with_suggestion(error, args))
     })
+}
+
+fn is_mentioned(command: &clap::Command, args: &[OsString]) -> bool {
+    let mut names = command.get_all_aliases().chain([command.get_name()]);
+    names.any(|name| args.iter().any(|arg| arg == name))
 }
 
 /// The command line without the commands of the standard library.
@@ -360,6 +379,7 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
     ExitCode::OK
 }
 
+/// Runs a command. Without one, starts the REPL on a terminal, and otherwise runs stdin as a script.
 fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     let Cli { options, repl } = cli;
     let result = match command {
@@ -397,10 +417,9 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
             let message = "`arangod` comes first on the command line, before all options";
             Ok(options.fail(message, ExitCode::USAGE))
         }
-        Some(Command::Doc { markdown: true, .. }) => {
-            output::write(&reference_page::render());
-            Ok(ExitCode::OK)
-        }
+        Some(Command::Doc {
+            markdown: Some(folder), ..
+        }) => Ok(reference_pages::write(&options, &folder)),
         Some(Command::Doc {
             name: Some(name),
             source: true,
@@ -419,7 +438,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
 /// Reports an invalid option and returns the exit code.
 fn usage_error(options: &GlobalOptions, result: CommandResult) -> ExitCode {
     result.unwrap_or_else(|error| {
-        options.reporter().usage_error(&error);
+        options.reporter().usage_error(&error.to_string());
         ExitCode::USAGE
     })
 }

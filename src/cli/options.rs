@@ -7,26 +7,14 @@ use std::time::Duration;
 use clap::{Arg, ArgAction, ArgMatches, Args, ColorChoice, Command, ValueEnum, value_parser};
 use rhai::Dynamic;
 
-use super::CommandResult;
 use super::connection::{ConnectionArgs, announce};
 use super::exit::ExitCode;
-use super::output::{self, LogOutput};
+use super::output::{self, LogOutput, OutputFormat};
 use super::report::Reporter;
 use super::restrictions::Restrictions;
+use super::seconds::parse_seconds;
+use super::{CommandResult, UsageError};
 use crate::host::{Host, HostBuilder, Target};
-
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
-pub(super) enum OutputFormat {
-    /// Readable text: `eval` prints like `print`, other commands have their own layout
-    #[default]
-    Text,
-    /// Table, if the value has rows
-    Table,
-    /// JSON
-    Json,
-    /// YAML
-    Yaml,
-}
 
 const SHORT_FORMAT: &str = "short_format";
 const JSON: &str = "json";
@@ -37,8 +25,12 @@ pub(super) fn add_format_shortcuts(command: Command) -> Command {
     let format = Arg::new(SHORT_FORMAT)
         .short('o')
         .value_parser(value_parser!(OutputFormat));
-    let is_taken = |short| command.get_arguments().any(|one| one.get_short() == Some(short));
-    let command = if is_taken('o') {
+
+    // in `dump`, `-o` is short for `--output`
+    let is_taken = command
+        .get_arguments()
+        .any(|argument| argument.get_short() == Some('o'));
+    let command = if is_taken {
         command
     } else {
         command.arg(format.hide(true))
@@ -170,9 +162,9 @@ impl GlobalOptions {
                 let on_start = move || variable.iter().for_each(|assignment| announce(assignment));
                 build(self.builder_for_data(target)?.on_start(on_start))
             }
-            _ => Err(format!(
-                "`{command}` needs an agency: --endpoint URL or --topology FILE, also as AGENCYSH_ENDPOINT or AGENCYSH_TOPOLOGY; --embedded starts an empty one for this command alone"
-            )),
+            _ => Err(UsageError::NoAgency {
+                command: command.to_owned(),
+            }),
         }
     }
 
@@ -196,9 +188,13 @@ impl GlobalOptions {
 
     fn host_builder(&self, target: Target) -> CommandResult<HostBuilder> {
         let json = self.log_json;
-        let open = |destination: &String| LogOutput::open(destination, self.color);
-        let logs: Result<Vec<_>, _> = self.log_output.iter().map(open).collect();
-        let logs = logs.map_err(|problem| format!("--log-output: {problem}"))?;
+        let logs: Result<Vec<_>, _> = self
+            .log_output
+            .iter()
+            .map(|destination| LogOutput::open(destination, self.color))
+            .collect();
+        let logs = logs.map_err(|problem| UsageError::option("--log-output", problem))?;
+
         Ok(self
             .builder()?
             .target(target)
@@ -218,6 +214,7 @@ impl GlobalOptions {
             .limits(self.restrictions.limits())
             .options(self.to_json())
             .force_json(self.connection.force_json)
+            .ca_file(self.connection.effective_ca_file())
             .operation_timeout(self.connection.timeout);
         if let Some(seed) = self.connection.seed {
             builder = builder.seed(seed);
@@ -231,7 +228,10 @@ impl GlobalOptions {
 
         for folder in &self.module_path {
             if !folder.is_dir() {
-                return Err(format!("--module-path: there is no folder '{}'", folder.display()));
+                return Err(UsageError::option(
+                    "--module-path",
+                    format!("there is no folder '{}'", folder.display()),
+                ));
             }
             builder = builder.module_folder(folder);
         }
@@ -239,7 +239,7 @@ impl GlobalOptions {
         for spec in &self.log_level {
             builder = builder
                 .log_level(spec)
-                .map_err(|error| format!("--log-level: {}", error.message()))?;
+                .map_err(|error| UsageError::option("--log-level", error.message()))?;
         }
 
         if !self.no_warnings {
@@ -264,15 +264,5 @@ impl GlobalOptions {
 }
 
 pub(super) fn build(builder: HostBuilder) -> CommandResult<Host> {
-    builder.build().map_err(|error| format!("target: {error}"))
-}
-
-/// Parses a positive number of seconds.
-pub(super) fn parse_seconds(text: &str) -> Result<Duration, String> {
-    let seconds: f64 = text.trim().parse().unwrap_or_default();
-    match Duration::try_from_secs_f64(seconds) {
-        Ok(duration) if !duration.is_zero() => Ok(duration),
-        Err(_) if seconds > 0.0 => Err(format!("{seconds} seconds are too many")),
-        _ => Err("expected a number of seconds above 0".to_owned()),
-    }
+    builder.build().map_err(|error| UsageError::option("target", error))
 }

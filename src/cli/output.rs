@@ -4,21 +4,40 @@ use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use clap::ColorChoice;
+use clap::{ColorChoice, ValueEnum};
 use rhai::{Array, Dynamic, ImmutableString};
 
-use super::{ExitCode, OutputFormat};
+use super::ExitCode;
 use crate::natives::log::{LogLevel, LogRecord};
 use crate::natives::{self, NativeResult, escape_control_characters, escape_within_lines};
 
 /// The exit code that shells report for a process killed by SIGPIPE.
 const BROKEN_PIPE: ExitCode = ExitCode(141);
 
+/// Moves the cursor of a terminal home, and erases the screen.
+pub(super) const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
+
 /// Moves the cursor of a terminal to the first column, and erases its line.
 const ERASE_LINE: &str = "\r\x1b[K";
 
+/// Width of a terminal that does not report its size.
+const DEFAULT_COLUMNS: usize = 80;
+
 /// Set while the last line of the terminal is that of [`show_status`].
 static HAS_STATUS: AtomicBool = AtomicBool::new(false);
+
+/// Colours of a terminal, as SGR parameters.
+pub(super) mod ansi {
+    pub(in crate::cli) const PLAIN: u8 = 0;
+    pub(in crate::cli) const RED: u8 = 31;
+    pub(in crate::cli) const GREEN: u8 = 32;
+    pub(in crate::cli) const YELLOW: u8 = 33;
+    pub(in crate::cli) const CYAN: u8 = 36;
+
+    pub(in crate::cli) fn paint(color: u8, text: &str) -> String {
+        format!("\x1b[{color}m{text}\x1b[0m")
+    }
+}
 
 /// Writes to stdout. Exits if that fails: silently on a closed pipe, otherwise with an error.
 pub(super) fn write(text: &str) {
@@ -59,9 +78,12 @@ pub(super) fn try_write(text: &str) -> Result<(), ExitCode> {
     erase_status();
 
     let mut stdout = io::stdout().lock();
-    let written = stdout
-        .write_all(text.as_bytes())
-        .and_then(|()| if text.ends_with('\n') { Ok(()) } else { stdout.flush() });
+    let mut written = stdout.write_all(text.as_bytes());
+    if written.is_ok() && !text.ends_with('\n') {
+        // a prompt has to be visible before the user types
+        written = stdout.flush();
+    }
+
     written.map_err(|error| match error.kind() {
         io::ErrorKind::BrokenPipe => BROKEN_PIPE,
         _ => {
@@ -80,14 +102,23 @@ pub(super) enum LogDestination {
     File(String),
 }
 
+/// A destination of log lines that cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum LogDestinationError {
+    #[error("'{0}' is not -, + or file://PATH")]
+    Malformed(String),
+    #[error("cannot write the log file '{path}': {error}")]
+    Unwritable { path: String, error: io::Error },
+}
+
 impl LogDestination {
     /// Parses `-`, `+` or `file://PATH`.
-    pub(super) fn parse(text: &str) -> Result<Self, String> {
+    pub(super) fn parse(text: &str) -> Result<Self, LogDestinationError> {
         match text.trim() {
             "-" | "file://-" => Ok(Self::Stdout),
             "+" | "file://+" => Ok(Self::Stderr),
             text => match text.strip_prefix("file://") {
-                None | Some("") => Err(format!("'{text}' is not -, + or file://PATH")),
+                None | Some("") => Err(LogDestinationError::Malformed(text.to_owned())),
                 Some(path) => Ok(Self::File(path.to_owned())),
             },
         }
@@ -95,9 +126,12 @@ impl LogDestination {
 }
 
 /// Opens a log file to append to it.
-pub(super) fn open_log_file(path: &str) -> Result<File, String> {
+pub(super) fn open_log_file(path: &str) -> Result<File, LogDestinationError> {
     let file = File::options().append(true).create(true).open(path);
-    file.map_err(|error| format!("cannot write the log file '{path}': {error}"))
+    file.map_err(|error| LogDestinationError::Unwritable {
+        path: path.to_owned(),
+        error,
+    })
 }
 
 /// An opened destination of log lines.
@@ -112,10 +146,7 @@ pub(super) struct LogOutput {
 
 impl LogOutput {
     /// Opens a destination.
-    ///
-    /// # Errors
-    /// The message for the user.
-    pub(super) fn open(text: &str, color: ColorChoice) -> Result<Self, String> {
+    pub(super) fn open(text: &str, color: ColorChoice) -> Result<Self, LogDestinationError> {
         let destination = LogDestination::parse(text)?;
         let (file, is_colored) = match &destination {
             LogDestination::Stdout => (None, is_colored(color, &io::stdout())),
@@ -150,14 +181,14 @@ impl LogOutput {
 pub(super) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
     let line = if json { record.json() } else { record.line() };
     let color = match record.level {
-        LogLevel::Fatal | LogLevel::Error => Some(31),
-        LogLevel::Warning => Some(33),
+        LogLevel::Fatal | LogLevel::Error => Some(ansi::RED),
+        LogLevel::Warning => Some(ansi::YELLOW),
         _ => None,
     };
 
     for output in outputs {
         match color.filter(|_| output.is_colored && !json) {
-            Some(color) => output.write(&format!("\x1b[{color}m{line}\x1b[0m")),
+            Some(color) => output.write(&ansi::paint(color, &line)),
             None => output.write(&line),
         }
     }
@@ -171,10 +202,14 @@ pub(super) fn eprintln(line: &str) {
     let _ = writeln!(io::stderr(), "{line}");
 }
 
+/// Width of the terminal at stderr.
+pub(super) fn stderr_columns() -> usize {
+    terminal_size::terminal_size_of(io::stderr()).map_or(DEFAULT_COLUMNS, |(width, _)| usize::from(width.0))
+}
+
 /// Shows a line on stderr, which has to be a terminal, until the next output replaces it.
 pub(super) fn show_status(line: &str) {
-    let size = terminal_size::terminal_size_of(io::stderr());
-    let width = size.map_or(80, |(width, _)| usize::from(width.0));
+    let width = stderr_columns();
     let line: String = escape_control_characters(line)
         .chars()
         .take(width.saturating_sub(1))
@@ -190,6 +225,19 @@ pub(super) fn erase_status() {
     if HAS_STATUS.swap(false, Ordering::SeqCst) {
         let _ = io::stderr().write_all(ERASE_LINE.as_bytes());
     }
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
+pub(super) enum OutputFormat {
+    /// Readable text: `eval` prints like `print`, other commands have their own layout
+    #[default]
+    Text,
+    /// Table, if the value has rows
+    Table,
+    /// JSON
+    Json,
+    /// YAML
+    Yaml,
 }
 
 /// Formats a script's value; returns `None` for `()`, except as JSON or YAML.

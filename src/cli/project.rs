@@ -1,19 +1,20 @@
 //! `agencysh.toml`: the module folders and the cluster of the scripts in a folder and below.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use agencysh_client::lock;
+use agencysh_os::lock;
 use agencysh_runtime::FinalSymlink;
 use nix::unistd::Uid;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use toml::Spanned;
 
-use super::{CommandResult, options};
+use super::{CommandResult, UsageError, options, output};
 use crate::cluster::LaunchOptions;
 use crate::host::{Host, HostBuilder, read_script, shortest_path};
 use crate::natives::{NativeContext, with_causes};
@@ -69,13 +70,14 @@ impl Project {
     /// A file is invalid, or leads to a folder that the scripts of `builder` may not read.
     pub(super) fn of(script: &Path, builder: &HostBuilder) -> CommandResult<Self> {
         let mut project = Self::default();
-        for path in Self::possible_files(script)
-            .iter()
-            .rev()
-            .filter(|path| is_trusted(path))
-        {
-            let restrictions = builder.restrictions();
-            ProjectFile::read(path, &restrictions)?.apply(&mut project)?;
+        let files = Self::possible_files(script);
+        for path in files.iter().rev() {
+            match check_trusted(path) {
+                Ok(()) => ProjectFile::read(path, &builder.restrictions())?.apply(&mut project)?,
+                Err(error) if error.kind() == ErrorKind::NotFound => {}
+                // no error, or another user could block all scripts below a public folder
+                Err(error) => warn_ignored(path, &error),
+            }
         }
         Ok(project)
     }
@@ -100,16 +102,32 @@ impl ModuleSettings {
     }
 }
 
-/// Returns whether there is such a file, and it was not planted in a folder of all users, such as `/tmp`.
-fn is_trusted(path: &Path) -> bool {
+/// Checks that there is such a file, and that it was not planted in a folder of all users, such as `/tmp`.
+fn check_trusted(path: &Path) -> io::Result<()> {
     const STICKY_AND_WRITABLE_BY_ALL: u32 = 0o1002;
 
-    let (Ok(entry), Some(Ok(folder))) = (path.symlink_metadata(), path.parent().map(Path::metadata)) else {
-        return false;
-    };
+    let entry = path.symlink_metadata()?;
+    let folder = path.parent().unwrap_or(path).metadata()?;
     let is_public = folder.mode() & STICKY_AND_WRITABLE_BY_ALL == STICKY_AND_WRITABLE_BY_ALL;
+    if is_public && entry.uid() != Uid::effective().as_raw() {
+        return Err(io::Error::other("it belongs to another user and is in a public folder"));
+    }
+
     // a device or a pipe may never end
-    path.is_file() && (!is_public || entry.uid() == Uid::effective().as_raw())
+    if !path.is_file() {
+        return Err(io::Error::other("it is not a regular file"));
+    }
+    Ok(())
+}
+
+/// Warns once for each file, although the files are read again for each script.
+fn warn_ignored(path: &Path, reason: &io::Error) {
+    static REPORTED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+    if lock(&REPORTED).insert(path.to_owned()) {
+        let name = shortest_path(path);
+        output::eprintln(&format!("warning: '{}' is ignored: {reason}", name.display()));
+    }
 }
 
 impl<'a> ProjectFile<'a> {
@@ -122,8 +140,8 @@ impl<'a> ProjectFile<'a> {
             restrictions,
         };
 
-        let real = file.confined(path).map_err(|problem| file.error(0..0, &problem))?;
-        file.text = read_script(&real).map_err(|error| with_causes(&error))?;
+        let real = file.confined(path, 0..0)?;
+        file.text = read_script(&real).map_err(UsageError::of)?;
         Ok(file)
     }
 
@@ -157,19 +175,18 @@ impl<'a> ProjectFile<'a> {
             return Err(self.error(folder.span(), &problem));
         }
 
-        let real = self
-            .confined(&path)
-            .map_err(|problem| self.error(folder.span(), &problem))?;
+        let real = self.confined(&path, folder.span())?;
         Ok(shortest_path(&real))
     }
 
     /// Returns the canonical path. Scripts may read all module folders, so the file of a foreign tree must not name
-    /// one outside of that tree that --fs-root forbids.
-    fn confined(&self, path: &Path) -> Result<PathBuf, String> {
-        let real = path.canonicalize().map_err(|error| error.to_string())?;
+    /// one outside of that tree that --fs-root forbids. An error is reported at `span`.
+    fn confined(&self, path: &Path, span: Range<usize>) -> CommandResult<PathBuf> {
+        let real = path.canonicalize();
+        let real = real.map_err(|error| self.error(span.clone(), &error.to_string()))?;
         if !real.starts_with(self.folder) {
             let permitted = self.restrictions.permitted_path(&real, FinalSymlink::Follow);
-            permitted.map_err(|error| error.message().to_owned())?;
+            permitted.map_err(|error| self.error(span, error.message()))?;
         }
         Ok(real)
     }
@@ -183,8 +200,7 @@ impl<'a> ProjectFile<'a> {
         for (key, value) in table.get_ref() {
             cluster.insert(key.clone(), self.cluster_value(key, value.get_ref()));
         }
-        let problem_of =
-            |options: &Map<String, Value>| LaunchOptions::from_map(options).err().map(|error| with_causes(&error));
+
         let Some(problem) = problem_of(cluster) else {
             return Ok(());
         };
@@ -203,18 +219,24 @@ impl<'a> ProjectFile<'a> {
 
     /// Makes a path relative to this file.
     fn cluster_value(&self, key: &str, value: &Value) -> Value {
-        let is_path = |text: &&str| PATH_OPTIONS.contains(&key) || PROGRAM_OPTIONS.contains(&key) && text.contains('/');
-        match value.as_str().filter(is_path) {
-            Some(path) => self.folder.join(path).to_string_lossy().into(),
-            None => value.clone(),
+        match value.as_str() {
+            Some(path) if PATH_OPTIONS.contains(&key) || (PROGRAM_OPTIONS.contains(&key) && path.contains('/')) => {
+                self.folder.join(path).to_string_lossy().into()
+            }
+            _ => value.clone(),
         }
     }
 
-    fn error(&self, span: Range<usize>, problem: &str) -> String {
+    fn error(&self, span: Range<usize>, problem: &str) -> UsageError {
         let line = self.text.bytes().take(span.start).filter(|byte| *byte == b'\n').count() + 1;
         let message = format!("{}:{line}: {problem}", self.name.display());
-        crate::natives::escape_control_characters(&message)
+        UsageError::Other(crate::natives::escape_control_characters(&message))
     }
+}
+
+/// The message with which `cluster::launch` would reject these options.
+fn problem_of(options: &Map<String, Value>) -> Option<String> {
+    LaunchOptions::from_map(options).err().map(|error| with_causes(&error))
 }
 
 /// Hosts for the scripts of several projects; those with the same settings share one.

@@ -7,11 +7,9 @@ use clap::Args;
 use super::dump::short_json;
 use super::{ExitCode, GlobalOptions, output};
 use crate::agency::path::absolute_path;
-use crate::agency::timestamp;
-use crate::agency::value::Value;
-use crate::dump::TreeChange;
+use crate::agency::{TreeChange, timestamp};
+use crate::dump::replay::{RecordedLog, ReplayError, ReplayResult};
 use crate::natives::{escape_control_characters, with_causes};
-use crate::replay::{RecordedLog, ReplayError, ReplayResult};
 
 #[derive(Debug, Args)]
 pub(super) struct ReplayArgs {
@@ -39,10 +37,14 @@ enum LogPosition {
     Time(i64),
 }
 
-fn parse_position(text: &str) -> Result<LogPosition, String> {
+#[derive(Debug, thiserror::Error)]
+#[error("expected an index or a time such as `2026-11-28 11:43:12`")]
+struct PositionError;
+
+fn parse_position(text: &str) -> Result<LogPosition, PositionError> {
     let index = text.parse().ok().map(LogPosition::Index);
     let position = index.or_else(|| timestamp::parse_millis(text).map(LogPosition::Time));
-    position.ok_or_else(|| "expected an index or a time such as `2026-11-28 11:43:12`".to_owned())
+    position.ok_or(PositionError)
 }
 
 /// Replays a dump; returns exit code 5 if the result differs from the recorded tree.
@@ -67,8 +69,9 @@ fn try_run(replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
     if let Some(path) = &replay.get {
         code = get(&replayed, path);
     }
-    let partial = replay.at.is_some() || replay.get.is_some();
-    if replay.verify || !partial {
+
+    let is_partial = replay.at.is_some() || replay.get.is_some();
+    if replay.verify || !is_partial {
         return Ok(verify(&dump, &replayed)?.unwrap_or(code));
     }
     if replay.get.is_none() {
@@ -112,13 +115,20 @@ fn verify(dump: &RecordedLog, replayed: &ReplayResult) -> Result<Option<ExitCode
 }
 
 fn line(change: &TreeChange) -> String {
-    let side = |name: &str, value: &Option<Value>| Some(format!("{name} {}", short_json(value.as_ref()?)));
-    let sides = [side("recorded", &change.before), side("replayed", &change.after)];
-    let kind = match &sides {
-        [Some(_), None] => "missing",
-        [None, _] => "additional",
+    let recorded = change
+        .before
+        .as_ref()
+        .map(|value| format!("recorded {}", short_json(value)));
+    let replayed = change
+        .after
+        .as_ref()
+        .map(|value| format!("replayed {}", short_json(value)));
+    let kind = match (&recorded, &replayed) {
+        (Some(_), None) => "missing",
+        (None, _) => "additional",
         _ => "different",
     };
-    let sides: Vec<String> = sides.into_iter().flatten().collect();
+
+    let sides: Vec<String> = recorded.into_iter().chain(replayed).collect();
     format!("{kind:10} {}: {}", change.path, sides.join(", "))
 }

@@ -1,4 +1,6 @@
 //! Prints errors: message, source line with a caret, causes, call stack and a hint.
+//!
+//! Programs that embed the library get the same parts as plain text from [`ScriptError::report`].
 
 use std::fmt::Display;
 
@@ -8,7 +10,7 @@ use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 
 use super::output;
-use crate::host::{HostError, Location, ScriptError};
+use crate::host::{HostError, ScriptError};
 use crate::natives::{escape_control_characters, escape_within_lines, with_causes};
 
 /// Number of calls shown at either end of a long call stack.
@@ -66,7 +68,6 @@ impl Reporter {
     }
 
     fn render_escaped(&self, error: &ScriptError, escape: fn(&str) -> String, calls: Calls) -> String {
-        let note = |text: String| Level::NOTE.message(escape(&text));
         let message = escape(&error.message);
 
         // the differences that an assertion lists stand below its source line
@@ -89,11 +90,8 @@ impl Reporter {
         if !details.is_empty() {
             group = group.element(Level::NOTE.no_name().message(details.replace("\n  ", "\n")));
         }
-        for cause in error.causes() {
-            group = group.element(note(format!("caused by: {cause}")));
-        }
-        for line in call_stack(error, calls).into_iter().chain(error.context_lines()) {
-            group = group.element(note(line));
+        for line in error.notes(call_stack(error, calls)) {
+            group = group.element(Level::NOTE.message(escape(&line)));
         }
         if let Some(hint) = &error.hint {
             group = group.element(Level::HELP.message(escape(hint)));
@@ -128,22 +126,14 @@ impl Reporter {
 /// The source line with a caret below the column.
 fn excerpt(error: &ScriptError) -> Option<Snippet<'_, Annotation<'_>>> {
     let location = error.location.as_ref()?;
-    let Location {
-        source,
-        line,
-        column,
-        text,
-    } = location;
-    let text = text.as_deref().unwrap_or_default();
-    let start = byte_offset(text, column.unwrap_or(1));
-    let end = text[start..]
-        .chars()
-        .next()
-        .map_or(start, |letter| start + letter.len_utf8());
+    let text = location.text.as_deref().unwrap_or_default();
+    let start = byte_offset(text, location.column.unwrap_or(1));
+    let end = start + text[start..].chars().next().map_or(0, char::len_utf8);
+
     Some(
         Snippet::source(text)
-            .line_start(*line)
-            .path(source.as_str())
+            .line_start(location.line)
+            .path(location.source.as_str())
             .annotation(AnnotationKind::Primary.span(start..end)),
     )
 }
@@ -157,21 +147,8 @@ fn byte_offset(text: &str, column: usize) -> usize {
 
 /// The call stack, a line per call, innermost first.
 fn call_stack(error: &ScriptError, calls: Calls) -> Vec<String> {
-    let line = |call: FoldedFrame<'_>| {
-        let location = call
-            .frame
-            .location
-            .as_ref()
-            .filter(|at| Some(*at) != error.location.as_ref());
-        match location.and_then(|location| location.text.as_deref()) {
-            Some(text) if calls == Calls::SourceLines => {
-                format!("{call}\n    {}", without_middle(text.trim(), MAX_CALL_CHARS))
-            }
-            _ => call.to_string(),
-        }
-    };
-
-    let all: Vec<String> = error.folded_trace().into_iter().map(line).collect();
+    let frames = error.folded_trace().into_iter();
+    let all: Vec<String> = frames.map(|call| call_text(&call, error, calls)).collect();
     if all.len() <= 2 * SHOWN_FRAMES {
         return all;
     }
@@ -179,4 +156,16 @@ fn call_stack(error: &ScriptError, calls: Calls) -> Vec<String> {
     let (first, last) = (&all[..SHOWN_FRAMES], &all[all.len() - SHOWN_FRAMES..]);
     let omitted = format!("… {} more calls …", all.len() - 2 * SHOWN_FRAMES);
     [first, &[omitted], last].concat()
+}
+
+/// A call of the stack. Its source line is left out if the error's excerpt shows it already.
+fn call_text(call: &FoldedFrame<'_>, error: &ScriptError, calls: Calls) -> String {
+    if calls == Calls::SourceLines
+        && let Some(location) = &call.frame.location
+        && Some(location) != error.location.as_ref()
+        && let Some(text) = &location.text
+    {
+        return format!("{call}\n    {}", without_middle(text.trim(), MAX_CALL_CHARS));
+    }
+    call.to_string()
 }

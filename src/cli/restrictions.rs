@@ -4,7 +4,7 @@ use std::num::{NonZeroU64, NonZeroUsize};
 
 use clap::Args;
 
-use super::CommandResult;
+use super::{CommandResult, UsageError};
 use crate::host::{
     AllowList, GrantedPermissions, Limits, MAX_CALL_DEPTH, PermissionError, PermissionSettings, Permissions,
 };
@@ -68,18 +68,15 @@ impl Restrictions {
     /// # Errors
     /// A folder does not exist, or the name of a host or variable is invalid.
     pub(super) fn permissions(&self) -> CommandResult<Permissions> {
-        let only = |names: &[String]| match names {
-            [] => AllowList::Any(true),
-            names => AllowList::Only(names.to_vec()),
+        let network = if self.no_net {
+            AllowList::Any(false)
+        } else {
+            allow_list(&self.net)
         };
         let granted = GrantedPermissions {
-            files: only(&self.fs_root),
-            network: if self.no_net {
-                AllowList::Any(false)
-            } else {
-                only(&self.net)
-            },
-            environment: only(&self.env),
+            files: allow_list(&self.fs_root),
+            network,
+            environment: allow_list(&self.env),
             ports: !self.no_net && !self.no_port_test,
             processes: !self.no_exec,
             read_only: self.read_only,
@@ -91,7 +88,7 @@ impl Restrictions {
                 PermissionError::Host(_) => "--net",
                 _ => "--env",
             };
-            format!("{option}: {}", with_causes(&error))
+            UsageError::option(option, with_causes(&error))
         })
     }
 
@@ -109,7 +106,19 @@ impl Restrictions {
     }
 }
 
-fn parse_call_depth(text: &str) -> Result<usize, String> {
+/// The values of a repeatable option; without the option, everything is allowed.
+fn allow_list(names: &[String]) -> AllowList {
+    match names {
+        [] => AllowList::Any(true),
+        names => AllowList::Only(names.to_vec()),
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("expected a number from 1 to {MAX_CALL_DEPTH}")]
+struct CallDepthError;
+
+fn parse_call_depth(text: &str) -> Result<usize, CallDepthError> {
     let depth = text.parse().ok().filter(|depth| (1..=MAX_CALL_DEPTH).contains(depth));
-    depth.ok_or_else(|| format!("expected a number from 1 to {MAX_CALL_DEPTH}"))
+    depth.ok_or(CallDepthError)
 }

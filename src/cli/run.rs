@@ -11,14 +11,13 @@ use super::inspect::SourceOptions;
 use super::project::{Project, ProjectHosts};
 use super::script_files::scripts_below;
 use super::watch::FileWatch;
-use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, options, output};
+use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt, options, output};
 use crate::client::AgencyClient;
-use crate::cluster::Cluster;
-use crate::cluster::{BackendKind, LaunchOptions};
+use crate::cluster::{BackendKind, Cluster, LaunchOptions};
 use crate::host::testing::{ClusterRequirements, LaunchOverrides, find_files, is_ported_suite};
 use crate::host::{Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from};
 use crate::natives::agency::AgencyTarget;
-use crate::natives::{from_json, open_source, with_causes};
+use crate::natives::{from_json, open_source};
 
 const STDIN: &str = "<stdin>";
 
@@ -42,22 +41,28 @@ pub(super) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
     drop(host);
 
     if let Err(error) = &result
-        && error.kind() == "script.missing"
+        && error.is_missing_script()
     {
-        let hint = suggest_command(file);
-        // a word such as `staus` is an unknown command rather than a script
-        if file.extension().is_none() && file.components().count() == 1 {
-            let message = format!("there is no command or script '{}'", file.display());
-            options.reporter().message(&message, Some(&hint));
-            return Ok(ExitCode::USAGE);
-        }
-        options.reporter().without_location(error, Some(&hint));
-        return Ok(ExitCode::of_error(error));
+        return Ok(report_missing_script(options, file, error));
     }
     Ok(exit_code(options, &result, |outcome| match outcome.exit_code {
         None if has_failed_tests => ExitCode::FAILED,
         _ => ExitCode::of_exit_call(outcome),
     }))
+}
+
+fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError) -> ExitCode {
+    let hint = suggest_command(file);
+
+    // a word such as `staus` is an unknown command rather than a script
+    if file.extension().is_none() && file.components().count() == 1 {
+        let message = format!("there is no command or script '{}'", file.display());
+        options.reporter().message(&message, Some(&hint));
+        return ExitCode::USAGE;
+    }
+
+    options.reporter().without_location(error, Some(&hint));
+    ExitCode::of_error(error)
 }
 
 /// Returns whether a file is meant for `agencysh test`, so that `run` would pass without running its tests.
@@ -71,22 +76,27 @@ fn is_test_file(file: &Path) -> bool {
     };
     let index = ScriptIndex::new(String::from_utf8_lossy(&bytes).into_owned());
 
-    // the script may call a function `test_…` itself
-    let is_used = |name: &str| (0..index.code.len()).filter(|at| index.token(*at) == name).count() > 1;
-    let has_tests = index
-        .functions()
-        .any(|function| function.name.starts_with("test_") && !is_used(&function.name))
-        || index.has_tokens(&["test", "::", "add_suite"]);
-    if !has_tests {
-        return false;
-    }
-
     // under another name it is an ordinary script, unless it does nothing
-    let is_call_at_top_level = |at: usize| {
+    has_tests(&index) && (file.to_string_lossy().ends_with("_test.rhai") || !has_top_level_call(&index))
+}
+
+fn has_tests(index: &ScriptIndex) -> bool {
+    // the script may call a function `test_…` itself
+    let has_test_function = index
+        .functions()
+        .any(|function| function.name.starts_with("test_") && occurrences(index, &function.name) <= 1);
+    has_test_function || index.has_tokens(&["test", "::", "add_suite"])
+}
+
+fn occurrences(index: &ScriptIndex, token: &str) -> usize {
+    (0..index.code.len()).filter(|at| index.token(*at) == token).count()
+}
+
+fn has_top_level_call(index: &ScriptIndex) -> bool {
+    (0..index.code.len()).any(|at| {
         let offset = index.token_range(at).start;
         index.token(at) == "(" && !index.functions().any(|function| function.full_range.contains(&offset))
-    };
-    file.to_string_lossy().ends_with("_test.rhai") || !(0..index.code.len()).any(is_call_at_top_level)
+    })
 }
 
 fn reject_test_file(options: &GlobalOptions, file: &Path) -> ExitCode {
@@ -114,7 +124,8 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     // agents alone are of no use to code for arangosh: it gets the cluster that `test` would start
     let requirements = ClusterRequirements::by_default(project.cluster, true);
     let target = LaunchOverrides::default().target(&requirements, &builder.restrictions(), None);
-    Ok(builder.target(target.map_err(|error| format!("[cluster] of agencysh.toml: {}", error.message()))?))
+    let target = target.map_err(|error| UsageError::option("[cluster] of agencysh.toml", error.message()))?;
+    Ok(builder.target(target))
 }
 
 /// Leaves an agency without DB-servers and coordinators empty, as suites for arangosh expect.
@@ -140,9 +151,10 @@ fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
 
     let count = host.untranslated_places(file).len();
     if count > 0 {
-        let (places, file) = (output::plural(count, "place"), file.display());
+        let places = output::plural(count, "place");
         output::note(&format!(
-            "note: {places} without translation; see `agencysh port --stdout {file}`"
+            "note: {places} without translation; see `agencysh port --stdout {}`",
+            file.display()
         ));
     }
     Ok(text)
@@ -152,9 +164,12 @@ fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
 /// them run.
 pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
     match std::fs::metadata(file) {
-        _ if file == Path::new("-") => return Err("--watch: needs a file, not stdin".to_owned()),
-        Ok(data) if !data.is_file() => {
-            return Err(format!("--watch: '{}' is not a regular file", file.display()));
+        _ if file == Path::new("-") => return Err(UsageError::option("--watch", "needs a file, not stdin")),
+        Ok(metadata) if !metadata.is_file() => {
+            return Err(UsageError::option(
+                "--watch",
+                format!("'{}' is not a regular file", file.display()),
+            ));
         }
         Ok(_) if is_test_file(file) => return Ok(reject_test_file(options, file)),
         Ok(_) => {}
@@ -184,7 +199,10 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
 
         let result = read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
         exit_code(options, &result, ExitCode::of_exit_call);
-        cluster = host.cluster().ok().filter(|one| starts_servers && one.prepare_reuse());
+        cluster = host
+            .cluster()
+            .ok()
+            .filter(|cluster| starts_servers && cluster.prepare_reuse());
         drop(host);
         if watch.wait(|| scripts.to_vec()).is_none() {
             return Ok(ExitCode::INTERRUPTED);
@@ -226,8 +244,8 @@ fn read_and_run(
     interrupt::exit_on_next();
     let text = read();
     interrupt::reset();
-    let (handle, reporter) = (host.interrupt_handle(), options.reporter());
-    text.and_then(|text| interrupt::run_script(handle, reporter, || run(&text)))
+
+    text.and_then(|text| interrupt::run_script(host.interrupt_handle(), options.reporter(), || run(&text)))
 }
 
 /// Runs code and prints its value, which determines the exit code.
@@ -257,10 +275,11 @@ pub(super) fn eval(
 
 pub(super) fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResult<RunResult> {
     let host = options.script_host()?;
-    let (handle, reporter) = (host.interrupt_handle(), options.reporter());
-    Ok(interrupt::run_script(handle, reporter, || {
-        host.run_str("<eval>", code, args)
-    }))
+    Ok(interrupt::run_script(
+        host.interrupt_handle(),
+        options.reporter(),
+        || host.run_str("<eval>", code, args),
+    ))
 }
 
 /// Runs code whose `agency` reads the tree of a dump.
@@ -271,23 +290,28 @@ fn run_code_on_dump(
     args: &[String],
 ) -> CommandResult<RunResult> {
     let host = options::build(options.target_builder()?.target(Target::None))?;
-    let dump = source.dump.as_deref().map(Path::to_string_lossy);
-
     Ok(interrupt::run_script(
         host.interrupt_handle(),
         options.reporter(),
         || {
-            host.run_native(|run| {
-                let snapshot = open_source(run, dump.as_deref(), source.at)?.snapshot()?;
-                snapshot.gaps.iter().for_each(|gap| output::note(&gap.to_string()));
-
-                let client = AgencyClient::of_snapshot(snapshot, run.deadline.clone())?;
-                run.extension::<AgencyTarget>().replace(client);
-                Ok(())
-            })?;
+            use_dump_as_agency(&host, source)?;
             host.run_str("<eval>", code, args)
         },
     ))
+}
+
+fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostError> {
+    let dump = source.dump.as_deref().map(Path::to_string_lossy);
+    host.run_native(|run| {
+        let snapshot = open_source(run, dump.as_deref(), source.at)?.snapshot()?;
+        for gap in &snapshot.gaps {
+            output::note(&gap.to_string());
+        }
+
+        let client = AgencyClient::of_snapshot(snapshot, run.deadline.clone())?;
+        run.extension::<AgencyTarget>().replace(client);
+        Ok(())
+    })
 }
 
 /// Reports an error, if any, and returns the exit code.
@@ -308,27 +332,30 @@ pub(super) fn exit_code(
 /// The named files, and the scripts and suites in JavaScript below the named folders or the working directory.
 fn files_to_check(paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
     let working_directory = [PathBuf::from(".")];
+    let paths = if paths.is_empty() { &working_directory } else { paths };
+
     let mut files = Vec::new();
-    for path in if paths.is_empty() { &working_directory } else { paths } {
+    for path in paths {
         if !path.is_dir() {
             files.push(path.clone());
             continue;
         }
 
         let name = path.display();
-        let mut found = scripts_below(path).map_err(|error| format!("cannot read '{name}': {error}"))?;
+        let mut scripts =
+            scripts_below(path).map_err(|error| UsageError::Other(format!("cannot read '{name}': {error}")))?;
         // definitions for editors are no scripts
-        found.retain(|file| !file.to_string_lossy().ends_with(".d.rhai"));
-        let suites = find_files(std::slice::from_ref(path)).map_err(|error| with_causes(&error))?;
-        found.extend(suites.into_iter().filter(|suite| is_javascript(suite)));
-        if found.is_empty() {
-            return Err(format!(
+        scripts.retain(|file| !file.to_string_lossy().ends_with(".d.rhai"));
+        let suites = find_files(std::slice::from_ref(path)).map_err(UsageError::of)?;
+        scripts.extend(suites.into_iter().filter(|suite| is_javascript(suite)));
+        if scripts.is_empty() {
+            return Err(UsageError::Other(format!(
                 "there are no scripts in '{name}'; name files, or a folder with files *.rhai"
-            ));
+            )));
         }
 
         files.extend(
-            found
+            scripts
                 .iter()
                 .map(|file| file.strip_prefix(".").unwrap_or(file).to_owned()),
         );
@@ -346,26 +373,28 @@ pub(super) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult
     let mut rows = Vec::new();
 
     // files may import the same modules
-    let (mut checked, mut reported) = (HashSet::new(), HashSet::new());
+    let mut checked = HashSet::new();
+    let mut reported = HashSet::new();
     for file in &files {
-        match hosts.host_for(file)?.check_new_files(file, &mut checked) {
-            Ok(findings) => {
-                for finding in &findings {
-                    if !reported.insert(reporter.render(finding)) {
-                        continue;
-                    }
-                    match options.format {
-                        OutputFormat::Text => reporter.script_error(finding),
-                        _ => rows.push(finding_json(finding)),
-                    }
-                    if !finding.is_warning() {
-                        code = ExitCode::FAILED;
-                    }
-                }
-            }
+        let findings = match hosts.host_for(file)?.check_new_files(file, &mut checked) {
+            Ok(findings) => findings,
             Err(error) => {
                 reporter.host_error(&error);
                 code = ExitCode::of_error(&error);
+                continue;
+            }
+        };
+
+        for finding in &findings {
+            if !reported.insert(reporter.render(finding)) {
+                continue;
+            }
+            match options.format {
+                OutputFormat::Text => reporter.script_error(finding),
+                _ => rows.push(finding_json(finding)),
+            }
+            if !finding.is_warning() {
+                code = ExitCode::FAILED;
             }
         }
     }

@@ -16,10 +16,8 @@ pub(super) fn add_all(command: Command) -> Command {
 
 /// Adds all commands, but options only to those that `argv` mentions: reading them compiles the script.
 pub(super) fn add_mentioned_commands(command: Command, argv: &[OsString]) -> Command {
-    if argv
-        .iter()
-        .any(|arg| ["--help", "-h", "help"].iter().any(|help| arg == help))
-    {
+    let wants_help = argv.iter().any(|arg| arg == "--help" || arg == "-h" || arg == "help");
+    if wants_help {
         return add_all(command);
     }
     add(command, |name| argv.iter().any(|arg| arg == name))
@@ -83,7 +81,7 @@ pub(super) fn run_in_host(
     };
 
     match (command(&host), missing) {
-        (Err(error), Some(missing)) if error.kind() == "agency.no_target" => Err(missing),
+        (Err(error), Some(missing)) if error.is_no_target() => Err(missing),
         (result, _) => Ok(result.unwrap_or_else(|error| report(&options.reporter(), &error))),
     }
 }
@@ -113,6 +111,7 @@ pub(super) fn report_usage(error: &clap::Error) -> ExitCode {
     }
 }
 
+/// Calls the function `main` of a command's script.
 fn call(host: &Host, name: &str, arguments: Map) -> RunResult {
     let text = stdlib::command_source(name).unwrap_or_default();
     let arguments = vec![Dynamic::from(arguments)];
@@ -121,17 +120,23 @@ fn call(host: &Host, name: &str, arguments: Map) -> RunResult {
 
 /// Reports the error of a command, and returns the exit code.
 pub(super) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
+    let exit_code = ExitCode::of_error(error);
     match error {
         HostError::Script(error) if is_script_bug(error) => reporter.command_error(error),
         HostError::Script(error) => {
             let mut error = error.clone();
             error.location = None;
             error.trace.clear();
+
+            // a command that is written in Rust has no hint yet; those for other errors name functions of scripts
+            if exit_code == ExitCode::UNAUTHORIZED && error.hint.is_none() {
+                error.hint = agencysh_lint::hint_for(&error.kind).map(str::to_owned);
+            }
             reporter.command_error(&error);
         }
         error => reporter.host_error(error),
     }
-    ExitCode::of_error(error)
+    exit_code
 }
 
 /// Returns whether the script itself is wrong, so that the location matters to the reader.

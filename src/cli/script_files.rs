@@ -22,6 +22,7 @@ pub(super) fn files_below(path: &Path, extension: &str) -> io::Result<Vec<PathBu
 /// `is_searched` gets the name of each folder below `path`.
 fn collect(path: &Path, extension: &str, is_searched: &dyn Fn(&str) -> bool) -> io::Result<Vec<PathBuf>> {
     if !path.is_dir() {
+        // fails for a missing file
         std::fs::metadata(path)?;
         return Ok(vec![path.to_owned()]);
     }
@@ -37,7 +38,7 @@ fn collect(path: &Path, extension: &str, is_searched: &dyn Fn(&str) -> bool) -> 
             if is_searched(&entry.file_name().unwrap_or_default().to_string_lossy()) {
                 files.extend(collect(&entry, extension, is_searched)?);
             }
-        } else if entry.is_file() && entry.extension().is_some_and(|found| found == extension) {
+        } else if entry.is_file() && entry.extension().is_some_and(|actual| actual == extension) {
             files.push(entry);
         }
     }

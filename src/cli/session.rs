@@ -1,4 +1,7 @@
 //! What the commands that inspect and change a cluster share: their agency, their output, and how they are run.
+//!
+//! The commands need [`Session`], and [`SessionCommand`] lists them for both the command line and the REPL: so this
+//! file and `inspect` and `admin` use each other.
 
 use std::sync::Arc;
 
@@ -91,13 +94,8 @@ impl Session<'_> {
 
     /// Replaces a name such as `dbserver1`, which only the run's cluster knows, by that in the agency's tree.
     pub(super) fn agency_name(&self, name: &str) -> String {
-        let is_numbered = |role: Role| {
-            let number = name.strip_prefix(&role.to_string());
-            number.is_some_and(|number| !number.starts_with('0') && number.parse::<u16>().is_ok())
-        };
-
         // anything else is a name of the agency already, or a dump
-        if Role::ALL.into_iter().any(is_numbered)
+        if Role::ALL.into_iter().any(|role| is_numbered(name, role))
             && let Ok(cluster) = self.run.extension::<Clusters>().current()
             && let Ok(server) = cluster.find(name)
             && let Some(known) = cluster.short_name(&server).or(server.id)
@@ -146,6 +144,12 @@ impl Session<'_> {
     }
 }
 
+/// Returns whether a name is a role with a number, such as `dbserver1`, unlike the short name `DBServer0001`.
+fn is_numbered(name: &str, role: Role) -> bool {
+    let number = name.strip_prefix(&role.to_string());
+    number.is_some_and(|number| !number.starts_with('0') && number.parse::<u16>().is_ok())
+}
+
 /// The width of text.
 pub(super) fn columns() -> usize {
     let terminal = terminal_size::terminal_size_of(std::io::stdout());
@@ -156,7 +160,9 @@ pub(super) fn columns() -> usize {
 pub(super) fn wrap(text: &str, indent: usize, columns: usize) -> Vec<String> {
     let words = text.trim_start_matches(' ');
     let mut lines = Vec::new();
-    let (mut line, mut has_word) = (text[..text.len() - words.len()].to_owned(), false);
+    let mut line = text[..text.len() - words.len()].to_owned();
+    let mut has_word = false;
+
     let mut rest = words;
     for word in words.split(' ') {
         // a command that does not fit begins a new line, so that it can be pasted

@@ -13,9 +13,9 @@ use clap::Args;
 use super::session::Session;
 use super::{CommandResult, ExitCode, Failure, GlobalOptions, interrupt, output};
 use crate::deadline::{Deadline, Stop};
+use crate::dump::source::Source;
 use crate::host::Host;
 use crate::natives::{self, NativeResult};
-use crate::source::Source;
 
 #[derive(Debug, Args)]
 pub(super) struct UiArgs {
@@ -45,13 +45,14 @@ pub(super) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
 
 fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode, Failure> {
     let deadline = Deadline::after(options.deadline);
-    let (handle, interrupted) = (host.interrupt_handle(), deadline.clone());
+    let handle = host.interrupt_handle();
+    let interrupted = deadline.clone();
     interrupt::on_first_ctrl_c(move || {
         interrupted.interrupt();
         handle.interrupt();
     });
 
-    let read = host.run_native(|run| {
+    let opened = host.run_native(|run| {
         let session = Session {
             run,
             format: options.format,
@@ -60,7 +61,7 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
         let code = session.report_gaps(model.gaps(), ExitCode::OK);
         Ok((source, model, code))
     });
-    let (source, model, code) = read.map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
+    let (source, model, code) = opened.map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
 
     if let Some(target) = &args.html {
         let written = standalone_page(&model).and_then(|page| std::fs::write(target, page));
@@ -129,12 +130,11 @@ fn open_browser(url: &str) {
     }
 
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
-    let mut command = Command::new(program);
-    command
+    // without a browser, the printed address remains
+    let _ = Command::new(program)
         .arg(url)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
-        .stderr(Stdio::null());
-    // without a browser, the printed address remains
-    let _ = command.spawn();
+        .stderr(Stdio::null())
+        .spawn();
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh_client::lock;
+use agencysh_os::lock;
 
 use super::project::Project;
 use super::{interrupt, output};
@@ -17,6 +17,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Maximum time between two comparisons, for large folders.
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The pause after a comparison is this many times its duration, which limits the load of large folders.
+const PAUSE_FACTOR: u32 = 10;
 
 /// Maximum number of files in a message.
 const MAX_LISTED_FILES: usize = 5;
@@ -89,7 +92,7 @@ impl FileWatch {
 
             drop(files);
             changed.extend(new);
-            std::thread::sleep((begin.elapsed() * 10).clamp(POLL_INTERVAL, MAX_POLL_INTERVAL));
+            std::thread::sleep((begin.elapsed() * PAUSE_FACTOR).clamp(POLL_INTERVAL, MAX_POLL_INTERVAL));
         }
 
         None
@@ -114,12 +117,10 @@ impl WatchedFiles {
     fn take_affected(&mut self, changed: &BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
         let mut affected = changed.clone();
         loop {
-            let is_new =
-                |(importer, file): &&(PathBuf, PathBuf)| affected.contains(file) && !affected.contains(importer);
             let importers: Vec<PathBuf> = self
                 .imports
                 .iter()
-                .filter(is_new)
+                .filter(|(importer, file)| affected.contains(file) && !affected.contains(importer))
                 .map(|(importer, _)| importer.clone())
                 .collect();
             if importers.is_empty() {
@@ -143,8 +144,8 @@ impl WatchedFiles {
 }
 
 fn version_of(file: &Path) -> FileVersion {
-    let data = std::fs::metadata(file).ok()?;
-    Some((data.modified().ok()?, data.len()))
+    let metadata = std::fs::metadata(file).ok()?;
+    Some((metadata.modified().ok()?, metadata.len()))
 }
 
 fn name_list(files: &BTreeSet<PathBuf>) -> String {

@@ -5,16 +5,18 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::{OwnerProcess, lock};
+use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::resolver::{ImportHook, ModuleSearch};
 use rhai::{Module, Shared};
 
-use super::run_lock::LastScript;
+use super::interrupt::TestRunCancelHandle;
+#[cfg(feature = "cli")]
+use super::javascript::CachingTranslator;
+use super::run_lock::RunLock;
 use super::script_stack::ScriptStack;
-use super::target::SharedTargetSettings;
-use super::testing::TestRunCancelHandle;
+use super::target_settings::SharedTargetSettings;
 use super::{Host, HostError, InterruptHandle, Limits, ScriptError, Target, hints, stdlib};
 use crate::deadline::Deadline;
 use crate::natives::env::HostOptions;
@@ -114,6 +116,13 @@ impl HostBuilder {
     /// Sets whether `arango` initially uses JSON instead of VelocyPack.
     pub fn force_json(mut self, on: bool) -> Self {
         self.target_settings.force_json = on;
+        self
+    }
+
+    /// CA certificates for `arango::reconnect`, unless the target is running agents, which have their own options.
+    #[cfg(feature = "cli")]
+    pub(crate) fn ca_file(mut self, file: Option<PathBuf>) -> Self {
+        self.target_settings.ca_file = file;
         self
     }
 
@@ -320,6 +329,8 @@ impl HostBuilder {
     pub fn build(self) -> Result<Host, HostError> {
         self.target.check()?;
         self.check_names()?;
+
+        // the host keeps its configuration for the hosts of its test runs
         let builder = self.clone();
         let exit = ExitRequest::default();
         let deadline = Deadline::in_environment(self.target.environment(self.context.seed)?);
@@ -358,7 +369,10 @@ impl HostBuilder {
         let context = self.target.register(context, settings)?.build();
 
         #[cfg(feature = "cli")]
-        let translator = Arc::new(super::javascript::CachingTranslator::new(&builder));
+        let translator = Arc::new(CachingTranslator::new(
+            self.module_folders.clone(),
+            self.javascript_working_dir,
+        ));
         let search = ModuleSearch {
             host_modules: self.module_sources,
             folders: self.module_folders,
@@ -387,7 +401,8 @@ impl HostBuilder {
             context,
             timeout: self.timeout,
             exit,
-            last_script: LastScript::default(),
+            run_lock: RunLock::default(),
+            last_script: std::sync::Mutex::default(),
             client: std::sync::OnceLock::new(),
             interrupt_handle: self.cancel.register(interrupt_handle),
             cancel: self.cancel,
@@ -401,9 +416,13 @@ impl HostBuilder {
         self
     }
 
+    /// Fails if an added module would hide a namespace or a module of the standard library.
     fn check_names(&self) -> Result<(), HostError> {
-        let namespace = |name: &&String| NAMESPACES.iter().any(|(taken, _)| taken == name);
-        let natives = self.modules.iter().map(|(name, _)| name).find(namespace);
+        let natives = self
+            .modules
+            .iter()
+            .map(|(name, _)| name)
+            .find(|name| NAMESPACES.iter().any(|(taken, _)| taken == name));
         let scripts = self
             .module_sources
             .keys()

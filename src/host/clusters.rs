@@ -11,7 +11,7 @@ use crate::cluster::{
 };
 use crate::connection::ConnectionOptions;
 use crate::deadline::Deadline;
-use crate::host::target::SharedTargetSettings;
+use crate::host::target_settings::SharedTargetSettings;
 use crate::http::{Endpoint, TlsOptions};
 use crate::natives::agency::AgencyTarget;
 use crate::natives::arango::ArangoTarget;
@@ -63,10 +63,8 @@ impl ClusterLauncher for SharedTargetSettings {
         };
 
         check_servers(run, &attachment.servers)?;
-        for file in [&mut attachment.jwt_secret_file, &mut attachment.tls.ca_file]
-            .into_iter()
-            .flatten()
-        {
+        let files = [&mut attachment.jwt_secret_file, &mut attachment.tls.ca_file];
+        for file in files.into_iter().flatten() {
             *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
         }
         for log in attachment.servers.iter().filter_map(|server| server.log_file.as_ref()) {
@@ -174,19 +172,24 @@ pub(super) fn register(
 ) -> NativeContextBuilder {
     let shared = settings.connection_settings();
     let clusters = clusters_of_run(Some(cluster.clone()), &settings);
-    let first = {
+    let tls = settings.reconnect_tls();
+    let first_connection = {
         let cluster = cluster.clone();
-        move |_: &_| Ok(settings.with_database(first_server(&cluster)?))
-    };
-    let tls = TlsOptions {
-        insecure: true,
-        ca_file: None,
+        move |_: &_| {
+            // the run has started this server itself, so the user's CA has not signed its certificate
+            let tls = TlsOptions {
+                insecure: true,
+                ca_file: None,
+            };
+            let server = first_server(&cluster)?;
+            Ok(settings.with_database(ConnectionOptions { tls, ..server }))
+        }
     };
     let connector = Arc::new(move |_: &_| Ok(cluster.agency()?));
 
     context
         .extension(Arc::new(AgencyTarget::lazy(connector)))
-        .extension(Arc::new(ArangoTarget::lazy(Arc::new(first), shared, tls)))
+        .extension(Arc::new(ArangoTarget::lazy(Arc::new(first_connection), shared, tls)))
         .extension(Arc::new(clusters))
 }
 

@@ -1,15 +1,19 @@
 //! Errors of hosts and runs.
 
 use std::borrow::Cow;
+use std::path::PathBuf;
 
-use agencysh_client::ForkedError;
 use agencysh_client::deadline::Stop;
-use agencysh_natives::{NativeError, causes};
+use agencysh_natives::{NativeError, PermissionError, causes};
+use agencysh_os::ForkedError;
 use agencysh_runtime::script::{Cause, Frame, Location, ScriptError, ScriptFileError};
+use agencysh_testing::DiscoveryError;
 use serde_json::Value;
 
-use super::SettingsError;
-use super::testing::DiscoveryError;
+use crate::auth::JwtSecretError;
+#[cfg(feature = "emulator")]
+use crate::cluster::LaunchError;
+use crate::http::EndpointError;
 
 /// Errors of hosts and runs.
 ///
@@ -32,7 +36,7 @@ pub enum HostError {
     /// The cluster options are invalid.
     #[cfg(feature = "emulator")]
     #[error("invalid cluster options")]
-    Launch(#[source] crate::cluster::LaunchError),
+    Launch(#[source] LaunchError),
     /// The script failed.
     #[error(transparent)]
     Script(Box<ScriptError>),
@@ -150,6 +154,16 @@ impl HostError {
         self.stop() == Some(&Stop::Interrupted)
     }
 
+    /// Returns whether an agency was needed and there is no target, be it in the host or in a script.
+    pub fn is_no_target(&self) -> bool {
+        self.kind() == Self::NoTarget.kind()
+    }
+
+    /// Returns whether the script file does not exist.
+    pub fn is_missing_script(&self) -> bool {
+        self.kind() == ScriptFileError::MISSING_KIND
+    }
+
     /// The error as JSON, see [`ScriptError::to_json`].
     pub fn to_json(&self) -> Value {
         self.as_script_error().to_json()
@@ -200,5 +214,55 @@ impl From<NativeError> for HostError {
 impl From<ScriptError> for HostError {
     fn from(error: ScriptError) -> Self {
         Self::Script(Box::new(error))
+    }
+}
+
+/// Errors in [`HostSettings`](super::HostSettings).
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages name the fields")]
+pub enum SettingsError {
+    /// A setting is unknown or has the wrong type; names of nested settings contain dots.
+    #[error("invalid setting '{setting}'")]
+    Malformed { setting: String, source: serde_json::Error },
+    /// A setting has an invalid value or no effect, or two of them cannot be used together.
+    #[error("{0}")]
+    Invalid(String),
+    /// An endpoint is invalid.
+    #[error("{setting} contains an invalid endpoint")]
+    Endpoint {
+        setting: &'static str,
+        source: EndpointError,
+    },
+    /// The topology file cannot be read, is malformed, or lists no agents.
+    #[error("cannot use the topology file '{}'", .path.display())]
+    Topology {
+        path: PathBuf,
+        source: Box<dyn std::error::Error + Send + Sync>,
+    },
+    /// The JWT secret is invalid.
+    #[error("cannot use the JWT secret")]
+    JwtSecret(#[from] JwtSecretError),
+    /// The cluster options are invalid.
+    #[cfg(feature = "emulator")]
+    #[error("invalid cluster options in 'launch'")]
+    Launch(#[from] LaunchError),
+    /// The certificates in `ca_file` cannot be read.
+    #[error("cannot use ca_file")]
+    Authorities(#[source] crate::http::HttpError),
+    /// A permission is invalid.
+    #[error("invalid permissions")]
+    Permission(#[from] PermissionError),
+}
+
+impl SettingsError {
+    /// Error kind, such as `host.settings`.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Self::Topology { .. } => "cluster.topology",
+            #[cfg(feature = "emulator")]
+            Self::Launch(error) => error.kind(),
+            _ => "host.settings",
+        }
     }
 }

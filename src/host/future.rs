@@ -9,8 +9,9 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 use std::thread::{self, ThreadId};
 
-use agencysh_client::detached::spawn_detached;
-use tokio::sync::oneshot::{self, error::TryRecvError};
+use agencysh_os::detached::spawn_detached;
+use tokio::sync::oneshot;
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::{Host, HostError};
 
@@ -21,7 +22,7 @@ thread_local! {
 
 /// Returns whether this thread works for a future that has been dropped.
 pub(super) fn is_dropped() -> bool {
-    FUTURE_DROPPED.with_borrow(|dropped| dropped.as_ref().is_some_and(|it| it.load(Ordering::SeqCst)))
+    FUTURE_DROPPED.with_borrow(|dropped| dropped.as_ref().is_some_and(|flag| flag.load(Ordering::SeqCst)))
 }
 
 /// Result of [`Host::run_async`]. Dropping it interrupts the run.
@@ -57,9 +58,10 @@ impl Host {
     ) -> Result<HostFuture<T>, HostError> {
         let (sender, result) = oneshot::channel();
         let dropped = Arc::new(AtomicBool::new(false));
-        let (host, its_dropped) = (Arc::clone(self), Arc::clone(&dropped));
+        let host = Arc::clone(self);
+        let dropped_flag = Arc::clone(&dropped);
         let run = move || {
-            FUTURE_DROPPED.set(Some(its_dropped));
+            FUTURE_DROPPED.set(Some(dropped_flag));
             let result = catch_unwind(AssertUnwindSafe(|| work(&host)));
             // the caller may expect to have the last reference
             drop(host);
@@ -93,12 +95,8 @@ impl<T> Drop for HostFuture<T> {
         if matches!(self.result.try_recv(), Err(TryRecvError::Empty)) {
             // a run that begins later sees the mark
             self.dropped.store(true, Ordering::SeqCst);
-            // others may run now
-            if let Some(host) = self
-                .host
-                .upgrade()
-                .filter(|host| host.last_script.is_run_by(self.thread))
-            {
+            // the host may be running the work of another thread, which must not be interrupted
+            if let Some(host) = self.host.upgrade().filter(|host| host.run_lock.is_held_by(self.thread)) {
                 host.interrupt_handle().interrupt();
             }
         }

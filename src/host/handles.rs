@@ -1,54 +1,17 @@
-//! Functions of a host besides runs: interrupts, the agency, the cluster and test runs.
+//! Functions of a host besides runs: its interrupt handle, the agency, the cluster and test runs.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
-use std::sync::{Arc, Mutex};
 
-use agencysh_client::lock;
-
-use super::testing::{self, Observer, Selection, TestRun, TestRunCancelHandle, TestRunner, TestSettings, TestTarget};
-use super::{Crash, Host, HostError};
+use super::testing::{self, Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget};
+use super::{Crash, Host, HostError, InterruptHandle};
 use crate::client::AgencyClient;
 #[cfg(feature = "emulator")]
 use crate::cluster::Cluster;
-#[cfg(feature = "cli")]
-use crate::deadline::Stop;
-use crate::deadline::{Deadline, WAIT_HOOK_INTERVAL};
+use crate::deadline::WAIT_HOOK_INTERVAL;
 use crate::natives::agency::AgencyTarget;
 use crate::natives::cluster::Clusters;
-
-/// Interrupts a host from any thread. Does not keep the host alive.
-#[derive(Debug, Clone)]
-pub struct InterruptHandle {
-    deadline: Deadline,
-    test_runs: Arc<Mutex<Vec<TestRunCancelHandle>>>,
-}
-
-impl InterruptHandle {
-    pub(super) fn new(deadline: Deadline) -> Self {
-        Self {
-            deadline,
-            test_runs: Arc::default(),
-        }
-    }
-
-    /// Interrupts the current run or test run: waits end within 20 ms, computations after some steps. Scripts can catch
-    /// it only after `time::interrupt_sets_deadline(true)`. It has no effect on runs that begin later. Added functions
-    /// end when they check the deadline of their run.
-    ///
-    /// Clients from [`Host::agency`] have their own deadlines and continue.
-    pub fn interrupt(&self) {
-        lock(&self.test_runs).iter().for_each(TestRunCancelHandle::cancel);
-        self.deadline.interrupt();
-    }
-
-    /// Why the current run has to end, if it has to.
-    #[cfg(feature = "cli")]
-    pub(crate) fn stop_reason(&self) -> Option<Stop> {
-        self.deadline.check_run().err()
-    }
-}
 
 impl Host {
     /// Servers of the run's clusters that have crashed so far.
@@ -98,8 +61,8 @@ impl Host {
         }
 
         let target = self.context.extension::<AgencyTarget>();
-        let made = match target.existing_client() {
-            Some(made) => made,
+        let shared = match target.existing_client() {
+            Some(shared) => shared,
             None => {
                 let _running = self.lock_run()?;
                 self.start_run(None, self.timeout);
@@ -109,7 +72,8 @@ impl Host {
                     .ok_or(HostError::NoTarget)?
             }
         };
-        let own = made.with_deadline(self.context.deadline.independent());
+
+        let own = shared.with_deadline(self.context.deadline.independent());
         Ok(self.client.get_or_init(|| own).clone())
     }
 
@@ -165,12 +129,17 @@ impl Host {
         observer: &dyn Observer,
     ) -> Result<TestRun, HostError> {
         self.owner.check()?;
-        self.last_script.check_idle()?;
+        if self.run_lock.is_held_by_this_thread() {
+            return Err(HostError::Busy);
+        }
+
         let files = testing::find_files(paths)?;
         let target = TestTarget::from_target(&self.builder.target);
         let runner = TestRunner::new(self.builder.clone(), target, settings);
         let cancel = runner.cancel_handle();
-        lock(&self.interrupt_handle.test_runs).push(cancel.clone());
+        self.interrupt_handle.add_test_run(&cancel);
+
+        // the tests get a thread, so that this one can call the wait hook; dropping `running` tells their end
         let (running, ended) = sync_channel::<()>(0);
         let mut hook_panic = None;
         let run = std::thread::scope(|scope| {
@@ -180,14 +149,17 @@ impl Host {
                 runner.run(&files, selection, observer)
             })?;
             while ended.recv_timeout(WAIT_HOOK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                let hook = AssertUnwindSafe(|| self.context.deadline.run_wait_hook());
-                if hook_panic.is_none() {
-                    hook_panic = catch_unwind(hook).err().inspect(|_| cancel.cancel());
+                if hook_panic.is_none()
+                    && let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.context.deadline.run_wait_hook()))
+                {
+                    cancel.cancel();
+                    hook_panic = Some(panic);
                 }
             }
             Ok(thread.join())
         });
-        lock(&self.interrupt_handle.test_runs).retain(|one| !one.is_same(&cancel));
+        self.interrupt_handle.remove_test_run(&cancel);
+
         if let Some(panic) = hook_panic {
             resume_unwind(panic);
         }

@@ -1,17 +1,18 @@
 //! JavaScript files, translated in memory.
 
 use std::collections::HashMap;
+use std::fmt::Display;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
-use agencysh_client::lock;
-use agencysh_port::{Files, Search, TranslatedFile};
+use agencysh_os::lock;
+use agencysh_port::{Files, Search, TranslateError, TranslatedFile};
 use agencysh_runtime::script::translation::{ReadCheck, TranslatedScript, Translator};
 use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 
-use super::{ErrorName, Host, HostBuilder, ScriptError, ScriptFileError};
+use super::{ErrorName, Host, ScriptError, ScriptFileError};
 use crate::natives::{NativeError, with_causes};
 
 /// Translates a file together with all that it requires, and keeps these for their imports.
@@ -26,16 +27,16 @@ pub(super) struct CachingTranslator {
 struct CachedFile {
     version: Option<SystemTime>,
     /// The script, or why there is none.
-    script: Result<Arc<TranslatedScript>, String>,
+    script: Result<Arc<TranslatedScript>, Arc<TranslateError>>,
     /// The places without translation in all files that were translated with this one.
     findings: Arc<[ScriptError]>,
 }
 
 impl CachingTranslator {
-    pub(super) fn new(builder: &HostBuilder) -> Self {
+    pub(super) fn new(module_folders: Vec<PathBuf>, working_dir: Option<PathBuf>) -> Self {
         Self {
-            module_folders: builder.module_folders.clone(),
-            working_dir: builder.javascript_working_dir.clone(),
+            module_folders,
+            working_dir,
             cache: Mutex::default(),
         }
     }
@@ -46,15 +47,14 @@ impl CachingTranslator {
     }
 
     fn search(&self) -> Search {
-        let canonical = |folder: &Path| folder.canonicalize().ok();
         let working_dir = self.working_dir.as_deref().unwrap_or(Path::new("."));
         Search {
             module_path: self
                 .module_folders
                 .iter()
-                .filter_map(|folder| canonical(folder))
+                .filter_map(|folder| folder.canonicalize().ok())
                 .collect(),
-            working_dir: canonical(working_dir).unwrap_or_else(|| "/".into()),
+            working_dir: working_dir.canonicalize().unwrap_or_else(|_| "/".into()),
         }
     }
 
@@ -82,15 +82,12 @@ impl CachingTranslator {
         for (file, script) in scripts {
             // other files may have imported the earlier translation
             if self.cached(&file).is_none() {
-                let (version, findings) = (version_of(&file), Arc::clone(&findings));
-                lock(&self.cache).insert(
-                    file,
-                    CachedFile {
-                        version,
-                        script,
-                        findings,
-                    },
-                );
+                let cached = CachedFile {
+                    version: version_of(&file),
+                    script,
+                    findings: Arc::clone(&findings),
+                };
+                lock(&self.cache).insert(file, cached);
             }
         }
     }
@@ -104,8 +101,8 @@ impl Translator for CachingTranslator {
         }
 
         let script = lock(&self.cache).get(&root).map(|cached| cached.script.clone());
-        let script = script.unwrap_or_else(|| Err("it cannot be read".to_owned()));
-        script.map_err(|reason| not_translated(file, &reason))
+        let script = script.ok_or_else(|| not_translated(file, "it cannot be read"))?;
+        script.map_err(|reason| not_translated(file, reason))
     }
 }
 
@@ -118,6 +115,7 @@ impl Host {
     /// The places without translation in a JavaScript file that has been read, and in its modules.
     pub(crate) fn untranslated_places(&self, file: &Path) -> Vec<ScriptError> {
         let cache = lock(&self.translator.cache);
+        // most scripts are Rhai: this spares them the system calls of `absolute_file`
         if cache.is_empty() {
             return Vec::new();
         }
@@ -149,9 +147,9 @@ impl<'a> SourceFiles<'a> {
         &self,
         file: TranslatedFile,
         findings: &mut Vec<ScriptError>,
-    ) -> Result<Arc<TranslatedScript>, String> {
+    ) -> Result<Arc<TranslatedScript>, Arc<TranslateError>> {
         let name = shortest_path(&file.source);
-        let translation = file.result.map_err(|error| error.to_string());
+        let translation = file.result.map_err(Arc::new);
         let translation = translation.inspect_err(|reason| findings.push(not_translated(&name, reason).into()))?;
 
         let script = TranslatedScript {
@@ -196,13 +194,13 @@ impl Files for SourceFiles<'_> {
     }
 }
 
-fn not_translated(file: &Path, reason: &str) -> NativeError {
+fn not_translated(file: &Path, reason: impl Display) -> NativeError {
     let message = format!("cannot translate '{}': {reason}", file.display());
     NativeError::without_number("port.not_translated", ErrorName::SyntaxError, message)
 }
 
 fn version_of(file: &Path) -> Option<SystemTime> {
-    file.metadata().and_then(|data| data.modified()).ok()
+    file.metadata().and_then(|metadata| metadata.modified()).ok()
 }
 
 /// Returns the path of a file in its canonical folder. A link keeps its name and place, as imports are relative to it.
@@ -216,10 +214,8 @@ pub(crate) fn absolute_file(file: &Path) -> PathBuf {
 
 /// Returns a canonical path as messages show it: relative if it is below the working directory.
 pub(crate) fn shortest_path(path: &Path) -> PathBuf {
-    match std::env::current_dir()
-        .ok()
-        .and_then(|folder| path.strip_prefix(folder).ok())
-    {
+    let working_dir = std::env::current_dir().ok();
+    match working_dir.and_then(|folder| path.strip_prefix(folder).ok()) {
         Some(relative) if relative == Path::new("") => ".".into(),
         relative => relative.unwrap_or(path).to_owned(),
     }

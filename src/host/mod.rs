@@ -7,7 +7,8 @@
 //! | Task | API |
 //! |---|---|
 //! | create a host | [`Host::builder`]; [`HostSettings`] from JSON |
-//! | run scripts | [`Host::run_file`], [`Host::run_str`], [`Host::eval`], [`Host::call`]; with types of the program: [`Host::eval_as`], [`Host::call_as`] |
+//! | run scripts | [`Host::run_file`], [`Host::run_str`], [`Host::eval`], [`Host::call`] |
+//! | run scripts, with types of the program | [`Host::eval_as`], [`Host::call_as`] |
 //! | run script tests | [`Host::tests`]; [`testing::Harness`] under `cargo test` |
 //! | stop a run | [`HostBuilder::deadline`], [`Host::interrupt_handle`], [`HostBuilder::while_waiting`] |
 //! | handle errors | [`HostError`], [`ScriptError`] |
@@ -23,12 +24,12 @@
 //! Modules:
 //!
 //! * `builder`, `settings`: configuration of a host, in Rust and as JSON
-//! * `target`: the agency and the cluster that scripts use
+//! * `target`: the agency and the cluster that scripts use; `target_settings`: what applies to every target
 //! * `clusters`: creates the clusters of a run, within its permissions
 //! * `run`: runs of scripts; `run_lock`: one at a time; `script_stack`: their stack
 //! * `javascript`: JavaScript files, translated in memory
 //! * `future`: runs for async programs; `hints`: hints for embedding programs
-//! * `handles`: interrupts, the agency, the cluster and test runs of a host
+//! * `handles`: the agency, the cluster and test runs of a host; `interrupt`: ends runs from other threads
 //! * `session`: a REPL session and quick requests to its agency
 //! * `error`: errors of all of these
 //! * `testing`: the test runner
@@ -40,6 +41,7 @@ mod error;
 mod future;
 mod handles;
 mod hints;
+mod interrupt;
 #[cfg(feature = "cli")]
 mod javascript;
 mod run;
@@ -48,43 +50,40 @@ mod script_stack;
 mod session;
 mod settings;
 mod target;
+mod target_settings;
 pub mod testing;
 
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-pub use agencysh_client::deadline::Stop;
-use agencysh_client::{AgencyClient, OwnerProcess};
-pub use agencysh_cluster::Crash;
-pub use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
+use agencysh_client::AgencyClient;
+use agencysh_os::{OwnerProcess, lock};
+
 use agencysh_natives::{Invocation, NativeContext};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
+
+pub use agencysh_client::deadline::Stop;
+pub use agencysh_cluster::Crash;
+pub use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
 pub use agencysh_runtime::script::{
     Cause, Frame, Location, ScriptError, ScriptFileError, read_script, read_script_from, stdlib,
 };
 pub use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
-pub use error::HostError;
+pub use error::{HostError, SettingsError};
 pub use future::HostFuture;
-pub use handles::InterruptHandle;
+pub use interrupt::InterruptHandle;
+use interrupt::TestRunCancelHandle;
 #[cfg(feature = "cli")]
 pub(crate) use javascript::{SourceFiles, absolute_file, shortest_path};
 pub use run::{RunResult, ScriptOutcome};
-/// The former name of [`Permission`].
-#[doc(hidden)]
-pub type Gate = Permission;
-/// The former name of [`ScriptOutcome`].
-#[doc(hidden)]
-pub type Outcome = ScriptOutcome;
-use run_lock::{LastScript, RunGuard};
+pub use run_lock::{RunGuard, RunLock};
 pub use script_stack::on_caller_stack;
-pub use session::AgencyProbe;
-pub use session::{FunctionSignature, Session};
-pub use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings, SettingsError};
+pub use session::{AgencyProbe, FunctionSignature, Session};
+pub use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings, positive_seconds};
 pub use target::Target;
-use testing::TestRunCancelHandle;
 
 /// Runs scripts, one at a time.
 ///
@@ -135,7 +134,9 @@ pub struct Host {
     context: Arc<NativeContext>,
     timeout: Option<Duration>,
     exit: ExitRequest,
-    last_script: LastScript,
+    run_lock: RunLock,
+    /// The functions of the last script, for [`Host::call`].
+    last_script: Mutex<Option<Arc<rhai::AST>>>,
     /// Client for [`Host::agency`].
     client: OnceLock<AgencyClient>,
     interrupt_handle: Arc<InterruptHandle>,
@@ -173,6 +174,7 @@ impl Host {
         agencysh_natives::register_functions(engine, Arc::clone(&self.context));
     }
 
+    /// Resets the state of the last run, and starts the deadline.
     fn start_run(&self, script: Option<&Path>, timeout: Option<Duration>) {
         self.interpreter.resolver.begin_run(script);
         self.exit.clear();
@@ -190,7 +192,11 @@ impl Host {
     /// This thread runs one, or the host belongs to another process.
     fn lock_run(&self) -> Result<RunGuard<'_>, HostError> {
         self.owner.check()?;
-        self.last_script.lock()
+        self.run_lock.lock()
+    }
+
+    fn last_script(&self) -> Option<Arc<rhai::AST>> {
+        lock(&self.last_script).clone()
     }
 
     /// Runs `work` on the large stack.
@@ -198,7 +204,7 @@ impl Host {
         let interpreter = Arc::clone(&self.interpreter);
         let result = self.stack.run(move || work(&interpreter));
 
-        // those since the last operation of the script
+        // the lines that servers have logged since the last operation of the script
         agencysh_runtime::log::log_server_lines(&self.context);
         result
     }

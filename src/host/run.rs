@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_lint::{Diagnostic, Linter, stop_error};
+use agencysh_os::lock;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
 use agencysh_runtime::script::{read_script, strip_bom_and_shebang};
 use agencysh_syntax::tokens::tokenize;
@@ -64,27 +65,31 @@ const MAX_LEAKED_VALUES: usize = 1_000_000;
 /// Drops variables, but leaves the memory of plain data to the end of the process: freeing it can take as long as
 /// reading a dump.
 fn leak_data(scope: Scope<'_>) {
-    let mut rest = MAX_LEAKED_VALUES;
+    let mut budget = MAX_LEAKED_VALUES;
     for (_, value, _) in scope {
-        if is_data(&value, &mut rest) {
+        if is_data(&value, &mut budget) {
             std::mem::forget(value);
         }
     }
 }
 
 /// Returns whether a value has no parts whose end has further effects, such as the servers of a cluster.
-fn is_data(value: &Dynamic, rest: &mut usize) -> bool {
-    *rest = rest.saturating_sub(1);
-    if *rest == 0 {
+fn is_data(value: &Dynamic, budget: &mut usize) -> bool {
+    *budget = budget.saturating_sub(1);
+    if *budget == 0 {
         return false;
     }
     if let Ok(items) = value.as_array_ref() {
-        return items.iter().all(|item| is_data(item, rest));
+        return items.iter().all(|item| is_data(item, budget));
     }
     if let Ok(members) = value.as_map_ref() {
-        return members.values().all(|member| is_data(member, rest));
+        return members.values().all(|member| is_data(member, budget));
     }
     value.is_int() || value.is_string() || value.is_unit() || value.is_bool() || value.is_float()
+}
+
+fn has_try(text: &str) -> bool {
+    tokenize(text).iter().any(|token| token.text(text) == "try")
 }
 
 impl Host {
@@ -203,10 +208,10 @@ impl Host {
             }
             for finding in self.check_with_translation(Path::new(&name), &text)? {
                 // the first syntax error of a module is also one of the script
-                if !findings
+                let is_known = findings
                     .iter()
-                    .any(|one| one.location == finding.location && one.message == finding.message)
-                {
+                    .any(|known| known.location == finding.location && known.message == finding.message);
+                if !is_known {
                     findings.push(finding);
                 }
             }
@@ -228,12 +233,12 @@ impl Host {
     /// # Errors
     /// This thread runs a script, or the host belongs to another process.
     pub fn check_script(&self, path: impl AsRef<Path>, text: &str) -> Result<Vec<ScriptError>, HostError> {
-        let found = self.diagnostics(path.as_ref(), &strip_bom_and_shebang(text.to_owned()))?;
+        let diagnostics = self.diagnostics(path.as_ref(), &strip_bom_and_shebang(text.to_owned()))?;
 
         // warnings are advice for authors of Rhai
         let sources = &self.interpreter.sources;
         let is_translated = sources.is_translated(&path.as_ref().to_string_lossy());
-        let errors = found.into_iter().map(|diagnostic| diagnostic.error);
+        let errors = diagnostics.into_iter().map(|diagnostic| diagnostic.error);
         let errors = errors.filter(|error| !(is_translated && error.is_warning()));
         Ok(errors.map(|error| sources.with_original_locations(error)).collect())
     }
@@ -243,7 +248,8 @@ impl Host {
         let _running = self.lock_run()?;
         self.start_run(Some(path), self.timeout);
 
-        let (name, text) = (path.to_string_lossy().into_owned(), text.to_owned());
+        let name = path.to_string_lossy().into_owned();
+        let text = text.to_owned();
         self.run_on_script_stack(move |interpreter| Linter::new(interpreter).check(&name, &text))
     }
 
@@ -273,7 +279,7 @@ impl Host {
     pub fn call(&self, function: &str, arguments: Value) -> Result<Value, HostError> {
         let arguments = match arguments {
             Value::Array(arguments) => arguments.into_iter().map(from_json).collect(),
-            one => vec![from_json(one)],
+            argument => vec![from_json(argument)],
         };
         let outcome = self.call_function(function, arguments)?;
         outcome.to_json().map_err(|error| self.result_error(error))
@@ -306,7 +312,7 @@ impl Host {
         let name = self
             .lock_run()
             .ok()
-            .and_then(|run| Some(run.script.as_ref()?.source()?.to_owned()));
+            .and_then(|_running| Some(self.last_script()?.source()?.to_owned()));
         let error = error.into_engine_error(rhai::Position::NONE);
         self.explain_error(&error, &name.unwrap_or_default())
     }
@@ -364,7 +370,7 @@ impl Host {
 
     /// Compiles the text of a script file without running it, so that its functions can be called.
     pub(super) fn load(&self, path: &Path, text: &str) -> Result<AST, HostError> {
-        let mut run = self.lock_run()?;
+        let _running = self.lock_run()?;
         let name = path.to_string_lossy();
         self.context.set_invocation(Invocation {
             script: Some(path.to_owned()),
@@ -375,7 +381,7 @@ impl Host {
         let ast = self
             .compile(&name, text)?
             .map_err(|error| self.explain_error(&error, &name))?;
-        *run.script = Some(Arc::new(without_top_level_code(&ast, &Scope::new())));
+        *lock(&self.last_script) = Some(Arc::new(without_top_level_code(&ast, &Scope::new())));
         Ok(ast)
     }
 
@@ -386,15 +392,16 @@ impl Host {
         arguments: Vec<Dynamic>,
         timeout: Option<Duration>,
     ) -> RunResult {
-        let run = self.lock_run()?;
-        let Some(script) = &*run.script else {
+        let _running = self.lock_run()?;
+        let Some(script) = &self.last_script() else {
             return Err(HostError::NothingToCall {
                 function: function.to_owned(),
             });
         };
 
         self.start_run(None, timeout);
-        let (ast, function) = (Arc::clone(script), function.to_owned());
+        let ast = Arc::clone(script);
+        let function = function.to_owned();
         let result = self.run_on_script_stack(move |Interpreter { engine, .. }| {
             let options = CallFnOptions::new().eval_ast(true).in_all_namespaces(false);
             engine.call_fn_with_options(options, &mut Scope::new(), &ast, function, arguments)
@@ -409,8 +416,8 @@ impl Host {
         arguments: Vec<Dynamic>,
         timeout: Option<Duration>,
     ) -> RunResult {
-        let run = self.lock_run()?;
-        let Some(script) = &*run.script else {
+        let _running = self.lock_run()?;
+        let Some(script) = &self.last_script() else {
             return Err(HostError::NothingToCall {
                 function: closure.fn_name().to_owned(),
             });
@@ -448,38 +455,41 @@ impl Host {
         arguments: Vec<String>,
         timeout: Option<Duration>,
     ) -> RunResult {
-        let mut run = self.lock_run()?;
+        let _running = self.lock_run()?;
         self.context.set_invocation(Invocation {
             script: script.map(Path::to_owned),
             arguments,
         });
         self.start_run(script, timeout);
-        let result = match self.compile(name, text)? {
-            Ok(ast) => {
-                if name != "<eval>" {
-                    self.report_warnings(name, text)?;
-                }
-                // in case that the run panics
-                let callable = || Arc::new(without_top_level_code(&ast, &Scope::new()));
-                *run.script = ast.has_functions().then(callable);
-                let leaks_data = self.builder.leaks_data;
-                let (result, callable) = self.run_on_script_stack(move |Interpreter { engine, .. }| {
-                    let mut scope = Scope::new();
-                    let result = engine.eval_ast_with_scope(&mut scope, &ast);
-                    let callable = without_top_level_code(&ast, &scope);
-                    if leaks_data {
-                        leak_data(scope);
-                    }
-                    (result, callable)
-                })?;
-                *run.script = Some(Arc::new(callable));
-                result
-            }
-            Err(error) => Err(error),
+
+        let ast = match self.compile(name, text)? {
+            Ok(ast) => ast,
+            Err(error) => return self.to_outcome(name, Err(error)),
         };
+        if name != "<eval>" {
+            self.report_warnings(name, text)?;
+        }
+
+        // in case that the run panics
+        *lock(&self.last_script) = ast
+            .has_functions()
+            .then(|| Arc::new(without_top_level_code(&ast, &Scope::new())));
+        let leaks_data = self.builder.leaks_data;
+        let (result, callable) = self.run_on_script_stack(move |Interpreter { engine, .. }| {
+            let mut scope = Scope::new();
+            let result = engine.eval_ast_with_scope(&mut scope, &ast);
+            let callable = without_top_level_code(&ast, &scope);
+            if leaks_data {
+                leak_data(scope);
+            }
+            (result, callable)
+        })?;
+
+        *lock(&self.last_script) = Some(Arc::new(callable));
         self.to_outcome(name, result.map(without_objects))
     }
 
+    /// Passes the warnings for a script and its imports to the sink, unless they have been reported before.
     fn report_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
         let Some(sink) = &self.builder.warnings else {
             return Ok(());
@@ -487,14 +497,15 @@ impl Host {
 
         let mut files = vec![(name.to_owned(), text.to_owned())];
         files.extend(self.linter().imported_files(name, text));
-        let has_try = |text: &str| tokenize(text).iter().any(|token| token.text(text) == "try");
         let is_tried = files.iter().any(|(_, text)| has_try(text));
 
         files.retain(|(name, _)| !self.interpreter.sources.is_translated(name));
         for (name, text) in files.into_iter().filter(|(name, text)| sink.is_new(name, text)) {
             let warnings =
                 self.run_on_script_stack(move |interpreter| Linter::new(interpreter).warnings(&name, &text, is_tried))?;
-            warnings.iter().for_each(|warning| (sink.report)(warning));
+            for warning in &warnings {
+                (sink.report)(warning);
+            }
         }
         Ok(())
     }
@@ -523,7 +534,8 @@ impl Host {
             let traced = result.err().map(|last| self.linter().explain_run(&last, name));
             let traced = traced.filter(|traced| traced.kind == error.kind || error.location.is_none());
             if let Some(traced) = traced {
-                (error.location, error.trace) = (traced.location, traced.trace);
+                error.location = traced.location;
+                error.trace = traced.trace;
             }
             return Err(self.script_error(error));
         }

@@ -1,59 +1,84 @@
 //! One run at a time.
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, ThreadId};
+use std::time::{Duration, Instant};
 
-use agencysh_client::lock;
-use rhai::AST;
+use agencysh_os::lock;
 
 use super::HostError;
 
-/// The last script, for [`Host::call`](super::Host::call); locked during a run.
-#[derive(Default)]
-pub(super) struct LastScript {
-    script: Mutex<Option<Arc<AST>>>,
-    /// The thread that holds the lock.
-    runner: Mutex<Option<ThreadId>>,
+/// A lock that knows its holder, so that a script that calls back into its host fails instead of waiting for itself.
+///
+/// Each [`Host`](super::Host) has one. A binding whose runs include steps of its own guards these with another.
+#[derive(Debug, Default)]
+pub struct RunLock {
+    holder: Mutex<Option<Holder>>,
+    released: Condvar,
 }
 
-impl LastScript {
-    /// Waits until no other thread runs a script.
+#[derive(Debug, Clone, Copy)]
+struct Holder {
+    thread: ThreadId,
+    since: Instant,
+}
+
+impl RunLock {
+    /// Waits until no other thread holds the lock.
     ///
     /// # Errors
-    /// [`HostError::Busy`] inside of a run of this thread, which would wait for itself.
-    pub(super) fn lock(&self) -> Result<RunGuard<'_>, HostError> {
-        self.check_idle()?;
-        let script = lock(&self.script);
-        *lock(&self.runner) = Some(thread::current().id());
-        Ok(RunGuard {
-            script,
-            runner: &self.runner,
-        })
-    }
-
-    /// # Errors
-    /// As [`Self::lock`].
-    pub(super) fn check_idle(&self) -> Result<(), HostError> {
-        if self.is_run_by(thread::current().id()) {
-            Err(HostError::Busy)
-        } else {
-            Ok(())
+    /// [`HostError::Busy`] if this thread holds it.
+    pub fn lock(&self) -> Result<RunGuard<'_>, HostError> {
+        if self.is_held_by_this_thread() {
+            return Err(HostError::Busy);
         }
+
+        let holder = self.released.wait_while(lock(&self.holder), |holder| holder.is_some());
+        Ok(self.take(holder.unwrap_or_else(PoisonError::into_inner)))
     }
 
-    pub(super) fn is_run_by(&self, thread: ThreadId) -> bool {
-        *lock(&self.runner) == Some(thread)
+    /// Waits at most `timeout` for the lock; `None` if it is still held then, also by this thread.
+    pub fn try_lock_for(&self, timeout: Duration) -> Option<RunGuard<'_>> {
+        let holder = lock(&self.holder);
+        let waited = self
+            .released
+            .wait_timeout_while(holder, timeout, |holder| holder.is_some());
+        let (holder, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        holder.is_none().then(|| self.take(holder))
+    }
+
+    fn take(&self, mut holder: MutexGuard<'_, Option<Holder>>) -> RunGuard<'_> {
+        *holder = Some(Holder {
+            thread: thread::current().id(),
+            since: Instant::now(),
+        });
+        RunGuard(self)
+    }
+
+    /// Returns whether a thread holds the lock.
+    pub fn is_held_by(&self, thread: ThreadId) -> bool {
+        lock(&self.holder).is_some_and(|holder| holder.thread == thread)
+    }
+
+    /// Returns whether the caller is inside of a run.
+    pub fn is_held_by_this_thread(&self) -> bool {
+        self.is_held_by(thread::current().id())
+    }
+
+    /// For how long the present holder has had the lock; `None` if it is free.
+    pub fn held_for(&self) -> Option<Duration> {
+        lock(&self.holder).map(|holder| holder.since.elapsed())
     }
 }
 
-/// Ends the run when dropped.
-pub(super) struct RunGuard<'a> {
-    pub(super) script: MutexGuard<'a, Option<Arc<AST>>>,
-    runner: &'a Mutex<Option<ThreadId>>,
-}
+/// Releases a [`RunLock`] when dropped.
+#[derive(Debug)]
+#[must_use = "the lock is released at once otherwise"]
+pub struct RunGuard<'a>(&'a RunLock);
 
 impl Drop for RunGuard<'_> {
     fn drop(&mut self) {
-        *lock(self.runner) = None;
+        *lock(&self.0.holder) = None;
+        self.0.released.notify_one();
     }
 }

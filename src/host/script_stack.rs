@@ -7,8 +7,8 @@ use std::convert::Infallible;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Mutex;
 
-use agencysh_client::lock;
 use agencysh_natives::js::ObjectRegistry;
+use agencysh_os::lock;
 use corosensei::stack::DefaultStack;
 use corosensei::{Coroutine, CoroutineResult, Yielder};
 
@@ -51,6 +51,7 @@ impl ScriptStack {
 
         let mut coroutine = Coroutine::with_stack(stack, |caller: &Caller, ()| {
             let _entered = StackSwitch::to(true);
+            // a panic is carried out as a value, so that the stack can be kept
             CALLER.set(caller, || catch_unwind(AssertUnwindSafe(work)))
         });
         let objects = std::mem::take(&mut *lock(&self.objects));

@@ -5,10 +5,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::lock;
+use agencysh_os::lock;
+use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
-use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, ASTNode, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
@@ -129,14 +129,18 @@ impl Session {
         }
 
         self.host.start_run(None, self.host.timeout);
-        let (scope, input) = (Arc::clone(&self.scope), text.to_owned());
+        let scope = Arc::clone(&self.scope);
+        let input = text.to_owned();
 
+        // Rhai reports one undefined variable at a time: each is declared, and the input is parsed again
         self.host.run_on_script_stack(move |interpreter| {
             let scope = &mut *lock(&scope);
-            let (declared, mut globals) = (scope.len(), Vec::new());
+            let declared = scope.len();
+            let mut globals = Vec::new();
             loop {
-                let parse = || interpreter.parse_input(scope, &input);
-                let parsed = interpreter.repl_input.while_compiling(&input, parse);
+                let parsed = interpreter
+                    .repl_input
+                    .while_compiling(&input, || interpreter.parse_input(scope, &input));
                 let global = parsed.as_ref().err().and_then(undeclared_global);
                 // functions do not see the variables around them
                 let Some(name) = global.filter(|name| !scope.contains(name)) else {
@@ -170,24 +174,30 @@ impl Session {
 
     fn run(&mut self, name: &str, text: &str, file: Option<&Path>) -> RunResult {
         self.host.start_run(file, self.host.timeout);
-        let (scope, functions) = (Arc::clone(&self.scope), self.functions.clone());
+
+        let scope = Arc::clone(&self.scope);
+        let functions = self.functions.clone();
         let modules = self.modules.clone();
-        let (its_name, text, is_file) = (name.to_owned(), text.to_owned(), file.is_some());
+        let source_name = name.to_owned();
+        let text = text.to_owned();
+        let is_file = file.is_some();
         let (kept, result) = self.host.run_on_script_stack(move |interpreter| {
             let scope = &mut *lock(&scope);
-            let compile = || interpreter.compile_input(scope, &its_name, &text);
-            let compiled = if !is_file {
-                interpreter.repl_input.while_compiling(&text, compile)
-            } else {
+            let compile = || interpreter.compile_input(scope, &source_name, &text);
+            let compiled = if is_file {
+                // in files `_` is not a variable
                 compile()
+            } else {
+                interpreter.repl_input.while_compiling(&text, compile)
             };
             let line = match compiled {
                 Ok(line) => line,
                 Err(error) => return (None, Err(error)),
             };
-            interpreter.sources.add_repl_input(&its_name);
+
+            interpreter.sources.add_repl_input(&source_name);
             let mut whole = functions.merge(&line);
-            whole.set_source(its_name);
+            whole.set_source(source_name);
 
             let Interpreter { engine, resolver, .. } = interpreter;
             let inherited = modules
@@ -241,10 +251,10 @@ impl Session {
 
     /// Functions defined in the session and those of imported modules.
     pub fn functions(&self) -> Vec<FunctionSignature> {
-        let entered = self.functions.iter_functions().map(|one| FunctionSignature {
+        let entered = self.functions.iter_functions().map(|function| FunctionSignature {
             module: None,
-            name: one.name.to_owned(),
-            parameters: one.params.iter().map(|&name| name.to_owned()).collect(),
+            name: function.name.to_owned(),
+            parameters: function.params.iter().map(|&name| name.to_owned()).collect(),
         });
         let mut all: Vec<FunctionSignature> = entered.collect();
 
@@ -292,25 +302,26 @@ fn is_error_at_end(text: &str, error: &ParseError) -> bool {
     }
 
     let text = text.trim_end();
-    let last_line = text.lines().last().unwrap_or_default().chars().count();
-    let (lines, position) = (text.lines().count(), error.position());
+    let last_line_length = text.lines().last().unwrap_or_default().chars().count();
+    let line_count = text.lines().count();
+    let position = error.position();
     let line = position.line().unwrap_or(usize::MAX);
-    line > lines || line == lines && position.position().unwrap_or_default() > last_line
+    line > line_count || (line == line_count && position.position().unwrap_or_default() > last_line_length)
 }
 
 /// Imports at the top level: path and alias.
 fn imports(ast: &AST) -> Vec<(String, String)> {
-    let mut found = Vec::new();
+    let mut imports = Vec::new();
     ast.walk(&mut |nodes| {
         if let [ASTNode::Stmt(Stmt::Import(import, _))] = nodes
             && let (Expr::StringConstant(path, _), name) = &**import
             && !name.name.is_empty()
         {
-            found.push((path.to_string(), name.name.to_string()));
+            imports.push((path.to_string(), name.name.to_string()));
         }
         true
     });
-    found
+    imports
 }
 
 /// Creates clients for quick requests, from any thread, without disturbing a running script.
@@ -327,11 +338,12 @@ impl AgencyProbe {
 
     /// A client with this timeout; `None` without a connection, unless the probe may create the first one.
     pub fn client(&self, timeout: Duration) -> Option<AgencyClient> {
-        let client = self.target.existing_client().or_else(|| {
+        let client = match self.target.existing_client() {
+            Some(client) => client,
             // independent of the deadline of a running script
-            let new = self.may_connect.then(|| self.target.client(&Deadline::default()));
-            new?.ok().flatten()
-        });
-        Some(client?.probe(timeout))
+            None if self.may_connect => self.target.client(&Deadline::default()).ok()??,
+            None => return None,
+        };
+        Some(client.probe(timeout))
     }
 }

@@ -1,21 +1,19 @@
 //! The agency and the cluster that scripts use.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Weak};
-use std::time::Duration;
-
-use agencysh_client::server_log::ServerLog;
+use std::sync::Arc;
 
 use super::HostError;
 #[cfg(feature = "emulator")]
 use super::clusters;
+use super::target_settings::SharedTargetSettings;
 use crate::client::{AgencyClient, ClientAuth, ClientOptions};
 #[cfg(feature = "emulator")]
 use crate::cluster::{BackendKind, Cluster, EmulatorSettings, LaunchOptions};
 use crate::connection::{ConnectionOptions, SharedConnectionSettings};
 use crate::deadline::Deadline;
 use crate::environment::Environment;
-use crate::http::{AllowedHosts, Endpoint};
+use crate::http::Endpoint;
 use crate::natives::NativeContextBuilder;
 use crate::natives::agency::AgencyTarget;
 use crate::natives::arango::ArangoTarget;
@@ -54,45 +52,6 @@ pub enum Target {
     Shared(Cluster),
 }
 
-/// Settings of the host that apply to every target.
-#[derive(Clone, Default)]
-#[cfg_attr(
-    not(feature = "emulator"),
-    expect(dead_code, reason = "there are no servers to start")
-)]
-pub(super) struct SharedTargetSettings {
-    /// Timeout of one operation on the agency.
-    pub(super) operation_timeout: Option<Duration>,
-    /// Program of server processes, unless their options name one.
-    pub(super) server_program: Option<PathBuf>,
-    /// Called when embedded servers are started, or the client of running agents is created.
-    pub(super) on_start: Option<Arc<dyn Fn() + Send + Sync>>,
-    /// Initial database of `arango`.
-    pub(super) database: Option<String>,
-    /// True if `arango` sends JSON instead of VelocyPack.
-    pub(super) force_json: bool,
-    /// Servers besides the target that scripts may connect to; `None` means all.
-    pub(super) hosts: Option<Arc<AllowedHosts>>,
-    /// Receives the trace of Raft from agents in this process.
-    pub(super) server_log: Weak<ServerLog>,
-}
-
-impl SharedTargetSettings {
-    pub(super) fn connection_settings(&self) -> SharedConnectionSettings {
-        let defaults = SharedConnectionSettings::default();
-        SharedConnectionSettings {
-            timeout: self.operation_timeout.unwrap_or(defaults.timeout),
-            force_json: self.force_json,
-            ..defaults
-        }
-    }
-
-    pub(super) fn with_database(&self, connection: ConnectionOptions) -> ConnectionOptions {
-        let database = self.database.clone().unwrap_or(connection.database);
-        ConnectionOptions { database, ..connection }
-    }
-}
-
 impl Target {
     pub(super) fn check(&self) -> Result<(), HostError> {
         match self {
@@ -115,11 +74,13 @@ impl Target {
     pub(super) fn environment(&self, seed: Option<u64>) -> Result<Environment, HostError> {
         match self {
             #[cfg(feature = "emulator")]
-            Self::Launched(options) => Ok(LaunchOptions {
-                seed: options.seed.or(seed),
-                ..(**options).clone()
+            Self::Launched(options) => {
+                let seeded = LaunchOptions {
+                    seed: options.seed.or(seed),
+                    ..(**options).clone()
+                };
+                Ok(seeded.environment()?)
             }
-            .environment()?),
             #[cfg(feature = "emulator")]
             Self::Shared(cluster) => Ok(cluster.deadline().environment().clone()),
             _ => Ok(Environment::default()),
@@ -148,7 +109,10 @@ impl Target {
         };
 
         Ok(match self {
-            Self::None => context.extension(Arc::new(ArangoTarget::none(settings.connection_settings()))),
+            Self::None => {
+                let arango = ArangoTarget::none(settings.connection_settings(), settings.reconnect_tls());
+                context.extension(Arc::new(arango))
+            }
             Self::Running {
                 agency, coordinator, ..
             } => register_running(context, &settings, *agency, coordinator),
@@ -250,13 +214,14 @@ fn register_running(
             let auth = options.auth.clone();
             let connection = ConnectionOptions {
                 auth,
+                tls: options.tls.clone(),
                 ..ConnectionOptions::new(endpoint)
             };
             let connection = settings.with_database(connection);
             let connector = Arc::new(move |_: &_| Ok(connection.clone()));
             ArangoTarget::lazy(connector, shared, options.tls.clone())
         }
-        None => ArangoTarget::none(shared),
+        None => ArangoTarget::none(shared, options.tls.clone()),
     };
 
     let on_start = settings.on_start.clone();

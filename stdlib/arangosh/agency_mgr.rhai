@@ -210,6 +210,7 @@ fn waitFor(check, tries) { waitFor(check, tries, ()) }
 fn waitFor(check, tries, onError) {
     let manager = js::require("arangosh/agency_mgr");
     let result = js::error("the condition was not checked");
+
     for round in 0..values::given_or(tries, global::DEFAULT_MAX_TRIES) {
         result = js::invoke(check, manager);
         if js::identical(result, true) || result == () {
@@ -240,9 +241,9 @@ fn getShardsToLogsMapping(database, collectionId) {
 ///
 /// `agency_mgr::getCollectionShardsAndLogs(db: Object, collection: collection) -> Object`
 fn getCollectionShardsAndLogs(db, collection) {
-    let found = recovery::shards_and_logs(servers::agency(), db._name(), collection._id);
-    let logs = found.logs.map(|id| db._replicatedLog(id));
-    js::object(#{ shards: found.shards, shardsToLogs: found.shards_to_logs, logs: logs })
+    let mapping = recovery::shards_and_logs(servers::agency(), db._name(), collection._id);
+    let logs = mapping.logs.map(|id| db._replicatedLog(id));
+    js::object(#{ shards: mapping.shards, shardsToLogs: mapping.shards_to_logs, logs: logs })
 }
 
 /// Triggers an election in each log of a collection, and waits for the new leaders.
@@ -447,10 +448,12 @@ private fn change(key, operation) {
     write([[operations]])
 }
 
+/// The body for the text that a script gives; a POST without one reads the whole tree.
 private fn request_body(method, text) {
     if js::truthy(text) { json::parse(text) } else if method == "POST" { [["/"]] } else { () }
 }
 
+/// Converts a response to the form of arangosh, in which the body is text.
 private fn text_response(response) {
     let body = if type_of(response.body) == "string" { response.body } else { json::stringify(response.body) };
     js::object(#{ code: response.code, message: response.message, headers: response.headers, body: body })

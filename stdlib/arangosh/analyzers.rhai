@@ -22,14 +22,14 @@ fn save(name, type, properties, features) {
 /// `analyzers::analyzer(name: string) -> analyzer`
 fn analyzer(name) {
     let parts = #{ unless: [errors::ARANGO_DOCUMENT_NOT_FOUND] };
-    let found = api::send(#{ name: name }, "GET /_api/analyzer/{name}", parts);
-    if found == () { js::NULL } else { handle_of(found) }
+    let definition = api::send(#{ name: name }, "GET /_api/analyzer/{name}", parts);
+    if definition == () { js::NULL } else { handle_of(definition) }
 }
 
 /// Lists the analyzers.
 ///
 /// `analyzers::toArray() -> [analyzer]`
-fn toArray() { js::map(api::send(#{}, "GET /_api/analyzer").result, |found| handle_of(found)) }
+fn toArray() { js::map(api::send(#{}, "GET /_api/analyzer").result, |definition| handle_of(definition)) }
 
 /// Removes an analyzer; with `force` also one that is in use.
 ///
@@ -37,4 +37,4 @@ fn toArray() { js::map(api::send(#{}, "GET /_api/analyzer").result, |found| hand
 fn remove(name) { remove(name, ()) }
 fn remove(name, force) { api::send(#{ name: name }, "DELETE /_api/analyzer/{name}", #{ query: #{ force: force } }); () }
 
-private fn handle_of(found) { api::handle("analyzer", #{ _data: found }) }
+private fn handle_of(definition) { api::handle("analyzer", #{ _data: definition }) }

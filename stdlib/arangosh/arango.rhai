@@ -127,6 +127,7 @@ fn reconnect(endpoint, database, user, password, warn, secret) {
     } else {
         options.keep_credentials = true;
     }
+
     arango::reconnect(endpoint, options)
 }
 

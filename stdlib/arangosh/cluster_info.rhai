@@ -58,7 +58,10 @@ fn getMaxNumberOfShards() { get(["get_max_number_of_shards"]).maxNumberOfShards 
 /// Returns the maximum replication factor.
 ///
 /// `cluster_info::getMaxReplicationFactor() -> integer`
-fn getMaxReplicationFactor() { get(["get_max_replication_factor"]).maxReplicationfactor }
+fn getMaxReplicationFactor() {
+    // the server spells the member with a small f
+    get(["get_max_replication_factor"]).maxReplicationfactor
+}
 
 /// Returns the minimum replication factor.
 ///
@@ -78,6 +81,7 @@ private fn send(method, segments, body) {
     let options = if body == () { #{} } else { #{ json: values::data(body) } };
     let repeated = servers::current_instance().request(method, path, options);
     if repeated.code != 200 {
+        // throws the refusal of the user's own request
         requests::checked(response);
     }
     js::parse(repeated.body)

@@ -22,6 +22,9 @@ export const isArangoCollection = true;
 export const _id = ();
 export const _dbName = ();
 
+const DOCUMENT_TYPE = 2;
+const EDGE_TYPE = 3;
+
 const STATUS_DELETED = 5;
 
 const CHANGEABLE_PROPERTIES = [
@@ -58,7 +61,7 @@ fn status() { this._status ?? send(this, "GET", "", #{}).status }
 ///
 /// `collection.toString() -> string`
 fn toString() {
-    let kind = if this._type == 3 { "edge" } else { "document" };
+    let kind = if this._type == global::EDGE_TYPE { "edge" } else { "document" };
     `[ArangoCollection ${this._id}, "${this._name}" (type ${kind}, status loaded)]`
 }
 
@@ -170,13 +173,15 @@ fn drop(options) {
 ///
 /// An edge can also be given as `insert(from, to, data, options)`. With the option `silent` the result is true.
 fn insert(first, second, third, fourth) {
-    if js::is_nil(third) || this._type == 2 {
+    if js::is_nil(third) || this._type == global::DOCUMENT_TYPE {
         return documents::insert(this, first, second);
     }
+
     if !js::is_object(third) || js::is_list(third) {
         throw api::error(errors::ARANGO_DOCUMENT_TYPE_INVALID);
     }
-    documents::insert(this, js::assign(js::clone(third), #{ _from: vertex_id(first), _to: vertex_id(second) }), fourth)
+    let edge = js::assign(js::clone(third), #{ _from: vertex_id(first), _to: vertex_id(second) });
+    documents::insert(this, edge, fourth)
 }
 
 /// Another name of `insert`.
@@ -196,8 +201,9 @@ fn exists(selector, options) {
     if js::is_list(selector) {
         throw api::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
     }
-    let found = documents::read(this, selector, options, [errors::ARANGO_DOCUMENT_NOT_FOUND]);
-    if found == () { false } else { js::pick(found, ["_id", "_key", "_rev"]) }
+
+    let document = documents::read(this, selector, options, [errors::ARANGO_DOCUMENT_NOT_FOUND]);
+    if document == () { false } else { js::pick(document, ["_id", "_key", "_rev"]) }
 }
 
 /// Replaces a document, or those of a list; the option `overwrite` turns off the check of revisions.
@@ -338,6 +344,7 @@ private fn write_matching(collection, example, operation, bind_vars, options) {
     cursor.getExtra().stats.writesExecuted
 }
 
+/// The collection and the id or name of an index, for `api::send`.
 private fn index_target(collection, index) {
     let segments = js::text(if js::is_object(index) { index.id ?? index.name } else { index }).split("/");
     if segments.len() > 2 || segments[-1] == "" {
@@ -346,5 +353,6 @@ private fn index_target(collection, index) {
     if segments.len() == 2 && segments[0] != collection._name {
         throw api::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
     }
+
     #{ _dbName: collection._dbName, _name: collection._name, index: segments[-1] }
 }

@@ -155,8 +155,8 @@ fn _createEdgeCollection(name, properties) { _create(name, properties, global::E
 ///
 /// `db::_collection(name: string) -> collection`
 fn _collection(name) {
-    let found = api::send(#{ name: name_of(name) }, "GET /_api/collection/{name}", global::MAY_BE_MISSING);
-    if found == () { js::NULL } else { collection_handle(found) }
+    let description = api::send(#{ name: name_of(name) }, "GET /_api/collection/{name}", global::MAY_BE_MISSING);
+    if description == () { js::NULL } else { collection_handle(description) }
 }
 
 /// Returns the collection or view `db.NAME`; undefined if there is none.
@@ -170,7 +170,10 @@ fn member(name) {
 /// Lists the collections of the current database, sorted by name.
 ///
 /// `db::_collections() -> [collection]`
-fn _collections() { js::map(by_name(api::send(#{}, "GET /_api/collection").result), |found| collection_handle(found)) }
+fn _collections() {
+    let descriptions = api::send(#{}, "GET /_api/collection").result;
+    js::map(by_name(descriptions), |description| collection_handle(description))
+}
 
 /// Drops a collection, given by name, id or handle; a missing one is no error.
 ///
@@ -285,7 +288,7 @@ fn _view(name) { view_handle(api::send(#{ name: name }, "GET /_api/view/{name}",
 /// Lists the views of the current database, sorted by name.
 ///
 /// `db::_views() -> [view]`
-fn _views() { js::map(by_name(api::send(#{}, "GET /_api/view").result), |found| view_handle(found)) }
+fn _views() { js::map(by_name(api::send(#{}, "GET /_api/view").result), |description| view_handle(description)) }
 
 /// Drops a view, given by name, id or handle; a missing one is no error.
 ///
@@ -296,8 +299,8 @@ fn _dropView(view) { js::apply_method(view_handle(#{ name: name_of(view) }), "dr
 ///
 /// `db::_replicatedLog(id: any) -> replicated_log`
 fn _replicatedLog(id) {
-    let found = api::send(#{ id: id }, "GET /_api/log/{id}", global::MAY_BE_MISSING);
-    if found == () { js::NULL } else { log_handle(id) }
+    let status = api::send(#{ id: id }, "GET /_api/log/{id}", global::MAY_BE_MISSING);
+    if status == () { js::NULL } else { log_handle(id) }
 }
 
 /// Creates a replicated log.
@@ -317,8 +320,13 @@ private fn name_of(source) { if js::is_object(source) { source._name } else { so
 
 private fn by_name(sources) { js::sort_by(sources, |source| source.name.to_lower()) }
 
-private fn collection_handle(found) {
-    api::handle("collection", #{ _id: found.id, _name: found.name, _status: found.status, _type: found.type })
+private fn collection_handle(description) {
+    api::handle("collection", #{
+        _id: description.id,
+        _name: description.name,
+        _status: description.status,
+        _type: description.type,
+    })
 }
 
 /// A handle for a collection that need not exist.
@@ -336,8 +344,11 @@ private fn collection_of_index(index) {
     handle_for(id.split("/")[0])
 }
 
-private fn view_handle(found) {
-    if found == () { () } else { api::handle("view", #{ _id: found.id, _name: found.name, _type: found.type }) }
+private fn view_handle(description) {
+    if description == () {
+        return;
+    }
+    api::handle("view", #{ _id: description.id, _name: description.name, _type: description.type })
 }
 
 private fn log_handle(id) { api::handle("replicated_log", #{ _id: id }) }

@@ -68,6 +68,7 @@ private fn narrowed(cursor, skip, limit) {
     api::handle("example_cursor", members)
 }
 
+/// Calls a method of the underlying cursor; the first call runs the query.
 private fn forward(cursor, method) {
     if cursor._cursor == () {
         let is_whole = cursor._skip == 0 && cursor._limit == ();

@@ -339,11 +339,11 @@ fn keys(rest) {
 
     let state = this._state;
     let actual = js::keys(state.subject);
-    let found = js::size(js::filter(names, |name| js::includes(actual, name)));
+    let matches = js::size(js::filter(names, |name| js::includes(actual, name)));
     let holds = if state.needs_any == true {
-        found > 0
+        matches > 0
     } else {
-        found == js::size(names) && (state.allows_others == true || found == js::size(actual))
+        matches == js::size(names) && (state.allows_others == true || matches == js::size(actual))
     };
     expectations::verify(this, holds, "have the keys", [names])
 }
@@ -364,6 +364,7 @@ fn throw_(expected, text, message) {
         expectations::verify(expectation, holds, `throw (it threw ${js::text(error)})`, wanted);
         return expectations::changed(expectation, #{ subject: error });
     }
+
     expectations::verify(expectation, false, "throw", [])
 }
 
@@ -372,7 +373,7 @@ fn throw_(expected, text, message) {
 /// `expectation.member(name: string) -> never`
 fn member(name) { js::unsupported(`chai's '${name}' has no translation`) }
 
-/// What a word without a meaning gives. After `length` and its kin it stays callable, as in `length.of(2)`.
+/// The result of a word without a meaning. After `length` and its kin it stays callable, as in `length.of(2)`.
 private fn link(expectation) {
     if js::is_function(expectation) { expectation } else { expectations::changed(expectation, #{}) }
 }
@@ -380,6 +381,7 @@ private fn link(expectation) {
 /// A function that also has the members of an expectation.
 private fn callable(expectation, function) { js::set_prototype(js::bind(function, expectation), expectation) }
 
+/// The expectation with the message of an assertion, if it has one.
 private fn noted(expectation, message) {
     if js::truthy(message) { expectations::changed(expectation, #{ message: message }) } else { expectation }
 }
@@ -395,6 +397,7 @@ private fn length_of(state) {
     length
 }
 
+/// The operand of a comparison: the subject, or its length after `length`.
 private fn measure(state) { if state.is_about_length == true { length_of(state) } else { state.subject } }
 
 private fn compared(expectation, holds, relation, operands) {

@@ -3,7 +3,7 @@
 //!
 //! ```rhai
 //! import "arangosh/fs" as files;
-//! let file = files::join([fixture_dir, "notes.txt"]);
+//! let file = files::join([fs::temp_dir(), "notes.txt"]);
 //! files::write(file, "text");
 //! assert_eq(files::read(file), "text");
 //! ```

@@ -22,6 +22,7 @@ fn member(name) {
     } else {
         return;
     };
+
     api::handle("graph_collection", #{ _dbName: this._dbName, _graph: this._name, _kind: kind, _name: name })
 }
 

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/internal" as internal;
-//! assert_eq(internal::download(fixture_url + "/json").code, 200);
+//! assert_eq(internal::download(base_url + "/json").code, 200);
 //! assert_eq(internal::pathForTesting("client/agency"), "tests/js/client/agency");
 //! ```
 
@@ -154,6 +154,7 @@ fn download(url, body, options, file) {
     if !js::is_nil(file) && method.to_upper() != "GET" {
         throw errors::of_kind("argument.invalid", `only GET can download to a file, not ${method}`);
     }
+
     let response = if js::is_nil(file) {
         http::request(method, url, native)
     } else {

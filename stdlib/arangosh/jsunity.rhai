@@ -28,17 +28,19 @@ fn run_tests() {
     if test::is_loading() {
         return;
     }
+
     let tests = [];
     let hooks = #{};
-    for one in test::functions() {
-        let function = one.function;
-        if one.name in global::HOOKS {
-            let ignores_name = one.parameters == 0 && !one.name.ends_with("_all");
-            hooks[one.name] = if ignores_name { |name| function.call() } else { function };
+    for declared in test::functions() {
+        let function = declared.function;
+        if declared.name in global::HOOKS {
+            let ignores_name = declared.parameters == 0 && !declared.name.ends_with("_all");
+            hooks[declared.name] = if ignores_name { |name| function.call() } else { function };
         } else {
-            tests.push([title_of(one), || function.call()]);
+            tests.push([title_of(declared), || function.call()]);
         }
     }
+
     run_all(tests, hooks);
 }
 
@@ -52,12 +54,14 @@ fn run_tests() {
 /// Errors: those of `suite`. A test that throws has failed; the reason goes to stderr, and `agencysh run` exits with 1.
 fn run(suite) {
     let members = js::invoke(suite);
+
     let tests = [];
     for name in js::keys(members).filter(|name| name.starts_with("test")) {
         // the closures of all rounds would share the variable of the loop
         let name = name;
         tests.push([name, || js::apply_method(members, name, [])]);
     }
+
     let hooks = #{};
     for hook in global::HOOKS.keys() {
         let name = global::HOOKS[hook];
@@ -69,8 +73,10 @@ fn run(suite) {
             };
         }
     }
+
     if test::is_loading() {
         let name = suite.name;
+        // a closure has only a generated name, which contains `$`
         test::add_suite(if "$" in name { "" } else { name }, tests, hooks);
     } else {
         run_all(tests, hooks);
@@ -86,6 +92,7 @@ fn done() {
     if test::is_loading() {
         return js::object(#{ status: true });
     }
+
     let counts = global::COUNTS;
     print(`${counts.passed} passed, ${counts.failed} failed`);
     js::object(#{ status: counts.failed == 0 })
@@ -114,6 +121,7 @@ private fn title_of(test) {
     if test.title != () {
         return test.title;
     }
+
     let words = test.name.split("_");
     let title = words.shift();
     for word in words {

@@ -189,6 +189,7 @@ private fn enter_group(group) {
             group.failure = js::caught(error);
         }
     }
+
     if group.failure != () {
         throw group.failure;
     }

@@ -20,6 +20,7 @@ fn resolve(rest) {
     for path in rest {
         resolved = if isAbsolute(path) { fs::normalize(path) } else { fs::join(resolved, path) };
     }
+
     if resolved != "/" && resolved.ends_with("/") { resolved.sub_string(0, resolved.len - 1) } else { resolved }
 }
 

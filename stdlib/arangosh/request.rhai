@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/request" as request;
-//! assert_eq(request::get(fixture_url + "/json").json.answer, 42);
+//! assert_eq(request::get(base_url + "/json").json.answer, 42);
 //! ```
 
 import "arangosh/support/downloads" as downloads;
@@ -40,6 +40,7 @@ fn request(options) {
     if type_of(options) == "string" {
         return request(#{ url: options });
     }
+
     let given = values::options(options, global::OWN_OPTIONS + global::DOWNLOAD_OPTIONS);
     if !(given.encoding in [(), "utf-8", "utf8"]) {
         throw errors::of_kind("argument.invalid", `the encoding must be "utf-8" or null, not "${given.encoding}"`);
@@ -111,19 +112,20 @@ private fn url_of(options) {
 
 /// The body, and the header with its type.
 private fn content_of(options) {
-    let typed = |type, body| #{ body: body, headers: #{ "content-type": type } };
     if js::truthy(options.json) {
-        return typed.call("application/json", if "body" in options { js::stringify(options.body) } else { "" });
+        return typed_body("application/json", if "body" in options { js::stringify(options.body) } else { "" });
     }
 
     switch type_of(options.body) {
-        "string" => typed.call("text/plain; charset=utf-8", options.body),
-        "blob" => typed.call("application/octet-stream", options.body),
-        "()" if "form" in options => typed.call("application/x-www-form-urlencoded", form_text(options.form)),
+        "string" => typed_body("text/plain; charset=utf-8", options.body),
+        "blob" => typed_body("application/octet-stream", options.body),
+        "()" if "form" in options => typed_body("application/x-www-form-urlencoded", form_text(options.form)),
         // arangosh sends an object only with `json`
         _ => #{ body: "", headers: #{} },
     }
 }
+
+private fn typed_body(type, body) { #{ body: body, headers: #{ "content-type": type } } }
 
 private fn form_text(form) {
     let text = if type_of(form) == "string" { form } else { values::query(form) };
@@ -144,6 +146,7 @@ private fn response_of(received, parses_json) {
         status: received.code,
         statusCode: received.code,
     });
+
     if parses_json && type_of(received.body) == "string" && received.body != "" {
         response.json = parsed(received.body);
     }

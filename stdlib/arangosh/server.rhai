@@ -123,6 +123,7 @@ fn checkArangoAlive() { is_running(servers::instance_of(this)) }
 fn suspend() {
     let instance = servers::instance_of(this);
     if instance.state != "suspended" {
+        // `instance.suspend()` would mean this function
         instance::suspend(instance);
     }
     true
@@ -134,6 +135,7 @@ fn suspend() {
 fn resume() {
     let instance = servers::instance_of(this);
     if instance.state != "running" {
+        // `instance.resume()` would mean this function
         instance::resume(instance);
         fail_points::clear_postponed(instance);
     }

@@ -46,11 +46,11 @@ fn getServersByType(role) { servers::with_role(role.to_lower()) }
 ///
 /// Errors: an Error if there is none.
 fn getServers(role) {
-    let found = getServersByType(role);
-    if js::is_empty(found) {
+    let matching = getServersByType(role);
+    if js::is_empty(matching) {
         throw js::error(`the cluster has no server with the role '${role}'`);
     }
-    found
+    matching
 }
 
 /// Lists the agents, like `getServers`.
@@ -417,6 +417,7 @@ fn executeExternalAndWaitWithSanitizer(program, words, name) {
 fn executeExternalAndWaitWithSanitizer(program, words, name, options) {
     let folder = fs::temp_file();
     fs::create_dir(folder);
+
     let variables = ["ASAN", "LSAN", "UBSAN", "TSAN"].map(|sanitizer| {
         let variable = sanitizer + "_OPTIONS";
         `${variable}=${env::get(variable, "")}:log_path="${folder}/report"`

@@ -8,7 +8,11 @@ fn command() {
     #{
         about: "Replace a value in the agency if it has the expected value",
         arguments: [
-            #{ name: "path", help: "Path such as Target/Leader; relative to /arango unless it begins with `/`", required: true },
+            #{
+                name: "path",
+                help: "Path such as Target/Leader; relative to /arango unless it begins with `/`",
+                required: true,
+            },
             #{ name: "old", help: "Expected value, as JSON or string; null: the key does not exist", required: true },
             #{ name: "new", help: "New value, as JSON or string", required: true },
         ],
@@ -32,6 +36,7 @@ fn main(args) {
     let is_string = args.string || args.text;
     let old = if is_string { args.old } else { output::typed_strictly(args.old) };
     let replacement = if is_string { args["new"] } else { output::typed_strictly(args["new"]) };
+
     let operations = #{};
     operations[args.path] = #{ "op": "set", "new": replacement };
     let preconditions = #{};
@@ -41,6 +46,7 @@ fn main(args) {
     let options = #{ dry_run: args.dry_run, force: args.force };
     let result = transactions::send(agency, [[operations, preconditions]], options);
     if args.dry_run { return if result.applied { 0 } else { 6 }; }
+
     if result.applied {
         output::show(#{ path: args.path, applied: true }, `${args.path} is replaced`);
         return 0;

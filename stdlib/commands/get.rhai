@@ -6,15 +6,26 @@ import "output" as output;
 fn command() {
     #{
         about: "Print values in the agency",
-        details: "Strings are printed without quotes, other values as JSON. Paths are relative to /arango unless they begin with `/`. With several paths, each value follows its path. \
-A dump file, or `-` for stdin, may precede or follow the paths.",
+        details: "Strings are printed without quotes, other values as JSON. Paths are relative to /arango unless they \
+                  begin with `/`. With several paths, each value follows its path. A dump file, or `-` for stdin, may \
+                  precede or follow the paths.",
         arguments: [#{ name: "path", help: "Path such as Plan/Version", required: true, repeated: true }],
         options: [
             #{ name: "dump", short: "d", help: "Read this dump instead of a live agency", value: "FILE" },
             #{ name: "at", help: "Read the dump as of this log index or time in UTC", value: "TIME|INDEX" },
         ],
-        examples: ["Plan/Version", "/.agency", "Plan/DBServers Current/DBServers --format yaml", "dump.json Plan/Version"],
-        exit_codes: #{ "0": "all keys exist", "1": "a key was not found", "2": "the dump cannot be read", "3": "no server, or no leader: the values may be stale" },
+        examples: [
+            "Plan/Version",
+            "/.agency",
+            "Plan/DBServers Current/DBServers --format yaml",
+            "dump.json Plan/Version",
+        ],
+        exit_codes: #{
+            "0": "all keys exist",
+            "1": "a key was not found",
+            "2": "the dump cannot be read",
+            "3": "no server, or no leader: the values may be stale",
+        },
     }
 }
 
@@ -22,22 +33,25 @@ fn main(args) {
     let read = model::read_paths(args.path, #{ dump: args.dump, at: args.at });
     let paths = read.paths;
     let tree = read.tree;
-    let found = #{};
+
+    let values = #{};
     let missing = [];
     for path in paths {
         let entry = keys::find(tree, path);
-        if entry.exists { found[path] = entry.value; } else { missing.push(path); }
+        if entry.exists { values[path] = entry.value; } else { missing.push(path); }
     }
+
     if paths.len == 1 && missing.is_empty() {
-        let value = found[paths[0]];
+        let value = values[paths[0]];
         // the program that reads one string needs it exactly
         let is_exact = type_of(value) == "string" && !term::is_tty() && env::options().format in ["text", "table"];
         if is_exact && value != "" { print(value); } else { output::show(value, output::plain(value)); }
-    } else if !found.is_empty() {
-        let present = found.keys();
-        let entries = present.map(|path| `${term::escape(path)}: ${output::plain(found[path])}`);
-        output::show(found, entries.join("\n"));
+    } else if !values.is_empty() {
+        let present = values.keys();
+        let entries = present.map(|path| `${term::escape(path)}: ${output::plain(values[path])}`);
+        output::show(values, entries.join("\n"));
     }
+
     for path in missing {
         term::note(`key not found: '${path}'`);
     }

@@ -6,7 +6,8 @@ import "output" as output;
 fn command() {
     #{
         about: "List the keys below a path of the agency",
-        details: "Keys with further keys below them end with `/`. A dump file, or `-` for stdin, may precede or follow the path.",
+        details: "Keys with further keys below them end with `/`. A dump file, or `-` for stdin, may precede or \
+                  follow the path.",
         arguments: [#{ name: "path", help: "Path such as Plan/Databases [default: /arango]", repeated: true }],
         options: [
             #{ name: "dump", short: "d", help: "Read this dump instead of a live agency", value: "FILE" },
@@ -14,7 +15,12 @@ fn command() {
             #{ name: "long", short: "l", help: "Show values and numbers of keys, too" },
         ],
         examples: ["", "Plan/Databases", "-l Plan", "dump.json Plan"],
-        exit_codes: #{ "0": "done", "1": "a key was not found", "2": "the dump cannot be read", "3": "no server, or no leader: the values may be stale" },
+        exit_codes: #{
+            "0": "done",
+            "1": "a key was not found",
+            "2": "the dump cannot be read",
+            "3": "no server, or no leader: the values may be stale",
+        },
     }
 }
 
@@ -22,6 +28,7 @@ fn main(args) {
     let read = model::read_paths(args.path, #{ dump: args.dump, at: args.at, fallback: "/arango" });
     let paths = read.paths;
     let tree = read.tree;
+
     let code = 0;
     let rows = [];
     for path in paths {
@@ -35,8 +42,10 @@ fn main(args) {
             rows.push(row(path, entry.value));
         }
     }
+
     let is_table = args.long && !rows.is_empty();
     output::show(rows, if is_table { term::table(rows, ["name", "value"]) } else { rows.map(|row| row.name) });
+
     if read.gap != () {
         term::note(read.gap);
         return 3;
@@ -44,10 +53,13 @@ fn main(args) {
     code
 }
 
+/// A line of the listing: a key with its value, or with the number of keys below it.
 fn row(name, value) {
+    const MAX_CHARS = 100;
+
     if type_of(value) != "map" {
         let text = json::stringify(value);
-        return #{ name: name, value: if text.len > 100 { text.sub_string(0, 100) + "…" } else { text } };
+        return #{ name: name, value: if text.len > MAX_CHARS { text.sub_string(0, MAX_CHARS) + "…" } else { text } };
     }
     #{ name: name + "/", value: if value.len() == 1 { "1 key" } else { `${value.len()} keys` } }
 }

@@ -7,7 +7,14 @@ fn command() {
     #{
         about: "Remove keys from the agency",
         details: "An object or an array that is not empty is only removed with --force.",
-        arguments: [#{ name: "path", help: "Path such as Target/Note; relative to /arango unless it begins with `/`", required: true, repeated: true }],
+        arguments: [
+            #{
+                name: "path",
+                help: "Path such as Target/Note; relative to /arango unless it begins with `/`",
+                required: true,
+                repeated: true,
+            },
+        ],
         options: [
             #{ name: "force", short: "f", help: "Remove objects and arrays with their contents" },
             #{ name: "dry_run", short: "n", help: "Only show what would be removed" },
@@ -42,6 +49,7 @@ fn main(args) {
         term::note("precondition failed: another client has changed a value; nothing is removed");
         return 6;
     }
+
     output::show(#{ paths: args.path, index: result.results[0] }, `removed ${args.path.join(", ")}`);
     0
 }

@@ -6,14 +6,27 @@ import "output" as output;
 fn command() {
     #{
         about: "Find a string in the keys and values of the agency",
-        details: "Upper and lower case are equal. Prints each path with its value; below a matching key the search does not continue. A dump file, or `-` for stdin, may follow.",
-        arguments: [#{ name: "text", help: "Text such as the id of a server, a shard or a job, then optionally a path to search below", required: true, repeated: true }],
+        details: "Upper and lower case are equal. Prints each path with its value; below a matching key the search \
+                  does not continue. A dump file, or `-` for stdin, may follow.",
+        arguments: [
+            #{
+                name: "text",
+                help: "Text such as the id of a server, a shard or a job, then optionally a path to search below",
+                required: true,
+                repeated: true,
+            },
+        ],
         options: [
             #{ name: "dump", short: "d", help: "Search this dump instead of a live agency", value: "FILE" },
             #{ name: "at", help: "Read the dump as of this log index or time in UTC", value: "TIME|INDEX" },
         ],
         examples: ["PRMR-1", "s1000234 Plan", "9001 dump.json"],
-        exit_codes: #{ "0": "found", "1": "not found", "2": "the dump cannot be read", "3": "no server, or no leader: the values may be stale" },
+        exit_codes: #{
+            "0": "found",
+            "1": "not found",
+            "2": "the dump cannot be read",
+            "3": "no server, or no leader: the values may be stale",
+        },
     }
 }
 
@@ -22,13 +35,17 @@ fn main(args) {
     let read = model::read_paths(args.text, #{ dump: args.dump, at: args.at });
     let paths = read.paths;
     let tree = read.tree;
+
     let rows = [];
     for path in paths {
         let entry = keys::find(tree, path);
         if !entry.exists { continue; }
-        let start = keys::segments(if path.starts_with("/") { path } else { "/arango/" + path }).map(|segment| "/" + segment).join("");
+
+        let absolute = if path.starts_with("/") { path } else { "/arango/" + path };
+        let start = keys::segments(absolute).map(|segment| "/" + segment).join("");
         rows += below(start, entry.value, text.to_lower());
     }
+
     output::show(rows, rows.map(|row| `${row.path}: ${short(row.value)}`));
     if read.gap != () {
         term::note(read.gap);
@@ -39,37 +56,40 @@ fn main(args) {
 
 /// Matches in a value; `text` is in lower case.
 fn below(path, value, text) {
-    let found = [];
+    let matches = [];
     if type_of(value) == "map" {
         for key in value.keys() {
             let inner = `${path}/${key}`;
             let item = json::get_exact(value, [key]);
             if key.to_lower().contains(text) {
-                found.push(#{ path: inner, value: item });
+                matches.push(#{ path: inner, value: item });
             } else if may_contain(item, text) {
-                found += below(inner, item, text);
+                matches += below(inner, item, text);
             }
         }
     } else if type_of(value) == "array" {
         for index in 0..value.len() {
             let item = json::get_exact(value, [index]);
-            if may_contain(item, text) { found += below(`${path}/${index}`, item, text); }
+            if may_contain(item, text) { matches += below(`${path}/${index}`, item, text); }
         }
     } else if `${value}`.to_lower().contains(text) {
-        found.push(#{ path: path, value: value });
+        matches.push(#{ path: path, value: value });
     }
-    found
+    matches
 }
 
 /// Fast check that skips most of a large tree.
 fn may_contain(value, text) {
+    // the JSON of the value has quotes and control characters escaped, so the text needs that form, too
     let escaped = json::stringify(text);
     json::stringify(value).to_lower().contains(escaped.sub_string(1, escaped.len - 2))
 }
 
 fn short(value) {
+    const MAX_CHARS = 200;
+
     let text = json::stringify(value);
-    if text.len > 200 { text.sub_string(0, 200) + "…" } else { text }
+    if text.len > MAX_CHARS { text.sub_string(0, MAX_CHARS) + "…" } else { text }
 }
 
 exit(main(env::parse(command())));

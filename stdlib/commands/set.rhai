@@ -8,8 +8,16 @@ fn command() {
         about: "Replace the value at a path in the agency",
         details: "--force is needed if keys or elements would be lost, or a value on the way to the path.",
         arguments: [
-            #{ name: "path", help: "Path such as Target/Note; relative to /arango unless it begins with `/`", required: true },
-            #{ name: "value", help: "JSON; anything else is a string, unless it looks like broken JSON", required: true },
+            #{
+                name: "path",
+                help: "Path such as Target/Note; relative to /arango unless it begins with `/`",
+                required: true,
+            },
+            #{
+                name: "value",
+                help: "JSON; anything else is a string, unless it looks like broken JSON",
+                required: true,
+            },
         ],
         options: [
             #{ name: "string", short: "s", help: "The value is a string, even if it is or looks like JSON" },
@@ -18,7 +26,12 @@ fn command() {
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
             #{ name: "undo", help: "Write a file that undoes the change: `agencysh txn FILE`", value: "FILE" },
         ],
-        examples: ["Target/Note hello", "Target/NumberOfDBServers 3", "Target/Version --string 3", `Target/Note '{"by": "me", "count": 3}'`],
+        examples: [
+            "Target/Note hello",
+            "Target/NumberOfDBServers 3",
+            "Target/Version --string 3",
+            `Target/Note '{"by": "me", "count": 3}'`,
+        ],
         exit_codes: #{
             "0": "written",
             "2": "invalid path or JSON, or data would be lost",
@@ -40,6 +53,7 @@ fn main(args) {
         term::note(`precondition failed: '${args.path}' was changed by another client`);
         return 6;
     }
+
     output::show(#{ path: args.path, index: result.results[0] }, `${args.path} is set, at index ${result.results[0]}`);
     0
 }

@@ -3,31 +3,46 @@
 fn command() {
     #{
         about: "Print a value in the agency now and after each change, or run a program with it",
-        details: "Each value is one line of JSON; null means that the key does not exist. A program gets the value on stdin and the path in AGENCYSH_PATH. \
-Several quick changes may be reported as one.",
+        details: "Each value is one line of JSON; null means that the key does not exist. A program gets the value on \
+                  stdin and the path in AGENCYSH_PATH. Several quick changes may be reported as one.",
         arguments: [
-            #{ name: "path", help: "Path such as Plan/Version; relative to /arango unless it begins with `/`", required: true },
+            #{
+                name: "path",
+                help: "Path such as Plan/Version; relative to /arango unless it begins with `/`",
+                required: true,
+            },
             #{ name: "program", help: "Program to run for each value, with its arguments", trailing: true },
         ],
         options: [
             #{ name: "count", short: "n", help: "Stop after this number of values", value: "NUMBER", kind: "integer" },
             #{ name: "seconds", help: "Stop after this time", value: "SECONDS", kind: "number" },
         ],
-        examples: ["Plan/Version", "Supervision/Health --count 10 --format yaml", "Target/Leader -- sh -c 'logger \"$(cat)\"'"],
-        exit_codes: #{ "0": "the number of values or seconds is reached", "other": "exit code of the program, unless 0" },
+        examples: [
+            "Plan/Version",
+            "Supervision/Health --count 10 --format yaml",
+            "Target/Leader -- sh -c 'logger \"$(cat)\"'",
+        ],
+        exit_codes: #{
+            "0": "the number of values or seconds is reached",
+            "other": "exit code of the program, unless 0",
+        },
     }
 }
 
 fn main(args) {
+    const FOREVER_SECONDS = 1e9;
+
     if args.count != () && args.count < 1 {
         throw errors::of_kind("usage.arguments", `--count must be at least 1, not ${args.count}`, #{});
     }
-    let seconds = args.seconds ?? 1e9;
-    let printed = 0;
-    let code = 0;
+
+    let seconds = args.seconds ?? FOREVER_SECONDS;
     let path = args.path;
     let program = args.program;
     let count = args.count;
+
+    let printed = 0;
+    let code = 0;
     agency::current().watch(path, |value| {
         printed += 1;
         code = if program.is_empty() { print_line(value) } else { run(program, path, value) };
@@ -36,6 +51,7 @@ fn main(args) {
     code
 }
 
+/// Prints a value, and returns the exit code 0.
 fn print_line(value) {
     switch env::options().format {
         "yaml" => term::write("---\n" + json::to_yaml(value)),
@@ -44,9 +60,11 @@ fn print_line(value) {
     0
 }
 
+/// Runs the program with a value on stdin, and returns its exit code; 1 if it did not exit by itself.
 fn run(program, path, value) {
     let arguments = program.extract(1);
-    let result = process::run(program[0], arguments, #{ input: json::stringify(value) + "\n", env: #{ AGENCYSH_PATH: path } });
+    let options = #{ input: json::stringify(value) + "\n", env: #{ AGENCYSH_PATH: path } };
+    let result = process::run(program[0], arguments, options);
     if result.status == "TERMINATED" { result.exit } else { 1 }
 }
 

@@ -6,12 +6,9 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::support::{AGENT, Folder, is_running, test, with_enough_time};
+use super::files::file_names;
+use super::support::{AGENT, Folder, assert_contains, is_running, pid_of, test, with_enough_time};
 use super::wait::wait_until;
-
-fn pid(number: u32) -> Pid {
-    Pid::from_raw(i32::try_from(number).unwrap())
-}
 
 #[test]
 fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
@@ -58,16 +55,9 @@ fn a_hanging_cluster_function_fails_its_file_only() {
 
     let result = test(&folder, &["--test-timeout", "5"]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
-    assert!(
-        result.stdout.contains("error[test.timeout]: cluster took longer"),
-        "{}",
-        result.stdout
-    );
-    assert!(
-        result.stdout.contains("ok      b_test.rhai::test_b"),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, "error[test.timeout]: cluster took longer");
+    assert_contains(&result.stdout, "ok      b_test.rhai::test_b");
+
     let began = Instant::now();
     let result = test(&folder, &["--deadline", "1"]);
     assert_eq!(result.code, Some(124), "{}", result.stdout);
@@ -81,7 +71,7 @@ fn start_tests(folder: &Folder) -> (Child, Vec<Pid>) {
         fn test_a() {
             let c = cluster::current();
             c.find(\"dbserver1\").suspend();
-            let pids = c.instances().map(|one| one.pid);
+            let pids = c.instances().map(|server| server.pid);
             fs::write(\"pids\", json::stringify(pids), #{ atomic: true });
             loop { try { sleep(1000); } catch { } }
         }
@@ -120,10 +110,10 @@ fn servers_exit_when_the_runner_is_killed() {
 fn servers_exit_after_the_second_ctrl_c() {
     let folder = Folder::new();
     let (mut child, servers) = start_tests(&folder);
-    kill(pid(child.id()), Signal::SIGINT).unwrap();
+    kill(pid_of(&child), Signal::SIGINT).unwrap();
     // the second one may arrive during the shutdown of the servers
     std::thread::sleep(Duration::from_millis(20));
-    let _ = kill(pid(child.id()), Signal::SIGINT);
+    let _ = kill(pid_of(&child), Signal::SIGINT);
     assert_eq!(child.wait().unwrap().code(), Some(130));
     wait_until("exit of all servers", || {
         servers.iter().all(|server| !is_running(*server))
@@ -134,15 +124,12 @@ fn servers_exit_after_the_second_ctrl_c() {
 fn nothing_remains_after_ctrl_c() {
     let folder = Folder::new();
     let (mut child, servers) = start_tests(&folder);
-    kill(pid(child.id()), Signal::SIGINT).unwrap();
+    kill(pid_of(&child), Signal::SIGINT).unwrap();
     assert_eq!(child.wait().unwrap().code(), Some(130));
     assert!(!servers.iter().any(|server| is_running(*server)));
-    let mut names: Vec<String> = std::fs::read_dir(folder.path())
-        .unwrap()
-        .map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned())
-        .collect();
-    names.sort();
-    assert_eq!(names, ["a_test.rhai", "out", "pids"]);
+
+    assert_eq!(file_names(folder.path()), ["a_test.rhai", "out", "pids"]);
+
     let out: Vec<_> = std::fs::read_dir(folder.path().join("out")).unwrap().collect();
     assert_eq!(out.len(), 1, "the list of failed tests is missing: {out:?}");
 }
@@ -154,9 +141,9 @@ fn m75_a_failed_mark_does_not_fail_the_test() {
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     let result = test(&folder, &["--marks", "--no-dump"]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
-    assert!(result.stdout.contains("1 test: 1 passed"), "{}", result.stdout);
+    assert_contains(&result.stdout, "1 test: 1 passed");
     let note = "note: cannot write the test marker to the agency within 5 s";
-    assert!(result.stdout.contains(note), "{}", result.stdout);
+    assert_contains(&result.stdout, note);
 }
 
 #[test]
@@ -172,12 +159,8 @@ fn m88_a_server_that_stays_suspended_is_a_leftover() {
     assert_eq!(result.code, Some(1), "{}", result.stdout);
 
     let left = "left behind: the server dbserver1, which is suspended (since test_a)";
-    assert!(result.stdout.contains(left), "{}", result.stdout);
-    assert!(
-        result.stdout.contains("2 tests: 2 passed, 1 failed outside of tests"),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, left);
+    assert_contains(&result.stdout, "2 tests: 2 passed, 1 failed outside of tests");
 }
 
 #[test]
@@ -195,16 +178,16 @@ fn tap_has_a_line_and_diagnostics_per_test() {
     assert_eq!(result.code, Some(1));
 
     let lines: Vec<&str> = result.stdout.lines().collect();
-    let starts = |line: &&&str| line.starts_with("ok") || line.starts_with("not ok");
-    let points: Vec<&&str> = lines.iter().filter(starts).collect();
+    let mut points = lines.clone();
+    points.retain(|line| line.starts_with("ok") || line.starts_with("not ok"));
     assert_eq!(lines[0], "TAP version 14");
     assert_eq!(
         points,
         [
-            &"ok 1 - a\\#1_test.rhai::test_a",
-            &"not ok 2 - a\\#1_test.rhai::test_b",
-            &"ok 3 - a\\#1_test.rhai::test_c # SKIP not now",
-            &"not ok 4 - b_test.rhai (load)",
+            "ok 1 - a\\#1_test.rhai::test_a",
+            "not ok 2 - a\\#1_test.rhai::test_b",
+            "ok 3 - a\\#1_test.rhai::test_c # SKIP not now",
+            "not ok 4 - b_test.rhai (load)",
         ]
     );
     assert_eq!(lines.last(), Some(&"1..4"), "{}", result.stdout);
@@ -275,15 +258,14 @@ fn m89_files_are_skipped_by_markers_in_their_names() {
 #[test]
 fn servers_of_another_program_get_cluster_options() {
     let folder = Folder::new();
-    let wrapper = folder.file(
-        "arangod",
-        format!(
-            "#!/bin/sh\n[ \"$1\" = --version ] || printf %s \"$INSTANCEINFO\" > \"$ARANGODB_SERVER_DIR/info\"\nexec {} arangod \"$@\"\n",
-            env!("CARGO_BIN_EXE_agencysh")
-        ),
+    let wrapper = format!(
+        "#!/bin/sh\n\
+         [ \"$1\" = --version ] || printf %s \"$INSTANCEINFO\" > \"$ARANGODB_SERVER_DIR/info\"\n\
+         exec {} arangod \"$@\"\n",
+        env!("CARGO_BIN_EXE_agencysh")
     );
-    let executable = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-    std::fs::set_permissions(&wrapper, executable).unwrap();
+    folder.executable("arangod", &wrapper);
+
     let script = r#"
         import "assert" as assert;
         fn cluster() { #{ agents: 1, dbservers: 1, coordinators: 1 } }
@@ -295,13 +277,16 @@ fn servers_of_another_program_get_cluster_options() {
             let c = cluster::current();
             assert::equal([c.backend, c.capabilities().real_servers], ["processes", true]);
             let info = cluster_info("coordinator1");
-            assert::equal(info.arangods.map(|one| one.name), ["agent1", "dbserver1", "coordinator1"]);
-            assert::equal(info.arangods.map(|one| one.endpoint), c.instances().map(|one| one.endpoint));
+            assert::equal(info.arangods.map(|server| server.name), ["agent1", "dbserver1", "coordinator1"]);
+            assert::equal(info.arangods.map(|server| server.endpoint), c.instances().map(|server| server.endpoint));
             assert::equal(info.agencyConfig.agencySize, 1);
             assert::equal(cluster_info("agent1").arangods.len(), 1);
             let again = cluster::adopt(info);
             assert::equal(again.agency().leader(), c.agency().leader());
-            assert::equal(again.instances().map(|one| one.log_file), c.instances().map(|one| one.log_file));
+            assert::equal(
+                again.instances().map(|server| server.log_file),
+                c.instances().map(|server| server.log_file)
+            );
         }
     "#;
     folder.file("a_test.rhai", script);

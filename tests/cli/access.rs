@@ -4,8 +4,8 @@ use std::ops::ControlFlow;
 
 use agencysh::cluster::Role;
 use agencysh::deadline::Deadline;
+use agencysh::dump::source::Source;
 use agencysh::http::{Endpoint, HttpClient, HttpOptions, Request};
-use agencysh::source::Source;
 use agencysh::{AgencyClient, Cluster};
 use agencysh_model::{Revision, Tree};
 use flate2::Compression;
@@ -19,10 +19,14 @@ use crate::wait::wait_until;
 /// The commands that read a whole cluster.
 const INSPECTING: [&str; 7] = ["status", "doctor", "servers", "shards", "jobs", "events", "size"];
 
+/// Moves the loopback addresses in a text to one at which no server listens.
+fn with_internal_addresses(text: &str) -> String {
+    text.replace("127.0.0.1", "127.0.0.2")
+}
+
 /// Forwards a port. The addresses in the responses are those of a network in which nothing responds.
 fn forward(url: &str) -> MockServer {
     let (url, http) = (url.to_owned(), HttpClient::new(HttpOptions::default()).unwrap());
-    let internal = |text: &str| text.replace("127.0.0.1", "127.0.0.2");
 
     MockServer::start(move |received| {
         let request = Request::new(&received.method, format!("{url}{}", received.target));
@@ -30,8 +34,9 @@ fn forward(url: &str) -> MockServer {
         let Ok(response) = http.send(request, &Deadline::default()) else {
             return MockResponse::Reset;
         };
-        let location = internal(response.header("location").unwrap_or_default());
-        let body = internal(&String::from_utf8_lossy(&response.body));
+
+        let location = with_internal_addresses(response.header("location").unwrap_or_default());
+        let body = with_internal_addresses(&String::from_utf8_lossy(&response.body));
         respond(response.status, &[("Location", &location)], &body)
     })
 }
@@ -83,7 +88,7 @@ fn a_forwarded_leader_is_the_way_in() {
     );
 
     let folder = Folder::new();
-    let dump = folder.path().join("dump.zip").display().to_string();
+    let dump = folder.path_of("dump.zip");
     assert_output(&run(&port.url, &format!("dump --output {dump}")), 0, "", "out of reach");
     assert_output(&agencysh(&["doctor", &dump]), 0, "no problems found", "");
 }
@@ -118,7 +123,7 @@ fn a_forwarded_follower_shows_its_copy_and_names_the_leader() {
     assert_output(&run(follower, "set Note second"), 3, "", &advice);
 
     let folder = Folder::new();
-    let dump = folder.path().join("dump.zip").display().to_string();
+    let dump = folder.path_of("dump.zip");
     assert_output(
         &run(follower, &format!("dump --output {dump}")),
         3,
@@ -127,7 +132,7 @@ fn a_forwarded_follower_shows_its_copy_and_names_the_leader() {
     );
     assert_output(&agencysh(&["doctor", &dump]), 3, "", "may be stale");
 
-    // With the leader's port among them, the order does not matter.
+    // with the leader's port among them, the order does not matter
     let others = format!("--endpoint {} --endpoint {}", ports[2].url, ports[0].url);
     assert_output(&run(follower, &format!("{others} doctor")), 0, "no problems found", "");
     assert_output(&run(follower, &format!("{others} set Note second")), 0, "", "");
@@ -270,6 +275,7 @@ fn a_dump_is_read_at_a_moment() {
     );
 }
 
+/// A `.tar.gz` as the Kubernetes operator writes it, with a log and these files below its deployments.
 fn debug_package(files: &[(&str, &str)]) -> Vec<u8> {
     let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
     for (name, text) in [("pods/agent-1/logs/server", "a log")].iter().chain(files) {
@@ -302,6 +308,7 @@ fn the_debug_package_of_the_operator_is_a_dump() {
     );
     assert_output(&get(&[], &[]), 2, "", "without agency/dump.json");
 
+    // a file name of 2 MiB, which tar stores in an extension header
     let mut archive = tar::Builder::new(Vec::new());
     let mut header = tar::Header::new_gnu();
     header.set_size(0);

@@ -1,6 +1,6 @@
 //! Options of arangosh.
 
-use crate::support::{Folder, agencysh, output_of, program};
+use crate::support::{Folder, agencysh, assert_contains, output_of, program};
 
 #[test]
 fn s2_invalid_scripts_have_different_exit_codes() {
@@ -88,7 +88,7 @@ fn syntax_is_checked_without_running() {
     let script = folder.file("a.rhai", "print(1); fs::raed(\"x\");");
     let result = agencysh(&["--javascript.check-syntax", &script]);
     assert_eq!((result.code, result.stdout.as_str()), (Some(1), ""));
-    assert!(result.stderr.contains("fs::raed"), "{}", result.stderr);
+    assert_contains(&result.stderr, "fs::raed");
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn disabled_features_stay_disabled() {
         "--javascript.execute-string",
         "net::port_free(1)",
     ]);
-    assert!(result.stderr.contains("permission.ports"), "{}", result.stderr);
+    assert_contains(&result.stderr, "permission.ports");
 }
 
 #[test]

@@ -1,6 +1,9 @@
 //! `check`: static analysis of scripts.
 
-use crate::support::{Folder, agencysh};
+use agencysh::host::{Host, HostError, Permissions};
+use agencysh::natives::reference::reference;
+
+use crate::support::{Folder, agencysh, agencysh_in, assert_contains};
 
 #[test]
 fn a_correct_script_has_no_findings_and_is_not_run() {
@@ -32,13 +35,14 @@ fn findings_are_available_as_json() {
     let script = folder.file("a.rhai", "\n  fs::raed(1);");
     let result = agencysh(&["check", "--json", &script]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""));
-    let found: serde_json::Value = serde_json::from_str(&result.stdout).unwrap();
+
+    let findings: serde_json::Value = serde_json::from_str(&result.stdout).unwrap();
     assert_eq!(
-        (&found[0]["file"], &found[0]["line"]),
+        (&findings[0]["file"], &findings[0]["line"]),
         (&script.into(), &2.into()),
-        "{found}"
+        "{findings}"
     );
-    assert_eq!(found[0]["severity"], "error");
+    assert_eq!(findings[0]["severity"], "error");
 }
 
 #[test]
@@ -47,7 +51,12 @@ fn unknown_functions_and_modules_are_reported_with_their_lines() {
     folder.file("helper.rhai", "fn help(x) { x }\nprivate fn own() {}");
     let script = folder.file(
         "a.rhai",
-        "import \"helper\" as helper;\nimport \"nowhere\" as n;\nhelper::hlep(1);\nfs::raed(\"x\");\nfn f() { nothing_like_it(1) }\n\"a\".no_such_method();",
+        "import \"helper\" as helper;\n\
+         import \"nowhere\" as n;\n\
+         helper::hlep(1);\n\
+         fs::raed(\"x\");\n\
+         fn f() { nothing_like_it(1) }\n\
+         \"a\".no_such_method();",
     );
     let result = agencysh(&["check", &script]);
     assert_eq!(result.code, Some(1));
@@ -66,7 +75,8 @@ fn unknown_functions_and_modules_are_reported_with_their_lines() {
             result.stderr
         );
     }
-    assert!(result.stderr.contains("did you mean 'fs::read'?"), "{}", result.stderr);
+
+    assert_contains(&result.stderr, "did you mean 'fs::read'?");
 }
 
 #[test]
@@ -76,8 +86,8 @@ fn unknown_variables_and_syntax_errors_are_found_in_each_file() {
     let second = folder.file("b.rhai", "print(1");
     let result = agencysh(&["check", &first, &second]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stderr.contains("script.unknown_variable"), "{}", result.stderr);
-    assert!(result.stderr.contains("a.rhai:2:7"), "{}", result.stderr);
+    assert_contains(&result.stderr, "script.unknown_variable");
+    assert_contains(&result.stderr, "a.rhai:2:7");
     assert!(
         result.stderr.contains("script.syntax") && result.stderr.contains("b.rhai:1:"),
         "{}",
@@ -89,9 +99,8 @@ fn unknown_variables_and_syntax_errors_are_found_in_each_file() {
 fn the_scripts_of_the_project_pass_without_a_warning() {
     let root = env!("CARGO_MANIFEST_DIR");
     let scripts: Vec<String> = [
+        "benches",
         "scripts",
-        "scripts/bench",
-        "scripts/bench/languages",
         "scripts/examples",
         "scripts/scenarios",
         "stdlib",
@@ -121,7 +130,13 @@ fn calls_with_a_wrong_number_of_arguments_and_of_private_functions_are_found() {
     folder.file("m.rhai", "fn one(x) { x }\nprivate fn own() { 1 }");
     let script = folder.file(
         "a.rhai",
-        "import \"m\" as m;\nfn two(a, b) { a + b }\ntwo(1);\nm::one(1, 2);\nm::own();\nagency::current().set(\"x\");\nfs::read();\n",
+        "import \"m\" as m;\n\
+         fn two(a, b) { a + b }\n\
+         two(1);\n\
+         m::one(1, 2);\n\
+         m::own();\n\
+         agency::current().set(\"x\");\n\
+         fs::read();\n",
     );
     let stderr = agencysh(&["check", &script]).stderr;
 
@@ -169,7 +184,8 @@ fn correct_scripts_have_no_false_positives() {
             print(lib::ANSWER + LIMIT); print();
             let s = "abc"; s.pad(5, 'x'); s.split(","); s.sub_string(1); s.sub_string(1, 1); s.replace("a", "b");
             let a = agency::current();
-            a.set("x", 1); a.update("x", |v| v + 1); a.increment("x"); a.increment("x", 2); a.unique_id(); a.unique_id(3);
+            a.set("x", 1); a.update("x", |v| v + 1); a.increment("x"); a.increment("x", 2);
+            a.unique_id(); a.unique_id(3);
             a.push("l", 1); a.pop("l"); set(a, "x", 4); a.wait_until("x", |v| v == 4, 5);
             switch a.get("x") { 1 => print("one"), 2..5 => print("few"), _ => print("more") }
             for (item, index) in [1, 2] { print(`${item} ${index}`); }
@@ -185,9 +201,16 @@ fn correct_scripts_have_no_false_positives() {
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
 }
 
-/// An expression of a type in a signature.
-fn dummy(of: &str) -> &'static str {
-    match of.split(" | ").next().unwrap_or_default() {
+/// An argument of the type that a parameter in a signature has, such as `path: string`.
+fn dummy_argument(parameter: &str) -> &'static str {
+    let Some((name, types)) = parameter.split_once(": ") else {
+        return "()";
+    };
+    if name == "method" {
+        return "\"GET\"";
+    }
+
+    match types.split(" | ").next().unwrap_or_default() {
         "string" => "\"x\"",
         "array" => "[]",
         "map" => "#{}",
@@ -197,30 +220,27 @@ fn dummy(of: &str) -> &'static str {
     }
 }
 
+/// A call with dummy arguments for `parameters`, followed by `options`.
+fn call_with_options(function: &str, parameters: &[&str], options: &str) -> String {
+    let mut arguments: Vec<&str> = parameters.iter().map(|parameter| dummy_argument(parameter)).collect();
+    arguments.push(options);
+    format!("{function}({});", arguments.join(", "))
+}
+
 #[test]
 fn check_knows_all_options_of_built_in_functions() {
-    use agencysh::host::{Host, HostError, Permissions};
-    use agencysh::natives::reference::reference;
     let host = Host::builder().permissions(Permissions::all()).build().unwrap();
 
     let mut tried = 0;
     let mut script = String::new();
     for doc in reference().iter().filter(|doc| !doc.is_method) {
-        let (_, rest) = doc.signature.split_once('(').unwrap();
-        let (parameters, _) = rest.rsplit_once(')').unwrap();
-        let parameters: Vec<&str> = parameters.split(", ").collect();
-        let Some(at) = parameters.iter().position(|one| one.starts_with("options")) else {
+        let parameters = doc.signature.parameters.iter();
+        let parameters: Vec<&str> = parameters.map(|parameter| &*parameter.label).collect();
+        let Some(at) = parameters.iter().position(|parameter| parameter.starts_with("options")) else {
             continue;
         };
-        let call = |options: &str| {
-            let given = parameters[..at].iter().map(|one| match one.split_once(": ") {
-                Some(("method", _)) => "\"GET\"",
-                Some((_, of)) => dummy(of),
-                None => "()",
-            });
-            let given: Vec<&str> = given.chain([options]).collect();
-            format!("{}({});", doc.full_name(), given.join(", "))
-        };
+        let call = |options: &str| call_with_options(&doc.full_name(), &parameters[..at], options);
+
         // the error for an unknown option lists the known ones
         let Err(HostError::Script(error)) = host.eval(&call("#{ zzzzzzzzzzzz: 1 }")) else {
             continue;
@@ -248,11 +268,7 @@ fn a_word_in_the_documentation_is_not_an_option() {
 
     let result = agencysh(&["check", &folder.file("a.rhai", script)]);
 
-    assert!(
-        result.stderr.contains("has no option 'output_directory'"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "has no option 'output_directory'");
 }
 
 #[test]
@@ -266,12 +282,8 @@ fn import_cycles_are_found() {
     for (script, line) in [(&first, 1), (&own, 2)] {
         let result = agencysh(&["check", script]);
         assert_eq!(result.code, Some(1), "{}", result.stderr);
-        assert!(result.stderr.contains("error[import.cycle]"), "{}", result.stderr);
-        assert!(
-            result.stderr.contains(&format!("{script}:{line}:")),
-            "{}",
-            result.stderr
-        );
+        assert_contains(&result.stderr, "error[import.cycle]");
+        assert_contains(&result.stderr, &format!("{script}:{line}:"));
     }
 
     // imports in functions are loaded on call; importing a module twice is not a cycle
@@ -287,7 +299,13 @@ fn all_errors_of_a_file_are_reported() {
     let folder = Folder::new();
     let script = folder.file(
         "a.rhai",
-        "let x = y + 1;\nfn f(a) {\n    let b = a +;\n    b ? 1 : 2\n}\nfn g( { 1 }\nlet fun = |x| x;\nfun.call(f(x));\nfs::raed(\"x\");\ng();",
+        "let x = y + 1;\n\
+         fn f(a) {\n    let b = a +;\n    b ? 1 : 2\n}\n\
+         fn g( { 1 }\n\
+         let fun = |x| x;\n\
+         fun.call(f(x));\n\
+         fs::raed(\"x\");\n\
+         g();",
     );
 
     let result = agencysh(&["check", &script]);
@@ -384,7 +402,7 @@ fn the_warnings_of_the_page_are_reported_and_true() {
 #[test]
 fn folders_and_the_working_directory_are_checked() {
     let folder = Folder::new();
-    let check = |args: &[&str]| crate::support::agencysh_in(&folder, &[&["check"], args].concat());
+    let check = |args: &[&str]| agencysh_in(&folder, &[&["check"], args].concat());
     assert!(check(&[]).stderr.contains("there are no scripts in '.'"));
 
     folder.file("good/a.rhai", "print(1);");

@@ -1,125 +1,20 @@
 //! `cluster` and `arangod`: agents as processes.
 
 use std::io::{BufRead, BufReader, Read};
-use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStderr, Command, Stdio};
+use std::path::Path;
+use std::process::{Command, Stdio};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
 
+use crate::running_cluster::RunningCluster;
 use crate::server::reserve_ports;
-use crate::support::{Folder, ProgramOutput, agencysh, is_running, output_of, program, with_enough_time};
+use crate::support::{Folder, agencysh, assert_contains, is_running, output_of, pid_of, program, with_enough_time};
 use crate::wait::wait_until;
 
-/// A cluster that is stopped at the end of the test.
-pub(crate) struct RunningCluster {
-    process: Child,
-    stderr: ChildStderr,
-    topology: PathBuf,
-    folder: Option<Folder>,
-}
-
-impl RunningCluster {
-    pub(crate) fn start(args: &[&str]) -> Self {
-        Self::start_in(Folder::new(), args)
-    }
-
-    pub(crate) fn start_in(folder: Folder, args: &[&str]) -> Self {
-        let topology = folder.path().join("topology.json");
-        let mut process = Command::new(env!("CARGO_BIN_EXE_agencysh"))
-            .args(["cluster", "up", "--topology"])
-            .arg(&topology)
-            .arg("--data")
-            .arg(folder.path().join("data"))
-            .args(args)
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let stderr = process.stderr.take().unwrap();
-        let mut ready = String::new();
-        BufReader::new(process.stdout.as_mut().unwrap())
-            .read_line(&mut ready)
-            .unwrap();
-        let mut cluster = Self {
-            process,
-            stderr,
-            topology,
-            folder: Some(folder),
-        };
-        if ready.trim() != format!("ready: {}", cluster.topology.display()) {
-            let mut text = String::new();
-            cluster.stderr.read_to_string(&mut text).unwrap();
-            panic!("{ready:?}: {text}");
-        }
-        cluster
-    }
-
-    pub(crate) fn file(&self) -> &str {
-        self.topology.to_str().unwrap()
-    }
-
-    /// The data folder.
-    pub(crate) fn data(&self) -> PathBuf {
-        self.folder.as_ref().unwrap().path().join("data")
-    }
-
-    /// Runs `cluster` with these arguments for this cluster.
-    pub(crate) fn control(&self, args: &[&str]) -> ProgramOutput {
-        agencysh(&[&["cluster"], args, &["--topology", self.file()]].concat())
-    }
-
-    /// Runs code against this cluster.
-    pub(crate) fn eval(&self, code: &str) -> String {
-        self.eval_with(&[], code)
-    }
-
-    fn eval_with(&self, options: &[&str], code: &str) -> String {
-        let result = agencysh(&[&["--topology", self.file()], options, &["eval", code]].concat());
-        assert_eq!(result.code, Some(0), "{}", result.stderr);
-        result.stdout
-    }
-
-    pub(crate) fn agents(&self) -> Vec<Value> {
-        let text = std::fs::read(&self.topology).unwrap();
-        serde_json::from_slice::<Value>(&text).unwrap()["agents"]
-            .as_array()
-            .unwrap()
-            .clone()
-    }
-
-    fn pid(&self, index: usize) -> Pid {
-        Pid::from_raw(i32::try_from(self.agents()[index]["pid"].as_u64().unwrap()).unwrap())
-    }
-
-    /// Stops the cluster; returns its folder.
-    pub(crate) fn down(mut self) -> Folder {
-        assert_eq!(self.control(&["down"]).code, Some(0));
-        assert_eq!(self.process.wait().unwrap().code(), Some(0));
-        self.folder.take().unwrap()
-    }
-
-    /// Waits for the exit of the cluster; returns exit code and stderr.
-    pub(crate) fn ended(mut self) -> (Option<i32>, String) {
-        let code = self.process.wait().unwrap().code();
-        let mut text = String::new();
-        self.stderr.read_to_string(&mut text).unwrap();
-        (code, text)
-    }
-}
-
-impl Drop for RunningCluster {
-    fn drop(&mut self) {
-        if matches!(self.process.try_wait(), Ok(None)) {
-            let pid = Pid::from_raw(i32::try_from(self.process.id()).unwrap());
-            kill(pid, Signal::SIGTERM).unwrap();
-            self.process.wait().unwrap();
-        }
-    }
-}
-
-fn is_there(pid: Pid) -> bool {
+/// Unlike `is_running`, this is true for a zombie as well.
+fn process_exists(pid: Pid) -> bool {
     kill(pid, None).is_ok()
 }
 
@@ -159,21 +54,17 @@ fn a_cluster_serves_an_empty_agency_and_cleans_up() {
     assert_eq!(cluster.control(&["down"]).code, Some(0));
     assert_eq!(cluster.ended(), (Some(0), String::new()));
     assert!(!topology.exists());
-    assert!(pids.iter().all(|pid| !is_there(*pid)));
+    assert!(pids.iter().all(|pid| !process_exists(*pid)));
 }
 
 #[test]
 fn sigterm_shuts_down_a_cluster() {
     let cluster = RunningCluster::start(&["--agents", "1"]);
     let agent = cluster.pid(0);
-    kill(
-        Pid::from_raw(i32::try_from(cluster.process.id()).unwrap()),
-        Signal::SIGTERM,
-    )
-    .unwrap();
+    kill(pid_of(&cluster.process), Signal::SIGTERM).unwrap();
     let topology = cluster.topology.clone();
     assert_eq!(cluster.ended(), (Some(0), String::new()));
-    assert!(!is_there(agent) && !topology.exists());
+    assert!(!process_exists(agent) && !topology.exists());
 }
 
 #[test]
@@ -224,7 +115,7 @@ fn a_leader_can_be_suspended_and_resumed() {
 
     let rejected = cluster.control(&["suspend", leader]);
     assert_eq!(rejected.code, Some(1));
-    assert!(rejected.stderr.contains("it is suspended"), "{}", rejected.stderr);
+    assert_contains(&rejected.stderr, "it is suspended");
     assert_eq!(cluster.control(&["resume", leader]).code, Some(0));
 
     wait_until("all agents with a leader", || {
@@ -325,7 +216,8 @@ fn an_agent_stopped_by_sigterm_has_not_crashed() {
     });
     let status = cluster.control(&["status"]);
     assert_eq!(status.code, Some(0));
-    assert!(status.stdout.contains("exit status 0"), "{}", status.stdout);
+    assert_contains(&status.stdout, "exit status 0");
+
     cluster.eval("agency::current().set(\"x\", 1); ()");
     assert_eq!(cluster.control(&["restart", "agent1"]).code, Some(0));
     cluster.control(&["down"]);
@@ -362,6 +254,12 @@ fn an_agent_persists_the_endpoints_of_the_others() {
     });
 }
 
+fn whole_tree(cluster: &RunningCluster) -> Value {
+    let (status, text) = request(cluster, "POST", "/_api/agency/read", r#"[["/"]]"#);
+    assert_eq!(status, 200, "{text}");
+    serde_json::from_str::<Value>(&text).unwrap()[0].clone()
+}
+
 #[test]
 fn an_agency_can_start_with_the_tree_of_a_dump() {
     let folder = Folder::new();
@@ -374,45 +272,45 @@ fn an_agency_can_start_with_the_tree_of_a_dump() {
     let plain = folder.file("tree.json", tree.to_string());
 
     let first = RunningCluster::start(&["--agents", "1", "--from", &plain]);
-    let read = |cluster: &RunningCluster| -> Value {
-        let (status, text) = request(cluster, "POST", "/_api/agency/read", r#"[["/"]]"#);
-        assert_eq!(status, 200, "{text}");
-        serde_json::from_str::<Value>(&text).unwrap()[0].clone()
-    };
-    assert!(read(&first) == tree);
+    assert!(whole_tree(&first) == tree);
+
     let (_, state) = request(&first, "GET", "/_api/agency/state", "");
     let dump = folder.file("state.json", state);
     let second = RunningCluster::start(&["--agents", "1", "--from", &dump]);
-    assert!(read(&second) == tree);
+    assert!(whole_tree(&second) == tree);
+}
+
+/// The arguments that start one agent in the folder `data` with the tree of the dump `from`.
+fn up_from<'a>(topology: &'a str, data: &'a str, from: &'a str) -> Vec<&'a str> {
+    let up = ["cluster", "up", "--agents", "1", "--data", data, "--from", from];
+    [&["--topology", topology][..], &up].concat()
 }
 
 #[test]
 fn initial_contents_need_an_empty_agency_and_a_tree() {
     let folder = Folder::new();
     let tree = folder.file("tree.json", r#"{"a":1}"#);
-    let data = folder.path().join("kept").to_string_lossy().into_owned();
-    let topology = folder.path().join("t.json");
-    let args = |data: &str, from: &str| {
-        let from = ["cluster", "up", "--agents", "1", "--data", data, "--from", from];
-        [&["--topology", topology.to_str().unwrap()], &from[..]]
-            .concat()
-            .join("\u{1f}")
-    };
-    let run_in = |data: &str, from: &str| agencysh(&args(data, from).split('\u{1f}').collect::<Vec<_>>());
-    let run = |from: &str| run_in(&data, from);
+    let data = folder.path_of("kept");
+    let topology = folder.path_of("t.json");
+    let run = |from: &str| agencysh(&up_from(&topology, &data, from));
+
     let missing = run("/no/such/dump");
     assert_eq!(missing.code, Some(2));
-    assert!(missing.stderr.contains("/no/such/dump"), "{}", missing.stderr);
+    assert_contains(&missing.stderr, "/no/such/dump");
     assert_eq!(run(&folder.file("number", "7")).code, Some(2));
     assert!(!Path::new(&data).exists(), "the data folder exists");
 
-    let other = folder.path().join("other").to_string_lossy().into_owned();
-    let odd = run_in(&other, &folder.file("odd.json", r#"{"a":{"b/c":1}}"#));
+    let other = folder.path_of("other");
+    let odd = agencysh(&up_from(
+        &topology,
+        &other,
+        &folder.file("odd.json", r#"{"a":{"b/c":1}}"#),
+    ));
     assert_eq!(odd.code, Some(1));
-    assert!(odd.stderr.contains("rejects the initial content"), "{}", odd.stderr);
+    assert_contains(&odd.stderr, "rejects the initial content");
 
     let mut cluster = Command::new(env!("CARGO_BIN_EXE_agencysh"))
-        .args(args(&data, &tree).split('\u{1f}'))
+        .args(up_from(&topology, &data, &tree))
         .stdout(Stdio::piped())
         .spawn()
         .unwrap();
@@ -420,7 +318,7 @@ fn initial_contents_need_an_empty_agency_and_a_tree() {
     BufReader::new(cluster.stdout.as_mut().unwrap())
         .read_line(&mut ready)
         .unwrap();
-    kill(Pid::from_raw(i32::try_from(cluster.id()).unwrap()), Signal::SIGTERM).unwrap();
+    kill(pid_of(&cluster), Signal::SIGTERM).unwrap();
     assert!(
         cluster.wait().unwrap().success() && ready.starts_with("ready: "),
         "{ready}"
@@ -428,8 +326,8 @@ fn initial_contents_need_an_empty_agency_and_a_tree() {
 
     let again = run(&tree);
     assert_eq!(again.code, Some(1));
-    assert!(again.stderr.contains("already contains an agency"), "{}", again.stderr);
-    assert!(!topology.exists());
+    assert_contains(&again.stderr, "already contains an agency");
+    assert!(!Path::new(&topology).exists());
 }
 
 #[test]
@@ -450,22 +348,20 @@ fn invalid_cluster_commands_are_rejected() {
             .env("AGENCYSH_TOPOLOGY", "/no/such")
             .args(["cluster", "status"]),
     );
-    assert!(by_variable.stderr.contains("'/no/such'"), "{}", by_variable.stderr);
+    assert_contains(&by_variable.stderr, "'/no/such'");
     assert_eq!(agencysh(&["cluster", "up", "--agents", "2"]).code, Some(2));
 
     let result = agencysh(&["cluster", "up", "--topology", "/no/such/folder/t.json"]);
     assert_eq!(result.code, Some(2));
-    assert!(
-        result.stderr.contains("the folder of the topology file"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "the folder of the topology file");
+
     let result = agencysh(&["cluster", "up", "--agents", "1", "--arangod", "/no/such/arangod"]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stderr.contains("/no/such/arangod"), "{}", result.stderr);
+    assert_contains(&result.stderr, "/no/such/arangod");
+
     let result = agencysh(&["cluster", "up", "--agents", "1", "--arangod", "/bin/false"]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stderr.contains("exit status 1"), "{}", result.stderr);
+    assert_contains(&result.stderr, "exit status 1");
 }
 
 #[test]
@@ -570,28 +466,26 @@ fn arangod_rejects_unsupported_roles_and_unknown_options() {
     );
 }
 
+fn agent_urls(cluster: &RunningCluster) -> Vec<Value> {
+    cluster.agents().iter().map(|agent| agent["url"].clone()).collect()
+}
+
 #[test]
 fn a_restarted_cluster_reuses_its_folder_and_ports() {
     let cluster = RunningCluster::start(&["--port-base", &reserve_ports(3).to_string()]);
     cluster.eval("agency::current().set(\"/kept\", \"here\"); 0");
-    let urls = |cluster: &RunningCluster| {
-        cluster
-            .agents()
-            .iter()
-            .map(|agent| agent["url"].clone())
-            .collect::<Vec<_>>()
-    };
-    let before = urls(&cluster);
+    let before = agent_urls(&cluster);
+
     let folder = cluster.down();
-    let data = folder.path().join("data").to_string_lossy().into_owned();
+    let data = folder.path_of("data");
     for args in [["--agents", "1"], ["--port-base", "1024"]] {
         let result = agencysh(&[&["cluster", "up", "--data", &data], &args[..]].concat());
         assert_eq!(result.code, Some(2), "{}", result.stderr);
-        assert!(result.stderr.contains("have persisted the ports"), "{}", result.stderr);
+        assert_contains(&result.stderr, "have persisted the ports");
     }
 
     let cluster = RunningCluster::start_in(folder, &[]);
-    assert_eq!(urls(&cluster), before);
+    assert_eq!(agent_urls(&cluster), before);
     assert_eq!(cluster.eval("agency::current().get(\"/kept\")").trim(), "here");
 }
 
@@ -611,17 +505,10 @@ fn a_running_cluster_keeps_its_folder_and_its_topology_file() {
     let data = cluster.data().to_string_lossy().into_owned();
     let other = cluster.data().join("other.json").to_string_lossy().into_owned();
     let result = agencysh(&["cluster", "up", "--data", &data, "--topology", &other]);
-    assert!(
-        result.stderr.contains("is used by a running cluster"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "is used by a running cluster");
+
     let result = agencysh(&["cluster", "up", "--topology", cluster.file()]);
-    assert!(
-        result.stderr.contains("belongs to a running cluster"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "belongs to a running cluster");
     assert_eq!(result.code, Some(1));
     assert_eq!(cluster.control(&["status"]).code, Some(0));
 }
@@ -633,7 +520,7 @@ fn an_upgrade_and_a_check_of_the_version_exit() {
         let endpoint = ["--server.endpoint", "tcp://127.0.0.1:0", option, "true"];
         let result = agencysh(&[&agent[..], &endpoint].concat());
         assert_eq!(result.code, Some(0), "{}", result.stderr);
-        assert!(result.stderr.contains("the data is up to date"), "{}", result.stderr);
+        assert_contains(&result.stderr, "the data is up to date");
     }
 }
 
@@ -641,10 +528,8 @@ fn an_upgrade_and_a_check_of_the_version_exit() {
 fn a_cluster_can_be_stopped_during_startup() {
     let folder = Folder::new();
     // a program that never becomes ready
-    let program = folder.path().join("arangod");
     let script = "#!/bin/sh\necho server-version: 3.12.0\n[ \"$1\" = --version ] || exec sleep 1000\n";
-    std::fs::write(&program, script).unwrap();
-    std::fs::set_permissions(&program, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+    let program = folder.executable("arangod", script);
     let data = folder.path().join("data");
 
     let mut process = Command::new(env!("CARGO_BIN_EXE_agencysh"))
@@ -657,7 +542,8 @@ fn a_cluster_can_be_stopped_during_startup() {
         .unwrap();
 
     wait_until("start of the agent", || data.join("agent1/log").exists());
-    kill(Pid::from_raw(i32::try_from(process.id()).unwrap()), Signal::SIGTERM).unwrap();
+    kill(pid_of(&process), Signal::SIGTERM).unwrap();
+
     let mut text = String::new();
     process.stderr.take().unwrap().read_to_string(&mut text).unwrap();
     assert_eq!(process.wait().unwrap().code(), Some(130), "{text}");
@@ -665,9 +551,10 @@ fn a_cluster_can_be_stopped_during_startup() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs --daemon")]
 fn a_daemon_runs_in_the_background() {
     let folder = Folder::new();
-    let file = folder.path().join("pid").to_string_lossy().into_owned();
+    let file = folder.path_of("pid");
     let agent = ["arangod", "--agency.activate", "--server.authentication", "false"];
     let daemon = [
         "--server.endpoint",
@@ -689,9 +576,10 @@ fn a_daemon_runs_in_the_background() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs --daemon")]
 fn a_daemon_logs_why_it_cannot_start() {
     let folder = Folder::new();
-    let log = folder.path().join("log").to_string_lossy().into_owned();
+    let log = folder.path_of("log");
     let data = folder.file("file", "") + "/data";
     let agent = ["arangod", "--agency.activate", "--server.authentication", "false"];
     let endpoint = ["--server.endpoint", "tcp://127.0.0.1:0", "--daemon", "--log.file", &log];
@@ -729,8 +617,8 @@ fn a_cluster_with_closed_stdout_shuts_down_and_cleans_up() {
 #[test]
 fn a_cluster_exits_with_124_after_its_deadline() {
     let folder = Folder::new();
-    let topology = folder.path().join("topology.json").to_string_lossy().into_owned();
-    let data = folder.path().join("data").to_string_lossy().into_owned();
+    let topology = folder.path_of("topology.json");
+    let data = folder.path_of("data");
     let args = [
         "cluster",
         "up",
@@ -745,7 +633,8 @@ fn a_cluster_exits_with_124_after_its_deadline() {
     // during startup, and afterwards
     let soon = agencysh(&[&args[..], &["--deadline", "0.001"]].concat());
     assert_eq!((soon.code, &*soon.stdout), (Some(124), ""), "{}", soon.stderr);
-    assert!(soon.stderr.contains("the deadline has passed"), "{}", soon.stderr);
+    assert_contains(&soon.stderr, "the deadline has passed");
+
     let later = with_enough_time(
         5.0,
         |limit| agencysh(&[&args[..], &["--deadline", limit][..]].concat()),
@@ -794,9 +683,10 @@ fn an_agent_that_cannot_write_its_log_exits() {
 
 /// After the next start, it could not find the others otherwise.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs --daemon")]
 fn an_agent_that_has_moved_saves_the_new_endpoints() {
     let folder = Folder::new();
-    let path = |name: &str| folder.path().join(name).to_string_lossy().into_owned();
+    let path = |name: &str| folder.path_of(name);
     let (data, pid_file) = (path("data"), path("pid"));
     let pool = || std::fs::read_to_string(path("data/pool.json")).unwrap_or_default();
     let agent = [
@@ -825,19 +715,15 @@ fn an_agent_that_has_moved_saves_the_new_endpoints() {
 fn an_occupied_port_is_reported_with_a_hint() {
     let port = reserve_ports(1).to_string();
     let folder = RunningCluster::start(&["--agents", "1", "--port-base", &port]).down();
-    let data = folder.path().join("data").to_string_lossy().into_owned();
+    let data = folder.path_of("data");
     let _taken = std::net::TcpListener::bind(format!("127.0.0.1:{port}")).unwrap();
 
     let result = agencysh(&["cluster", "up", "--agents", "1", "--data", &data]);
     assert_eq!(result.code, Some(1), "{}", result.stderr);
 
     let message = format!("agent1 cannot listen on 127.0.0.1:{port}");
-    assert!(result.stderr.contains(&message), "{}", result.stderr);
-    assert!(
-        result.stderr.contains("stop the process that uses the port"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, &message);
+    assert_contains(&result.stderr, "stop the process that uses the port");
 }
 
 #[test]
@@ -858,7 +744,7 @@ fn no_agent_starts_if_another_agency_has_the_port_of_a_peer() {
     assert_eq!(result.code, Some(1), "{}", result.stderr);
 
     let message = format!("agent3 cannot listen on 127.0.0.1:{taken}");
-    assert!(result.stderr.contains(&message), "{}", result.stderr);
+    assert_contains(&result.stderr, &message);
     assert!(!data.join("agent1").exists());
 }
 
@@ -905,7 +791,7 @@ fn a_data_folder_with_tls_endpoints_requires_tls() {
         let port = reserve_ports(1).to_string();
         let size = ["--agents", "1", "--port-base", &port];
         let folder = RunningCluster::start(&[&size, first].concat()).down();
-        let data = folder.path().join("data").to_string_lossy().into_owned();
+        let data = folder.path_of("data");
         let args = ["cluster", "up", "--agents", "1", "--data", &data];
         let result = agencysh(&[&args[..], then].concat());
 
@@ -915,7 +801,7 @@ fn a_data_folder_with_tls_endpoints_requires_tls() {
             "without --tls"
         };
         assert_eq!(result.code, Some(2), "{}", result.stderr);
-        assert!(result.stderr.contains(expected), "{}", result.stderr);
+        assert_contains(&result.stderr, expected);
         drop(RunningCluster::start_in(folder, &[&["--agents", "1"], first].concat()));
     }
 }
@@ -925,11 +811,7 @@ fn an_unreadable_secret_is_a_usage_error() {
     let args = ["cluster", "up", "--agents", "1", "--jwt-secret-file", "/no/such/file"];
     let result = agencysh(&args);
     assert_eq!(result.code, Some(2), "{}", result.stderr);
-    assert!(
-        result.stderr.contains("cannot read secrets from '/no/such/file'"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "cannot read secrets from '/no/such/file'");
 }
 
 /// With an empty secret, any client could sign a token.
@@ -937,7 +819,7 @@ fn an_unreadable_secret_is_a_usage_error() {
 fn empty_secrets_are_rejected() {
     let folder = Folder::new();
     let empty = folder.file("secrets/empty", " \r\n");
-    let secrets = folder.path().join("secrets").to_string_lossy().into_owned();
+    let secrets = folder.path_of("secrets");
     let topology = json!({
         "version": 1, "agents": [{"id": "A", "endpoint": "tcp://127.0.0.1:1"}],
         "jwt_secret_file": empty,

@@ -8,9 +8,10 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
 
-use crate::cluster::{RunningCluster, get};
+use crate::cluster::get;
+use crate::running_cluster::RunningCluster;
 use crate::server::reserve_ports;
-use crate::support::{Folder, agencysh};
+use crate::support::{Folder, agencysh, assert_contains, pid_of};
 use crate::wait::{wait_for, wait_until};
 
 fn topology(cluster: &RunningCluster) -> Value {
@@ -96,35 +97,38 @@ fn members_use_tls_and_require_the_secret() {
 #[test]
 fn s3_members_are_killed_suspended_and_restarted_by_name_or_id() {
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
-    let (db, co) = (id(&cluster, "dbserver1"), id(&cluster, "coordinator1"));
+    let (dbserver, coordinator) = (id(&cluster, "dbserver1"), id(&cluster, "coordinator1"));
     let reboot_id = |id: &str| value(&cluster, &format!("Current/ServersKnown/{id}/rebootId"));
     let short = |id: &str| value(&cluster, &format!("Target/MapUniqueToShortID/{id}/ShortName"));
-    assert_eq!(short(&db), "DBServer0001");
+    assert_eq!(short(&dbserver), "DBServer0001");
+
     // a clean shutdown, and a kill
     assert_eq!(cluster.control(&["restart", "dbserver1"]).code, Some(0));
-    wait_until("the next reboot id", || reboot_id(&db) == 2);
-    assert_eq!(short(&db), "DBServer0001");
-    assert_eq!(cluster.control(&["kill", &co]).code, Some(0));
-    assert_eq!(value(&cluster, &format!("Current/Coordinators/{co}")), "none");
+    wait_until("the next reboot id", || reboot_id(&dbserver) == 2);
+    assert_eq!(short(&dbserver), "DBServer0001");
+    assert_eq!(cluster.control(&["kill", &coordinator]).code, Some(0));
+    assert_eq!(value(&cluster, &format!("Current/Coordinators/{coordinator}")), "none");
     assert!(get(&server(&cluster, "coordinator1"), "/_api/version").is_err());
     assert_eq!(cluster.control(&["restart", "coordinator1"]).code, Some(0));
-    wait_until("the next reboot id", || reboot_id(&co) == 2);
-    assert_eq!(short(&co), "Coordinator0002");
+
+    wait_until("the next reboot id", || reboot_id(&coordinator) == 2);
+    assert_eq!(short(&coordinator), "Coordinator0002");
     assert_eq!(
         (id(&cluster, "dbserver1"), id(&cluster, "coordinator1")),
-        (db.clone(), co)
+        (dbserver.clone(), coordinator)
     );
-    assert_eq!(cluster.control(&["suspend", &db]).code, Some(0));
+    assert_eq!(cluster.control(&["suspend", &dbserver]).code, Some(0));
     assert!(cluster.control(&["status"]).stdout.contains("dbserver1    suspended"));
     assert_eq!(cluster.control(&["resume", "dbserver1"]).code, Some(0));
 
     wait_until("a response of the server", || {
         get(&server(&cluster, "dbserver1"), "/_api/version").is_ok()
     });
-    assert_eq!(reboot_id(&db), 2);
+    assert_eq!(reboot_id(&dbserver), 2);
+
     let unknown = cluster.control(&["kill", "dbserver9"]);
     assert_eq!(unknown.code, Some(2));
-    assert!(unknown.stderr.contains("coordinator1"), "{}", unknown.stderr);
+    assert_contains(&unknown.stderr, "coordinator1");
 }
 
 #[test]
@@ -239,7 +243,7 @@ fn members_join_an_agency_from_a_dump_with_renamed_servers() {
     ] {
         let result = agencysh(&[&["cluster", "up", "--from", &dump], more].concat());
         assert_eq!(result.code, Some(2), "{}", result.stderr);
-        assert!(result.stderr.contains(part), "{}", result.stderr);
+        assert_contains(&result.stderr, part);
     }
 
     let result = agencysh(&["cluster", "up", "--rename", "a=b"]);
@@ -360,7 +364,7 @@ impl Member {
     }
 
     fn terminate(&self) {
-        kill(Pid::from_raw(i32::try_from(self.0.id()).unwrap()), Signal::SIGTERM).unwrap();
+        kill(pid_of(&self.0), Signal::SIGTERM).unwrap();
     }
 
     fn ended(mut self) -> (Option<i32>, String) {
@@ -429,6 +433,19 @@ fn a_member_with_another_secret_is_rejected() {
     );
 }
 
+/// Sends the head of a request whose body never arrives. It is written by hand, as clients normalize paths.
+fn status_of_raw_request(url: &str, method: &str, path: &str) -> u16 {
+    let mut stream = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
+    let deferred = "x-arango-async: store\r\nContent-Encoding: gzip";
+    let head = format!("{method} {path} HTTP/1.1\r\n{deferred}\r\nContent-Length: 99\r\n\r\n");
+    stream.write_all(head.as_bytes()).unwrap();
+
+    let mut line = String::new();
+    BufReader::new(stream).read_line(&mut line).unwrap();
+    let status = line.split(' ').nth(1).unwrap_or_else(|| panic!("{path}: {line}"));
+    status.parse().unwrap()
+}
+
 #[test]
 fn all_servers_require_a_token() {
     let folder = Folder::new();
@@ -438,20 +455,8 @@ fn all_servers_require_a_token() {
 
     for name in ["agent1", "dbserver1", "coordinator1"] {
         let url = server(&cluster, name)["url"].as_str().unwrap().to_owned();
-        // written by hand, as clients normalize paths; the body never arrives
-        let status = |method: &str, path: &str| -> u16 {
-            let mut stream = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
-            let deferred = "x-arango-async: store\r\nContent-Encoding: gzip";
-            let head = format!("{method} {path} HTTP/1.1\r\n{deferred}\r\nContent-Length: 99\r\n\r\n");
-            stream.write_all(head.as_bytes()).unwrap();
-            let mut line = String::new();
-            BufReader::new(stream).read_line(&mut line).unwrap();
-            line.split(' ')
-                .nth(1)
-                .unwrap_or_else(|| panic!("{path}: {line}"))
-                .parse()
-                .unwrap()
-        };
+        let status = |method: &str, path: &str| status_of_raw_request(&url, method, path);
+
         for path in [
             "/_api/version",
             "//_api//version",
@@ -528,8 +533,8 @@ fn a_dbserver_that_cannot_write_its_logs_exits() {
         "#!/bin/sh\ntrap '' XFSZ\ncase \"$*\" in *PRIMARY*) ulimit -f 16;; esac\nexec '{}' arangod \"$@\"\n",
         env!("CARGO_BIN_EXE_agencysh")
     );
-    let arangod = folder.file("arangod", script);
-    std::fs::set_permissions(&arangod, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+    let arangod = folder.executable("arangod", &script);
+
     let members = ["--agents", "1", "--dbservers", "1", "--coordinators", "1"];
     let cluster = RunningCluster::start(&[&members[..], &["--arangod", &arangod]].concat());
     let coordinator = server(&cluster, "coordinator1")["url"].as_str().unwrap().to_owned();
@@ -602,11 +607,8 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     let leader = cluster.eval("agency::current().leader()");
     let agents = cluster.agents();
     let is_leader = |agent: &&Value| leader.contains(agent["id"].as_str().unwrap());
-    let [lost, leader] = [
-        agents.iter().find(|agent| !is_leader(agent)),
-        agents.iter().find(is_leader),
-    ]
-    .map(|agent| agent.unwrap().clone());
+    let lost = agents.iter().find(|agent| !is_leader(agent)).unwrap().clone();
+    let leader = agents.iter().find(is_leader).unwrap().clone();
     let id = lost["id"].as_str().unwrap();
     assert_eq!(cluster.control(&["kill", id]).code, Some(0));
 
@@ -687,7 +689,7 @@ fn ds43_documents_survive_the_kill_of_all_db_servers() {
     assert_eq!(cluster.control(&["restart", "dbserver1", "dbserver2"]).code, Some(0));
     for database in ["_system", "logs"] {
         let query = r#"#{ query: "FOR d IN c RETURN [d._key, d.n]" }"#;
-        let found = format!(r#"json::stringify(arango::post("/_db/{database}/_api/cursor", {query}).result)"#);
-        assert_eq!(cluster.eval(&found).trim(), r#"[["kept",1]]"#);
+        let read_all = format!(r#"json::stringify(arango::post("/_db/{database}/_api/cursor", {query}).result)"#);
+        assert_eq!(cluster.eval(&read_all).trim(), r#"[["kept",1]]"#);
     }
 }

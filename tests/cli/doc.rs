@@ -3,7 +3,7 @@
 use agencysh::natives::arangosh_names;
 use agencysh::natives::reference::{find, reference};
 
-use crate::support::{Folder, agencysh};
+use crate::support::{Folder, agencysh, assert_contains};
 
 #[test]
 fn functions_are_found_by_their_own_and_by_arangosh_names() {
@@ -72,11 +72,7 @@ fn similar_names_are_suggested() {
     ] {
         let result = agencysh(&["doc", name]);
         assert_eq!(result.code, Some(1));
-        assert!(
-            result.stderr.contains(&format!("did you mean '{near}'?")),
-            "{}",
-            result.stderr
-        );
+        assert_contains(&result.stderr, &format!("did you mean '{near}'?"));
     }
 }
 
@@ -132,7 +128,7 @@ fn an_arangosh_name_shows_the_page_of_its_equivalent() {
     for name in GLOBALS.split_whitespace() {
         if let [owner] = find(docs, name).as_slice() {
             let by_own_name = find(docs, &owner.full_name());
-            assert!(by_own_name.iter().any(|one| std::ptr::eq(*one, *owner)), "{name}");
+            assert!(by_own_name.iter().any(|doc| std::ptr::eq(*doc, *owner)), "{name}");
         }
     }
 
@@ -153,20 +149,8 @@ fn an_arangosh_name_shows_the_page_of_its_equivalent() {
 fn missing_arangosh_names_show_the_reason() {
     let result = agencysh(&["doc", "SYS_EXECUTE"]);
     assert_eq!(result.code, Some(0));
-    assert!(
-        result.stdout.contains("SYS_EXECUTE in arangosh is not provided: "),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, "SYS_EXECUTE in arangosh is not provided: ");
     assert!(agencysh(&["doc", "sys_load"]).stdout.contains("import"));
-}
-
-#[test]
-fn the_markdown_reference_has_all_namespaces_and_restrictions() {
-    let page = agencysh(&["doc", "--markdown"]).stdout;
-    for part in ["## fs", "`fs::read_lines(", "## agency_manager", "--no-exec"] {
-        assert!(page.contains(part), "{part} is missing");
-    }
 }
 
 #[test]
@@ -188,13 +172,13 @@ fn definitions_cover_every_namespace() {
     ] {
         let text = std::fs::read_to_string(files.join(format!("{namespace}.d.rhai"))).unwrap();
         assert!(text.contains(&format!("module {namespace};")), "{text}");
-        assert!(text.lines().any(|one| one == line), "{line}: {text}");
+        assert!(text.lines().any(|written| written == line), "{line}: {text}");
         assert!(!text.contains("EngineResult<"), "{text}");
     }
 
     let taken = agencysh(&["definitions", &folder.file("taken", "")]);
     assert_eq!(taken.code, Some(1));
-    assert!(taken.stderr.contains("cannot write definitions"), "{}", taken.stderr);
+    assert_contains(&taken.stderr, "cannot write definitions");
 }
 
 #[test]

@@ -4,10 +4,10 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use crate::cluster::RunningCluster;
 use crate::files::file_names;
+use crate::running_cluster::RunningCluster;
 use crate::server::reserve_ports;
-use crate::support::{Folder, ProgramOutput, agencysh, embedded, with_enough_time};
+use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, embedded, with_enough_time};
 use crate::wait::wait_for;
 
 const SECRET: &str = "sesame-and-poppy";
@@ -17,6 +17,7 @@ fn dump(cluster: &RunningCluster, folder: &Folder, args: &[&str]) -> ProgramOutp
     agencysh(&[&["--topology", cluster.file(), "dump", "--output", &output], args].concat())
 }
 
+/// The path that a run of `dump` has printed.
 fn archive(result: &ProgramOutput) -> String {
     result.stdout.trim_end().to_owned()
 }
@@ -31,7 +32,7 @@ fn manifest(archive: &str) -> Value {
 fn a_coordinator_returns_the_contents_of_the_agency() {
     let servers = embedded(1, 0, 1);
     let folder = Folder::new();
-    let output = folder.path().join("dump.zip").to_str().unwrap().to_owned();
+    let output = folder.path_of("dump.zip");
     let endpoint = servers.find("coordinator1").unwrap().url;
 
     let result = agencysh(&["dump", "--endpoint", &endpoint, "--output", &output]);
@@ -69,13 +70,14 @@ fn a_dump_is_complete_and_contains_no_secrets() {
         assert_eq!(manifest["reason"], "to see");
 
         let pids: Vec<Value> = cluster.agents().iter().map(|agent| agent["pid"].clone()).collect();
-        let found: Vec<Value> = manifest["agents"]
+        let dumped_pids: Vec<Value> = manifest["agents"]
             .as_array()
             .unwrap()
             .iter()
             .map(|agent| agent["pid"].clone())
             .collect();
-        assert_eq!(found, pids);
+        assert_eq!(dumped_pids, pids);
+
         for agent in manifest["agents"].as_array().unwrap() {
             let files = agent["files"].as_array().unwrap();
             let files: Vec<&str> = files.iter().map(|file| file["name"].as_str().unwrap()).collect();
@@ -120,16 +122,9 @@ fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
     let result = dump(&cluster, &out, &[]);
     cluster.control(&["resume", "agent2"]);
     assert_eq!(result.code, Some(0), "{}", result.stderr);
-    assert!(
-        result.stderr.contains("agent2 was skipped: it is suspended"),
-        "{}",
-        result.stderr
-    );
-    assert!(
-        result.stderr.contains("agent3 was skipped: it exited"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "agent2 was skipped: it is suspended");
+    assert_contains(&result.stderr, "agent3 was skipped: it exited");
+
     let manifest = manifest(&archive(&result));
     let agents = manifest["agents"].as_array().unwrap();
     assert_eq!(
@@ -145,7 +140,7 @@ fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
 
     let result = dump(&cluster, &out, &[]);
     assert_eq!(result.code, Some(3), "{}", result.stderr);
-    assert!(result.stderr.contains("no agent responded"), "{}", result.stderr);
+    assert_contains(&result.stderr, "no agent responded");
     assert!(archive(&result).ends_with(".zip"));
     assert_eq!(self::manifest(&archive(&result))["agents"][0]["state"], "dead");
 }
@@ -160,13 +155,14 @@ fn unreachable_agents_are_recorded_in_the_dump() {
 
     let result = agencysh(&args);
     assert_eq!((result.code, result.stdout), (Some(3), format!("{output}\n")));
-    assert!(result.stderr.contains("no agent responded"), "{}", result.stderr);
+    assert_contains(&result.stderr, "no agent responded");
+
     let agents = manifest(output);
     assert_eq!(agents["agents"][0]["errors"][0]["kind"], "http.unreachable");
 
     let result = agencysh(&args);
     assert_eq!(result.code, Some(2));
-    assert!(result.stderr.contains("exists already"), "{}", result.stderr);
+    assert_contains(&result.stderr, "exists already");
     assert_eq!(file_names(folder.path()), ["mine.zip"]);
 }
 
@@ -180,11 +176,12 @@ fn a_wrong_secret_is_exit_4() {
 
     let result = dump(&cluster, &out, &["--jwt-secret-file", &wrong]);
     assert_eq!(result.code, Some(4), "{}", result.stderr);
-    assert!(result.stderr.contains("authentication failed"), "{}", result.stderr);
+    assert_contains(&result.stderr, "authentication failed");
 }
 
 #[test]
 fn a_deadline_keeps_the_data_received_so_far() {
+    // the system accepts connections, but nothing responds
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = format!("http://{}", silent.local_addr().unwrap());
     let folder = Folder::new();
@@ -226,8 +223,10 @@ fn invalid_arguments_are_usage_errors() {
 }
 
 const BEFORE: &str = r#"{"agency":{"arango":{"a":1,"b":{"c":"old","d":[1]}}},
-    "log":[{"_key":"1","timestamp":"2026-11-28 10:00:00 UTC","clientId":"me","request":{"/arango/a":{"op":"set","new":1}}},
-           {"_key":"2","timestamp":"2026-11-28 10:00:05 UTC","request":{"/arango/a":{"op":"increment"},"/arango/b/c":{"op":"delete"}}}]}"#;
+    "log":[{"_key":"1","timestamp":"2026-11-28 10:00:00 UTC","clientId":"me",
+            "request":{"/arango/a":{"op":"set","new":1}}},
+           {"_key":"2","timestamp":"2026-11-28 10:00:05 UTC",
+            "request":{"/arango/a":{"op":"increment"},"/arango/b/c":{"op":"delete"}}}]}"#;
 const AFTER: &str = r#"{"agency":{"arango":{"a":1.0,"b":{"d":[1,2]},"e":{}}}}"#;
 
 #[test]
@@ -288,5 +287,5 @@ fn the_tree_at_a_time_can_be_printed() {
     let timeless = folder.file("timeless.json", BEFORE.replace("timestamp", "when"));
     let result = agencysh(&["replay", &timeless, "--at", "2026-11-28", "--get", "a"]);
     assert_eq!(result.code, Some(2));
-    assert!(result.stderr.contains("has no timestamps"), "{}", result.stderr);
+    assert_contains(&result.stderr, "has no timestamps");
 }

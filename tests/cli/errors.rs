@@ -1,6 +1,6 @@
 //! Reports of uncaught errors.
 
-use crate::support::{Folder, agencysh, with_enough_time};
+use crate::support::{Folder, agencysh, assert_contains, with_enough_time};
 
 fn stderr(code: &str) -> String {
     let result = agencysh(&["eval", code]);
@@ -81,9 +81,9 @@ fn causes_and_a_hint_are_shown() {
     };
     let result = with_enough_time(0.1, run, |result| result.stderr.contains("Connection refused"));
     assert_eq!(result.code, Some(3));
-    assert!(result.stderr.contains("note: caused by: "), "{}", result.stderr);
-    assert!(result.stderr.contains("Connection refused"), "{}", result.stderr);
-    assert!(result.stderr.contains("help: "), "{}", result.stderr);
+    assert_contains(&result.stderr, "note: caused by: ");
+    assert_contains(&result.stderr, "Connection refused");
+    assert_contains(&result.stderr, "help: ");
 }
 
 #[test]
@@ -113,10 +113,7 @@ fn data_races_of_closures_have_a_hint() {
 fn missing_and_binary_scripts_are_reported() {
     let folder = Folder::new();
     for (path, kind) in [
-        (
-            folder.path().join("none.rhai").to_string_lossy().into_owned(),
-            "script.missing",
-        ),
+        (folder.path_of("none.rhai"), "script.missing"),
         (folder.path().to_string_lossy().into_owned(), "script.unreadable"),
         (folder.file("binary.rhai", b"print(1);\xff"), "script.not_utf8"),
     ] {
@@ -135,16 +132,18 @@ fn missing_modules_show_the_searched_paths() {
     let folder = Folder::new();
     let result = agencysh(&[&folder.file("a.rhai", "\nimport \"asert\" as a;")]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stderr.contains("import.not_found"), "{}", result.stderr);
+    assert_contains(&result.stderr, "import.not_found");
     assert!(
         result.stderr.contains("a.rhai:2:") && result.stderr.contains("asert.rhai"),
         "{}",
         result.stderr
     );
-    let result = agencysh(&[&folder.file("b.rhai", "import \"bad\" as b;")]);
+
+    let importer = folder.file("b.rhai", "import \"bad\" as b;");
+    assert!(agencysh(&[&importer]).stderr.contains("import.not_found"));
+
     folder.file("bad.rhai", b"\xff\xfe");
-    let bad = agencysh(&[&folder.file("b.rhai", "import \"bad\" as b;")]);
-    assert!(result.stderr.contains("import.not_found"), "{}", result.stderr);
+    let bad = agencysh(&[&importer]);
     assert!(
         bad.stderr.contains("script.not_utf8") && bad.stderr.contains("bad.rhai"),
         "{}",
@@ -162,7 +161,9 @@ fn many_layers_of_modules_are_loaded_once() {
             19 => "export const LIMIT = 5; fn depth() { 1 }".to_owned(),
             // methods can be called without the path of their module
             _ => format!(
-                "fn int.twice() {{ this * 2 }} import \"a{below}\" as a; import \"b{below}\" as b; import \"c{below}\" as c; fn depth() {{ b::depth() + 1 }}"
+                "fn int.twice() {{ this * 2 }} \
+                 import \"a{below}\" as a; import \"b{below}\" as b; import \"c{below}\" as c; \
+                 fn depth() {{ b::depth() + 1 }}"
             ),
         };
         for name in ["a", "b", "c"] {
@@ -172,7 +173,8 @@ fn many_layers_of_modules_are_loaded_once() {
 
     let script = folder.file(
         "main.rhai",
-        "import \"a0\" as a; import \"a17\" as last; print(a::depth(), a::b::c::depth(), last::a::b::LIMIT, 4.twice());",
+        "import \"a0\" as a; import \"a17\" as last; \
+         print(a::depth(), a::b::c::depth(), last::a::b::LIMIT, 4.twice());",
     );
     let result = agencysh(&["run", &script]);
     assert_eq!(result.stdout, "20 18 5 8\n", "{}", result.stderr);
@@ -186,7 +188,7 @@ fn import_cycles_are_reported_with_their_modules() {
     let script = folder.file("a.rhai", "import \"b\" as b;");
     let result = agencysh(&[&script]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stderr.contains("import.cycle"), "{}", result.stderr);
+    assert_contains(&result.stderr, "import.cycle");
     assert!(
         result.stderr.contains("b.rhai -> ") && result.stderr.contains("c.rhai -> "),
         "{}",
@@ -233,12 +235,8 @@ fn all_assertions_show_their_values_and_the_line_of_the_script() {
     ] {
         let result = agencysh(&["eval", &format!("import \"assert\" as assert;\n\nassert::{assertion}")]);
         assert_eq!(result.code, Some(1), "{assertion}: {}", result.stderr);
-        assert!(
-            result.stderr.contains(&format!("error[{kind}]: {text}")),
-            "{}",
-            result.stderr
-        );
-        assert!(result.stderr.contains("<eval>:3:"), "{}", result.stderr);
+        assert_contains(&result.stderr, &format!("error[{kind}]: {text}"));
+        assert_contains(&result.stderr, "<eval>:3:");
     }
 
     let fine = "import \"assert\" as assert; fn f() { throw 1; }
@@ -258,7 +256,7 @@ fn out_of_memory_is_a_script_error() {
         for i in 0..1000000 { let line = `${text} ${i}`; lines.push(line); }";
     let args = ["--endpoint", "none", "--max-memory", "300000000", "-e", grows];
     let result = agencysh(&args);
-    assert!(result.stderr.contains("error[limit.memory]"), "{}", result.stderr);
+    assert_contains(&result.stderr, "error[limit.memory]");
 }
 
 #[test]
@@ -266,15 +264,15 @@ fn errors_in_predicates_have_the_location_in_the_script() {
     let folder = Folder::new();
     let script = folder.file(
         "a.rhai",
-        "import \"wait\" as wait;\nlet x = #{};\ntry { wait::wait_for(|| x.a.b == 1); } catch (e) { print(errors::text(e)); }\n\nwait::wait_for(|| x.plan.version == 1);",
+        "import \"wait\" as wait;\n\
+         let x = #{};\n\
+         try { wait::wait_for(|| x.a.b == 1); } catch (e) { print(errors::text(e)); }\n\
+         \n\
+         wait::wait_for(|| x.plan.version == 1);",
     );
 
     let result = agencysh(&["--endpoint", "none", "run", &script]);
-    assert!(result.stdout.contains("a.rhai:3:29)"), "{}", result.stdout);
-    assert!(result.stderr.contains("a.rhai:5:26"), "{}", result.stderr);
-    assert!(
-        result.stderr.contains("= help: the value before the dot is ()"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stdout, "a.rhai:3:29)");
+    assert_contains(&result.stderr, "a.rhai:5:26");
+    assert_contains(&result.stderr, "= help: the value before the dot is ()");
 }

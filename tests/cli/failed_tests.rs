@@ -70,6 +70,11 @@ fn tests_that_check_nothing_fail() {
     assert_eq!(kinds(&results), ["test.returned_false", unused, unused, ""]);
 }
 
+fn has_failed_server(test: &Value) -> bool {
+    let events = test["events"].as_array().unwrap();
+    events.iter().any(|event| event["kind"] == "server-failed")
+}
+
 #[test]
 fn a_failure_has_its_own_events_and_leaves_no_faults() {
     let script = r#"import "health" as health;
@@ -88,13 +93,6 @@ fn a_failure_has_its_own_events_and_leaves_no_faults() {
     let results = results(&format!("{script}{CLUSTER}"), &[]);
     assert_eq!(kinds(&results), ["script.thrown", "", "script.thrown"], "{results:?}");
 
-    let has_failed_server = |test: &Value| {
-        test["events"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .any(|event| event["kind"] == "server-failed")
-    };
     assert!(
         has_failed_server(&results[0]) && !has_failed_server(&results[2]),
         "{results:?}"

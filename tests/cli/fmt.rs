@@ -1,6 +1,6 @@
 //! `fmt`: the formatter.
 
-use crate::support::{Folder, agencysh, output_of, program};
+use crate::support::{Folder, agencysh, assert_contains, output_of, program};
 
 #[test]
 fn files_folders_and_stdin_are_formatted() {
@@ -13,11 +13,8 @@ fn files_folders_and_stdin_are_formatted() {
 
     let checked = agencysh(&["fmt", "--check", path]);
     assert_eq!(checked.code, Some(1));
-    assert!(
-        checked.stderr.contains("one.rhai' is not formatted"),
-        "{}",
-        checked.stderr
-    );
+    assert_contains(&checked.stderr, "one.rhai' is not formatted");
+
     assert_eq!(agencysh(&["fmt", path]).code, Some(0));
     assert_eq!(std::fs::read_to_string(script).unwrap(), "if true {\n    print(1)\n}\n");
     assert_eq!(agencysh(&["fmt", "--check", path]).code, Some(0));
@@ -27,19 +24,15 @@ fn files_folders_and_stdin_are_formatted() {
 
     let result = agencysh(&["fmt", &broken]);
     assert_eq!(result.code, Some(1));
-    assert!(
-        result.stderr.contains("broken.rhai: line 1: no bracket matches"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "broken.rhai: line 1: no bracket matches");
     assert_eq!(std::fs::read_to_string(broken).unwrap(), "f(");
 }
 
 #[test]
 fn scripts_of_this_repository_are_formatted() {
     let root = env!("CARGO_MANIFEST_DIR");
-    let folders = ["stdlib", "scripts", "examples"].map(|folder| format!("{root}/{folder}"));
-    let result = agencysh(&["fmt", "--check", &folders[0], &folders[1], &folders[2]]);
+    let folders = ["stdlib", "scripts", "examples", "benches"].map(|folder| format!("{root}/{folder}"));
+    let result = agencysh(&["fmt", "--check", &folders[0], &folders[1], &folders[2], &folders[3]]);
     assert_eq!((result.code, &*result.stderr), (Some(0), ""));
 }
 
@@ -57,13 +50,13 @@ fn devices_and_pipes_in_a_folder_are_not_read() {
     assert_eq!(run(&["fmt", "--check", "."]).code, Some(0));
     assert_eq!(run(&["test", "."]).code, Some(7));
     let ported = run(&["port", "."]);
-    assert!(ported.stdout.contains("1 file with 2 lines"), "{}", ported.stdout);
+    assert_contains(&ported.stdout, "1 file with 2 lines");
 
     // files that the user names are read, up to the size limit of scripts
     let piped = output_of(program().args(["fmt", "--check", "/dev/stdin"]).write_stdin("f( 1 )"));
-    assert!(piped.stderr.contains("is not formatted"), "{}", piped.stderr);
+    assert_contains(&piped.stderr, "is not formatted");
     let endless = run(&["fmt", "zero.rhai"]);
-    assert!(endless.stderr.contains("is longer than"), "{}", endless.stderr);
+    assert_contains(&endless.stderr, "is longer than");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Installations of ArangoDB, played by strict stubs: the command lines of arangod, and the client tools.
 
 use std::io::{BufRead, BufReader};
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::symlink;
 use std::process::{Command, Stdio};
 
 use nix::unistd::Pid;
@@ -43,9 +43,7 @@ const BUILD: Stub = Stub {
 };
 
 fn executable(folder: &Folder, name: &str, script: &str) -> String {
-    let path = folder.file(name, format!("#!/bin/sh\n{script}"));
-    std::fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
-    path
+    folder.executable(name, &format!("#!/bin/sh\n{script}"))
 }
 
 fn install_tool(folder: &Folder, name: &str) {
@@ -128,11 +126,11 @@ fn a_package_of_3_11_starts_through_a_link() {
 
 #[test]
 fn a_tar_archive_of_3_12_starts_through_its_script() {
-    let folder = Stub {
+    let stub = Stub {
         version: "3.12.4-3",
         ..PACKAGE
-    }
-    .install();
+    };
+    let folder = stub.install();
     executable(&folder, "top/bin/arangod", r#"exec "${0%/*}/../usr/sbin/arangod" "$@""#);
     assert_starts(&folder, "top/bin/arangod");
 }
@@ -149,15 +147,12 @@ fn a_build_without_v8_starts() {
 
 #[test]
 fn a_package_of_4_starts() {
-    assert_starts(
-        &Stub {
-            version: "4.0.0",
-            v8: "none",
-            ..PACKAGE
-        }
-        .install(),
-        PACKAGE.arangod,
-    );
+    let stub = Stub {
+        version: "4.0.0",
+        v8: "none",
+        ..PACKAGE
+    };
+    assert_starts(&stub.install(), PACKAGE.arangod);
 }
 
 #[test]
@@ -170,6 +165,7 @@ fn the_stub_rejects_what_a_real_server_would() {
             "wrong javascript.startup",
         ),
     ] {
+        // each attempt has a folder of its own, named after the role
         let options = format!("arangod: {:?}, root: \"{}\"", PACKAGE.arangod, &arguments[..5]);
         let options = format!("{options}, arguments: #{{ {arguments} }}");
         assert_fails(&with_cluster(&folder, &options, ""), part);
@@ -178,11 +174,11 @@ fn the_stub_rejects_what_a_real_server_would() {
 
 #[test]
 fn scripts_in_an_unusual_place_must_be_named() {
-    let folder = Stub {
+    let stub = Stub {
         js: "elsewhere",
         ..PACKAGE
-    }
-    .install();
+    };
+    let folder = stub.install();
     let options = format!("arangod: {:?}", PACKAGE.arangod);
     assert_fails(&with_cluster(&folder, &options, ""), "cannot find the folder 'js'");
 
@@ -260,9 +256,8 @@ fn with_tool_on_path(folder: &Folder, options: &[&str], code: &str) -> Command {
 
 fn run_with_tool_on_path(options: &[&str], code: &str) -> ProgramOutput {
     let folder = Folder::new();
-    output_of(&mut assert_cmd::Command::from_std(with_tool_on_path(
-        &folder, options, code,
-    )))
+    let command = with_tool_on_path(&folder, options, code);
+    output_of(&mut assert_cmd::Command::from_std(command))
 }
 
 const EMBEDDED: &[&str] = &["--embedded=1,1,1"];

@@ -3,7 +3,9 @@
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use crate::support::{Folder, agencysh, program};
+use nix::sys::signal::{Signal, kill};
+
+use crate::support::{Folder, agencysh, assert_contains, pid_of, program};
 use crate::wait::wait_for;
 
 #[test]
@@ -15,11 +17,12 @@ fn the_deadline_limits_compilation() {
     let begin = Instant::now();
     let result = agencysh(&["--deadline", "1", &script]);
     assert_eq!(result.code, Some(124), "{}", result.stderr);
-    assert!(result.stderr.contains("deadline.reached"), "{}", result.stderr);
+    assert_contains(&result.stderr, "deadline.reached");
     assert!(begin.elapsed() < Duration::from_secs(30));
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
 fn output_that_cannot_be_written_is_an_error() {
     let full = std::fs::OpenOptions::new().write(true).open("/dev/full").unwrap();
     let output = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"))
@@ -50,15 +53,15 @@ fn closed_streams_are_not_errors() {
 
 #[test]
 fn an_interrupt_exits_while_the_script_is_read_from_stdin() {
-    use nix::sys::signal::{Signal, kill};
     let mut child = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .arg("-")
         .stdin(Stdio::piped())
         .spawn()
         .unwrap();
-    // the pipe stays open, so the program is reading or still starting; it may have inherited an ignored signal, until it
-    // installs its handler
-    let pid = nix::unistd::Pid::from_raw(child.id().try_into().unwrap());
+
+    // the pipe stays open, so the program is reading or still starting; it may have inherited an ignored signal, until
+    // it installs its handler
+    let pid = pid_of(&child);
     let begin = Instant::now();
     let status = loop {
         assert!(
@@ -78,7 +81,6 @@ fn an_interrupt_exits_while_the_script_is_read_from_stdin() {
 
 #[test]
 fn an_interrupt_exits_while_the_script_is_read_from_a_pipe() {
-    use nix::sys::signal::{Signal, kill};
     let folder = Folder::new();
     let pipe = folder.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
@@ -91,11 +93,8 @@ fn an_interrupt_exits_while_the_script_is_read_from_a_pipe() {
 
     // returns when the program opens the pipe for reading
     let writer = std::fs::OpenOptions::new().write(true).open(&pipe).unwrap();
-    kill(
-        nix::unistd::Pid::from_raw(child.id().try_into().unwrap()),
-        Signal::SIGINT,
-    )
-    .unwrap();
+    kill(pid_of(&child), Signal::SIGINT).unwrap();
+
     let status = wait_for("exit of the program", || child.try_wait().unwrap());
     assert_eq!(status.code(), Some(130), "{status}");
     drop(writer);
@@ -179,6 +178,12 @@ fn invalid_script_files_are_reported_once() {
 }
 
 #[test]
+fn a_watch_rejects_a_callback_result_that_is_no_boolean() {
+    let result = agencysh(&["--embedded=1", "eval", "agency::current().watch(\"x\", |v| 1, 5)"]);
+    assert!(result.stderr.contains("must return a boolean or ()"), "{result:?}");
+}
+
+#[test]
 fn exit_ends_the_run_wherever_it_is_called() {
     let folder = Folder::new();
     folder.file("leaves.rhai", "exit(9);");
@@ -243,7 +248,7 @@ fn endless_files_are_rejected() {
         for command in ["run", "check"] {
             let result = agencysh(&["--endpoint", "none", command, script]);
             assert_eq!(result.code, Some(1), "{command} {script}: {}", result.stderr);
-            assert!(result.stderr.contains("error[script.too_long]"), "{}", result.stderr);
+            assert_contains(&result.stderr, "error[script.too_long]");
         }
     }
 
@@ -274,11 +279,9 @@ fn misspelt_commands_have_a_suggestion() {
     assert!(!result.stderr.contains("help"), "{}", result.stderr);
 }
 
+#[cfg(target_os = "linux")] // for /dev/full
 #[test]
 fn lost_output_on_a_full_disk_is_reported() {
-    if !std::path::Path::new("/dev/full").exists() {
-        return;
-    }
     let logged = ["--endpoint", "none", "--log-output", "file:///dev/full", "-e"];
     let result = agencysh(&[&logged[..], &["log::error(1); log::error(2); print(3)"]].concat());
     assert_eq!((result.code, result.stdout.as_str()), (Some(0), "3\n"));

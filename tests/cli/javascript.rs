@@ -1,6 +1,6 @@
 //! JavaScript files are run, checked and tested without `port`.
 
-use crate::support::{Folder, agencysh_in};
+use crate::support::{Folder, agencysh_in, assert_contains};
 
 /// Nothing translates this.
 pub(crate) const UNTRANSLATABLE: &str = "with (Math) { print(1); }\n";
@@ -105,7 +105,7 @@ fn a_place_without_translation_ends_a_run_that_reaches_it_and_fails_check() {
 
     let result = agencysh_in(&folder, &["check", "main.js"]);
     assert_eq!((result.code, &*result.stdout), (Some(1), ""));
-    assert!(result.stderr.contains("main.js:3:1"), "{}", result.stderr);
+    assert_contains(&result.stderr, "main.js:3:1");
 }
 
 #[test]

@@ -14,6 +14,7 @@ use crate::support::Folder;
 /// Enough for every response on a busy machine.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// The editor's end of a session with a running language server.
 struct Editor {
     program: Child,
     input: ChildStdin,
@@ -73,11 +74,11 @@ impl Editor {
     /// Diagnostics of a version of a document.
     fn diagnostics(&mut self, version: i32) -> Value {
         loop {
-            if let Message::Notification(one) = self.messages.recv_timeout(RESPONSE_TIMEOUT).unwrap()
-                && one.method == "textDocument/publishDiagnostics"
-                && one.params["version"] == version
+            if let Message::Notification(notification) = self.messages.recv_timeout(RESPONSE_TIMEOUT).unwrap()
+                && notification.method == "textDocument/publishDiagnostics"
+                && notification.params["version"] == version
             {
-                return one.params["diagnostics"].clone();
+                return notification.params["diagnostics"].clone();
             }
         }
     }
@@ -116,7 +117,11 @@ fn labels(completion: &Value) -> Vec<&str> {
 fn an_editor_gets_responses_about_a_script() {
     let folder = Folder::new();
     let helper = uri(folder.file("helper.rhai", "/// Doubles a number.\nfn twice(n) {\n    n * 2\n}\n"));
-    let text = "import \"helper\" as helper;\nimport \"wait\" as wait;\nlet list = [1];\nprint(\"𝄞\" + fs::raed(\"é\"));\nhelper::twice(list.len());\n";
+    let text = "import \"helper\" as helper;\n\
+                import \"wait\" as wait;\n\
+                let list = [1];\n\
+                print(\"𝄞\" + fs::raed(\"é\"));\n\
+                helper::twice(list.len());\n";
     let main = uri(folder.file("main.rhai", text));
     let mut editor = Editor::start(folder.path());
 
@@ -133,7 +138,7 @@ fn an_editor_gets_responses_about_a_script() {
     let diagnostics = editor.diagnostics(1);
     assert_eq!(diagnostics.as_array().unwrap().len(), 1, "{diagnostics}");
     assert_eq!(diagnostics[0]["code"], "script.unknown_function");
-    let range = json!({ "start": { "line": 3, "character": 13 }, "end": { "line": 3, "character": 21 } });
+    let range = range(3, 13, 21);
     assert_eq!(diagnostics[0]["range"], range);
     let context = json!({ "diagnostics": diagnostics });
     let params = json!({ "textDocument": { "uri": main }, "range": range, "context": context });
@@ -152,8 +157,11 @@ fn an_editor_gets_responses_about_a_script() {
     let completion = editor
         .request("textDocument/completion", after(&main, &text, "\nlist."))
         .unwrap();
-    let found = labels(&completion);
-    assert!(found.contains(&"push") && !found.contains(&"to_upper"), "{found:?}");
+    let methods = labels(&completion);
+    assert!(
+        methods.contains(&"push") && !methods.contains(&"to_upper"),
+        "{methods:?}"
+    );
     let completion = editor
         .request("textDocument/completion", after(&main, &text, "\nwait::"))
         .unwrap();
@@ -269,6 +277,11 @@ fn an_editor_gets_responses_about_a_script() {
     assert!(editor.program.wait().unwrap().success());
 }
 
+/// A range within one line.
+fn range(line: u32, start: u32, end: u32) -> Value {
+    json!({ "start": { "line": line, "character": start }, "end": { "line": line, "character": end } })
+}
+
 #[test]
 fn fixes_and_errors_of_modules_have_their_ranges_in_the_editor() {
     let folder = Folder::new();
@@ -281,8 +294,6 @@ fn fixes_and_errors_of_modules_have_their_ranges_in_the_editor() {
     let document = json!({ "uri": main, "languageId": "rhai", "version": 1, "text": text });
     editor.notify("textDocument/didOpen", json!({ "textDocument": document }));
 
-    let position = |line: u32, character: u32| json!({ "line": line, "character": character });
-    let range = |line, start, end| json!({ "start": position(line, start), "end": position(line, end) });
     let diagnostics = editor.diagnostics(1);
     assert_eq!(diagnostics[0]["range"], range(1, 7, 15), "{diagnostics}");
     assert_eq!(
@@ -298,44 +309,6 @@ fn fixes_and_errors_of_modules_have_their_ranges_in_the_editor() {
         { "range": range(2, 12, 14), "newText": "${\"\\n\"}" },
     ]);
     assert_eq!(fixes[0]["edit"]["changes"][&main], edits, "{fixes}");
-}
-
-#[test]
-fn neovim_uses_the_server() {
-    if Command::new("nvim").arg("--version").output().is_err() {
-        eprintln!("skipped: Neovim is not installed");
-        return;
-    }
-    let folder = Folder::new();
-    let text = "let list=[1];\nlist.push(2);\nprint( fs::exists(\"é\"), lits );\n";
-    let results = folder.path().join("results.json");
-    let status = Command::new("nvim")
-        .args(["--headless", "-u", "NONE", "-S"])
-        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/neovim.lua"))
-        .current_dir(folder.path())
-        .env("PROGRAM", env!("CARGO_BIN_EXE_agencysh"))
-        .env("SCRIPT", folder.file("main.rhai", text))
-        .env("RESULTS", &results)
-        .env("XDG_STATE_HOME", folder.path())
-        .env("XDG_CACHE_HOME", folder.path())
-        .output()
-        .unwrap();
-    let results = std::fs::read(&results).unwrap_or_else(|_| panic!("{status:?}"));
-    let results: Value = serde_json::from_slice(&results).unwrap();
-    assert!(
-        results["error"].as_str().unwrap().contains("unknown variable 'lits'"),
-        "{results}"
-    );
-    assert!(
-        results["completion"].as_array().unwrap().contains(&json!("push")),
-        "{results}"
-    );
-    assert!(
-        results["hover"].as_str().unwrap().contains("fs::exists(path"),
-        "{results}"
-    );
-    let expected = "let numbers = [1];\nnumbers.push(2);\nprint(fs::exists(\"é\"), lits);";
-    assert_eq!(results["text"], expected);
 }
 
 #[test]

@@ -1,4 +1,7 @@
 //! Tests of the program: stdout, stderr and exit codes.
+//!
+//! There is a file for each command or subject; `support` runs the program. Tests that need other programs, such as a
+//! browser or a debugger, are in `tests/tools`.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -8,8 +11,6 @@ mod aborted_tests;
 #[cfg(feature = "emulator")]
 mod access;
 mod arangosh;
-#[cfg(feature = "emulator")]
-mod browser;
 mod check;
 #[cfg(feature = "emulator")]
 mod cluster;
@@ -17,8 +18,6 @@ mod cluster;
 mod cluster_members;
 #[cfg(feature = "emulator")]
 mod commands_page;
-#[cfg(feature = "emulator")]
-mod crashes;
 mod doc;
 mod dump;
 mod errors;
@@ -33,6 +32,8 @@ mod fmt;
 mod foreign_data;
 mod help;
 #[cfg(feature = "emulator")]
+mod howto_pages;
+#[cfg(feature = "emulator")]
 mod init;
 #[cfg(feature = "emulator")]
 mod inspect;
@@ -45,12 +46,18 @@ mod lsp;
 mod maintenance;
 mod mistakes;
 mod options;
+#[cfg(feature = "emulator")]
+#[path = "../support/page.rs"]
+mod page;
 mod port;
 #[cfg(feature = "emulator")]
 mod port_cases;
 mod processes;
 mod project;
+#[cfg(feature = "emulator")]
 mod readme;
+#[cfg(feature = "emulator")]
+mod reference_pages;
 mod repl;
 mod repl_commands;
 mod repl_editing;
@@ -60,7 +67,13 @@ mod replay;
 mod restrictions;
 mod run;
 #[cfg(feature = "emulator")]
+#[path = "../support/running_cluster.rs"]
+mod running_cluster;
+#[cfg(feature = "emulator")]
+mod sanitizer_reports;
+#[cfg(feature = "emulator")]
 mod script_commands;
+mod scripts_page;
 #[path = "../support/server.rs"]
 mod server;
 #[cfg(feature = "emulator")]
@@ -75,7 +88,12 @@ mod testing;
 mod tls;
 mod tour;
 #[cfg(feature = "emulator")]
+mod tutorials;
+#[cfg(feature = "emulator")]
 mod ui;
 #[path = "../support/wait.rs"]
 mod wait;
+#[cfg(feature = "emulator")]
+#[path = "../support/walkthrough.rs"]
+mod walkthrough;
 mod watch;

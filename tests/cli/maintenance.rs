@@ -21,6 +21,7 @@ impl Cluster {
     /// Starts a cluster in which no server fails, and waits until it is healthy.
     fn start(dbservers: usize) -> Self {
         let options = LaunchOptions {
+            // thresholds that no test reaches, so that a stopped or slow server stays GOOD
             supervision: true,
             supervision_ok_threshold: Some(600.0),
             supervision_grace_period: Some(1200.0),
@@ -134,6 +135,7 @@ impl Cluster {
     }
 }
 
+/// The planned servers of the shard of [`Cluster::with_failed_leader`].
 const S11: &str = "Plan/Collections/d/10/shards/s11";
 
 #[test]
@@ -234,7 +236,7 @@ fn servers_are_emptied_and_filled_again() {
     cluster.done("shard rebalance --parallel 3 --yes");
     let mut totals: Vec<u64> = cluster.replicas().iter().map(|(_, all)| *all).collect();
     totals.sort_unstable();
-    // The nine system collections move as one.
+    // the nine system collections move as one
     assert_eq!(totals, [12, 15, 15]);
     assert!(
         cluster
@@ -256,7 +258,7 @@ fn an_interrupted_move_is_resumed_or_aborted() {
         .unwrap();
     let words = format!("shard move {name} {from} {to} --yes");
 
-    // In maintenance the job stays queued, so that the deadline ends the command.
+    // in maintenance the job stays queued, so that the deadline ends the command
     cluster.done("maintenance on --yes");
     wait_until("a queued job", || {
         cluster
@@ -341,8 +343,9 @@ fn the_write_concern_reaches_the_collections() {
         .as_object()
         .unwrap()
         .values()
-        .filter(|one| one["writeConcern"] == 2 && one["waitForSync"] == true);
-    assert_eq!(changed.map(|one| &one["name"]).collect::<Vec<_>>(), ["a"]);
+        .filter(|collection| collection["writeConcern"] == 2 && collection["waitForSync"] == true);
+    assert_eq!(changed.map(|collection| &collection["name"]).collect::<Vec<_>>(), ["a"]);
+
     assert!(
         cluster
             .run("can-restart DBServer0001")

@@ -32,10 +32,13 @@ fn errors(script: &str) -> String {
     // warnings are no errors
     let expected = i32::from(check.stderr.contains("error["));
     assert_eq!(check.code, Some(expected), "{script}: {}", check.stderr);
-    let checked = match &check.stderr {
-        same if *same == run.stderr => "the same\n",
-        none if none.is_empty() => "no errors\n",
-        other => other,
+
+    let checked = if check.stderr == run.stderr {
+        "the same\n"
+    } else if check.stderr.is_empty() {
+        "no errors\n"
+    } else {
+        check.stderr.as_str()
     };
     format!("== run\n{}== check\n{checked}", run.stderr)
 }

@@ -1,6 +1,6 @@
 //! Options, environment variables and their errors.
 
-use crate::support::{Folder, agencysh, output_of, program};
+use crate::support::{Folder, agencysh, assert_contains, output_of, program};
 
 #[test]
 fn unknown_options_and_bad_values_are_usage_errors() {
@@ -97,19 +97,22 @@ fn environment_variables_set_missing_options() {
 fn a_missing_target_is_reported_on_first_use() {
     let result = agencysh(&["--server.endpoint", "none", "eval", "print(1); agency::current()"]);
     assert_eq!((result.stdout.as_str(), result.code), ("1\n", Some(1)));
-    assert!(result.stderr.contains("agency.no_target"), "{}", result.stderr);
+    assert_contains(&result.stderr, "agency.no_target");
+
     let result = agencysh(&["--endpoint", "none", "eval", "cluster::agents()"]);
-    assert!(result.stderr.contains("cluster.not_ours"), "{}", result.stderr);
+    assert_contains(&result.stderr, "cluster.not_ours");
+
     let result = agencysh(&["--endpoint", "none", "get", "x"]);
     assert_eq!(result.code, Some(2), "{}", result.stderr);
-    assert!(result.stderr.contains("--topology"), "{}", result.stderr);
+    assert_contains(&result.stderr, "--topology");
 }
 
 #[test]
 fn a8_without_a_server_the_script_starts_and_its_first_request_fails() {
     let result = agencysh(&["--endpoint", "none", "eval", "print(1); arango::get(\"/x\")"]);
     assert_eq!((result.stdout.as_str(), result.code), ("1\n", Some(1)));
-    assert!(result.stderr.contains("arango.no_connection"), "{}", result.stderr);
+    assert_contains(&result.stderr, "arango.no_connection");
+
     let result = agencysh(&[
         "--endpoint",
         "tcp://127.0.0.1:1",
@@ -155,7 +158,8 @@ fn options_configure_the_arango_functions() {
 
 #[test]
 fn a12_there_is_no_prompt_for_a_missing_password() {
-    let code = "try { arango::reconnect(\"tcp://127.0.0.1:1\", #{ username: \"u\", warn: false }); } catch (e) { print(e.error_num); }
+    let code = "try { arango::reconnect(\"tcp://127.0.0.1:1\", #{ username: \"u\", warn: false }); } \
+        catch (e) { print(e.error_num); }
         print(arango::get_raw(\"/x\").error_num); print(term::read_line())";
     let args = ["--endpoint", "tcp://127.0.0.1:1", "--username", "u", "eval", code];
     let result = output_of(program().args(args).write_stdin("still there\n"));
@@ -189,7 +193,7 @@ fn topology_files_are_validated() {
     ] {
         let result = agencysh(&["--topology", &folder.file(name, text), "eval", "1"]);
         assert_eq!(result.code, Some(2), "{text}");
-        assert!(result.stderr.contains(name), "{}", result.stderr);
+        assert_contains(&result.stderr, name);
     }
 }
 

@@ -1,7 +1,7 @@
 //! `port`: JavaScript is translated, and the result runs.
 
 use crate::javascript::UNTRANSLATABLE;
-use crate::support::{Folder, agencysh, agencysh_in};
+use crate::support::{Folder, agencysh, agencysh_in, assert_contains};
 
 /// Translates a file, runs the result and returns its output.
 #[track_caller]
@@ -24,17 +24,50 @@ fn ported(source: &str) -> String {
 
 #[test]
 fn objects_are_shared_and_functions_change_their_arguments() {
-    let source = "const info = { names: [] };\nfunction add (to, name) { to.names.push(name); }\nadd(info, 'a');\nconst same = info;\nadd(same, 'b');\nprint(info.names.join('+'), 7 / 2, 6 / 2);\n";
+    let source = "const info = { names: [] };\n\
+                  function add (to, name) { to.names.push(name); }\n\
+                  add(info, 'a');\n\
+                  const same = info;\n\
+                  add(same, 'b');\n\
+                  print(info.names.join('+'), 7 / 2, 6 / 2);\n";
     assert_eq!(ported(source), "a+b 3.5 3\n");
 
     // also without any other function of `js`
-    let source = "const _ = require('lodash');\nconst names = _.uniq(['b', 'a', 'b']);\nconst same = names;\nsame.push('c');\nprint(names, names.sort().join());\n";
+    let source = "const _ = require('lodash');\n\
+                  const names = _.uniq(['b', 'a', 'b']);\n\
+                  const same = names;\n\
+                  same.push('c');\n\
+                  print(names, names.sort().join());\n";
     assert_eq!(ported(source), "[ \"a\", \"b\", \"c\" ] a,b,c\n");
 }
 
 #[test]
+fn only_names_that_javascript_lacks_are_to_be_declared() {
+    let folder = Folder::new();
+    folder.file("names.js", "eval('1');\nReflect.has({}, 'a');\nfoo(1);\n");
+    let output = agencysh_in(&folder, &["port", "names.js"]);
+
+    let report = format!("{}{}", output.stdout, output.stderr);
+    for expected in [
+        "the name eval has no translation: write the code in place of the string",
+        "the name Reflect has no translation: it is built into JavaScript",
+        "the name foo has no translation: nothing declares it",
+    ] {
+        assert!(report.contains(expected), "{report}");
+    }
+}
+
+#[test]
 fn classes_closures_and_errors_work() {
-    let source = "class Counter {\n  constructor (n) { this.n = n; }\n  next () { if (this.n > 1) { throw new Error('enough'); } return ++this.n; }\n}\nconst c = new Counter(0);\nc.next();\nc.next();\ntry { c.next(); } catch (e) { print(e.message, c.n); }\n";
+    let source = "class Counter {
+  constructor (n) { this.n = n; }
+  next () { if (this.n > 1) { throw new Error('enough'); } return ++this.n; }
+}
+const c = new Counter(0);
+c.next();
+c.next();
+try { c.next(); } catch (e) { print(e.message, c.n); }
+";
     assert_eq!(ported(source), "enough 2\n");
 }
 
@@ -42,8 +75,8 @@ fn classes_closures_and_errors_work() {
 fn ported_suite(source: &str) -> Folder {
     let folder = Folder::new();
     let file = folder.file("suite.js", source);
-    let said = agencysh(&["port", "--strict", &file]);
-    assert_eq!(said.code, Some(0), "{}{}", said.stdout, said.stderr);
+    let output = agencysh(&["port", "--strict", &file]);
+    assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
     folder
 }
 
@@ -53,8 +86,8 @@ fn tested(folder: &Folder, options: &[&str]) -> Vec<String> {
     let path = folder.path().display().to_string();
     let mut arguments = vec!["test", "--no-dump", "--output-directory", &path, &path];
     arguments.extend(options);
-    let said = agencysh(&arguments);
-    let verdicts = said.stdout.lines().filter_map(|line| {
+    let output = agencysh(&arguments);
+    let verdicts = output.stdout.lines().filter_map(|line| {
         let (verdict, test) = line.split_once(' ')?;
         let name = test.trim_start().split_once("suite.rhai::")?.1.split(' ').next()?;
         ["ok", "FAILED"].contains(&verdict).then(|| format!("{verdict} {name}"))
@@ -85,9 +118,10 @@ fn a_suite_becomes_a_test_file_that_also_runs_as_in_arangosh() {
     let script = folder.path().join("suite.rhai");
     let text = std::fs::read_to_string(&script).unwrap();
     assert!(text.contains("\nfn test_z_fill() {\n"), "{text}");
-    let said = agencysh(&["run", &script.display().to_string()]);
+
+    let output = agencysh(&["run", &script.display().to_string()]);
     assert_eq!(
-        said.stdout,
+        output.stdout,
         "PASSED testZFill\nPASSED testAgainURL\nFAILED testFails\n2 passed, 1 failed\n"
     );
     assert_eq!(
@@ -126,8 +160,13 @@ return jsunity.done();
     ];
     assert_eq!(tested(&folder, &[]), all);
     assert_eq!(tested(&folder, &["--filter", "testFill*"]), [all[0], all[2]]);
-    let said = agencysh(&["run", &folder.path().join("suite.rhai").display().to_string()]);
-    assert!(said.stdout.ends_with("last 8\n4 passed, 1 failed\n"), "{}", said.stdout);
+
+    let output = agencysh(&["run", &folder.path_of("suite.rhai")]);
+    assert!(
+        output.stdout.ends_with("last 8\n4 passed, 1 failed\n"),
+        "{}",
+        output.stdout
+    );
 }
 
 #[test]
@@ -136,7 +175,8 @@ fn leftovers_are_listed_and_fail_a_strict_run() {
     let file = folder.file("query.js", format!("print(1);\n{UNTRANSLATABLE}"));
     let output = agencysh(&["port", "--strict", &file]);
     assert_eq!(output.code, Some(1));
-    assert!(output.stdout.contains("query.js:2: "), "{}", output.stdout);
+    assert_contains(&output.stdout, "query.js:2: ");
+
     let again = agencysh(&["port", &file]);
     assert_eq!(again.code, Some(1), "existing files are not overwritten");
     assert_eq!(agencysh(&["port", "--force", &file]).code, Some(0));

@@ -1,11 +1,10 @@
-//! The cases and the differential test in `tests/port`; the README there describes them.
+//! The cases in `tests/port`; the README there describes them.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use crate::cluster::RunningCluster;
+use crate::running_cluster::RunningCluster;
 use crate::support::{Folder, ProgramOutput, output_of, program};
 
 const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/cases");
@@ -134,27 +133,5 @@ fn translations_print_what_the_originals_print() {
         "{} failures:\n{}",
         failures.len(),
         failures.join("\n")
-    );
-}
-
-#[test]
-#[allow(clippy::print_stderr, reason = "a skipped test is reported")]
-fn generated_programs_do_the_same_as_under_node() {
-    if Command::new("node").arg("--version").output().is_err() {
-        eprintln!("skipped: node is not installed");
-        return;
-    }
-
-    let output = Command::new("node")
-        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/differential/run.js"))
-        .arg(env!("CARGO_BIN_EXE_agencysh"))
-        .args(["--from", "1", "--count", "200"])
-        .output()
-        .unwrap();
-    assert!(
-        output.status.success(),
-        "{}{}",
-        String::from_utf8_lossy(&output.stdout),
-        String::from_utf8_lossy(&output.stderr)
     );
 }

@@ -7,7 +7,7 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
 
-use crate::support::{agencysh, is_running, program};
+use crate::support::{agencysh, is_running, pid_of, program};
 use crate::wait::wait_until;
 
 /// The program with a script that prints a line before it waits for an interrupt.
@@ -41,7 +41,7 @@ impl Waiting {
     }
 
     fn pid(&self) -> Pid {
-        pid(self.child.id())
+        pid_of(&self.child)
     }
 
     fn line(&mut self) -> String {
@@ -50,23 +50,16 @@ impl Waiting {
         line.trim_end().to_owned()
     }
 
-    /// Remaining stdout, stderr and the exit code.
+    /// Remaining stdout, stderr, and the exit code or the negated number of the fatal signal.
     fn end(mut self) -> (String, String, Option<i32>) {
         let (mut output, mut errors) = (String::new(), String::new());
         self.output.read_to_string(&mut output).unwrap();
         self.child.stderr.take().unwrap().read_to_string(&mut errors).unwrap();
 
         let status = self.child.wait().unwrap();
-        (
-            output,
-            errors,
-            status.code().or_else(|| status.signal().map(|signal| -signal)),
-        )
+        let code = status.code().or_else(|| status.signal().map(|signal| -signal));
+        (output, errors, code)
     }
-}
-
-fn pid(number: impl TryInto<i32>) -> Pid {
-    Pid::from_raw(number.try_into().unwrap_or_else(|_| panic!("a pid")))
 }
 
 #[test]
@@ -97,7 +90,8 @@ fn an_interrupt_aborts_waits_for_children_with_130() {
     ] {
         // the children exit when their stdin is closed, which the program holds
         let (waiting, _) = Waiting::start(&format!(
-            "let child = process::start(\"cat\", [], #{{ stdin: \"pipe\", stdout: \"pipe\", stderr: \"null\", new_group: true }}); \
+            "let child = process::start(\"cat\", [], \
+             #{{ stdin: \"pipe\", stdout: \"pipe\", stderr: \"null\", new_group: true }}); \
              print(\"ready\"); {wait}; exit(9)"
         ));
         kill(waiting.pid(), Signal::SIGINT).unwrap();
@@ -143,13 +137,15 @@ fn ctrl_c_reaches_children_of_the_same_group_only() {
     killpg(waiting.pid(), Signal::SIGINT).unwrap();
     let (output, errors, code) = waiting.end();
     assert_eq!((output.as_str(), code), ("2 RUNNING\n", Some(0)), "{errors}");
-    let own = pid(line.parse::<i32>().unwrap());
+
+    let own = Pid::from_raw(line.parse().unwrap());
     assert!(is_running(own), "the child was killed with the program");
     kill(own, Signal::SIGKILL).unwrap();
     wait_until("exit of the child", || !is_running(own));
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn p9_children_of_a_background_job_can_be_interrupted() {
     // a shell without job control starts background jobs with both signals ignored
     let line = "trap '' INT QUIT; exec \"$0\" --endpoint none eval \
@@ -162,6 +158,7 @@ fn p9_children_of_a_background_job_can_be_interrupted() {
     let result = String::from_utf8(output.stdout).unwrap();
     let set = result.split_whitespace().last().unwrap();
     let ignored = u64::from_str_radix(set, 16).unwrap();
+    // bit n - 1 stands for signal n: SIGINT is 2, SIGQUIT is 3
     assert_eq!(ignored & 0b110, 0, "{result}");
 }
 

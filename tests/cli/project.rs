@@ -119,6 +119,16 @@ fn mistakes_are_reported_with_file_line_and_remedy() {
 }
 
 #[test]
+fn an_ignored_file_causes_a_warning() {
+    let folder = Folder::new();
+    folder.file("t/a.rhai", "print(1);");
+    folder.file("t/agencysh.toml/inside", "");
+
+    let warning = "t/agencysh.toml' is ignored: it is not a regular file";
+    assert_error(&agencysh_in(&folder, &["t/a.rhai"]), 0, &[warning]);
+}
+
+#[test]
 fn a_foreign_folder_cannot_lift_restrictions() {
     let folder = Folder::new();
     folder.file("private/secret.rhai", "print(\"secret\");");

@@ -1,6 +1,9 @@
 //! Commands, history and init file of the REPL in a pseudo-terminal.
 
-use crate::repl::Repl;
+use std::os::unix::fs::PermissionsExt;
+use std::time::{Duration, Instant};
+
+use crate::repl::{READY, Repl};
 use crate::support::Folder;
 
 fn leave(mut repl: Repl) -> Folder {
@@ -42,6 +45,7 @@ fn unknown_commands_have_a_suggestion() {
     assert!(shown.contains("unknown REPL command ':tmie'"), "{shown}");
     assert!(shown.contains("did you mean `:time`?"), "{shown}");
     assert!(repl.run(":time").contains("missing argument: :time CODE"));
+    assert!(repl.run(":vars x").contains(":vars takes no argument"));
     repl.enter("exit");
     assert_eq!(repl.ended().0, 1);
 }
@@ -171,7 +175,6 @@ fn long_values_are_truncated_and_can_be_paged() {
 
 #[test]
 fn the_history_file_is_private_and_contains_no_secrets() {
-    use std::os::unix::fs::PermissionsExt;
     let home = Folder::new();
     home.file("secret", "correct-horse");
     let secret = home.path().join("secret");
@@ -227,6 +230,7 @@ fn parallel_sessions_share_the_history_file() {
 
     // the next session loads them
     let mut third = Repl::at_home(home, |_| {});
+    // the up arrow
     third.press("\u{1b}[A");
     third.expect("000 + 3");
     third.press_control('u');
@@ -242,6 +246,7 @@ fn the_history_is_bounded() {
     repl.run("1 + 1");
     let home = leave(repl);
     let history = std::fs::read_to_string(home.path().join(".agencysh_history")).unwrap();
+    // 2,000 entries and the line with the version
     assert!(history.lines().count() <= 2001, "{}", history.lines().count());
     assert!(history.ends_with("4999\n1 + 1\n"), "{}", history.len());
 }
@@ -254,7 +259,7 @@ fn the_init_file_runs_first_and_its_errors_are_not_fatal() {
         "let greeting = 40 + 2; fn twice(x) { x * 2 } throw \"rc broke\";",
     );
     let mut repl = Repl::spawn(home, |_| {});
-    let shown = repl.expect(crate::repl::READY);
+    let shown = repl.expect(READY);
     assert!(
         shown.contains("rc broke") && shown.contains(".agencyshrc:1:"),
         "{shown}"
@@ -274,7 +279,6 @@ fn the_init_file_runs_first_and_its_errors_are_not_fatal() {
 
 #[test]
 fn s9_ctrl_c_aborts_a_hanging_request() {
-    use std::time::{Duration, Instant};
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/", silent.local_addr().unwrap());
     let mut repl = Repl::start();
@@ -287,7 +291,7 @@ fn s9_ctrl_c_aborts_a_hanging_request() {
 
     let begin = Instant::now();
     repl.press_control('c');
-    let shown = repl.expect(crate::repl::READY);
+    let shown = repl.expect(READY);
     assert!(shown.contains("run.interrupted"), "{shown}");
     assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
     leave(repl);

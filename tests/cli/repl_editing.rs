@@ -48,7 +48,7 @@ fn tab_completes_variables_functions_imports_and_keys_along_a_path() {
 fn tab_completes_files_help_topics_constants_and_commands() {
     let folder = Folder::new();
     let file = folder.file("a_script.rhai", "let loaded = 40 + 2;");
-    let begin = &file[..file.len() - 9];
+    let begin = file.strip_suffix("ript.rhai").unwrap();
     let home = Folder::new();
     home.file("two words.rhai", "let spaced = 50 + 2;");
     let mut repl = Repl::at_home(home, |_| {});
@@ -208,9 +208,9 @@ fn the_prompt_shows_leader_and_term() {
     repl.run("let a = agency::current(); a.leader(); ()");
     wait_until("the leader in the prompt", || {
         let prompt = repl.run("");
-        let args: Vec<&str> = prompt.split_whitespace().collect();
-        let term = args.iter().any(|word| word.starts_with('t') && word.ends_with('>'));
-        prompt.contains("agencysh embedded agent") && term
+        let mut words = prompt.split_whitespace();
+        let has_term = words.any(|word| word.starts_with('t') && word.ends_with('>'));
+        prompt.contains("agencysh embedded agent") && has_term
     });
 
     repl.run("let leader = a.leader();");

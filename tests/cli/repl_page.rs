@@ -12,6 +12,12 @@ const HAS_READ: &str = "\u{1b}[?2004l\r\n";
 
 const CTRL_C: &str = "<Ctrl-C>";
 
+/// Width of the page.
+const MAX_COLUMNS: usize = 120;
+
+/// How often the page is typed again if a response came too late.
+const MAX_RETRIES: usize = 4;
+
 /// Offset of the code in a line with a prompt.
 fn after_prompt(line: &str) -> Option<usize> {
     line.starts_with("agencysh").then(|| line.find("> ").unwrap() + 2)
@@ -71,6 +77,28 @@ fn plain(shown: &str) -> String {
     text.replace("\r\n", "\n").replace("^C", "").replace('\r', "\n")
 }
 
+/// Breaks the lines that are wider than the page between words; their indentation is kept.
+fn wrap_long_lines(output: &str) -> String {
+    let mut wrapped = String::new();
+    for line in output.split_inclusive('\n') {
+        let indentation = &line[..line.len() - line.trim_start_matches(' ').len()];
+
+        let mut columns = 0;
+        for word in line.split_inclusive(' ') {
+            if columns + word.trim_end().chars().count() > MAX_COLUMNS {
+                wrapped.truncate(wrapped.trim_end().len());
+                wrapped.push('\n');
+                wrapped.push_str(indentation);
+                columns = indentation.len();
+            }
+            wrapped.push_str(word);
+            columns += word.chars().count();
+        }
+    }
+
+    wrapped
+}
+
 /// Replaces values that differ between runs: ports, the leader, durations, the column of an interrupt.
 fn steady(text: &str) -> String {
     let mut is_interrupt = false;
@@ -84,7 +112,7 @@ fn steady(text: &str) -> String {
     });
 
     let text = lines.collect::<Vec<_>>().join("\n");
-    let args = text.split_inclusive([' ', '\n']).map(|word| {
+    let words = text.split_inclusive([' ', '\n']).map(|word| {
         let bare = word.trim_end();
         let end = &word[bare.len()..];
         let is_number = bare.chars().all(|c| c.is_ascii_digit() || c == '.') && bare.contains('.');
@@ -97,7 +125,7 @@ fn steady(text: &str) -> String {
         };
         format!("{shown}{end}")
     });
-    args.collect()
+    words.collect()
 }
 
 /// Returns whether the output of an entry depends on a request that the REPL gives up after a fraction of a second.
@@ -113,13 +141,14 @@ fn with_output(page: &str) -> (String, bool) {
     let mut repl = Repl::at_home(home, |command| {
         command.current_dir(&folder);
     });
-    let mut made = String::new();
+
+    let mut updated = String::new();
     let mut lines = page.lines().peekable();
     let mut in_session = false;
     let mut was_slow = false;
     while let Some(line) = lines.next() {
-        made.push_str(line);
-        made.push('\n');
+        updated.push_str(line);
+        updated.push('\n');
         if line.starts_with("```") {
             in_session = line == "```text";
         }
@@ -130,11 +159,13 @@ fn with_output(page: &str) -> (String, bool) {
         let mut entry = line[start..].to_owned();
         while entry.matches('{').count() > entry.matches('}').count() {
             let more = lines.next().unwrap();
-            made.push_str(&format!("{more}\n"));
+            updated.push_str(&format!("{more}\n"));
             entry.push_str(&format!("\n{more}"));
         }
-        let output = typed(&mut repl, &entry);
-        made.push_str(&output);
+
+        let output = wrap_long_lines(&typed(&mut repl, &entry));
+        updated.push_str(&output);
+
         // replaces the old output
         let mut old = Vec::new();
         while let Some(next) = lines.next_if(|next| !next.starts_with("```") && after_prompt(next).is_none()) {
@@ -145,7 +176,7 @@ fn with_output(page: &str) -> (String, bool) {
 
     repl.enter("exit");
     repl.ended();
-    (made, was_slow)
+    (updated, was_slow)
 }
 
 #[test]
@@ -154,16 +185,16 @@ fn examples_in_the_repl_documentation_have_the_shown_output() {
     let page = std::fs::read_to_string(&path).unwrap();
 
     // a single entry cannot be repeated, as later ones count the entries
-    let (mut made, mut was_slow) = with_output(&page);
-    for _ in 0..4 {
+    let (mut updated, mut was_slow) = with_output(&page);
+    for _ in 0..MAX_RETRIES {
         if was_slow {
-            (made, was_slow) = with_output(&page);
+            (updated, was_slow) = with_output(&page);
         }
     }
 
     if std::env::var("AGENCYSH_EXPECT").is_ok_and(|value| value == "write") {
-        std::fs::write(&path, &made).unwrap();
+        std::fs::write(&path, &updated).unwrap();
         return;
     }
-    assert_eq!(steady(&made), steady(&page));
+    assert_eq!(steady(&updated), steady(&page));
 }

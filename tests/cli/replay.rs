@@ -1,7 +1,7 @@
 //! `replay`: output and exit codes.
 
 use crate::files::recorded;
-use crate::support::{Folder, agencysh};
+use crate::support::{Folder, agencysh, assert_contains};
 
 /// A log with three entries and the resulting tree.
 const DUMP: &str = r#"{
@@ -77,7 +77,7 @@ fn unusable_dumps_exit_with_2() {
     ] {
         let result = agencysh(&["replay", &folder.file(name, content)]);
         assert_eq!(result.code, Some(2), "{name}: {}", result.stderr);
-        assert!(result.stderr.contains(name), "{}", result.stderr);
+        assert_contains(&result.stderr, name);
     }
 
     let dump = folder.file("dump.json", DUMP);
@@ -86,9 +86,10 @@ fn unusable_dumps_exit_with_2() {
 }
 
 #[test]
+#[ignore = "needs recorded dumps in AGENCYSH_DATA"]
 fn replayed_logs_match_the_recorded_trees() {
     for file in ["agency_dump.3.6.json", "agency_dump.3.9.json", "sync.source.json"] {
-        let Some(dump) = recorded(file) else { continue };
+        let dump = recorded(file);
         let result = agencysh(&["replay", dump.to_str().unwrap(), "--verify"]);
         assert_eq!(
             (result.code, result.stderr.as_str()),
@@ -100,10 +101,9 @@ fn replayed_logs_match_the_recorded_trees() {
 }
 
 #[test]
-fn an_edited_dump_differs_only_at_the_edited_path() {
-    let Some(dump) = recorded("agency_dump.3.9.jobs.json") else {
-        return;
-    };
+#[ignore = "needs recorded dumps in AGENCYSH_DATA"]
+fn an_edited_recorded_dump_differs_only_at_the_edited_path() {
+    let dump = recorded("agency_dump.3.9.jobs.json");
     let result = agencysh(&["replay", dump.to_str().unwrap(), "--verify"]);
     assert_eq!(result.code, Some(5));
 

@@ -1,6 +1,6 @@
 //! Options that restrict scripts.
 
-use crate::support::{Folder, ProgramOutput, agencysh, output_of, program, test, with_enough_time};
+use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, output_of, program, test, with_enough_time};
 
 #[test]
 fn everything_is_allowed_by_default() {
@@ -38,8 +38,8 @@ fn permission_errors_name_the_option() {
     ] {
         let result = agencysh(&[args, &["--endpoint", "none", "-e", code]].concat());
         assert_eq!(result.code, Some(1), "{code}: {}", result.stderr);
-        assert!(result.stderr.contains(&format!("error[{kind}]")), "{}", result.stderr);
-        assert!(result.stderr.contains(option), "{}", result.stderr);
+        assert_contains(&result.stderr, &format!("error[{kind}]"));
+        assert_contains(&result.stderr, option);
     }
 }
 
@@ -49,11 +49,7 @@ fn a_read_only_run_writes_nothing() {
     let write = "agency::current().set(\"Test/x\", 1)";
     let result = agencysh(&["--embedded=1", "--read-only", "-e", write]);
     assert_eq!(result.code, Some(1));
-    assert!(
-        result.stderr.contains("error[permission.agency_writes]"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "error[permission.agency_writes]");
 }
 
 #[test]
@@ -68,11 +64,7 @@ fn a_call_that_ignores_the_deadline_ends_with_the_process() {
         |result| result.stderr.contains("has not returned"),
     );
     assert_eq!(result.code, Some(124), "{}", result.stderr);
-    assert!(
-        result.stderr.contains("has not returned within 3 s"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "has not returned within 3 s");
 }
 
 #[test]
@@ -96,11 +88,7 @@ fn environment_variables_restrict_scripts() {
         .env("AGENCYSH_ENV", "HOME,LANG")
         .args(["--endpoint", "none", "-e", "env::get(\"PATH\")"]);
     let result = output_of(&mut command);
-    assert!(
-        result.stderr.contains("error[permission.environment]"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "error[permission.environment]");
 }
 
 #[test]
@@ -116,7 +104,7 @@ fn exceeded_limits_exit_with_1() {
     ] {
         let result = agencysh(&[&args[..], &["--endpoint", "none", "-e", code]].concat());
         assert_eq!(result.code, Some(1), "{code}: {}", result.stderr);
-        assert!(result.stderr.contains(&format!("error[{kind}]")), "{}", result.stderr);
+        assert_contains(&result.stderr, &format!("error[{kind}]"));
     }
 }
 
@@ -134,11 +122,7 @@ fn modules_are_imported_from_the_script_folder_or_permitted_folders() {
     assert_eq!(run(root, &script).stdout, "1\n");
 
     let rejected = run(root, &far);
-    assert!(
-        rejected.stderr.contains("error[permission.files]"),
-        "{}",
-        rejected.stderr
-    );
+    assert_contains(&rejected.stderr, "error[permission.files]");
     assert_eq!(run(other.path().to_str().unwrap(), &far).stdout, "2\n");
 }
 
@@ -217,7 +201,7 @@ fn the_runner_does_not_write_through_links_of_a_test() {
         );
         let result = test(&folder, &["--fs-root", ".", "--report", "junit=r.xml", "a_test.rhai"]);
 
-        assert!(result.stdout.contains("]: planted"), "{}", result.stdout);
+        assert_contains(&result.stdout, "]: planted");
         assert_eq!(std::fs::read_to_string(&file).unwrap(), "unchanged", "{links}");
         assert_eq!(std::fs::read_dir(outside.path()).unwrap().count(), 1, "{links}");
     }
@@ -269,7 +253,7 @@ fn the_log_of_a_server_cannot_be_replaced_by_a_link() {
     );
     let result = eval_in(&Folder::new(), &["--fs-root", "."], &code);
     assert_eq!(result.stdout, "string\n", "{}", result.stderr);
-    assert!(result.stderr.contains("error[permission.files]"), "{}", result.stderr);
+    assert_contains(&result.stderr, "error[permission.files]");
 }
 
 #[cfg(target_os = "linux")]
@@ -337,6 +321,6 @@ fn a_test_that_runs_out_of_memory_fails_alone() {
     folder.file("b_test.rhai", format!("{start}{modest}"));
 
     let result = test(&folder, &[&MAX_MEMORY[..], &["--jobs", "2", "--no-dump"]].concat());
-    assert!(result.stdout.contains("error[limit.memory]"), "{}", result.stdout);
-    assert!(result.stdout.contains("2 passed, 1 failed"), "{}", result.stdout);
+    assert_contains(&result.stdout, "error[limit.memory]");
+    assert_contains(&result.stdout, "2 passed, 1 failed");
 }

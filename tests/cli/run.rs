@@ -1,6 +1,10 @@
 //! `run`, `eval`, stdin: arguments, values, exit codes.
 
-use crate::support::{Folder, agencysh, output_of, program};
+use std::io::{BufRead, BufReader, Read};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use crate::support::{Folder, agencysh, assert_contains, output_of, program};
 use crate::terminal::Terminal;
 
 #[test]
@@ -29,7 +33,7 @@ fn s5_a_shebang_line_and_a_byte_order_mark_are_skipped() {
     let text = "\u{feff}#!/usr/bin/env agencysh\nprint(2); throw 1;";
     let result = agencysh(&[&folder.file("a.rhai", text)]);
     assert_eq!(result.stdout, "2\n");
-    assert!(result.stderr.contains("a.rhai:2:11"), "{}", result.stderr);
+    assert_contains(&result.stderr, "a.rhai:2:11");
 }
 
 #[test]
@@ -108,7 +112,7 @@ fn a_deadline_ends_a_script_that_catches_everything() {
     ] {
         let result = agencysh(&["--deadline", "0.3", "eval", code]);
         assert_eq!(result.code, Some(124), "{code}: {}", result.stderr);
-        assert!(result.stderr.contains("deadline.reached"), "{}", result.stderr);
+        assert_contains(&result.stderr, "deadline.reached");
     }
 }
 
@@ -119,11 +123,12 @@ fn s6_recursion_of_200_levels_works_and_infinite_recursion_is_an_error() {
 
     let result = agencysh(&["eval", "fn down(n) { 1 + down(n + 1) } down(0)"]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stderr.contains("script.stack_overflow"), "{}", result.stderr);
+    assert_contains(&result.stderr, "script.stack_overflow");
+
     // the maximum nesting of the parser, at the maximum call depth
     let nested = format!("fn f(n) {{ {}f(n + 1){} }} f(0)", "(1 + ".repeat(60), ")".repeat(60));
     let result = agencysh(&["eval", &nested]);
-    assert!(result.stderr.contains("script.stack_overflow"), "{}", result.stderr);
+    assert_contains(&result.stderr, "script.stack_overflow");
 }
 
 #[test]
@@ -167,7 +172,7 @@ fn l9_logs_go_to_stderr_by_topic_and_level() {
     let code = "log::info(\"one\"); log::at(\"debug\", \"agency\", \"two\"); log::info(\"requests\", \"three\");";
     let plain = agencysh(&["eval", code]);
     assert_eq!(plain.stdout, "");
-    assert!(plain.stderr.contains("INFO {general} one"), "{}", plain.stderr);
+    assert_contains(&plain.stderr, "INFO {general} one");
     assert_eq!(plain.stderr.lines().count(), 1, "{}", plain.stderr);
 
     let json = agencysh(&["--log-level", "agency=debug,general=error", "--log-json", "eval", code]);
@@ -193,7 +198,7 @@ fn l10_log_lines_are_written_only_to_the_given_outputs() {
     for bad in ["nowhere", "file:///no/such/folder/log"] {
         let result = agencysh(&["--log-output", bad, "eval", code]);
         assert_eq!(result.code, Some(2));
-        assert!(result.stderr.contains("--log-output"), "{}", result.stderr);
+        assert_contains(&result.stderr, "--log-output");
     }
 }
 
@@ -236,14 +241,14 @@ fn l13_log_lines_are_colored_on_a_terminal_only() {
 
 #[test]
 fn a_closed_pipe_exits_silently() {
-    use std::io::{BufRead, BufReader, Read};
-    use std::process::{Command, Stdio};
     let mut child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(["eval", "loop { print(\"line\"); }"])
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
+
+    // reads one line and closes the pipe
     let mut line = String::new();
     BufReader::new(child.stdout.take().unwrap())
         .read_line(&mut line)
@@ -256,8 +261,6 @@ fn a_closed_pipe_exits_silently() {
 
 #[test]
 fn the_deadline_limits_reading_from_stdin() {
-    use std::process::{Command, Stdio};
-    use std::time::{Duration, Instant};
     for (code, deadline, exit) in [
         ("term::read_line()", "0.3", 124),
         ("try { term::read_line(); } catch {} loop {}", "0.3", 124),
@@ -290,12 +293,10 @@ fn stdin_can_be_read_by_line_and_by_available_bytes() {
     let code = "print([term::read_line(), term::read_line(\"> \"), term::read_line(), term::read_line()])";
     let result = output_of(program().args(["eval", code]).write_stdin("one\r\ntwo\n\u{fffd}"));
     assert_eq!(result.stdout, "> [ \"one\", \"two\", \"\u{fffd}\", null ]\n");
-    let result = run_with_program("print(term::read_password(\"\") == \"\"); print(term::poll_input() == \"\")");
-    assert_eq!(result, "\ntrue\ntrue\n");
-}
 
-fn run_with_program(code: &str) -> String {
-    output_of(program().args(["eval", code]).write_stdin("")).stdout
+    let code = "print(term::read_password(\"\") == \"\"); print(term::poll_input() == \"\")";
+    let result = output_of(program().args(["eval", code]).write_stdin(""));
+    assert_eq!(result.stdout, "\ntrue\ntrue\n");
 }
 
 #[test]

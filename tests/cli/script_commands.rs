@@ -5,7 +5,7 @@ use agencysh::cluster::Role;
 use serde_json::{Value, json};
 
 use crate::files::recorded;
-use crate::support::{Folder, ProgramOutput, agencysh, embedded, output_of, program};
+use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, embedded, output_of, program};
 use crate::wait::{wait_for, wait_until};
 
 /// Servers in this process; the commands run as child processes.
@@ -133,7 +133,7 @@ fn values_are_read_written_and_swapped() {
 fn invalid_and_lossy_writes_need_an_option() {
     let servers = Servers::start(1, 0, 0);
     let folder = Folder::new();
-    let undo = folder.path().join("undo.json").to_str().unwrap().to_owned();
+    let undo = folder.path_of("undo.json");
     servers.run(&["set", "Test", r#"{"a": 1, "b": {"c": 2}}"#]);
 
     for (args, part) in [
@@ -212,12 +212,7 @@ fn every_loss_is_shown_needs_force_and_is_undone() {
         assert!(preview.stdout.contains(lost), "{args:?} {preview:?}");
         assert_output(&servers.run(args), 2, "", "--force");
 
-        let undo = folder
-            .path()
-            .join(format!("{number}.json"))
-            .to_str()
-            .unwrap()
-            .to_owned();
+        let undo = folder.path_of(&format!("{number}.json"));
         let forced = servers.run(&[args, &["--force", "--undo", &undo]].concat());
         assert_eq!(forced.code, Some(0), "{args:?} {forced:?}");
         assert_ne!(state(), tree, "{args:?}");
@@ -279,7 +274,7 @@ fn paths_with_an_empty_segment_are_not_written_to() {
 fn large_integers_stay_exact() {
     let servers = Servers::start(1, 0, 0);
     let folder = Folder::new();
-    let undo = folder.path().join("undo.json").to_str().unwrap().to_owned();
+    let undo = folder.path_of("undo.json");
     let [max, less] = [u64::MAX, u64::MAX - 1].map(|number| number.to_string());
 
     servers.run(&["set", "T/n", &less]);
@@ -536,11 +531,12 @@ fn status_shows_leader_and_unreachable_agents() {
     assert_eq!(listed.code, Some(5), "{listed:?}");
     let line = listed.stdout.lines().find(|line| line.contains(follower)).unwrap();
     assert!(line.contains("unreachable"), "{line}");
-    let found = servers.run(&["doctor", "--only", "agent-unreachable"]);
-    assert_eq!(found.code, Some(5), "{found:?}");
+
+    let diagnosis = servers.run(&["doctor", "--only", "agent-unreachable"]);
+    assert_eq!(diagnosis.code, Some(5), "{diagnosis:?}");
     assert!(
-        found.stdout.contains(&format!("at /.agency/pool/{follower}")),
-        "{found:?}"
+        diagnosis.stdout.contains(&format!("at /.agency/pool/{follower}")),
+        "{diagnosis:?}"
     );
 
     let last = ids.iter().find(|id| **id != leader && *id != follower).unwrap();
@@ -572,7 +568,10 @@ fn status_shows_leader_and_unreachable_agents() {
 #[test]
 fn servers_and_jobs_are_listed() {
     let servers = Servers::start(1, 2, 1);
-    assert_eq!(servers.run(&["servers"]).code, Some(0));
+    let table = servers.run(&["servers"]);
+    assert_eq!(table.code, Some(0));
+    assert!(table.stderr.contains("SHARDS: as leader + as follower"), "{table:?}");
+
     let rows = servers.json(&["servers", "--role", "dbserver"]);
     let [first, second] = rows.as_array().unwrap().as_slice() else {
         panic!("{rows}")
@@ -594,7 +593,10 @@ fn servers_and_jobs_are_listed() {
     assert_eq!(text.stdout.lines().count(), 5, "{text:?}");
 
     assert_output(&servers.run(&["jobs"]), 0, "no jobs\n", "");
-    let job = json!({"type": "cleanOutServer", "server": "PRMR-none", "jobId": "77", "creator": "me", "timeCreated": "2025-01-02T03:04:05Z"});
+    let job = json!({
+        "type": "cleanOutServer", "server": "PRMR-none", "jobId": "77", "creator": "me",
+        "timeCreated": "2025-01-02T03:04:05Z",
+    });
     servers.run(&["set", "Target/ToDo/77", &job.to_string()]);
     let failed = wait_for("failure of the job", || {
         let rows = servers.json(&["jobs", "--state", "Failed", "--kind", "cleanOutServer"]);
@@ -616,11 +618,12 @@ fn servers_and_jobs_are_listed() {
     );
     assert_eq!(servers.json(&["jobs", "--server", id]), json!([]));
     assert_eq!(servers.json(&["jobs", "--limit", "0"]), json!([]));
-    let one = servers.json(&["jobs", "77"]);
+
+    let details = servers.json(&["jobs", "77"]);
     assert_eq!(
-        (&one["state"], &one["job"]["creator"]),
+        (&details["state"], &details["job"]["creator"]),
         (&json!("Failed"), &json!("me")),
-        "{one}"
+        "{details}"
     );
     assert_output(&servers.run(&["jobs", "78"]), 1, "", "job not found: '78'");
 }
@@ -633,12 +636,12 @@ fn suggested_fixes_of_doctor_can_be_applied() {
 
     servers.run(&["set", "Supervision/Shards/s417", "no-such-job"]);
     servers.run(&["set", "Plan/Lock", "LOCKED"]);
-    let found = servers.json(&["doctor"]);
-    let ids: Vec<&str> = found
+    let findings = servers.json(&["doctor"]);
+    let ids: Vec<&str> = findings
         .as_array()
         .unwrap()
         .iter()
-        .map(|one| one["id"].as_str().unwrap())
+        .map(|finding| finding["id"].as_str().unwrap())
         .collect();
     assert_eq!(ids, ["lock-stale", "lock-held"]);
     assert_eq!(
@@ -651,7 +654,7 @@ fn suggested_fixes_of_doctor_can_be_applied() {
     );
 
     let folder = Folder::new();
-    for finding in found.as_array().unwrap() {
+    for finding in findings.as_array().unwrap() {
         let file = folder.file("fix.json", finding["transaction"].to_string());
         let result = servers.run(&["txn", &file]);
         assert_eq!(result.code, Some(0), "{result:?}");
@@ -687,37 +690,34 @@ fn suggested_fixes_of_doctor_can_be_applied() {
     assert_eq!(servers.run(&["doctor"]).code, Some(5));
 }
 
+/// The id of a finding, its first path, and its number of paths.
+fn summary(finding: &Value) -> String {
+    let (id, path) = (finding["id"].as_str().unwrap(), finding["path"].as_str().unwrap());
+    format!("{id} {path} {}", finding["paths"].as_array().unwrap().len())
+}
+
 #[test]
-fn doctor_finds_only_the_edited_entries() {
+#[ignore = "needs recorded dumps in AGENCYSH_DATA"]
+fn doctor_finds_only_the_edited_entries_of_recorded_dumps() {
     for name in [
         "agency_dump.3.6.json",
         "agency_dump.3.9.json",
         "agency_dump.3.10.json",
         "sync.source.json",
     ] {
-        let Some(file) = recorded(name) else { return };
+        let file = recorded(name);
         let result = agencysh(&["doctor", "--dump", file.to_str().unwrap()]);
         assert_output(&result, 0, "no problems found\n", "");
     }
-    let Some(file) = recorded("agency_dump.3.9.jobs.json") else {
-        return;
-    };
+
+    let file = recorded("agency_dump.3.9.jobs.json");
     let result = agencysh(&["doctor", "--format", "json", "--dump", file.to_str().unwrap()]);
     assert_eq!(result.code, Some(5));
-    let found: Vec<Value> = serde_json::from_str(&result.stdout).unwrap();
-    let found: Vec<String> = found
-        .iter()
-        .map(|one| {
-            let entries = one["paths"].as_array().unwrap().len();
-            format!(
-                "{} {} {entries}",
-                one["id"].as_str().unwrap(),
-                one["path"].as_str().unwrap()
-            )
-        })
-        .collect();
+
+    let findings: Vec<Value> = serde_json::from_str(&result.stdout).unwrap();
+    let summaries: Vec<String> = findings.iter().map(summary).collect();
     assert_eq!(
-        found,
+        summaries,
         [
             "job-malformed Target/ToDo/955430 3",
             "replication-factor-unmet Plan/Collections/_system/10011/shards/s10022 1",
@@ -725,13 +725,39 @@ fn doctor_finds_only_the_edited_entries() {
             "jobs-failed Target/Failed/955412 1",
         ]
     );
-    let Some(file) = recorded("config.json") else { return };
+
+    let dump = file.to_str().unwrap();
+    for (command, line) in [
+        ("status", " 955430 resignLeadership: "),
+        ("jobs", "job 955430: resignLeadership\n"),
+    ] {
+        let result = agencysh(&[command, dump]);
+        assert!(result.stdout.contains(line), "{result:?}");
+    }
+
+    let refused = agencysh(&["doctor", "--fix", "job-malformed", dump]);
+    for part in ["a dump cannot be repaired", "--endpoint", "cluster up --from DUMP"] {
+        assert!(refused.code == Some(2) && refused.stderr.contains(part), "{refused:?}");
+    }
+
+    let file = recorded("config.json");
     assert_output(
         &agencysh(&["doctor", "--dump", file.to_str().unwrap()]),
         2,
         "",
         "no tree of a cluster",
     );
+}
+
+#[test]
+fn doctor_rejects_what_is_no_dump() {
+    let folder = Folder::new();
+    let config = folder.file(
+        "config.json",
+        r#"{"term": 0, "leaderId": "", "configuration": {"agency size": 3}}"#,
+    );
+    assert_output(&agencysh(&["doctor", "--dump", &config]), 2, "", "no tree of a cluster");
+
     assert_output(
         &agencysh(&["doctor", "--dump", "/no/such/dump"]),
         2,
@@ -802,11 +828,8 @@ fn invalid_use_is_reported() {
     }
 
     let near = agencysh(&["stauts"]);
-    assert!(
-        near.stderr.contains("did you mean the command `status`?"),
-        "{}",
-        near.stderr
-    );
+    assert_contains(&near.stderr, "did you mean the command `status`?");
+
     let unreachable = agencysh(&["status", "--endpoint", "tcp://127.0.0.1:1", "--timeout", "0.5"]);
     assert_output(&unreachable, 3, "", "error[agency.");
     assert!(

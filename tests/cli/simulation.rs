@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::support::{AGENT, Folder, ProgramOutput, agencysh, agencysh_in, test};
+use crate::support::{AGENT, Folder, ProgramOutput, agencysh, agencysh_in, assert_contains, test};
 
 /// Prints the log of the agency after the failure of a DB-server and the loss of the leader.
 const FAILOVER: &str = r#"
@@ -245,7 +245,7 @@ fn the_deadline_of_all_tests_is_real_time() {
         &["--no-dump", "--deadline", "1", "--test-timeout", "200000000"],
     );
     assert_eq!(result.code, Some(124), "{result:?}");
-    assert!(result.stdout.contains("stopped by the deadline"), "{}", result.stdout);
+    assert_contains(&result.stdout, "stopped by the deadline");
 }
 
 #[test]
@@ -260,7 +260,7 @@ fn a_test_that_starts_a_process_is_told_the_other_backends() {
     assert_eq!(result.code, Some(1), "{result:?}");
     let error = "error[simulation.unsupported]: a simulated run cannot use other processes: \
         choose the backend embedded or processes";
-    assert!(result.stdout.contains(error), "{}", result.stdout);
+    assert_contains(&result.stdout, error);
 
     assert_eq!(test(&folder, &["--backend", "embedded"]).code, Some(0));
 }

@@ -1,6 +1,7 @@
 //! Runs the program and captures its output.
 
 use std::path::{Path, PathBuf};
+use std::process::Child;
 use std::time::Duration;
 
 use assert_cmd::Command;
@@ -44,7 +45,7 @@ pub(crate) fn output_of(command: &mut Command) -> ProgramOutput {
 /// For a time limit that is meant to expire, but only after the program has reached a certain point: doubles the limit,
 /// up to 8 s or more, while the result shows that it expired before. Returns the last result.
 pub(crate) fn with_enough_time<T>(seconds: f64, mut run: impl FnMut(&str) -> T, was_enough: impl Fn(&T) -> bool) -> T {
-    let attempt = |limit: std::time::Duration| run(&limit.as_secs_f64().to_string());
+    let attempt = |limit: Duration| run(&limit.as_secs_f64().to_string());
     crate::wait::with_doubled_timeout((seconds * 1000.0) as u64, attempt, was_enough)
 }
 
@@ -60,12 +61,27 @@ impl Folder {
         self.0.path()
     }
 
+    /// The path of an entry, which need not exist, as an argument for the program.
+    pub(crate) fn path_of(&self, name: &str) -> String {
+        self.path().join(name).to_string_lossy().into_owned()
+    }
+
     /// Writes a file and returns its path.
     pub(crate) fn file(&self, name: &str, content: impl AsRef<[u8]>) -> String {
         let path: PathBuf = self.0.path().join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(&path, content).unwrap();
         path.to_string_lossy().into_owned()
+    }
+
+    /// Writes a file that can be executed, and returns its path.
+    #[cfg(feature = "emulator")]
+    pub(crate) fn executable(&self, name: &str, script: &str) -> String {
+        use std::os::unix::fs::PermissionsExt;
+
+        let path = self.file(name, script);
+        std::fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
+        path
     }
 }
 
@@ -91,12 +107,37 @@ pub(crate) fn test(folder: &Folder, args: &[&str]) -> ProgramOutput {
     output_of(program().current_dir(folder.path()).arg("test").args(args))
 }
 
+pub(crate) fn pid_of(child: &Child) -> Pid {
+    Pid::from_raw(i32::try_from(child.id()).unwrap())
+}
+
 /// Returns false for a zombie as well, as far as `/proc` exists.
 pub(crate) fn is_running(pid: Pid) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat"));
-    match (stat, Path::new("/proc/self").exists()) {
-        (Ok(stat), _) => !stat.rsplit(") ").next().unwrap_or_default().starts_with('Z'),
-        (Err(_), true) => false,
-        (Err(_), false) => nix::sys::signal::kill(pid, None).is_ok(),
+    if !Path::new("/proc/self").exists() {
+        return nix::sys::signal::kill(pid, None).is_ok();
+    }
+    let Ok(stat) = std::fs::read_to_string(format!("/proc/{pid}/stat")) else {
+        return false;
+    };
+
+    // the state follows the name of the program, which is in parentheses and may contain any character
+    !stat.rsplit(") ").next().unwrap_or_default().starts_with('Z')
+}
+
+/// Asserts that a text has this part, and shows the text if not.
+#[track_caller]
+pub(crate) fn assert_contains(text: &str, part: &str) {
+    assert!(text.contains(part), "no {part:?} in:\n{text}");
+}
+
+/// Asserts that a text has these parts, in this order.
+#[track_caller]
+pub(crate) fn assert_in_order(report: &str, parts: &[&str]) {
+    let mut rest = report;
+    for part in parts {
+        rest = rest
+            .split_once(part)
+            .unwrap_or_else(|| panic!("no {part:?} at its place in:\n{report}"))
+            .1;
     }
 }

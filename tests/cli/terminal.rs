@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{ErrorKind, Read, Write};
 use std::process::{Child, Command};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::{Duration, Instant};
 
 use nix::pty::openpty;
@@ -40,23 +40,10 @@ impl Terminal {
         drop(command);
 
         let input = File::from(pty.master);
-        let mut reader = input.try_clone().unwrap();
+        let reader = input.try_clone().unwrap();
         let (sender, output) = channel();
-        std::thread::spawn(move || {
-            let mut buffer = [0; 4096];
-            loop {
-                match reader.read(&mut buffer) {
-                    Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                    // Linux reports EIO when the last process has closed the terminal
-                    Ok(0) | Err(_) => return,
-                    Ok(length) => {
-                        if sender.send(buffer[..length].to_vec()).is_err() {
-                            return;
-                        }
-                    }
-                }
-            }
-        });
+        std::thread::spawn(move || forward_output(reader, &sender));
+
         Self {
             child,
             input,
@@ -71,6 +58,7 @@ impl Terminal {
 
     /// Sends Ctrl and a letter.
     pub(crate) fn send_control(&mut self, letter: char) {
+        // a control character is the low five bits of its letter
         self.input.write_all(&[letter as u8 & 0x1f]).unwrap();
     }
 
@@ -120,8 +108,26 @@ impl Terminal {
     }
 }
 
+/// Sends what the program writes to the terminal, until either side has ended.
+fn forward_output(mut master: File, sender: &Sender<Vec<u8>>) {
+    let mut buffer = [0; 4096];
+    loop {
+        match master.read(&mut buffer) {
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            // Linux reports EIO when the last process has closed the terminal
+            Ok(0) | Err(_) => return,
+            Ok(length) => {
+                if sender.send(buffer[..length].to_vec()).is_err() {
+                    return;
+                }
+            }
+        }
+    }
+}
+
 impl Drop for Terminal {
     fn drop(&mut self) {
+        // it has ended unless the test has failed
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -1,8 +1,12 @@
 //! `agencysh test`: selection of tests, and reports.
 
+use std::io::Read;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use super::support::{AGENT, Folder, agencysh, test, with_enough_time};
+use nix::sys::signal::{Signal, kill};
+
+use super::support::{AGENT, Folder, agencysh, assert_contains, pid_of, test, with_enough_time};
 use super::wait::wait_until;
 
 fn lines<'a>(text: &'a str, beginning: &str) -> Vec<&'a str> {
@@ -96,11 +100,11 @@ fn test_a() {
         .as_array()
         .unwrap()
         .iter()
-        .map(|one| {
+        .map(|failure| {
             (
-                one["phase"].as_str().unwrap(),
-                one["kind"].as_str().unwrap(),
-                one["line"].as_u64().unwrap(),
+                failure["phase"].as_str().unwrap(),
+                failure["kind"].as_str().unwrap(),
+                failure["line"].as_u64().unwrap(),
             )
         })
         .collect();
@@ -192,8 +196,8 @@ fn the_deadline_stops_all_tests() {
 
     let result = with_enough_time(1.0, run, |result| result.stdout.contains("before the end of test_a"));
     assert_eq!(result.code, Some(124), "{}", result.stdout);
-    assert!(result.stdout.contains("1 failed, 3 skipped"), "{}", result.stdout);
-    assert!(result.stdout.contains("stopped by the deadline"), "{}", result.stdout);
+    assert_contains(&result.stdout, "1 failed, 3 skipped");
+    assert_contains(&result.stdout, "stopped by the deadline");
     assert_eq!(
         result.stdout.matches("the deadline of all tests has passed").count(),
         2,
@@ -214,13 +218,9 @@ fn a_broken_file_is_a_failure_and_the_others_run() {
     assert_eq!(result.code, Some(1));
 
     // readable text goes to stderr, the report to stdout
-    assert!(
-        result.stderr.contains("1 test: 1 passed, 3 failed outside of tests"),
-        "{}",
-        result.stderr
-    );
-    assert!(result.stderr.contains("test_c takes no argument"), "{}", result.stderr);
-    assert!(result.stderr.contains("did you mean 'agents'?"), "{}", result.stderr);
+    assert_contains(&result.stderr, "1 test: 1 passed, 3 failed outside of tests");
+    assert_contains(&result.stderr, "test_c takes no argument");
+    assert_contains(&result.stderr, "did you mean 'agents'?");
     assert_eq!(
         lines(&result.stdout, "::error file=a_test.rhai,line=1,").len(),
         1,
@@ -250,7 +250,8 @@ fn failed_tests_can_be_rerun() {
 
     let again = test(&folder, &["--failed", "--no-dump"]);
     assert_eq!(again.code, Some(1));
-    assert!(again.stdout.contains("running 1 test in 1 file"), "{}", again.stdout);
+    assert_contains(&again.stdout, "running 1 test in 1 file");
+
     folder.file("good", "");
     assert_eq!(test(&folder, &["--failed"]).code, Some(0));
     assert_eq!(test(&folder, &["--failed"]).code, Some(2), "nothing is left to run");
@@ -260,29 +261,22 @@ fn failed_tests_can_be_rerun() {
 fn a_test_that_passes_after_a_retry_is_flaky() {
     let folder = Folder::new();
     let script = "
-        fn test_a() { if agency::current().exists(\"tried\") { return; } agency::current().set(\"tried\", 1); throw \"once\"; }
+        fn test_a() {
+            if agency::current().exists(\"tried\") { return; }
+            agency::current().set(\"tried\", 1);
+            throw \"once\";
+        }
         fn test_b() { throw \"always\"; }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
 
     let result = test(&folder, &["--retries", "1", "--no-dump"]);
     assert_eq!(result.code, Some(1));
-    assert!(
-        result.stdout.contains("FLAKY   a_test.rhai::test_a"),
-        "{}",
-        result.stdout
-    );
-    assert!(
-        result.stdout.contains("2 tests: 0 passed, 1 flaky, 1 failed"),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, "FLAKY   a_test.rhai::test_a");
+    assert_contains(&result.stdout, "2 tests: 0 passed, 1 flaky, 1 failed");
+
     let result = test(&folder, &["--no-dump"]);
-    assert!(
-        result.stdout.contains("2 tests: 0 passed, 2 failed"),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, "2 tests: 0 passed, 2 failed");
 }
 
 #[test]
@@ -294,7 +288,7 @@ fn files_can_be_repeated_and_sharded() {
 
     let result = test(&folder, &["--repeat", "2", "--shard", "2/3"]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
-    assert!(result.stdout.contains("2 tests: 2 passed"), "{}", result.stdout);
+    assert_contains(&result.stdout, "2 tests: 2 passed");
     assert_eq!(
         result.stdout.matches("b_test.rhai::test_b").count(),
         2,
@@ -446,7 +440,10 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
     let folder = Folder::new();
     let script = "
         fn test_a() {}
-        fn test_b() { agency::current().set(\"Target/ReplicatedLogs/shop/7\", #{ id: 7 }); agency::current().set(\"Plan/Databases/shop\", #{}); }
+        fn test_b() {
+            agency::current().set(\"Target/ReplicatedLogs/shop/7\", #{ id: 7 });
+            agency::current().set(\"Plan/Databases/shop\", #{});
+        }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
 
@@ -474,11 +471,8 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
         "{}",
         result.stdout
     );
-    assert!(
-        result.stdout.contains("2 tests: 2 passed, 2 failed outside of tests"),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, "2 tests: 2 passed, 2 failed outside of tests");
+
     let result = test(
         &folder,
         &["--strict", "--skip-check", "agency", "--skip-check", "databases"],
@@ -488,17 +482,11 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
     folder.file("b_test.rhai", "fn test_x() { process::start(\"sleep\", [\"1000\"]); }");
     let result = test(&folder, &["b_test.rhai", "--backend", "embedded"]);
     assert_eq!(result.code, Some(1));
-    assert!(
-        result.stdout.contains("left behind: the child sleep 1000"),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, "left behind: the child sleep 1000");
 }
 
 #[test]
 fn ctrl_c_stops_all_tests_and_prints_a_summary() {
-    use std::io::Read;
-    use std::process::{Command, Stdio};
     let folder = Folder::new();
     let script = "fn test_a() {}\nfn test_b() { fs::write(\"begun\", \"\"); loop {} }\nfn test_c() {}\n";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
@@ -511,8 +499,8 @@ fn ctrl_c_stops_all_tests_and_prints_a_summary() {
     let mut out = child.stdout.take().unwrap();
 
     wait_until("start of the second test", || folder.path().join("begun").exists());
-    let pid = nix::unistd::Pid::from_raw(i32::try_from(child.id()).unwrap());
-    nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGINT).unwrap();
+    kill(pid_of(&child), Signal::SIGINT).unwrap();
+
     let mut rest = String::new();
     out.read_to_string(&mut rest).unwrap();
     assert_eq!(child.wait().unwrap().code(), Some(130), "{rest}");
@@ -525,13 +513,19 @@ fn ctrl_c_stops_all_tests_and_prints_a_summary() {
 fn a_crashed_server_is_reported_with_the_end_of_its_log() {
     let folder = Folder::new();
     let script = "
-        fn cluster() { #{ agents: 3, dbservers: 2, backend: \"processes\", supervision_grace_period: 3.0, supervision_ok_threshold: 1.5 } }
+        fn cluster() {
+            #{
+                agents: 3, dbservers: 2, backend: \"processes\",
+                supervision_grace_period: 3.0, supervision_ok_threshold: 1.5,
+            }
+        }
         fn test_a() {}
         fn test_b() {
             let victim = cluster::current().find(\"dbserver1\").pid;
             process::run(\"kill\", [\"-9\", victim.to_string()]);
             let a = agency::current();
-            a.wait_until(\"Supervision/Health\", |health| health.values().filter(|one| one.Status == \"FAILED\").len() == 1, 60);
+            let has_failed_server = |health| health.values().filter(|record| record.Status == \"FAILED\").len() == 1;
+            a.wait_until(\"Supervision/Health\", has_failed_server, 60);
         }
         fn test_c() { if cluster::current().find(\"dbserver1\").state != \"running\" { throw \"the same cluster\"; } }
     ";
@@ -568,16 +562,9 @@ fn existing_servers_are_shared_and_must_be_sufficient() {
 
     let result = test(&folder, &["--endpoint", &endpoint]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
-    assert!(
-        result.stdout.contains("3 tests: 2 passed, 1 skipped"),
-        "{}",
-        result.stdout
-    );
-    assert!(
-        result.stdout.contains("it requires 3 DB-servers, found 0"),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, "3 tests: 2 passed, 1 skipped");
+    assert_contains(&result.stdout, "it requires 3 DB-servers, found 0");
+
     // a file that breaks the shared servers stops the run
     folder.file(
         "a_test.rhai",
@@ -585,21 +572,9 @@ fn existing_servers_are_shared_and_must_be_sufficient() {
     );
     let result = test(&folder, &["--endpoint", &endpoint, "--no-dump"]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
-    assert!(
-        result.stdout.contains("left behind: the job 9 in ToDo (since test_a)"),
-        "{}",
-        result.stdout
-    );
-    assert!(
-        result.stdout.contains("a_test.rhai left the cluster unusable"),
-        "{}",
-        result.stdout
-    );
-    assert!(
-        result.stdout.contains("3 tests: 1 passed, 2 skipped, 1 failed outside"),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, "left behind: the job 9 in ToDo (since test_a)");
+    assert_contains(&result.stdout, "a_test.rhai left the cluster unusable");
+    assert_contains(&result.stdout, "3 tests: 1 passed, 2 skipped, 1 failed outside");
 }
 
 #[test]
@@ -628,7 +603,7 @@ fn failed_repeats_files_that_failed_outside_of_tests() {
     folder.file("c_test.rhai", "fn test_c() {}");
     let repaired = test(&folder, &["--no-dump", "--failed"]);
     assert_eq!(repaired.code, Some(0), "{}", repaired.stdout);
-    assert!(repaired.stdout.contains("2 tests: 2 passed"), "{}", repaired.stdout);
+    assert_contains(&repaired.stdout, "2 tests: 2 passed");
     assert!(test(&folder, &["--failed"]).stderr.contains("no failed tests"));
 }
 
@@ -664,7 +639,12 @@ fn functions_see_the_constants_of_their_file() {
 #[test]
 fn every_added_test_runs_and_a_file_without_tests_fails() {
     let folder = Folder::new();
-    folder.file("helper.rhai", "fn add(sizes) { test::add_suite(\"s\", sizes.map(|n| [\"test_size\", || if n < 0 { throw `size ${n}`; }]), #{}); }\nfn one() { 1 }");
+    folder.file(
+        "helper.rhai",
+        "fn add(sizes) { \
+         test::add_suite(\"s\", sizes.map(|n| [\"test_size\", || if n < 0 { throw `size ${n}`; }]), #{}); }\n\
+         fn one() { 1 }",
+    );
     let script = "import \"helper\" as helper;
         fn test_size() { throw \"own\"; }
         helper::add([5, -1]);

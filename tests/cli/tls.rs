@@ -1,22 +1,20 @@
 //! TLS: key files of agents, CA files of clients, and error messages.
 
-use std::os::unix::fs::PermissionsExt as _;
 use std::process::{Child, Command};
 
 use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use serde_json::Value;
 
-use crate::cluster::RunningCluster;
 use crate::repl::Repl;
-use crate::support::{Folder, ProgramOutput, agencysh, output_of, program};
+use crate::running_cluster::RunningCluster;
+use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, output_of, pid_of, program};
 use crate::wait::wait_until;
 
 /// A self-signed certificate for this machine and its key, as PEM.
 fn self_signed() -> (String, String) {
     let names = vec!["127.0.0.1".to_owned(), "localhost".to_owned()];
-    let made = rcgen::generate_simple_self_signed(names).unwrap();
-    (made.cert.pem(), made.signing_key.serialize_pem())
+    let certified = rcgen::generate_simple_self_signed(names).unwrap();
+    (certified.cert.pem(), certified.signing_key.serialize_pem())
 }
 
 #[test]
@@ -44,7 +42,7 @@ fn arangod_reports_an_invalid_key_file() {
     let args = ["arangod", "--agency.activate", "--server.endpoint", "ssl://127.0.0.1:0"];
     let result = agencysh(&args);
     assert_eq!(result.code, Some(2), "{}", result.stderr);
-    assert!(result.stderr.contains("needs --ssl.keyfile"), "{}", result.stderr);
+    assert_contains(&result.stderr, "needs --ssl.keyfile");
 }
 
 /// An agent that is killed at the end of the test.
@@ -76,7 +74,7 @@ fn arangod_warns_if_the_advertised_endpoint_differs_in_tls() {
 
     let text = || std::fs::read_to_string(&log).unwrap_or_default();
     wait_until("the agent is ready", || text().contains(" serves at https://"));
-    kill(Pid::from_raw(i32::try_from(agent.0.id()).unwrap()), Signal::SIGTERM).unwrap();
+    kill(pid_of(&agent.0), Signal::SIGTERM).unwrap();
     assert!(agent.0.wait().unwrap().success());
 
     assert!(
@@ -95,11 +93,7 @@ fn arangod_warns_if_the_advertised_endpoint_differs_in_tls() {
 fn arangod_rejects_client_certificate_options() {
     let result = agencysh(&["arangod", "--agency.activate", "--ssl.require-peer-certificate", "true"]);
     assert_eq!(result.code, Some(2), "{}", result.stderr);
-    assert!(
-        result.stderr.contains("--ssl.require-peer-certificate"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "--ssl.require-peer-certificate");
 }
 
 /// A cluster with TLS.
@@ -129,10 +123,10 @@ impl Secure {
 const READ: &str = "print(agency::current().get(\"x\"))";
 
 #[track_caller]
-fn fails(result: &ProgramOutput, kind: &str, hint: &str) {
+fn assert_tls_error(result: &ProgramOutput, kind: &str, hint: &str) {
     assert_eq!(result.code, Some(4), "{}", result.stderr);
-    assert!(result.stderr.contains(&format!("error[{kind}]")), "{}", result.stderr);
-    assert!(result.stderr.contains(hint), "{}", result.stderr);
+    assert_contains(&result.stderr, &format!("error[{kind}]"));
+    assert_contains(&result.stderr, hint);
 }
 
 #[test]
@@ -174,22 +168,20 @@ fn a_cluster_without_tls_has_no_ca_file() {
         .unwrap()
         .replace("http://", "https://");
     let result = agencysh(&["--endpoint", &url, "eval", READ]);
-    fails(&result, "http.no_tls", "http:// or tcp://");
+    assert_tls_error(&result, "http.no_tls", "http:// or tcp://");
 }
 
 #[test]
 fn another_program_is_started_with_the_same_options() {
     let folder = Folder::new();
     let args = folder.path().join("args");
-    let arangod = folder.file(
-        "arangod",
-        format!(
-            "#!/bin/sh\necho \"$*\" > '{}'\nexec '{}' arangod \"$@\"\n",
-            args.display(),
-            env!("CARGO_BIN_EXE_agencysh")
-        ),
+    let wrapper = format!(
+        "#!/bin/sh\necho \"$*\" > '{}'\nexec '{}' arangod \"$@\"\n",
+        args.display(),
+        env!("CARGO_BIN_EXE_agencysh")
     );
-    std::fs::set_permissions(&arangod, std::fs::Permissions::from_mode(0o755)).unwrap();
+    let arangod = folder.executable("arangod", &wrapper);
+
     let cluster = RunningCluster::start(&["--agents", "1", "--tls", "--arangod", &arangod]);
     assert_eq!(cluster.eval("agency::current().set(\"x\", 1); ()"), "");
 
@@ -258,7 +250,7 @@ fn an_untrusted_certificate_is_rejected_with_a_hint() {
         agencysh(&["--endpoint", &endpoint, "run", &script]),
         output_of(program().args(["--endpoint", &endpoint]).write_stdin(READ)),
     ] {
-        fails(&result, "http.tls", "--ca-file");
+        assert_tls_error(&result, "http.tls", "--ca-file");
         assert!(result.stderr.contains("--insecure") && result.stderr.contains("UnknownIssuer"));
     }
 
@@ -271,13 +263,41 @@ fn an_untrusted_certificate_is_rejected_with_a_hint() {
 }
 
 #[test]
+fn reconnect_without_running_agents_verifies_only_with_a_ca_file() {
+    let secure = Secure::of_one();
+    let folder = Folder::new();
+    let endpoint = secure.endpoint();
+    let ca_file = secure.ca_file();
+    let other_ca = folder.file("other_ca.pem", self_signed().0);
+    let script = folder.file(
+        "reconnect.rhai",
+        "try { print(arango::reconnect(env::args()[0], #{ warn: false })); } catch { print(false); }",
+    );
+
+    let cases: [(&[&str], &str); 5] = [
+        (&["--endpoint", "none"], "true\n"),
+        (&["--endpoint", "none", "--ca-file", &ca_file], "true\n"),
+        (&["--endpoint", "none", "--ca-file", &other_ca], "false\n"),
+        (&["--endpoint", "none", "--ca-file", &other_ca, "--insecure"], "true\n"),
+        (&["--ca-file", &other_ca], "false\n"),
+    ];
+    for (options, expected) in cases {
+        let result = agencysh(&[options, &["run", &script, &endpoint]].concat());
+        assert_eq!(result.stdout, expected, "{options:?}: {}", result.stderr);
+    }
+}
+
+#[test]
 fn plain_http_to_a_tls_port_is_reported_immediately() {
     let secure = Secure::of_one();
     let endpoint = secure.endpoint().replace("ssl://", "http://");
     for code in [READ, "agency::current().set(\"x\", 1)"] {
         let result = agencysh(&["--endpoint", &endpoint, "eval", code]);
-        fails(&result, "http.tls_only", "https:// or ssl://");
+        assert_tls_error(&result, "http.tls_only", "https:// or ssl://");
     }
+
+    let status = agencysh(&["--endpoint", &endpoint, "status"]);
+    assert_tls_error(&status, "http.tls_only", "https:// or ssl://");
 }
 
 #[test]

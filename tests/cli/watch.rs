@@ -4,9 +4,8 @@ use std::fs::File;
 use std::process::{Child, Command};
 
 use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 
-use super::support::{Folder, agencysh};
+use super::support::{Folder, agencysh, pid_of};
 use super::wait::wait_for;
 
 /// The program with `--watch`, in a folder with its output in the files `stdout` and `stderr`.
@@ -42,7 +41,7 @@ impl<'a> Watch<'a> {
 
     /// Presses Ctrl-C and returns the exit code.
     fn interrupt(&mut self) -> Option<i32> {
-        kill(Pid::from_raw(i32::try_from(self.program.id()).unwrap()), Signal::SIGINT).unwrap();
+        kill(pid_of(&self.program), Signal::SIGINT).unwrap();
         self.program.wait().unwrap().code()
     }
 }
@@ -82,6 +81,13 @@ fn a_script_runs_again_after_a_change_of_its_module() {
     assert_eq!(watch.read("stdout"), "one 1 [ \"--watch\" ]\nthree 2 [ \"--watch\" ]\n");
 }
 
+fn ends_with_repeated_line(text: &str) -> bool {
+    text.lines()
+        .rev()
+        .take(2)
+        .is_sorted_by(|last, previous| last == previous)
+}
+
 #[test]
 fn test_files_run_again_when_they_are_affected() {
     let folder = Folder::new();
@@ -101,9 +107,8 @@ fn test_files_run_again_when_they_are_affected() {
     assert!(errors.contains("changed: helper.rhai\n"), "{errors}");
 
     // the cluster is used again, unless the agency responds too slowly to be compared
-    let is_reused = |agents: String| agents.lines().rev().take(2).is_sorted_by(|a, b| a == b);
     let mut runs = 2;
-    while !is_reused(watch.read("agents")) {
+    while !ends_with_repeated_line(&watch.read("agents")) {
         runs += 1;
         assert!(runs < 10, "{}", watch.read("agents"));
         folder.file("helper.rhai", format!("fn value() {{ {} }}", "2".repeat(runs)));

@@ -173,6 +173,28 @@ impl TestCluster {
         result
     }
 
+    /// Waits for the response to a request of [`Self::send_in_background`].
+    #[track_caller]
+    fn response(&self, waiting: &mpsc::Receiver<Result<Response, HttpError>>) -> Response {
+        self.wait_for("the response", || waiting.try_recv().ok()).unwrap()
+    }
+
+    fn cut(&self, from: &str, to: &str) {
+        let fault = Fault::Cut {
+            from: from.into(),
+            to: to.into(),
+        };
+        self.cluster.inject(fault).unwrap();
+    }
+
+    fn lose_responses(&self, server: &str, probability: f64) {
+        let fault = Fault::LoseResponses {
+            server: server.into(),
+            probability,
+        };
+        self.cluster.inject(fault).unwrap();
+    }
+
     /// The name of the agency's leader.
     fn leader(&self) -> String {
         let leader = self.wait_for("a leader", || self.agency.leader().ok());
@@ -612,7 +634,7 @@ fn c2_4_a_suspended_member_sends_nothing_and_responds_when_resumed(backend: Back
     assert!(waiting.try_recv().is_err());
 
     test.cluster.resume(&id).unwrap();
-    let response = test.wait_for("the response", || waiting.try_recv().ok()).unwrap();
+    let response = test.response(&waiting);
     assert_eq!(
         serde_json::from_slice::<Value>(&response.body).unwrap()["id"],
         json!(id)
@@ -632,12 +654,7 @@ fn a_suspended_leader_is_replaced_and_catches_up_later(backend: BackendKind) {
     assert!(waiting.try_recv().is_err());
 
     test.cluster.resume(&old).unwrap();
-    assert_eq!(
-        test.wait_for("the response", || waiting.try_recv().ok())
-            .unwrap()
-            .status,
-        200
-    );
+    assert_eq!(test.response(&waiting).status, 200);
     test.wait_until("it has caught up", || test.stored_by(&old) == "during the suspension");
 
     // a suspended agent can be killed, too
@@ -794,45 +811,32 @@ on_both_backends!(a_cut_stops_one_direction_only);
 fn a_cut_stops_one_direction_only(backend: BackendKind) {
     let test = TestCluster::start(backend, 1, 1, 1);
     test.create_log(1, false);
-    let cut = |from: &str, to: &str| {
-        test.cluster
-            .inject(Fault::Cut {
-                from: from.into(),
-                to: to.into(),
-            })
-            .unwrap()
-    };
     let insert = |text: &str| {
-        test.send_in_background(test.request(
+        let request = test.request(
             "coordinator1",
             "POST",
             "/_db/d/_api/log/1/insert",
             &json!(text).to_string(),
-        ))
+        );
+        test.send_in_background(request)
     };
 
     // the coordinator's request waits
-    cut("coordinator1", "dbserver1");
+    test.cut("coordinator1", "dbserver1");
     let waiting = insert("late");
     test.sleep(SILENCE);
     assert!(waiting.try_recv().is_err() && test.texts(1).is_empty());
     test.cluster.heal().unwrap();
-    assert_eq!(
-        test.wait_for("the response", || waiting.try_recv().ok())
-            .unwrap()
-            .status,
-        201
-    );
+    assert_eq!(test.response(&waiting).status, 201);
 
     // its request arrives, but the response does not
-    cut("dbserver1", "coordinator1");
+    test.cut("dbserver1", "coordinator1");
     let waiting = insert("unconfirmed");
     test.wait_until("the entry", || test.texts(1) == ["late", "unconfirmed"]);
     test.sleep(SILENCE);
     assert!(waiting.try_recv().is_err());
     test.cluster.heal().unwrap();
-    test.wait_for("the end of the request", || waiting.try_recv().ok())
-        .unwrap();
+    test.response(&waiting);
     assert_eq!(test.texts(1), ["late", "unconfirmed"]);
 }
 
@@ -868,16 +872,7 @@ fn a_delay_applies_to_the_requests_and_responses_of_one_server(backend: BackendK
 on_both_backends!(a_write_whose_response_is_lost_is_applied_exactly_once);
 fn a_write_whose_response_is_lost_is_applied_exactly_once(backend: BackendKind) {
     let test = TestCluster::start(backend, 1, 0, 0);
-    let lose = |probability| {
-        test.cluster
-            .inject(Fault::LoseResponses {
-                server: "agent1".into(),
-                probability,
-            })
-            .unwrap()
-    };
-
-    lose(1.0);
+    test.lose_responses("agent1", 1.0);
     let increment = json!([[{"/arango/Test": {"op": "increment"}}]]);
     let result = test
         .cluster
@@ -887,7 +882,7 @@ fn a_write_whose_response_is_lost_is_applied_exactly_once(backend: BackendKind) 
     assert_eq!(test.get("Test"), 1);
 
     // the client finds out what has happened
-    lose(0.25);
+    test.lose_responses("agent1", 0.25);
     for _ in 0..20 {
         test.agency.increment("Test", 1).unwrap();
     }

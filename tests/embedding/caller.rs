@@ -46,13 +46,13 @@ fn functions_and_callbacks_run_on_the_thread_of_the_caller() {
 }
 
 /// A call of a host.
-type Use = fn(&Host) -> Result<(), HostError>;
+type HostCall = fn(&Host) -> Result<(), HostError>;
 
 #[test]
 fn a_host_is_busy_inside_of_its_own_functions() {
     let own: Arc<OnceLock<Arc<Host>>> = Arc::default();
     let mut module = Module::new();
-    let uses: [Use; 5] = [
+    let calls: [HostCall; 5] = [
         |host| host.eval("1").map(drop),
         |host| host.call("f", json!([])).map(drop),
         |host| host.check_file("/dev/null").map(drop),
@@ -62,7 +62,7 @@ fn a_host_is_busy_inside_of_its_own_functions() {
 
     let slot = Arc::clone(&own);
     module.set_native_fn("again", move |index: i64| -> Result<String, Box<EvalAltResult>> {
-        let result = uses[usize::try_from(index).unwrap()](slot.get().unwrap());
+        let result = calls[usize::try_from(index).unwrap()](slot.get().unwrap());
         Ok(result.map_or_else(|error| error.kind().to_owned(), |()| "ran".to_owned()))
     });
 
@@ -73,7 +73,8 @@ fn a_host_is_busy_inside_of_its_own_functions() {
         .module("own", module)
         .build();
     let host = own.get_or_init(|| Arc::new(host.unwrap()));
-    for index in 0..uses.len() {
+
+    for index in 0..calls.len() {
         assert_eq!(eval_json(host, &format!("own::again({index})")), "host.busy", "{index}");
     }
 }
@@ -82,13 +83,12 @@ fn a_host_is_busy_inside_of_its_own_functions() {
 fn errors_name_settings_instead_of_options() {
     let limited = Host::builder().deadline(Duration::from_millis(200)).build().unwrap();
     let host = Host::builder().build().unwrap();
-    for code in [
-        "loop {}",
-        "fs::read(\"/etc/passwd\")",
-        "agency::current()",
-        "cluster::current()",
+    for (host, code) in [
+        (&limited, "loop {}"),
+        (&host, "fs::read(\"/etc/passwd\")"),
+        (&host, "agency::current()"),
+        (&host, "cluster::current()"),
     ] {
-        let host = if code == "loop {}" { &limited } else { &host };
         let error = host.eval(code).unwrap_err().to_json();
         assert!(
             !format!("{}{}", error["message"], error["hint"]).contains("--"),
@@ -143,6 +143,7 @@ fn a_dropped_future_ends_its_own_run_only() {
 
     let sleeping = host.run_async(|host| host.eval("sleep(600)").map(drop)).unwrap();
     drop(sleeping);
+    // the run holds a reference to the host until it has ended
     wait_until("the end of the run", || Arc::strong_count(&host) == 1);
 
     let running = host.run_async(|host| host.eval_as::<i64>("sleep(0.3); 1")).unwrap();

@@ -61,13 +61,20 @@ fn an_agent_can_be_suspended_killed_and_restarted() {
     cluster.deadline().sleep(CATCH_UP).unwrap();
     assert!(agency.health().unwrap().healthy);
     assert_eq!(agency.get("Test/Number").unwrap(), Some(json!(3)));
-    assert!(cluster.crashes().is_empty(), "an intended kill is not a crash");
+    assert!(cluster.crashes().unwrap().is_empty(), "an intended kill is not a crash");
+
     let unknown = cluster.kill("agent9").unwrap_err();
     assert_eq!(unknown.kind(), "cluster.unknown_server");
     assert!(unknown.to_string().contains("agent1"), "{unknown}");
 
     cluster.shutdown().unwrap();
-    assert!(cluster.servers().unwrap().iter().all(|one| one.state == State::Stopped));
+    assert!(
+        cluster
+            .servers()
+            .unwrap()
+            .iter()
+            .all(|server| server.state == State::Stopped)
+    );
     cluster.shutdown().unwrap();
     assert_eq!(cluster.kill("agent1").unwrap_err().kind(), "cluster.wrong_state");
 }
@@ -136,12 +143,24 @@ fn agents_in_processes_are_killed_restarted_and_stopped() {
         "cluster.unsupported"
     );
     assert_eq!(cluster.heal().unwrap_err().kind(), "cluster.unsupported");
-    let pids: Vec<i64> = cluster.servers().unwrap().iter().filter_map(|one| one.pid).collect();
+
+    let pids: Vec<i64> = cluster
+        .servers()
+        .unwrap()
+        .iter()
+        .filter_map(|server| server.pid)
+        .collect();
     assert_eq!(pids.len(), 3);
     assert!(pids.iter().all(|pid| *pid != i64::from(std::process::id())));
 
     cluster.shutdown().unwrap();
-    assert!(cluster.servers().unwrap().iter().all(|one| one.state == State::Stopped));
+    assert!(
+        cluster
+            .servers()
+            .unwrap()
+            .iter()
+            .all(|server| server.state == State::Stopped)
+    );
 }
 
 #[test]

@@ -19,16 +19,12 @@ fn script_error(result: Result<agencysh::host::ScriptOutcome, HostError>) -> Scr
     }
 }
 
+/// Builds a host whose output is collected in the returned string.
 fn printing(builder: HostBuilder) -> (Host, Arc<Mutex<String>>) {
     let printed = Arc::new(Mutex::new(String::new()));
     let sink = Arc::clone(&printed);
-    (
-        builder
-            .output(move |text| sink.lock().unwrap().push_str(text))
-            .build()
-            .unwrap(),
-        printed,
-    )
+    let builder = builder.output(move |text| sink.lock().unwrap().push_str(text));
+    (builder.build().unwrap(), printed)
 }
 
 #[test]
@@ -217,16 +213,11 @@ fn an_interrupt_from_another_thread_ends_loops_and_sleeps() {
 fn s8_hosts_in_one_process_are_isolated() {
     let (first, first_printed) = printing(Host::builder());
     let (second, second_printed) = printing(Host::builder().deadline(Duration::from_secs(60)));
+    let script = "let name = env::args()[0]; log::set_level(\"agency=debug\"); for i in 0..100 { print(name); }";
+
     std::thread::scope(|scope| {
-        for host in [&first, &second] {
-            scope.spawn(|| {
-                let script =
-                    "let name = env::args()[0]; log::set_level(\"agency=debug\"); for i in 0..100 { print(name); }";
-                let name = if std::ptr::eq(host, &raw const first) {
-                    "first"
-                } else {
-                    "second"
-                };
+        for (host, name) in [(&first, "first"), (&second, "second")] {
+            scope.spawn(move || {
                 host.run_str("a", script, &[name]).unwrap();
             });
         }
@@ -275,6 +266,7 @@ fn a_changed_module_file_is_reloaded() {
     assert_eq!((value(), value()), (1, 1));
 
     std::fs::write(&module, "fn n() { 2 }").unwrap();
+    // both writes may fall into one tick of the file system's clock
     let later = std::time::SystemTime::now() + Duration::from_secs(5);
     std::fs::File::options()
         .write(true)

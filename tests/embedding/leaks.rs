@@ -31,11 +31,12 @@ impl Resources {
     }
 }
 
-/// Creates and drops `before` hosts to warm up, then `more` hosts, which may leak at most `max_leak` KiB each.
-fn assert_no_leak(before: u32, more: u32, max_leak: u64, host: impl Fn()) {
-    (0..before).for_each(|_| host());
+/// Creates and drops hosts: first some to warm up, then those that may leak at most `max_leak_kib` each.
+fn assert_no_leak(warm_up_hosts: u32, measured_hosts: u32, max_leak_kib: u64, use_host: impl Fn()) {
+    (0..warm_up_hosts).for_each(|_| use_host());
     let first = Resources::now();
-    (0..more).for_each(|_| host());
+    (0..measured_hosts).for_each(|_| use_host());
+
     // a joined thread is counted a little longer
     let begin = Instant::now();
     let last = loop {
@@ -48,7 +49,8 @@ fn assert_no_leak(before: u32, more: u32, max_leak: u64, host: impl Fn()) {
     };
     assert!(last.threads <= first.threads, "{first:?}, {last:?}");
     assert!(last.files <= first.files, "{first:?}, {last:?}");
-    let max_memory = first.memory + u64::from(more) * max_leak;
+
+    let max_memory = first.memory + u64::from(measured_hosts) * max_leak_kib;
     assert!(last.memory <= max_memory, "{first:?}, {last:?}, at most {max_memory}");
 }
 
@@ -69,18 +71,19 @@ fn dropped_hosts_leak_nothing() {
         assert!(output.status.success() && result.contains("1 passed"), "{result}");
         return;
     }
-    let evaluates = || {
+
+    assert_no_leak(300, 10_000, 1, || {
         let host = Host::builder().build().unwrap();
         let value = host.eval("fn next(x) { x + 1 } next(1)").unwrap().value;
         assert_eq!(value.as_int(), Ok(2));
-    };
-    assert_no_leak(300, 10_000, 1, evaluates);
-    let fails = || {
+    });
+
+    assert_no_leak(20, 100, 16, || {
         let host = Host::builder().build().unwrap();
         host.eval("import \"assert\" as assert; assert::equal(1, 2)")
             .unwrap_err();
-    };
-    assert_no_leak(20, 100, 16, fails);
+    });
+
     #[cfg(feature = "emulator")]
     for target in [Target::embedded(1), Target::simulated(1, 0, 0)] {
         assert_no_leak(10, 20, 256, || {

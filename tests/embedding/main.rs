@@ -1,4 +1,6 @@
 //! The library in a program that embeds it.
+//!
+//! There is a file for each subject. The tests use the public API of `agencysh` only.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -10,7 +12,6 @@ mod harness;
 mod host;
 #[cfg(target_os = "linux")]
 mod leaks;
-
 mod natives;
 mod panics;
 mod process_state;
@@ -37,7 +38,7 @@ use wait::{TIMEOUT, wait_until};
 struct CapturedLines(Arc<Mutex<Vec<String>>>);
 
 impl CapturedLines {
-    fn take(&self, text: &str) {
+    fn push(&self, text: &str) {
         self.0.lock().unwrap().push(text.to_owned());
     }
 

@@ -29,7 +29,7 @@ fn a_function_shares_state_with_the_program_and_has_the_context_of_the_run() {
     let sink = printed.clone();
     let host = Host::builder()
         .module("own", module)
-        .output(move |text| sink.take(text))
+        .output(move |text| sink.push(text))
         .build()
         .unwrap();
 
@@ -175,8 +175,8 @@ fn hosts_have_separate_functions() {
         module.set_native_fn("number", move || Ok(number));
         Host::builder().module("own", module).build().unwrap()
     };
-    let (one, two, none) = (host(1), host(2), Host::builder().build().unwrap());
-    assert_eq!(eval_json(&one, "own::number()"), 1);
-    assert_eq!(eval_json(&two, "own::number()"), 2);
+    let (first, second, none) = (host(1), host(2), Host::builder().build().unwrap());
+    assert_eq!(eval_json(&first, "own::number()"), 1);
+    assert_eq!(eval_json(&second, "own::number()"), 2);
     assert!(none.eval("own::number()").is_err());
 }

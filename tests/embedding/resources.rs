@@ -39,25 +39,33 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
+/// The number of lines with one of the [`CALLS`], apart from comments and unit tests.
+fn count_calls(source: &str) -> usize {
+    source
+        .lines()
+        .take_while(|line| *line != "mod tests {")
+        .filter(|line| !line.trim_start().starts_with("//"))
+        .filter(|line| CALLS.iter().any(|call| line.contains(call)))
+        .count()
+}
+
 #[test]
 fn the_host_takes_resources_in_reviewed_places_only() {
     let folders = ["src/host", "crates/testing/src"].map(|folder| root().join(folder));
-    let (mut pending, mut found) = (folders.to_vec(), BTreeMap::new());
+    let (mut pending, mut counts) = (folders.to_vec(), BTreeMap::new());
     while let Some(path) = pending.pop() {
         if path.is_dir() {
             pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
             continue;
         }
-        let text = std::fs::read_to_string(&path).unwrap();
-        let code = text.lines().take_while(|line| *line != "mod tests {");
-        let code = code.filter(|line| !line.trim_start().starts_with("//"));
-        let count = code.filter(|line| CALLS.iter().any(|call| line.contains(call))).count();
+
+        let count = count_calls(&std::fs::read_to_string(&path).unwrap());
         if count > 0 {
             let name = folders
                 .iter()
                 .find_map(|folder| path.strip_prefix(folder).ok())
                 .unwrap();
-            found.insert(name.display().to_string(), count);
+            counts.insert(name.display().to_string(), count);
         }
     }
 
@@ -66,7 +74,7 @@ fn the_host_takes_resources_in_reviewed_places_only() {
         .map(|(file, count, _)| ((*file).to_owned(), *count))
         .collect();
     assert_eq!(
-        found, reviewed,
+        counts, reviewed,
         "check the permissions of the run, then update REVIEWED"
     );
 }
@@ -79,7 +87,7 @@ fn the_crates_that_serve_scripts_keep_the_lints_of_the_workspace() {
         let own = read(&format!("crates/{name}/clippy.toml"));
         for line in workspace
             .lines()
-            .filter(|line| !line.starts_with('#') && !line.contains("pyo3"))
+            .filter(|line| !line.trim_start().starts_with('#') && !line.contains("pyo3"))
         {
             assert!(own.contains(line), "{name} lacks {line}");
         }

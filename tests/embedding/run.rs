@@ -44,13 +44,13 @@ fn a_file_gets_arguments_and_its_functions_can_be_called() {
 #[test]
 fn hosts_with_the_same_seed_have_the_same_random_numbers() {
     let host = |seed| Host::builder().seed(seed).build().unwrap();
-    let (one, other, third) = (host(7), host(7), host(8));
-    let numbers = eval_json(&one, NUMBERS);
-    assert_eq!(numbers, eval_json(&other, NUMBERS));
+    let (first, second, third) = (host(7), host(7), host(8));
+    let numbers = eval_json(&first, NUMBERS);
+    assert_eq!(numbers, eval_json(&second, NUMBERS));
     assert_ne!(numbers, eval_json(&third, NUMBERS));
     assert_ne!(
         numbers,
-        eval_json(&one, NUMBERS),
+        eval_json(&first, NUMBERS),
         "the sequence continues in the next run"
     );
 
@@ -84,10 +84,10 @@ fn output_notes_and_log_lines_go_to_their_sinks() {
     );
     let (print, note, log) = (printed.clone(), noted.clone(), logged.clone());
     let host = Host::builder()
-        .output(move |text| print.take(text))
-        .notes(move |line| note.take(line))
+        .output(move |text| print.push(text))
+        .notes(move |line| note.push(line))
         .log_sink(move |record| {
-            log.take(&format!("{} {}", record.topic, record.message));
+            log.push(&format!("{} {}", record.topic, record.message));
         })
         .build()
         .unwrap();

@@ -146,10 +146,11 @@ fn arguments_seeds_modules_and_folders_are_applied() {
     assert_eq!(eval_json(&host, "env::args()"), json!(["a", "b"]));
     let sum = "import \"mine\" as mine; import \"filed\" as filed; mine::n() + filed::n()";
     assert_eq!(eval_json(&host, sum), 3);
-    let made = eval_json(&host, "fs::temp_file()");
+
+    let file = eval_json(&host, "fs::temp_file()");
     assert!(
-        made.as_str().unwrap().starts_with(temporary.to_str().unwrap()),
-        "{made}"
+        file.as_str().unwrap().starts_with(temporary.to_str().unwrap()),
+        "{file}"
     );
 
     let seeded = || self::host(json!({"seed": 7}));
@@ -164,8 +165,8 @@ fn output_and_log_settings_are_applied() {
     let settings = json!({"pretty": true, "color": true, "log_levels": ["agency=trace"]});
     let builder = HostSettings::from_json(&settings).unwrap().builder().unwrap();
     let host = builder
-        .output(move |text| print.take(text))
-        .log_sink(move |record| log.take(&record.message))
+        .output(move |text| print.push(text))
+        .log_sink(move |record| log.push(&record.message))
         .build()
         .unwrap();
 
@@ -261,6 +262,13 @@ fn limits_are_enforced() {
 
     let (kind, report) = rejected(json!({"limits": {"depth": 1}}));
     assert!(kind == "host.settings" && report.contains("depth"), "{report}");
+}
+
+#[test]
+fn limits_that_are_null_have_their_defaults() {
+    let settings = json!({"limits": {"operations": null, "call_depth": null, "memory": null}});
+    let settings = HostSettings::from_json(&settings).unwrap();
+    assert_eq!(settings.limits, agencysh::host::Limits::default());
 }
 
 #[test]

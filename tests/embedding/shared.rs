@@ -17,10 +17,11 @@ fn host(cluster: &Cluster) -> Host {
 #[test]
 fn hosts_of_one_cluster_see_the_same_data() {
     let cluster = Cluster::embedded(1).unwrap();
-    let (one, other) = (host(&cluster), host(&cluster));
-    one.eval("agency::current().set(\"Test/By\", \"one\")").unwrap();
-    assert_eq!(eval_json(&other, "agency::current().get(\"Test/By\")"), "one");
-    assert_eq!(other.agency().unwrap().get("Test/By").unwrap(), Some(json!("one")));
+    let (writer, reader) = (host(&cluster), host(&cluster));
+    writer.eval("agency::current().set(\"Test/By\", \"one\")").unwrap();
+
+    assert_eq!(eval_json(&reader, "agency::current().get(\"Test/By\")"), "one");
+    assert_eq!(reader.agency().unwrap().get("Test/By").unwrap(), Some(json!("one")));
     assert_eq!(cluster.agency().unwrap().get("Test/By").unwrap(), Some(json!("one")));
 }
 
@@ -77,7 +78,7 @@ fn scripts_and_the_program_control_the_same_servers() {
 
     let leader = cluster.agency().unwrap().leader().unwrap().id;
     cluster.kill(&leader).unwrap();
-    let states = "cluster::current().instances().map(|one| one.state)";
+    let states = "cluster::current().instances().map(|server| server.state)";
     let states = eval_json(&host, states);
     let stopped = states
         .as_array()
@@ -89,8 +90,11 @@ fn scripts_and_the_program_control_the_same_servers() {
 
     host.eval(&format!("cluster::current().find(\"{leader}\").restart()"))
         .unwrap();
-    let facts = host.cluster().unwrap().servers().unwrap();
-    assert!(facts.iter().all(|one| one.state == State::Running), "{facts:?}");
+    let servers = host.cluster().unwrap().servers().unwrap();
+    assert!(
+        servers.iter().all(|server| server.state == State::Running),
+        "{servers:?}"
+    );
 }
 
 #[test]

@@ -154,12 +154,8 @@ fn an_interrupt_from_another_thread_ends_all_tests() {
 
     // the host is still usable
     assert_eq!(host.eval("1").unwrap().value.as_int(), Ok(1));
-    let other = folder_of_one_that_passes();
-    assert!(self::run(&host, other.path()).succeeded());
-}
-
-fn folder_of_one_that_passes() -> tempfile::TempDir {
-    folder(&[("a_test.rhai", "fn test_a() {}")])
+    let passing = self::folder(&[("a_test.rhai", "fn test_a() {}")]);
+    assert!(self::run(&host, passing.path()).succeeded());
 }
 
 #[test]

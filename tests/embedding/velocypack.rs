@@ -105,6 +105,7 @@ fn run(client: &str) -> (Value, Vec<(String, Message)>) {
     let builder = || Host::builder().permissions(Permissions::all());
     let owner = builder().target(Target::simulated(3, 0, 0)).seed(43).build().unwrap();
     let cluster = owner.cluster().unwrap();
+    // starts the servers, which the host does only on first use
     cluster.servers().unwrap();
 
     let simulation = Arc::clone(cluster.deadline().environment().simulation().unwrap());

@@ -13,8 +13,11 @@ use agencysh::host::{Host, Permissions};
 fn run(folders: &[&str], backend: Option<BackendKind>) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let had_output = root.join("out").exists();
-    let folders: Vec<PathBuf> = folders.iter().map(|folder| root.join(folder)).collect();
-    let folders: Vec<PathBuf> = folders.into_iter().filter(|folder| folder.is_dir()).collect();
+    let folders: Vec<PathBuf> = folders
+        .iter()
+        .map(|folder| root.join(folder))
+        .filter(|folder| folder.is_dir())
+        .collect();
     let files = find_files(&folders).unwrap();
 
     let program = Some(env!("CARGO_BIN_EXE_agencysh").into());
@@ -27,8 +30,9 @@ fn run(folders: &[&str], backend: Option<BackendKind>) {
         jobs: 6,
         ..TestSettings::default()
     };
-    let mut options = serde_json::Map::new();
+
     // scripts that start scripts need the program, as this test has other arguments
+    let mut options = serde_json::Map::new();
     options.insert("program".to_owned(), env!("CARGO_BIN_EXE_agencysh").into());
 
     let builder = Host::builder().permissions(Permissions::all()).options(options).seed(1);
@@ -39,11 +43,11 @@ fn run(folders: &[&str], backend: Option<BackendKind>) {
     for file in &outcome.files {
         for test in file.tests.iter().filter(|test| test.verdict == Verdict::Failed) {
             let _ = writeln!(failures, "{}::{}", file.name(), test.name);
-            test.failures.iter().for_each(|failure| failures += &text(failure));
+            failures.extend(test.failures.iter().map(describe));
         }
         for failure in file.failures_outside_tests() {
             let _ = writeln!(failures, "{}", file.name());
-            failures += &text(failure);
+            failures += &describe(failure);
         }
     }
 
@@ -55,7 +59,7 @@ fn run(folders: &[&str], backend: Option<BackendKind>) {
     );
 }
 
-fn text(failure: &Failure) -> String {
+fn describe(failure: &Failure) -> String {
     let error = &failure.error;
     let mut text = format!("    in {}: {}: {error}\n", failure.phase, error.kind);
     for (key, value) in &error.context {

@@ -64,11 +64,11 @@ fn m10_m14_the_default_is_three_agents_and_options_are_not_modified() {
         let options = #{};
         let c = cluster::launch(options);
         assert::equal(options, #{});
-        assert::equal(c.instances().map(|one| one.role), ["agent", "agent", "agent"]);
-        let taken = c.snapshot();
-        assert::equal(taken.agencyConfig.supervision, true);
-        assert::equal(taken.agencyConfig.waitForSync, false);
-        assert::equal(taken.options.dump_agency_on_error, true);
+        assert::equal(c.instances().map(|instance| instance.role), ["agent", "agent", "agent"]);
+        let snapshot = c.snapshot();
+        assert::equal(snapshot.agencyConfig.supervision, true);
+        assert::equal(snapshot.agencyConfig.waitForSync, false);
+        assert::equal(snapshot.options.dump_agency_on_error, true);
         assert::is_true(c.agency().exists("Plan/Version"));
     "#,
     );
@@ -86,11 +86,14 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
         let twice = cluster::adopt(again.snapshot());
         assert::equal(twice.snapshot(), first);
         assert::equal(twice.instances("agent").len(), 3);
+
         assert::equal(twice.number, c.number);
         assert::equal(fs::list(folder), files);
         assert::equal(twice.agency().leader(), c.agency().leader());
+
         assert::throws(|| twice.find("dbserver1").suspend(), "cluster.not_ours");
         assert::throws(|| twice.shutdown(), "cluster.not_ours");
+
         // suspended servers are still suspended
         c.find("dbserver1").suspend();
         assert::equal(cluster::adopt(c.snapshot()).find("dbserver1").state, "suspended");
@@ -102,18 +105,24 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
 fn m13_a_snapshot_has_secrets_only_on_request() {
     run(r#"
         fs::write(folder + "/key", "open-sesame-0123456789");
-        let c = cluster::launch(#{ agents: 1, program: program, root: folder + "/root", output_directory: folder + "/out", jwt_secret_file: folder + "/key" });
+        let c = cluster::launch(#{
+            agents: 1, program: program, root: folder + "/root", output_directory: folder + "/out",
+            jwt_secret_file: folder + "/key",
+        });
         let shown = json::stringify(c.snapshot());
         assert::is_false(shown.contains("open-sesame"));
         assert::is_false(shown.contains(folder + "/key"));
+
         let whole = c.snapshot(#{ secrets: true });
         assert::is_true(json::stringify(whole).contains("open-sesame"));
+
         // with the secret the servers accept requests
         let again = cluster::adopt(whole);
         assert::equal(again.snapshot(#{ secrets: true }), whole);
         assert::equal(again.agency().leader(), c.agency().leader());
         let agent = again.find("agent1");
         assert::equal(agent.request("GET", "/_api/agency/config").code, 200);
+
         // and the processes can be signalled
         agent.suspend();
         wait::wait_for(|| c.find("agent1").state == "suspended" || agent.state == "suspended");
@@ -128,6 +137,7 @@ fn m13_a_snapshot_has_secrets_only_on_request() {
 fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
     let folder = tempfile::tempdir().unwrap();
     let wrapper = folder.path().join("wrapper");
+    // the wrapper records when each server starts and ends
     let text = format!(
         "#!/bin/sh\ncase \"$*\" in *PRIMARY*) role=dbserver;; *COORDINATOR*) role=coordinator;; *) role=agent;; esac\n\
          echo \"start $role\" >> {folder}/order\n\
@@ -144,13 +154,16 @@ fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
     run_in(
         folder.path(),
         r#"
-        let c = cluster::launch(#{ agents: 1, dbservers: 2, coordinators: 1, program: folder + "/wrapper", output_directory: folder + "/out" });
+        let c = cluster::launch(#{
+            agents: 1, dbservers: 2, coordinators: 1, program: folder + "/wrapper", output_directory: folder + "/out",
+        });
         let report = c.shutdown();
         assert::equal(report.killed, []);
         assert::equal(report.crashes, []);
         assert::is_true(report.maintenance);
         assert::is_true(fs::exists(report.dump));
         assert::is_true(report.dump.ends_with(`agencydump_${c.number}.zip`));
+
         let order = fs::read(folder + "/order").split("\n").filter(|line| line != "");
         assert::equal(order[0], "start agent");
         // the order of these lines is up to the scheduler
@@ -158,7 +171,7 @@ fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
         members.sort();
         assert::equal(members, ["start coordinator", "start dbserver", "start dbserver"]);
         assert::equal(order.extract(4), ["end coordinator", "end dbserver", "end dbserver", "end agent"]);
-        assert::equal(c.instances().map(|one| one.state), ["stopped", "stopped", "stopped", "stopped"]);
+        assert::equal(c.instances().map(|instance| instance.state), ["stopped", "stopped", "stopped", "stopped"]);
         assert::throws(|| c.find("agent1").restart(), "cluster.wrong_state");
         "#,
     );
@@ -170,15 +183,19 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
     let host = run_in(
         folder.path(),
         r#"
-        let c = cluster::launch(#{ agents: 1, dbservers: 1, program: program, root: folder + "/root", output_directory: folder + "/out" });
+        let c = cluster::launch(#{
+            agents: 1, dbservers: 1, program: program, root: folder + "/root", output_directory: folder + "/out",
+        });
         let dbserver = c.find("dbserver1");
         dbserver.kill();
         assert::equal(dbserver.exit_status, #{ signal: 9 });
         assert::is_unit(dbserver.pid);
+
         dbserver.restart();
         dbserver.stop();
         assert::equal(c.check_alive(), []);
         assert::is_true(im::check_alive(c));
+
         let agent = c.find("agent1");
         fs::write(folder + "/root/agent1/alubsan.log.agencysh.1", "heap-use-after-free");
         process::kill(agent.pid, process::SIGKILL);
@@ -186,6 +203,7 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
         let crash = c.check_alive()[0];
         assert::equal([crash.instance, crash.pid, crash.signal], ["agent1", agent.pid, 9]);
         assert::is_true(crash.log.contains("serves at"));
+
         // crash files are moved from the server's folder to the output directory
         assert::equal(crash.files, [`${folder}/out/agent1_${crash.pid}_alubsan.log.agencysh.1`]);
         assert::equal(agent.state, "crashed");
@@ -202,7 +220,10 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
 #[test]
 fn m82_a_crash_can_expire_the_scripts_deadline_with_a_reason() {
     run(r#"
-        let c = cluster::launch(#{ agents: 1, program: program, root: folder + "/root", output_directory: folder + "/out", on_crash: "deadline" });
+        let c = cluster::launch(#{
+            agents: 1, program: program, root: folder + "/root", output_directory: folder + "/out",
+            on_crash: "deadline",
+        });
         let pid = c.find("agent1").pid;
         process::kill(pid, process::SIGABRT);
         let error = assert::throws(|| { sleep(60); sleep(60); }, "deadline.script");
@@ -230,7 +251,10 @@ fn e8_a_stopped_server_has_no_pid_and_reports_its_exit() {
 #[test]
 fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
     run(r#"
-        let c = cluster::launch(#{ agents: 1, dbservers: 1, program: program, root: folder + "/root", output_directory: folder + "/out", arguments: #{ dbserver: ["--log.level", "all=info"] } });
+        let c = cluster::launch(#{
+            agents: 1, dbservers: 1, program: program, root: folder + "/root", output_directory: folder + "/out",
+            arguments: #{ dbserver: ["--log.level", "all=info"] },
+        });
         let dbserver = c.find("dbserver1");
         let before = dbserver.status();
         dbserver.restart(#{ "log.level": "all=debug" });
@@ -239,16 +263,18 @@ fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
         for key in ["port", "data_dir", "id", "name", "url"] {
             assert::equal(before[key], after[key]);
         }
+
         // new options replace old ones and are kept
         let levels = |words| words.filter(|word| word == "--log.level").len();
         assert::equal(levels.call(after.arguments), 1);
         assert::is_true("all=debug" in after.arguments && !("all=info" in after.arguments));
         dbserver.restart();
         assert::is_true("all=debug" in dbserver.arguments);
+
         process::kill(dbserver.pid, process::SIGABRT);
         wait::wait_for(|| !c.check_alive().is_empty(), #{ timeout: 60 });
         assert::equal(c.check_alive()[0].signal, 6);
-        assert::equal(im::restart_ended(c).map(|one| one.name), ["dbserver1"]);
+        assert::equal(im::restart_ended(c).map(|instance| instance.name), ["dbserver1"]);
         assert::equal(c.add_dbserver().name, "dbserver2");
         assert::equal(c.instances("dbserver").len(), 2);
     "#);
@@ -261,6 +287,7 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
         let c = cluster::adopt(folder + "/root/topology.json");
         assert::equal(c.backend, "attached");
         assert::is_true(c.capabilities().control);
+
         c.find("dbserver1").suspend();
         assert::equal(ours.find("dbserver1").state, "suspended");
         c.find(ours.find("dbserver1").id).resume();
@@ -268,9 +295,11 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
         assert::equal(c.find("dbserver1").exit_status, #{ signal: 9 });
         c.find("dbserver1").restart();
         assert::equal(c.find("dbserver1").state, "running");
+
         assert::throws(|| c.find("dbserver1").restart(["--log.level", "x=info"]), "cluster.unsupported");
         assert::throws(|| c.add_dbserver(), "cluster.not_ours");
         assert::throws(|| cluster::adopt(folder + "/none.json"), "cluster.no_topology");
+
         let adopted = cluster::adopt(#{ agents: [ours.find("agent1").endpoint] });
         assert::throws(|| adopted.find("agent1").suspend(), "cluster.not_ours");
         assert::throws(|| cluster::current(), "cluster.not_ours");
@@ -306,7 +335,9 @@ fn e15_a_server_that_cannot_listen_is_reported_with_its_port() {
 fn e15_a_server_keeps_its_port_while_it_is_down() {
     run(r#"
         for backend in ["embedded", "processes"] {
-            let c = cluster::launch(#{ backend: backend, agents: 1, dbservers: 1, program: program, output_directory: folder });
+            let c = cluster::launch(#{
+                backend: backend, agents: 1, dbservers: 1, program: program, output_directory: folder,
+            });
             let server = c.find("dbserver1");
             server.kill();
             assert::is_false(net::port_free(server.port) || net::can_connect(server.port));
@@ -327,11 +358,14 @@ fn settings_are_applied_to_all_agents_and_can_be_restored() {
         assert::equal(before.agent2, #{ delayAddFollower: 0, gracePeriod: 10.0 });
         let during = c.configure_agents(before);
         assert::equal(during.agent3, #{ delayAddFollower: 4, gracePeriod: 7.5 });
+
         assert::throws(|| c.configure_agents(#{ delayAddFollower: -1 }), "argument.invalid");
         assert::throws(|| c.configure_agents(#{ delay: 1 }), "argument.invalid");
+
         // all agents are tried even if one does not respond
         c.find("agent2").stop();
         assert::equal(c.configure_agents(#{ okThreshold: 4 }).keys(), ["agent1", "agent3"]);
+
         let levels = c.set_log_level("agent", "agency", "trace");
         assert::equal(levels.keys(), ["agent1", "agent3"]);
         assert::equal(c.set_log_level((), "agency", levels.agent1).agent1, "trace");
@@ -349,25 +383,29 @@ fn servers_are_partitioned_by_name_id_or_instance() {
         let server = c.find("dbserver1");
         let status = || c.agency().get(`Supervision/Health/${server.id}/Status`);
         assert::equal(status.call(), "GOOD");
-        for called in [server, server.short_name] {
-            c.partition([[called]]);
+
+        for member in [server, server.short_name] {
+            c.partition([[member]]);
             sleep(15);
             assert::equal(status.call(), "FAILED");
             c.heal();
             sleep(10);
             assert::equal(status.call(), "GOOD");
         }
+
         let leader = c.find(c.agency().leader());
         c.partition([[leader]]);
         wait::wait_for(|| c.agency().leader() != leader.id);
         c.agency().set("Test", 1);
         c.heal();
+
         let error = assert::throws(|| c.partition([["dbserver1"], ["dbserver7"]]), "cluster.unknown_server");
         assert::is_true(error.message.contains("'dbserver7'"));
         let error = assert::throws(|| c.partition([["dbserver1", server.id]]), "argument.invalid");
         assert::is_true(error.message.contains("'dbserver1' is named twice"));
         assert::throws(|| c.partition(["dbserver1"]), "argument.type");
         assert::throws(|| c.partition([[7]]), "argument.type");
+
         assert::is_true(c.shutdown(#{ dump: false }).clean);
         assert::throws(|| c.partition([]), "cluster.wrong_state");
         assert::throws(|| c.heal(), "cluster.wrong_state");
@@ -380,9 +418,9 @@ fn partitions_between_processes_are_unsupported() {
     run(r#"
         let c = cluster::launch(#{ agents: 1, program: program, root: folder + "/root" });
         let adopted = cluster::adopt(#{ agents: ["tcp://127.0.0.1:1"] });
-        for one in [c, adopted] {
-            assert::is_false(one.capabilities().faults);
-            for change in [|| one.partition([["agent1"]]), || one.heal()] {
+        for unsupported in [c, adopted] {
+            assert::is_false(unsupported.capabilities().faults);
+            for change in [|| unsupported.partition([["agent1"]]), || unsupported.heal()] {
                 let error = assert::throws(change, "cluster.unsupported");
                 assert::equal(error.error_num, 9);
                 assert::is_true(error.message.contains("simulated or embedded"));

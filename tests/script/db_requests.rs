@@ -1,4 +1,4 @@
-//! The requests of `db` and its kin, above all those that the emulator does not serve.
+//! The requests of `db` and related modules, above all those that the emulator does not serve.
 //!
 //! Methods, paths and the shapes of bodies are those in ArangoDB's manual for 3.12; the data are ours. Each test names
 //! its page below <https://docs.arangodb.com/3.12/develop/http-api/>.
@@ -77,6 +77,7 @@ fn check(response: &Value, rows: &[Row]) -> Vec<ReceivedRequest> {
     requests
 }
 
+/// In a [`Row`]: a request without a body, or an expression without a value.
 const NONE: Value = Value::Null;
 
 /// `transactions/stream-transactions/`
@@ -149,7 +150,8 @@ fn views() {
         "id": "9", "name": "search", "type": "arangosearch", "links": {}, "globallyUniqueId": "h1/9", "code": 200,
     });
     let created = value!({"name": "search", "type": "arangosearch", "links": {}});
-    let (changes, properties) = (value!({"commitIntervalMsec": 5}), value!({"links": {}}));
+    let changes = value!({"commitIntervalMsec": 5});
+    let properties = value!({"links": {}});
 
     check(&view, &[
         (r#"db._createView("search", "arangosearch", #{ links: #{} }).type()"#,
@@ -231,14 +233,16 @@ fn explaining_and_tracking_queries() {
     ]);
 
     let parsed = value!({"bindVars": ["n"], "collections": [], "ast": []});
-    let (text, kept) = (value!({"query": "RETURN @n"}), value!({"enabled": true}));
+    let text = value!({"query": "RETURN @n"});
     check(&parsed, &[
         (r#"db._createStatement("RETURN @n").parse()"#, "POST /_api/query", text.clone(), parsed.clone()),
         (r#"plain::parse("RETURN @n")"#, "POST /_api/query", text, parsed.clone()),
     ]);
-    check(&kept, &[
-        ("queries.properties()", "GET /_api/query/properties", NONE, kept.clone()),
-        ("queries.properties(#{ enabled: true })", "PUT /_api/query/properties", kept.clone(), kept.clone()),
+
+    let tracking = value!({"enabled": true});
+    check(&tracking, &[
+        ("queries.properties()", "GET /_api/query/properties", NONE, tracking.clone()),
+        ("queries.properties(#{ enabled: true })", "PUT /_api/query/properties", tracking.clone(), tracking.clone()),
     ]);
 
     check(&value!([]), &[
@@ -312,14 +316,9 @@ fn a_write_waits_twenty_minutes_and_is_not_repeated() {
     let script = r#"assert::throws(|| db._remove("orders/a"), "arango.timeout");"#;
     run(&network, &server, script);
 
-    assert_eq!(
-        server
-            .requests()
-            .iter()
-            .filter(|request| request.method == "DELETE")
-            .count(),
-        1
-    );
+    let requests = server.requests();
+    let deletes = requests.iter().filter(|request| request.method == "DELETE");
+    assert_eq!(deletes.count(), 1);
     assert_eq!(network.elapsed(), Duration::from_secs(1200));
 }
 
@@ -355,7 +354,8 @@ fn named_graphs() {
         (r#"let graphs = js::require("arangosh/general_graph");
             let knows = graphs._relation("knows", "people", ["people", "pets"]);
             graphs._create("social", [knows], ["towns"])._vertexCollections().map(|vertices| vertices.name())"#,
-            "POST /_api/gharial", value!({"name": "social", "edgeDefinitions": [knows], "orphanCollections": ["towns"]}),
+            "POST /_api/gharial",
+            value!({"name": "social", "edgeDefinitions": [knows], "orphanCollections": ["towns"]}),
             value!(["people", "pets", "towns"])),
         (r#"js::require("arangosh/smart_graph")._create("social", (), js::NULL, #{ smartGraphAttribute: "land" });"#,
             "POST /_api/gharial",

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use agencysh::deadline::Stop;
-use agencysh::host::{Host, HostError, Permissions};
+use agencysh::host::{Host, HostBuilder, HostError, Permissions};
 
 use crate::server::{FullBacklog, MockResponse, MockServer, json};
 
@@ -18,7 +18,7 @@ const TOLERANCE: Duration = Duration::from_millis(500);
 const DEADLINE: Duration = Duration::from_millis(150);
 const MAX_ATTEMPTS: usize = 10;
 
-/// Address of a server that never responds, and reads requests only on demand.
+/// Address of a server that never responds; it reads requests only if `reads` is set.
 fn silent(reads: bool) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -39,6 +39,11 @@ fn silent(reads: bool) -> String {
     address
 }
 
+fn host() -> HostBuilder {
+    Host::builder().permissions(Permissions::all())
+}
+
+/// Runs a script that must be stopped, and returns the cause.
 fn run(host: &Host, script: &str) -> Stop {
     match host.eval(script) {
         Err(HostError::Script(error)) => error.stop.clone().unwrap_or_else(|| panic!("{script}: {error}")),
@@ -58,10 +63,11 @@ fn shortest_delay(mut measure: impl FnMut() -> Duration) -> Duration {
     shortest
 }
 
+/// Checks that both the deadline and an interrupt end `script` in time, even though it catches errors.
 #[track_caller]
 fn assert_stops(what: &str, script: &str) {
     let guarded = format!("loop {{ try {{ {script} }} catch {{}} }}");
-    let host = || Host::builder().permissions(Permissions::all());
+
     let delay = shortest_delay(|| {
         let host = host().deadline(DEADLINE).build().unwrap();
         let begin = Instant::now();

@@ -24,24 +24,27 @@ fn start_fixture_server() -> String {
             .enable_all()
             .build()
             .unwrap();
-        runtime.block_on(async {
-            let app = Router::new()
-                .route("/echo", any(echo))
-                .route("/status/{code}", any(status))
-                .route(
-                    "/json",
-                    get(|| async { json_response(&serde_json::json!({"answer": 42})) }),
-                );
-            axum::serve(tokio::net::TcpListener::from_std(listener).unwrap(), app)
-                .await
-                .unwrap();
-        });
+        runtime.block_on(serve_fixtures(listener));
     });
     url
 }
 
+async fn serve_fixtures(listener: std::net::TcpListener) {
+    let app = Router::new()
+        .route("/echo", any(echo))
+        .route("/status/{code}", any(status))
+        .route("/json", get(answer));
+
+    let listener = tokio::net::TcpListener::from_std(listener).unwrap();
+    axum::serve(listener, app).await.unwrap();
+}
+
 fn json_response(value: &serde_json::Value) -> impl IntoResponse + use<> {
     ([("content-type", "application/json")], value.to_string())
+}
+
+async fn answer() -> impl IntoResponse {
+    json_response(&serde_json::json!({"answer": 42}))
 }
 
 async fn echo(request: Request) -> impl IntoResponse {
@@ -76,7 +79,7 @@ async fn status(Path(code): Path<u16>) -> impl IntoResponse {
 /// Returns whether an example uses the ports or processes of the system, which a simulated run cannot.
 fn needs_real_time(doc: &NativeDoc) -> bool {
     let signs = [
-        "fixture_url",
+        "base_url",
         "process::",
         "net::",
         "http::",
@@ -103,10 +106,10 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
     let directory = tempfile::tempdir().unwrap();
     let (agents, dbservers, coordinators) = match &*doc.namespace {
         "cluster" | "instance" => (3, 1, 1),
-        "shard" => (1, 3, 1),
-        "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
-        "arangosh/cursor" | "arangosh/example_cursor" | "arangosh/statement" => (1, 1, 1),
-        "arangosh/cluster_info" => (1, 1, 1),
+        "shard" | "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
+        "arangosh/cluster_info" | "arangosh/cursor" | "arangosh/example_cursor" | "arangosh/statement" => (1, 1, 1),
+        "jobs" | "log_predicates" | "recovery" | "replicated_log" => (1, 3, 1),
+        "arango" | "coordinator" | "health" | "testing" => (1, 1, 1),
         "db" | "db/collection" | "db/cursor" => (1, 2, 1),
         _ => (1, 0, 0),
     };
@@ -123,16 +126,18 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
     let host = Host::builder()
         .permissions(Permissions::all())
         .target(target)
+        .temp_dir(directory.path())
         .seed(1)
         .build()
         .unwrap();
-    let tools = uses_client_tools(doc).then(|| replace_client_tools(directory.path()));
-    let tools = tools.unwrap_or_default();
-    let script = format!(
-        "{tools}let fixture_dir = {:?}; let fixture_url = {url:?};\n{}\n",
-        directory.path().to_string_lossy(),
-        doc.example,
-    );
+    let tools = if uses_client_tools(doc) {
+        replace_client_tools(directory.path())
+    } else {
+        String::new()
+    };
+
+    let script = format!("{tools}let base_url = {url:?};\n{}\n", doc.example_test);
+
     match host.run_str("example", &script, &[] as &[&str]) {
         Ok(_) => Ok(()),
         Err(error) => Err(format!("{}: {error}", doc.full_name())),
@@ -142,7 +147,7 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
 #[test]
 fn every_function_has_all_parts_of_its_documentation() {
     let mut missing = Vec::new();
-    for doc in everything() {
+    for doc in all_docs() {
         let can_fail = required_permissions(&doc.full_name())
             .is_some_and(|needs| !needs.always.is_empty() || !needs.sometimes.is_empty());
         let parts = [
@@ -153,7 +158,8 @@ fn every_function_has_all_parts_of_its_documentation() {
         ];
         let absent = parts.iter().filter(|(_, is_missing)| *is_missing);
         missing.extend(absent.map(|(part, _)| format!("{}: {part}", doc.full_name())));
-        if !doc.is_method && !doc.signature.starts_with(&format!("{}(", doc.full_name())) {
+
+        if !doc.is_method && doc.signature.callee != doc.full_name() {
             missing.push(format!(
                 "{}: signature {} names another function",
                 doc.full_name(),
@@ -187,10 +193,8 @@ fn every_option_map_in_a_signature_is_declared() {
     let open_maps = ["errors::check_options", "js::arango_error"];
 
     for doc in reference().iter().filter(|doc| !open_maps.contains(&&*doc.full_name())) {
-        let parameters = doc.signature.split_once('(').map_or("", |(_, parameters)| parameters);
-        let position = parameters
-            .split(", ")
-            .position(|parameter| parameter.starts_with("options"));
+        let mut parameters = doc.signature.parameters.iter();
+        let position = parameters.position(|parameter| parameter.name.starts_with("options"));
         assert_eq!(
             doc.options.map(|options| options.argument),
             position,
@@ -216,7 +220,7 @@ fn the_options_of_launch_are_those_that_the_launcher_reads() {
 }
 
 /// Returns the documentation of all built-in and library functions.
-fn everything() -> Vec<NativeDoc> {
+fn all_docs() -> Vec<NativeDoc> {
     let mut docs = reference().to_vec();
     docs.extend(agencysh::natives::reference::stdlib_reference());
     docs
@@ -239,7 +243,7 @@ fn head_of(module: &str) -> NativeDoc {
 #[test]
 fn every_example_runs() {
     let url = start_fixture_server();
-    let mut docs = everything();
+    let mut docs = all_docs();
     docs.retain(|doc| !doc.example.is_empty());
     let modules = stdlib::module_names();
     docs.extend(
@@ -272,7 +276,7 @@ fn every_example_runs() {
 #[test]
 fn functions_are_found_by_their_arangosh_name() {
     let docs = reference();
-    let names = |text: &str| {
+    let names = |text| {
         find(docs, text)
             .into_iter()
             .map(NativeDoc::full_name)

@@ -22,6 +22,7 @@ fn printed_by(builder: HostBuilder, script: &str) -> Result<String, HostError> {
     Ok(output.lock().unwrap().clone())
 }
 
+/// Returns the Rhai code blocks of a Markdown page.
 fn examples(page: &str) -> Vec<&str> {
     let blocks = page.split("```rhai\n").skip(1);
     let examples: Vec<&str> = blocks.filter_map(|block| block.split("```").next()).collect();
@@ -56,11 +57,11 @@ fn programs_give_the_result_of_a_plain_engine() {
         "// js::list\nlet a = [1]; let b = a; b.push(2); a",
     ] {
         let expected = Engine::new().eval::<rhai::Dynamic>(program).unwrap();
-        let found = host
+        let actual = host
             .eval(program)
             .unwrap_or_else(|error| panic!("{program}: {error}"))
             .value;
-        assert_eq!(format!("{found:?}"), format!("{expected:?}"), "{program}");
+        assert_eq!(format!("{actual:?}"), format!("{expected:?}"), "{program}");
     }
 }
 
@@ -86,6 +87,7 @@ fn rhai_still_has_the_faults_that_we_describe() {
     for example in examples(include_str!("../../docs/upstream.md")) {
         let mut engine = Engine::new();
         let first_line = example.lines().next().unwrap();
+        // an example that starts with a file name is a module for the next example
         if let Some(name) = first_line
             .strip_prefix("// ")
             .and_then(|name| name.strip_suffix(".rhai"))
@@ -136,6 +138,7 @@ fn every_example_of_the_pages_prints_the_stated_output() {
         include_str!("../../docs/from_rhai.md"),
         include_str!("../../docs/from_javascript.md"),
         include_str!("../../docs/documents.md"),
+        include_str!("../../docs/agency_in_five_minutes.md"),
     ];
     for example in pages.into_iter().flat_map(examples) {
         let expected: String = example
@@ -146,8 +149,8 @@ fn every_example_of_the_pages_prints_the_stated_output() {
             .collect();
 
         let builder = Host::builder().target(Target::simulated(1, 2, 1));
-        let found = printed_by(builder, example).unwrap_or_else(|error| panic!("{example}{error}"));
-        assert_eq!(found, expected, "{example}");
+        let output = printed_by(builder, example).unwrap_or_else(|error| panic!("{example}{error}"));
+        assert_eq!(output, expected, "{example}");
     }
 }
 

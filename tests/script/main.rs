@@ -1,4 +1,7 @@
 //! Built-in functions, the standard library, permissions and limits, tested with scripts.
+//!
+//! There is a file or folder for each subject. `bundled_tests` runs the tests in `tests/stdlib`, and `examples` those
+//! in the doc comments.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 

@@ -1,4 +1,4 @@
-//! Statements M20 to M39: how clients find the leader and handle responses.
+//! Statements M20 to M39: how clients find the leader and handle responses (agency-manager.md).
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -32,12 +32,14 @@ fn m20_a_redirect_keeps_method_body_and_token_and_the_leader_is_remembered() {
 
     client.set("x", value!(1)).unwrap();
     client.set("x", value!(2)).unwrap();
-    let (first, at_the_leader) = (follower.requests(), leader.requests());
-    assert_eq!((first.len(), at_the_leader.len()), (1, 2));
-    assert_eq!(first[0].method, "POST");
+
+    let (at_the_follower, at_the_leader) = (follower.requests(), leader.requests());
+    assert_eq!((at_the_follower.len(), at_the_leader.len()), (1, 2));
+    assert_eq!(at_the_follower[0].method, "POST");
     assert_eq!(at_the_leader[0].method, "POST");
-    assert_eq!(first[0].body, at_the_leader[0].body);
-    for request in [&first[0], &at_the_leader[0]] {
+    assert_eq!(at_the_follower[0].body, at_the_leader[0].body);
+
+    for request in [&at_the_follower[0], &at_the_leader[0]] {
         let token = request
             .header("authorization")
             .unwrap()
@@ -192,8 +194,8 @@ fn m27_a_request_to_one_agent_is_not_retried() {
         (MockServer::start(|_| MockResponse::Reset).url, "agency.reset"),
     ] {
         let attempt = |timeout: Duration| {
-            let hasty = client(&[&url]).with_timeout(timeout);
-            hasty.send_to_agent(&url, &request).unwrap_err().kind().to_owned()
+            let impatient = client(&[&url]).with_timeout(timeout);
+            impatient.send_to_agent(&url, &request).unwrap_err().kind().to_owned()
         };
         assert_eq_with_doubled_timeout(200, attempt, kind.to_owned());
     }
@@ -210,7 +212,7 @@ fn m28_post_needs_a_body_and_get_has_none() {
                 target: "/_api/agency/read",
                 body,
             })
-            .map(|respond| respond.status)
+            .map(|response| response.status)
     };
 
     assert_eq!(send("POST", None).unwrap_err().kind(), "argument.invalid");
@@ -247,17 +249,17 @@ struct Counter {
     value: Mutex<Option<Value>>,
     applied: Mutex<Vec<String>>,
     writes: AtomicUsize,
-    /// Set when the response to the first applied write gets lost.
-    loses_one: AtomicBool,
+    /// Whether the response to the next applied write gets lost.
+    loses_response: AtomicBool,
 }
 
 impl Counter {
-    fn start(first: Option<Value>, loses_one: bool) -> (Arc<Self>, MockServer) {
+    fn start(initial: Option<Value>, loses_response: bool) -> (Arc<Self>, MockServer) {
         let counter = Arc::new(Self {
-            value: Mutex::new(first),
+            value: Mutex::new(initial),
             applied: Mutex::default(),
             writes: AtomicUsize::new(0),
-            loses_one: AtomicBool::new(loses_one),
+            loses_response: AtomicBool::new(loses_response),
         });
         let shared = Arc::clone(&counter);
         (counter, MockServer::start(move |request| shared.respond(request)))
@@ -288,7 +290,7 @@ impl Counter {
 
                 *value = Some(envelope[0]["/arango/Test/counter"]["new"].clone());
                 applied.push(envelope[2].as_str().unwrap().to_owned());
-                if self.loses_one.swap(false, Ordering::SeqCst) {
+                if self.loses_response.swap(false, Ordering::SeqCst) {
                     MockResponse::Reset
                 } else {
                     json(200, &value!({"results": [applied.len()]}).to_string())
@@ -296,7 +298,10 @@ impl Counter {
             }
             "/_api/agency/inquire" => {
                 let id = body(request)[0].as_str().unwrap().to_owned();
-                let index = applied.iter().position(|known| *known == id).map_or(0, |at| at + 1);
+                let index = applied
+                    .iter()
+                    .position(|known| *known == id)
+                    .map_or(0, |position| position + 1);
                 let status = if index == 0 { 404 } else { 200 };
                 json(status, &value!({"results": [index], "inquired": true}).to_string())
             }
@@ -317,7 +322,8 @@ fn m36_cas_add_starts_at_0_and_needs_an_integer() {
         .find(|request| request.target.ends_with("/write"))
         .unwrap();
     assert_eq!(body(&sent)[0][1], value!({"/arango/Test/counter": {"oldEmpty": true}}));
-    for other in [
+
+    for invalid in [
         value!("5"),
         value!(null),
         value!(1.5),
@@ -325,9 +331,9 @@ fn m36_cas_add_starts_at_0_and_needs_an_integer() {
         value!({}),
         value!(u64::MAX),
     ] {
-        let (counter, server) = Counter::start(Some(other.clone()), false);
+        let (counter, server) = Counter::start(Some(invalid.clone()), false);
         let error = client(&[&server.url]).cas_add("Test/counter", 1).unwrap_err();
-        assert_eq!(error.kind(), "agency.type_error", "{other}");
+        assert_eq!(error.kind(), "agency.type_error", "{invalid}");
         assert_eq!(counter.writes.load(Ordering::SeqCst), 0);
     }
 }
@@ -389,8 +395,8 @@ fn d48_additions_with_permanent_conflicts_fail() {
         .iter()
         .filter(|request| request.target.ends_with("/write"))
         .count();
-    let most = 38 + usize::try_from(TIMEOUT.as_millis() / 125).unwrap();
-    assert!((2..most).contains(&writes), "{writes} writes");
+    let max_writes = 38 + usize::try_from(TIMEOUT.as_millis() / 125).unwrap();
+    assert!((2..max_writes).contains(&writes), "{writes} writes");
 }
 
 #[test]

@@ -162,7 +162,6 @@ impl Simulation for MockNetwork {
         let mut requests = server.requests.lock().unwrap();
         assert!(requests.len() < MAX_REQUESTS, "requests without delays: {request:?}");
         requests.push((self.elapsed(), request.clone()));
-
         match (server.handler)(&request) {
             MockResponse::Raw(bytes) => Ok(parse_response(&bytes)),
             MockResponse::Hang => {

@@ -53,18 +53,15 @@ fn builder() -> HostBuilder {
 }
 
 fn result(code: &str) -> Result<String, HostError> {
-    Ok(builder()
-        .build()
-        .unwrap()
-        .eval(&format!("{SCRIPT}{code}"))?
-        .value
-        .to_string())
+    let host = builder().build().unwrap();
+    let outcome = host.eval(&format!("{SCRIPT}{code}"))?;
+    Ok(outcome.value.to_string())
 }
 
 fn assert_results(cases: &[(&str, &str)]) {
     for (code, expected) in cases {
-        let found = result(code).unwrap_or_else(|error| panic!("{code}: {error}"));
-        assert_eq!(found, *expected, "{code}");
+        let actual = result(code).unwrap_or_else(|error| panic!("{code}: {error}"));
+        assert_eq!(actual, *expected, "{code}");
     }
 }
 
@@ -187,7 +184,7 @@ fn many_layers_of_modules_load() {
 #[test]
 fn errors_have_their_place_and_one_frame_for_each_call() {
     let Err(HostError::Script(error)) = result("pool::run(|| pool::fail())") else {
-        panic!()
+        panic!("expected a script error")
     };
 
     let location = error.location.unwrap();
@@ -203,7 +200,7 @@ fn a_call_across_files_counts_once_for_the_depth() {
     // three calls for each level, of 256
     assert_eq!(result(&format!("{down} down(80)")).unwrap(), "done");
     let Err(HostError::Script(error)) = result(&format!("{down} down(90)")) else {
-        panic!()
+        panic!("expected a script error")
     };
     assert_eq!(error.kind, "script.stack_overflow");
 }

@@ -9,12 +9,13 @@ const PAGE: &str = include_str!("../../docs/porting.md");
 
 /// Returns all Rhai examples with their first line numbers.
 fn examples() -> Vec<(usize, String)> {
-    let mut all = Vec::new();
-    let mut begun: Option<(usize, String)> = None;
-    for (at, line) in PAGE.lines().enumerate() {
-        match (&mut begun, line) {
-            (None, "```rhai") => begun = Some((at + 2, String::new())),
-            (Some(_), "```") => all.extend(begun.take()),
+    let mut examples = Vec::new();
+    let mut current: Option<(usize, String)> = None;
+    for (index, line) in PAGE.lines().enumerate() {
+        match (&mut current, line) {
+            // the code begins in the next line, and lines count from 1
+            (None, "```rhai") => current = Some((index + 2, String::new())),
+            (Some(_), "```") => examples.extend(current.take()),
             (Some((_, text)), _) => {
                 text.push_str(line);
                 text.push('\n');
@@ -22,7 +23,8 @@ fn examples() -> Vec<(usize, String)> {
             (None, _) => {}
         }
     }
-    all
+
+    examples
 }
 
 /// Appends calls of all tests if the example is a test file.
@@ -56,23 +58,31 @@ fn every_example_runs() {
     }
 }
 
-/// Returns all functions or methods in the tables, such as `wait::wait_for` or `cluster.instances`.
-fn named(separator: &str) -> BTreeSet<String> {
+fn is_snake_case(word: &str) -> bool {
+    !word.is_empty() && word.chars().all(|letter| letter.is_ascii_lowercase() || letter == '_')
+}
+
+/// Returns the parts of the page with our names: the last cell of each row, and what follows `→` in an item of a list.
+fn counterparts() -> impl Iterator<Item = &'static str> {
+    let rows = PAGE.lines().filter(|line| line.starts_with('|'));
+    let last_cells = rows.filter_map(|row| row.rsplit(" | ").next());
+
+    let items = PAGE.split("\n\n").flat_map(|paragraph| paragraph.split("\n* "));
+    let after_arrows = items.filter_map(|item| Some(item.split_once('→')?.1));
+
+    last_cells.chain(after_arrows)
+}
+
+/// Returns all functions or methods in the tables and lists, such as `wait::wait_for` or `cluster.instances`.
+fn names_in_tables(separator: &str) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
-    for line in PAGE.lines().filter(|line| line.starts_with('|')) {
-        // the last column has our names
-        let Some(column) = line.rsplit(" | ").next() else {
-            continue;
-        };
-        for code in column.split('`').skip(1).step_by(2) {
+    for counterpart in counterparts() {
+        for code in counterpart.split('`').skip(1).step_by(2) {
             let called = code.split('(').next().unwrap();
-            let is_name = |part: &str| {
-                !part.is_empty() && part.chars().all(|letter| letter.is_ascii_lowercase() || letter == '_')
-            };
             let parts: Vec<&str> = called.split(separator).collect();
             if let [namespace, name] = parts[..]
-                && is_name(namespace)
-                && is_name(name)
+                && is_snake_case(namespace)
+                && is_snake_case(name)
                 && code.contains('(')
             {
                 names.insert(called.to_owned());
@@ -88,7 +98,8 @@ fn all_functions_in_the_tables_exist() {
     let mut docs = reference().to_vec();
     docs.extend(agencysh::natives::reference::stdlib_reference());
     let functions: BTreeSet<String> = docs.iter().map(NativeDoc::full_name).collect();
-    let named_functions = named("::");
+
+    let named_functions = names_in_tables("::");
     assert!(named_functions.len() > 70, "only {}", named_functions.len());
     let unknown: Vec<_> = named_functions.difference(&functions).collect();
     assert!(unknown.is_empty(), "unknown functions {unknown:?}");
@@ -96,13 +107,12 @@ fn all_functions_in_the_tables_exist() {
     let methods: BTreeSet<String> = docs
         .iter()
         .filter(|doc| doc.is_method)
-        .filter_map(|doc| Some(doc.signature.split('(').next()?.to_owned()))
+        .map(|doc| doc.signature.callee.clone())
         .collect();
-    let of_clusters = |name: &&String| name.starts_with("cluster.") || name.starts_with("instance.");
-    let named_methods = named(".");
+    let named_methods = names_in_tables(".");
     let unknown: Vec<_> = named_methods
         .iter()
-        .filter(of_clusters)
+        .filter(|name| name.starts_with("cluster.") || name.starts_with("instance."))
         .filter(|name| !methods.contains(*name))
         .collect();
     assert!(unknown.is_empty(), "unknown methods {unknown:?}");

@@ -9,7 +9,7 @@ use serde_json::json as value;
 
 use crate::server::{MockServer, json};
 
-/// Starts a server without failure points, which is all servers of its cluster.
+/// Starts a server without failure points. Its health report lists it as the only agent and the only coordinator.
 fn start_server() -> MockServer {
     let url = Arc::new(OnceLock::<String>::new());
     let own_url = Arc::clone(&url);

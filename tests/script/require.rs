@@ -40,21 +40,19 @@ fn folder(files: &[(&str, &str)]) -> TempDir {
 fn run(folder: &TempDir, script: &str) -> Result<String, HostError> {
     let path = folder.path().join("main.rhai");
     std::fs::write(&path, script).unwrap();
-    Ok(Host::builder()
-        .build()
-        .unwrap()
-        .run_file(path, &[] as &[&str])?
-        .value
-        .to_string())
+
+    let outcome = Host::builder().build().unwrap().run_file(path, &[] as &[&str])?;
+    Ok(outcome.value.to_string())
 }
 
+/// Checks pairs of a script and its value. In scripts, `SHAPES` stands for the `require` of that module.
 #[track_caller]
 fn assert_results(files: &[(&str, &str)], cases: &[(&str, &str)]) {
     let folder = folder(files);
     for (code, expected) in cases {
         let script = code.replace("SHAPES", r#"js::require("./lib/shapes")"#);
-        let found = run(&folder, &script).unwrap_or_else(|error| panic!("{code}: {error}"));
-        assert_eq!(found, *expected, "{code}");
+        let actual = run(&folder, &script).unwrap_or_else(|error| panic!("{code}: {error}"));
+        assert_eq!(actual, *expected, "{code}");
     }
 }
 
@@ -176,7 +174,8 @@ fn a_module_that_is_missing_or_has_failed_is_an_error_each_time() {
                 "true",
             ),
             (
-                r#"try { js::require("./broken"); } catch {} try { js::require("./broken"); } catch (e) { return `${e}`; }"#,
+                r#"try { js::require("./broken"); } catch {}
+                try { js::require("./broken"); } catch (e) { return `${e}`; }"#,
                 "Error: broken",
             ),
         ],
@@ -304,8 +303,8 @@ fn require_reads_only_what_import_may_read() {
 
 #[test]
 fn state_belongs_to_the_host_and_lasts_for_a_session() {
-    let new_session = || Session::new(Host::builder().module_source("shapes", SHAPES).build().unwrap());
-    for mut session in [new_session(), new_session()] {
+    for _ in 0..2 {
+        let mut session = Session::new(Host::builder().module_source("shapes", SHAPES).build().unwrap());
         session
             .eval(r#"let shapes = js::require("shapes"); let own = js::current_module();"#)
             .unwrap();
@@ -434,6 +433,7 @@ fn a_method_that_a_module_of_arangosh_lacks_ends_the_run() {
             error.to_string().contains(&format!("path.{method} has no translation")),
             "{error}"
         );
+        assert!(error.to_string().contains("`agencysh doc arangosh/path`"), "{error}");
     }
 
     let value = r#"try { js::require("arangosh/process").pid(); } catch (e) { return e.name; }"#;

@@ -1,5 +1,7 @@
 //! Permissions and limits of a host.
 
+use std::time::Duration;
+
 #[cfg(feature = "emulator")]
 use agencysh::Cluster;
 use agencysh::client::ClientAuth;
@@ -81,7 +83,7 @@ fn a_read_only_run_rejects_all_writes() {
             "agency::current().transact([[\"/arango/Plan/Version\"]]).code"
         ),
         200,
-        "a transaction that only reads is one"
+        "a transaction that only reads is a read"
     );
 
     let read = "arango::post(\"/_api/agency/read\", [[\"/arango/Plan/Version\"]])[0].arango.Plan.Version";
@@ -197,21 +199,22 @@ fn a_unix_socket_needs_its_own_permission() {
     let path = folder.path().join("socket");
     let _listener = std::os::unix::net::UnixListener::bind(&path).unwrap();
     let path = path.to_str().unwrap();
-    let script = |timeout: std::time::Duration| {
+    let script = |timeout: Duration| {
         let seconds = timeout.as_secs_f64();
         format!("agency::connect(#{{ endpoints: \"unix://{path}\", timeout: {seconds} }}).read(\"/\")")
     };
 
     assert_denied(
         host(Permissions::all().host("127.0.0.1").unwrap()),
-        &script(std::time::Duration::from_secs(30)),
+        &script(Duration::from_secs(30)),
         "permission.network",
     );
-    let attempt = |timeout: std::time::Duration| {
+
+    // the request is sent and times out
+    let attempt = |timeout: Duration| {
         let allowed = host(Permissions::all().host(&format!("unix:{path}")).unwrap());
         failure(allowed, &script(timeout)).kind.clone()
     };
-    // the request is sent and times out
     assert_eq_with_doubled_timeout(200, attempt, "agency.timeout".to_owned());
 }
 
@@ -228,14 +231,6 @@ fn only_permitted_variables_are_visible() {
 #[cfg(target_os = "linux")]
 #[test]
 fn the_environment_cannot_be_read_from_proc() {
-    let folder = tempfile::tempdir().unwrap();
-    let script = |code: &str| {
-        format!(
-            "let f = {:?}; let e = \"/proc/self/environ\"; fs::symlink(e, f + \"/link.rhai\"); \
-             fs::symlink(\"/proc\", f + \"/proc\"); {code}",
-            folder.path()
-        )
-    };
     for code in [
         "fs::read(e)",
         "fs::read_blob(\"/proc/thread-self/environ\")",
@@ -256,16 +251,15 @@ fn the_environment_cannot_be_read_from_proc() {
         "process::run(\"cat\", [], #{ stdin: #{ file: e }, capture: true })",
         "import `${f}/link` as l;",
     ] {
+        let folder = tempfile::tempdir().unwrap();
+        let script = format!(
+            "let f = {:?}; let e = \"/proc/self/environ\"; fs::symlink(e, f + \"/link.rhai\"); \
+             fs::symlink(\"/proc\", f + \"/proc\"); {code}",
+            folder.path()
+        );
+
         let builder = host(Permissions::all().variable("AGENCYSH_TEST_*"));
-        assert_denied(builder, &script(code), "permission.environment");
-        for left in std::fs::read_dir(folder.path()).unwrap().flatten() {
-            let path = left.path();
-            if left.file_type().unwrap().is_dir() {
-                std::fs::remove_dir_all(path).unwrap()
-            } else {
-                std::fs::remove_file(path).unwrap()
-            }
-        }
+        assert_denied(builder, &script, "permission.environment");
     }
 
     assert!(eval_json(host(Permissions::all()), "fs::read(\"/proc/self/environ\")").is_string());
@@ -470,9 +464,11 @@ fn a_link_that_replaces_the_temporary_folder_is_not_followed_outside() {
 
 #[test]
 fn home_dir_needs_the_permission_for_its_variable() {
-    let permissions = |name: &str| Permissions::all().variable(name);
-    assert_denied(host(permissions("PATH")), "fs::home_dir()", "permission.environment");
-    assert!(eval_json(host(permissions("HOME")), "fs::home_dir()").is_string());
+    let only_path = Permissions::all().variable("PATH");
+    assert_denied(host(only_path), "fs::home_dir()", "permission.environment");
+
+    let only_home = Permissions::all().variable("HOME");
+    assert!(eval_json(host(only_home), "fs::home_dir()").is_string());
 }
 
 #[test]
@@ -481,8 +477,8 @@ fn host_names_are_resolved_only_for_permitted_servers() {
     for call in ["port_free", "udp_port_free"] {
         let script = format!("net::{call}(\"a-secret.invalid:1\")");
         assert_denied(host(permissions()), &script, "permission.network");
-        let near = format!("net::{call}(\"localhost:0\") && net::{call}(\"127.0.0.1:0\")");
-        assert_eq!(eval_json(host(permissions()), &near), true, "{call}");
+        let local = format!("net::{call}(\"localhost:0\") && net::{call}(\"127.0.0.1:0\")");
+        assert_eq!(eval_json(host(permissions()), &local), true, "{call}");
     }
 }
 
@@ -540,44 +536,48 @@ const PERMISSIONS: [(Permission, &str); 6] = [
     (Permission::Environment, "permission.environment"),
 ];
 
-/// Returns a call of a function with all its parameters, derived from its signature. `f` is an existing folder, `s` a
-/// string.
+/// Returns an expression that fits a parameter of the function. `f` is an existing folder, `s` a string.
+#[cfg(feature = "emulator")]
+fn sample_argument(doc: &NativeDoc, name: &str, types: &str) -> &'static str {
+    let first_type = types.split(" | ").next().unwrap();
+    match (name.trim_end_matches('?'), first_type) {
+        ("pid", _) => "2147483647",
+        ("server" | "called", _) | (_, "Instance") => "\"dbserver1\"",
+        ("agent", _) => "\"agent1\"",
+        ("method", _) => "\"PUT\"",
+        ("reason", _) => "\"forced\"",
+        ("url", _) => "\"http://127.0.0.1:1/\"",
+        ("address" | "endpoint", _) => "\"127.0.0.1:1\"",
+        ("timeout" | "seconds", _) => "0",
+        ("path" | "file" | "from" | "to" | "archive" | "link" | "base_dir" | "out_dir", "string") => "f + \"/\" + s",
+        ("options", _) if doc.namespace == "dump" => "#{ output: f }",
+        ("options", _) if doc.name.starts_with("wait_") => "#{ timeout: 0.1 }",
+        (_, "string") => "s",
+        (_, "integer" | "number") => "1",
+        (_, "float") => "0.5",
+        (_, "boolean") => "true",
+        (_, "array") => "[]",
+        (_, "map") => "#{}",
+        (_, "blob") => "blob(1)",
+        (_, "function") => "|x| x",
+        (_, "Cluster") => "cluster::current()",
+        (_, "Dump") => "f",
+        (_, "Model") => "model::read(#{})",
+        _ => "()",
+    }
+}
+
+/// Returns a call of a function with all its parameters, derived from its signature.
 #[cfg(feature = "emulator")]
 fn call_of(doc: &NativeDoc) -> String {
-    let (name, rest) = doc.signature.split_once('(').unwrap();
-    let parameters = rest.rsplit_once("->").map_or(rest, |(parameters, _)| parameters).trim();
-    let parameters = parameters.strip_suffix(')').unwrap().split(", ");
-    let values = parameters.filter_map(|parameter| {
-        let (name, kind) = parameter.split_once(": ")?;
-        Some(match (name.trim_end_matches('?'), kind.split(" | ").next().unwrap()) {
-            ("pid", _) => "2147483647",
-            ("server" | "called", _) | (_, "Instance") => "\"dbserver1\"",
-            ("agent", _) => "\"agent1\"",
-            ("method", _) => "\"PUT\"",
-            ("reason", _) => "\"forced\"",
-            ("url", _) => "\"http://127.0.0.1:1/\"",
-            ("address" | "endpoint", _) => "\"127.0.0.1:1\"",
-            ("timeout" | "seconds", _) => "0",
-            ("path" | "file" | "from" | "to" | "archive" | "link" | "base_dir" | "out_dir", "string") => {
-                "f + \"/\" + s"
-            }
-            ("options", _) if doc.namespace == "dump" => "#{ output: f }",
-            ("options", _) if doc.name.starts_with("wait_") => "#{ timeout: 0.1 }",
-            (_, "string") => "s",
-            (_, "integer" | "number") => "1",
-            (_, "float") => "0.5",
-            (_, "boolean") => "true",
-            (_, "array") => "[]",
-            (_, "map") => "#{}",
-            (_, "blob") => "blob(1)",
-            (_, "function") => "|x| x",
-            (_, "Cluster") => "cluster::current()",
-            (_, "Dump") => "f",
-            (_, "Model") => "model::read(#{})",
-            _ => "()",
-        })
-    });
-    let arguments = values.collect::<Vec<_>>().join(", ");
+    let name = &doc.signature.callee;
+    let parameters = doc.signature.parameters.iter();
+    let arguments: Vec<&str> = parameters
+        .filter_map(|parameter| parameter.label.split_once(": "))
+        .map(|(parameter, types)| sample_argument(doc, parameter, types))
+        .collect();
+    let arguments = arguments.join(", ");
+
     let receiver = match name.split_once('.') {
         None => return format!("{name}({arguments})"),
         Some(("agency", _)) => "agency::current()",
@@ -587,7 +587,7 @@ fn call_of(doc: &NativeDoc) -> String {
         Some(("shard", _)) => "cluster::current().shards(\"_users\")[0]",
         Some(("dump", _)) => "dump::open(f)",
         Some(("model", _)) => "model::read(#{})",
-        Some((other, _)) => panic!("{}: what is a '{other}'?", doc.signature),
+        Some((unknown, _)) => panic!("{}: no sample for the receiver '{unknown}'", doc.signature),
     };
     format!("{receiver}.{}({arguments})", doc.name)
 }
@@ -602,7 +602,7 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
     let permissions = Permissions::all().deny(permission).deny(Permission::Processes);
     let host = host(permissions)
         .target(Target::Shared(cluster.clone()))
-        .deadline(std::time::Duration::from_secs(5))
+        .deadline(Duration::from_secs(5))
         .build()
         .unwrap();
 
@@ -619,16 +619,17 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
             folder.path(),
             call_of(doc)
         );
-        let assert_denied = match host.eval(&script) {
+        let denial = match host.eval(&script) {
             Err(HostError::Script(error)) if error.kind.starts_with("permission.") => {
                 assert_eq!(error.error_num, Some(11), "{script}: {error}");
                 // the receiver of a method may need a permission itself
-                let by = error.context.get("func").and_then(|func| func.as_str());
-                (by == Some(&*name)).then_some(error.kind)
+                let function = error.context.get("func").and_then(|func| func.as_str());
+                (function == Some(&*name)).then_some(error.kind)
             }
             _ => None,
         };
-        let fits = match &assert_denied {
+
+        let fits = match &denial {
             Some(kind) => {
                 let (permission, _) = PERMISSIONS.iter().find(|(_, known)| known == kind).unwrap();
                 needs.always.contains(permission) || needs.sometimes.contains(permission)
@@ -637,9 +638,7 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
         };
 
         if !fits {
-            mismatches.push(format!(
-                "{permission:?} denied, {script}: {assert_denied:?}, but {needs:?}"
-            ));
+            mismatches.push(format!("{permission:?} denied, {script}: {denial:?}, but {needs:?}"));
         }
     }
 
@@ -691,9 +690,7 @@ fn limited(change: impl FnOnce(&mut Limits)) -> HostBuilder {
     change(&mut limits);
 
     // so that a failing test does not hang
-    Host::builder()
-        .limits(limits)
-        .deadline(std::time::Duration::from_secs(120))
+    Host::builder().limits(limits).deadline(Duration::from_secs(120))
 }
 
 #[test]
@@ -750,7 +747,8 @@ fn a_single_call_ends_with_the_run() {
     for script in [
         "let a = []; a.pad(60000000, 1); a",
         "let s = \"\"; s.pad(260000000, 'x'); s",
-        "let s = \"\"; s.pad(1000000, 'x'); s.replace(\"x\", \"yyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy\"); s.split(\"\")",
+        "let s = \"\"; s.pad(1000000, 'x'); \
+         s.replace(\"x\", \"yyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy\"); s.split(\"\")",
         "let a = []; for i in 0..1000 { a.push(i * 7919 % 1000) } for i in 0..15 { a += a } a.sort(); a",
         "crypto::pbkdf2(\"salt\", \"password\", 100000000, 20)",
         "json::query((), \"last(range(infinite))\")",
@@ -758,9 +756,9 @@ fn a_single_call_ends_with_the_run() {
         // the shortest time counts, as other load on the machine only adds time
         let ends_soon = (0..5).any(|_| {
             let begin = std::time::Instant::now();
-            let builder = host(Permissions::none()).deadline(std::time::Duration::from_millis(100));
+            let builder = host(Permissions::none()).deadline(Duration::from_millis(100));
             assert_eq!(failure(builder, script).kind, "deadline.reached", "{script}");
-            begin.elapsed() < std::time::Duration::from_secs(2)
+            begin.elapsed() < Duration::from_secs(2)
         });
         assert!(ends_soon, "{script}");
     }

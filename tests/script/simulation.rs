@@ -148,10 +148,8 @@ fn a_killed_leader_is_replaced_with_every_seed() {
 #[test]
 fn what_needs_real_time_fails_and_names_the_other_backends() {
     let server = MockServer::start(|_| respond(200, &[], ""));
-    let (get, read) = (
-        format!("http::get({:?})", server.url),
-        format!("agency::connect(#{{ endpoints: {:?} }}).get(`x`)", server.url),
-    );
+    let get = format!("http::get({:?})", server.url);
+    let read = format!("agency::connect(#{{ endpoints: {:?} }}).get(`x`)", server.url);
     let host = builder(1).build().unwrap();
 
     for (script, kind) in [
@@ -222,13 +220,9 @@ fn an_interrupt_ends_an_endless_sleep() {
             host.interrupt_handle().interrupt();
             assert_eq!(run.join().unwrap().unwrap_err().stop(), Some(&Stop::Interrupted));
         });
-        assert_eq!(
-            host.eval("agency::current().agents().len()")
-                .unwrap()
-                .to_json()
-                .unwrap(),
-            3
-        );
+
+        let agents = host.eval("agency::current().agents().len()").unwrap();
+        assert_eq!(agents.to_json().unwrap(), 3);
     }
 }
 

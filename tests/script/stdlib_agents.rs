@@ -3,14 +3,14 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use agencysh::natives::log::LogLevel;
-use agencysh::natives::log::LogRecord;
+use agencysh::natives::log::{LogLevel, LogRecord};
 use serde_json::{Value, json as value};
 
 use crate::mock_network::{CLOSED_PORT, MockNetwork, VirtualServer};
 use crate::server::{MockResponse, ReceivedRequest, json, redirect};
 
-const IMPORTS: &str = "import \"agency_agents\" as agents; import \"agency_manager\" as am; import \"assert\" as assert; import \"coordinator\" as coordinator; \
+const IMPORTS: &str = "import \"agency_agents\" as agents; import \"agency_manager\" as am; \
+                       import \"assert\" as assert; import \"coordinator\" as coordinator; \
                        import \"health\" as health; import \"log_edits\" as log_edits; ";
 
 /// Runs a script. Returns its value and the log records.
@@ -32,23 +32,26 @@ fn run(network: &MockNetwork, code: &str) -> (Value, Vec<LogRecord>) {
 #[test]
 fn d35_each_redirect_is_logged_at_debug_level() {
     let network = MockNetwork::new();
-    let lead = network.serve(|_| json(200, r#"[{"arango":{"x":1}}]"#));
-    let to = lead.url.clone();
-    let follower = network.serve(move |request| redirect(307, &format!("{to}{}", request.target)));
-    let connect = format!("am::connect([\"{}\", \"{}\"])", follower.url, lead.url);
+    let leader = network.serve(|_| json(200, r#"[{"arango":{"x":1}}]"#));
+    let leader_url = leader.url.clone();
+    let follower = network.serve(move |request| redirect(307, &format!("{leader_url}{}", request.target)));
+    let connect = format!("am::connect([\"{}\", \"{}\"])", follower.url, leader.url);
+
     let (_, silent) = run(&network, &format!("am::get_at({connect}, \"x\")"));
     assert!(silent.is_empty(), "{silent:?}");
-    let (found, records) = run(
+
+    let (values, records) = run(
         &network,
         &format!("log::set_level(\"agency=debug\"); let m = {connect}; [am::get_at(m, \"x\"), am::get_at(m, \"x\")]"),
     );
-    assert_eq!(found, value!([1, 1]));
+    assert_eq!(values, value!([1, 1]));
     assert_eq!(records.len(), 1, "the leader is remembered: {records:?}");
     assert_eq!(
         (records[0].level, records[0].topic.as_str()),
         (LogLevel::Debug, "agency")
     );
-    for part in [follower.url.as_str(), lead.url.as_str(), "/_api/agency/read"] {
+
+    for part in [follower.url.as_str(), leader.url.as_str(), "/_api/agency/read"] {
         assert!(records[0].message.contains(part), "{}", records[0].message);
     }
 }
@@ -67,13 +70,11 @@ fn d41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
         "am::update(m, #{ x: 1 })",
         "am::try_update(m, #{ x: 1 })",
     ] {
-        let (error, _) = run(
-            &network,
-            &format!(
-                "let m = am::connect(\"{}\"); assert::throws(|| {action}, \"agency.not_applied\").context",
-                agent.url
-            ),
+        let script = format!(
+            "let m = am::connect(\"{}\"); assert::throws(|| {action}, \"agency.not_applied\").context",
+            agent.url
         );
+        let (error, _) = run(&network, &script);
         assert!(error["key"].as_str().unwrap().contains('x'), "{action}: {error}");
         assert!(error["op"].is_string(), "{action}: {error}");
     }
@@ -84,15 +85,14 @@ fn d36_an_unreachable_coordinator_is_skipped() {
     let network = MockNetwork::new();
     let coordinator = network.serve(|_| json(200, r#"{"result":5}"#));
     let (dead, url) = (CLOSED_PORT, &coordinator.url);
-    let (found, _) = run(
-        &network,
-        &format!(
-            "let c = cluster::adopt(#{{ agents: [\"{url}\"], coordinators: [\"{dead}\", \"{url}\"] }}); \
+
+    let script = format!(
+        "let c = cluster::adopt(#{{ agents: [\"{url}\"], coordinators: [\"{dead}\", \"{url}\"] }}); \
          let m = #{{ agency: am::connect(\"{url}\").agency, cluster: c }}; \
          coordinator::result_of(m, \"GET\", \"/_api/some\").result"
-        ),
     );
-    assert_eq!(found, 5);
+    let (result, _) = run(&network, &script);
+    assert_eq!(result, 5);
 }
 
 /// Starts three mock agents with the first as leader; `change` handles changes of the configuration.
@@ -102,16 +102,16 @@ fn agency(
 ) -> (Vec<VirtualServer>, String) {
     let pool = Arc::new(OnceLock::<Value>::new());
     let servers: Vec<VirtualServer> = (0..3)
-        .map(|at| {
+        .map(|index| {
             let (pool, change) = (Arc::clone(&pool), change.clone());
             network.serve(move |request| {
                 if request.method == "PUT" {
-                    return change(at, request);
+                    return change(index, request);
                 }
                 let config = value!({
                     "term": 1, "leaderId": "AGNT-0", "lastAcked": {},
                     "configuration": {
-                        "id": format!("AGNT-{at}"), "pool": pool.get(),
+                        "id": format!("AGNT-{index}"), "pool": pool.get(),
                         "supervision delay add follower job time": 2,
                         "supervision delay failed follower job time": 3,
                     },
@@ -131,16 +131,18 @@ fn agency(
 #[test]
 fn d85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
     let network = MockNetwork::new();
-    let (servers, manager) = agency(&network, |at, _| json(if at == 2 { 200 } else { 403 }, "{}"));
-    let (error, _) = run(
-        &network,
-        &format!(
-            "let e = assert::throws(|| agents::delay_failover({manager}, 5), \"agency.bad_request\"); \
+    let (servers, manager) = agency(&network, |index, _| json(if index == 2 { 200 } else { 403 }, "{}"));
+
+    let script = format!(
+        "let e = assert::throws(|| agents::delay_failover({manager}, 5), \"agency.bad_request\"); \
          #{{ message: e.message, failures: e.context.failures, previous: e.context.previous }}"
-        ),
     );
-    let called = |server: &VirtualServer| server.requests().iter().any(|request| request.method == "PUT");
-    assert!(servers.iter().all(called));
+    let (error, _) = run(&network, &script);
+
+    for server in &servers {
+        assert!(server.requests().iter().any(|request| request.method == "PUT"));
+    }
+
     let failures = error["failures"].as_object().unwrap();
     assert_eq!(failures.len(), 2);
     for server in &servers[..2] {
@@ -177,15 +179,14 @@ fn d61_edits_back_off_on_conflicts_and_end() {
         "health::bump_reboot_id(m, \"PRMR-a\")",
     ] {
         let (server, writes) = contended(&network, plan, 200);
-        let (error, _) = run(
-            &network,
-            &format!(
-                "let m = am::connect(\"{}\"); let begin = time::monotonic(); \
+        let script = format!(
+            "let m = am::connect(\"{}\"); let begin = time::monotonic(); \
              let e = assert::throws(|| {action}, \"agency.cas_exhausted\"); \
              #{{ tries: e.context.tries, after: time::monotonic() - begin }}",
-                server.url
-            ),
+            server.url
         );
+        let (error, _) = run(&network, &script);
+
         let writes = writes.load(Ordering::SeqCst);
         assert_eq!(error["tries"], writes, "{action}");
 

@@ -24,8 +24,13 @@ fn run(host: &Host, manager: &str, code: &str) -> Result<rhai::Dynamic, String> 
         .map_err(|error| error.to_string())
 }
 
-fn of_endpoints(endpoints: &[String]) -> String {
+fn connect_expression(endpoints: &[String]) -> String {
     format!("agency::connect(#{{ endpoints: {endpoints:?} }})")
+}
+
+/// Runs a script that returns an array of integers.
+fn run_for_integers(manager: &str, code: &str) -> Vec<i64> {
+    run(&host(), manager, code).unwrap().into_typed_array().unwrap()
 }
 
 /// Every host adds its own participants, one by one.
@@ -34,23 +39,20 @@ fn m48_parallel_edits_of_a_plan_have_distinct_generations_and_lose_nothing() {
     const HOSTS: i64 = 6;
     const EDITS: i64 = 8;
     let agency = Cluster::embedded(1).unwrap();
-    let manager = of_endpoints(&agency.agent_urls().unwrap());
+    let manager = connect_expression(&agency.agent_urls().unwrap());
     let plan = "m.set(\"Plan/ReplicatedLogs/shop/7\", #{ id: 7 }); ()";
     drop(run(&host(), &manager, plan).unwrap());
 
     let generations: Vec<i64> = std::thread::scope(|scope| {
-        let edit = |one: i64| {
+        let mut threads = Vec::new();
+        for editor in 0..HOSTS {
             let manager = &manager;
-            move || {
-                let code = format!(
-                    "let all = []; for n in 0..{EDITS} {{ let change = #{{}}; change[`PRMR-{one}-${{n}}`] = #{{}}; \
-                     all.push(log_edits::update_plan_participants(m, \"shop\", 7, change)); }} all"
-                );
-                let all = run(&host(), manager, &code).unwrap().into_array().unwrap();
-                all.into_iter().map(|one| one.as_int().unwrap()).collect::<Vec<_>>()
-            }
-        };
-        let threads: Vec<_> = (0..HOSTS).map(|one| scope.spawn(edit(one))).collect();
+            let code = format!(
+                "let all = []; for n in 0..{EDITS} {{ let change = #{{}}; change[`PRMR-{editor}-${{n}}`] = #{{}}; \
+                 all.push(log_edits::update_plan_participants(m, \"shop\", 7, change)); }} all"
+            );
+            threads.push(scope.spawn(move || run_for_integers(manager, &code)));
+        }
         threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
     });
 
@@ -59,9 +61,7 @@ fn m48_parallel_edits_of_a_plan_have_distinct_generations_and_lose_nothing() {
 
     let script = "let config = m.get(\"Plan/ReplicatedLogs/shop/7/participantsConfig\"); \
                 [config.generation, config.participants.len()]";
-    let found = run(&host(), &manager, script).unwrap().into_array().unwrap();
-    let found: Vec<i64> = found.into_iter().map(|one| one.as_int().unwrap()).collect();
-    assert_eq!(found, [HOSTS * EDITS, HOSTS * EDITS]);
+    assert_eq!(run_for_integers(&manager, script), [HOSTS * EDITS, HOSTS * EDITS]);
 }
 
 #[test]
@@ -69,7 +69,8 @@ fn m50_a_log_is_read_with_one_request() {
     let tree = r#"[{"arango":{"Plan":{"ReplicatedLogs":{"shop":{"7":{"id":7}}}}}}]"#;
     let agent = MockServer::start(move |_| json(200, tree));
     let code = "replicated_log::read_log(m, \"shop\", 7)";
-    let log = run(&host(), &of_endpoints(std::slice::from_ref(&agent.url)), code).unwrap();
+
+    let log = run(&host(), &connect_expression(std::slice::from_ref(&agent.url)), code).unwrap();
     let log = log.cast::<rhai::Map>();
     assert!(log["target"].is_unit() && log["current"].is_unit());
     assert_eq!(log["plan"].clone().cast::<rhai::Map>()["id"].as_int(), Ok(7));
@@ -99,7 +100,10 @@ fn removal(
     let manager = format!("#{{ agency: agency::connect(#{{ endpoints: [\"{url}\"] }}), cluster: {cluster} }}");
 
     let result = run(&network.host().build().unwrap(), &manager, code);
-    let removals = coordinator.requests().into_iter().filter(|one| one.target == REMOVAL);
+    let removals = coordinator
+        .requests()
+        .into_iter()
+        .filter(|request| request.target == REMOVAL);
     (removals.collect(), result)
 }
 

@@ -7,6 +7,7 @@ use agencysh::host::{Host, HostError};
 const JSON: &str = r#"`{"a": {"list": [3, 1, 2.5], "name": " x ", "none": null},
     "rows": [{"n": 1}, {"n": 2}], "tag": 7}`"#;
 
+/// Returns the printed value of `code`, in which `t` is [`JSON`] as read by the function `parse` of `json::`.
 fn result(parse: &str, code: &str) -> Result<String, HostError> {
     let output = Arc::new(Mutex::new(String::new()));
     let printed = Arc::clone(&output);
@@ -47,8 +48,8 @@ fn reading_gives_what_it_gives_for_maps_and_arrays() {
         "[[t.a.list, t.a.list].order(|list| list), js::keys(t), js::is_equal(t.a.list, [3, 1, 2.5])]",
         "let size = |map| map.len(); const C = t; [size.call(C.a), C.a.name.len()]",
     ] {
-        let found = result("tree", code).unwrap_or_else(|error| panic!("{code}: {error}"));
-        assert_eq!(found, result("parse", code).unwrap(), "{code}");
+        let on_tree = result("tree", code).unwrap_or_else(|error| panic!("{code}: {error}"));
+        assert_eq!(on_tree, result("parse", code).unwrap(), "{code}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Waits of scripts: statements M1 to M9, and M74 against unresponsive agents, all in virtual time.
+//! Waits of scripts: statements M1 to M9, and M74 against unresponsive agents, all in virtual time (agency-manager.md).
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -8,7 +8,8 @@ use agencysh::host::{Host, HostError};
 use crate::mock_network::{MockNetwork, VirtualServer};
 use crate::server::{MockResponse, json};
 
-const IMPORTS: &str = "import \"wait\" as wait; import \"agency_agents\" as agents; import \"agency_manager\" as am; import \"health\" as health; ";
+const IMPORTS: &str = "import \"wait\" as wait; import \"agency_agents\" as agents; \
+                       import \"agency_manager\" as am; import \"health\" as health; ";
 
 /// Returns a host whose sleeps take no time, and its log lines.
 fn host() -> (Host, Arc<Mutex<Vec<String>>>) {
@@ -30,6 +31,11 @@ fn run(code: &str) -> serde_json::Value {
         .unwrap()
 }
 
+/// The times of the attempts, which a script has recorded in its member `times`.
+fn attempt_times(value: &serde_json::Value) -> Vec<f64> {
+    serde_json::from_value(value["times"].clone()).unwrap()
+}
+
 #[test]
 fn m1_m2_retry_delays_follow_the_schedule_and_none_follows_the_last_attempt() {
     let value = run(
@@ -39,12 +45,8 @@ fn m1_m2_retry_delays_follow_the_schedule_and_none_follows_the_last_attempt() {
     );
     assert_eq!(value["kind"], "wait.timeout");
     assert_eq!(value["tries"], 240);
-    let times: Vec<f64> = value["times"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|time| time.as_f64().unwrap())
-        .collect();
+
+    let times = attempt_times(&value);
     assert_eq!(times.len(), 240);
     assert_eq!(times[0], 0.0, "the first attempt is immediate");
 
@@ -86,11 +88,11 @@ fn m5_attempts_10_20_and_30_are_logged() {
 
 #[test]
 fn m8_the_earliest_deadline_ends_a_wait() {
-    let value = run(
-        "time::set_deadline(0.7); let begin = time::monotonic();
+    let value = run("time::set_deadline(0.7); let begin = time::monotonic();
          try { wait::wait_for(|| \"not yet\", #{ timeout: 10, label: \"it\" }); }
-         catch (e) { return #{ kind: e.kind, reason: e.context.reason, label: e.context.label, end: time::monotonic() - begin }; }",
-    );
+         catch (e) {
+             return #{ kind: e.kind, reason: e.context.reason, label: e.context.label, end: time::monotonic() - begin };
+         }");
     assert_eq!(value["kind"], "deadline.reached");
     assert_eq!(value["reason"], "not yet");
     assert_eq!(value["label"], "it");
@@ -117,28 +119,28 @@ fn m9_an_inner_deadline_ends_with_its_function_and_never_extends_the_outer_one()
          try { wait::with_deadline(2, || { time::sleep(3); wait::wait_for(|| false) }); } catch (e) { kind = e.kind; }
          let deep = wait::with_deadline(3, || wait::with_deadline(5, || wait::remaining()));
          #{ inside: inside, after: after, kind: kind, after_error: wait::remaining(), deep: deep }");
-    let of = |name: &str| value[name].as_f64().unwrap();
-    assert!((of("inside") - 10.0).abs() < 1e-6);
-    assert!((of("after") - 10.0).abs() < 1e-6);
+
+    let seconds = |name: &str| value[name].as_f64().unwrap();
+    assert!((seconds("inside") - 10.0).abs() < 1e-6);
+    assert!((seconds("after") - 10.0).abs() < 1e-6);
     assert_eq!(value["kind"], "deadline.reached");
-    assert!((of("after_error") - 8.0).abs() < 1e-6, "{value}");
-    assert!((of("deep") - 3.0).abs() < 1e-6);
+    assert!((seconds("after_error") - 8.0).abs() < 1e-6, "{value}");
+    assert!((seconds("deep") - 3.0).abs() < 1e-6);
 }
 
 #[test]
 fn d24_retry_delays_increase_and_end_at_the_timeout() {
-    let value = run(
-        "let times = []; let begin = time::monotonic();
-         try { wait::retry(|| { times.push(time::monotonic() - begin); throw errors::of_kind(\"agency.no_leader\", \"nobody\") }, #{ timeout: 30 }); }
-         catch (e) { return #{ kind: e.kind, tries: e.context.tries, times: times }; }",
-    );
+    let value = run("let times = []; let begin = time::monotonic();
+         try {
+             wait::retry(|| {
+                 times.push(time::monotonic() - begin);
+                 throw errors::of_kind(\"agency.no_leader\", \"nobody\")
+             }, #{ timeout: 30 });
+         }
+         catch (e) { return #{ kind: e.kind, tries: e.context.tries, times: times }; }");
     assert_eq!(value["kind"], "agency.no_leader");
-    let times: Vec<f64> = value["times"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|time| time.as_f64().unwrap())
-        .collect();
+
+    let times = attempt_times(&value);
     assert_eq!(value["tries"], times.len());
     assert!(
         (times[1] - times[0]) <= 0.012 && (times[2] - times[1]) <= 0.024,
@@ -158,7 +160,8 @@ fn wait_ready(network: &MockNetwork, servers: &[VirtualServer], options: &str) -
     let host = network.host().build().unwrap();
     let code = format!(
         "{IMPORTS} let m = am::connect({}); \
-         try {{ agents::wait_ready(m, {options}); return #{{ kind: () }}; }} catch (e) {{ return #{{ kind: e.kind, context: e.context }}; }}",
+         try {{ agents::wait_ready(m, {options}); return #{{ kind: () }}; }} \
+         catch (e) {{ return #{{ kind: e.kind, context: e.context }}; }}",
         serde_json::to_string(&urls).unwrap(),
     );
     host.eval(&code).unwrap().to_json().unwrap()
@@ -189,18 +192,18 @@ fn m74_unresponsive_agents_are_not_ready_after_the_timeout() {
     }
 }
 
+/// Starts an agent that has `leader` as its leader. With `acked`, it reports acknowledgements, as a leader does.
+fn serve_config(network: &MockNetwork, id: &str, leader: &str, acked: bool) -> VirtualServer {
+    let acks = if acked { r#""lastAcked":{},"# } else { "" };
+    let config = format!(r#"{{"leaderId":"{leader}",{acks}"term":1,"configuration":{{"id":"{id}"}}}}"#);
+    network.serve(move |_| json(200, &config))
+}
+
 #[test]
 fn m74_agents_with_different_leaders_or_invalid_responses_are_not_ready() {
     let network = MockNetwork::new();
-    let agent = |id: &'static str, leader: &'static str, acked: bool| {
-        network.serve(move |_| {
-            let acks = if acked { r#""lastAcked":{},"# } else { "" };
-            json(
-                200,
-                &format!(r#"{{"leaderId":"{leader}",{acks}"term":1,"configuration":{{"id":"{id}"}}}}"#),
-            )
-        })
-    };
+    let agent = |id, leader, acked| serve_config(&network, id, leader, acked);
+
     let ready = [agent("A", "A", true), agent("B", "A", false), agent("C", "A", false)];
     assert_eq!(
         wait_ready(&network, &ready, "#{ timeout: 60 }")["kind"],

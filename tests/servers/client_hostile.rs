@@ -1,4 +1,4 @@
-//! The agency client against agents that hang or send invalid responses (protocol §13.2).
+//! The agency client against agents that hang or send invalid responses (agency-protocol.md §13.2).
 
 mod plaintext;
 mod responses;
@@ -30,9 +30,13 @@ fn in_order(responses: Vec<fn() -> MockResponse>) -> impl Fn(&ReceivedRequest) -
     move |_| responses[requests.fetch_add(1, Ordering::SeqCst).min(responses.len() - 1)]()
 }
 
+/// The last path segment of each request.
 fn targets(server: &MockServer) -> Vec<String> {
-    let last = |request: &ReceivedRequest| request.target.rsplit('/').next().unwrap().to_owned();
-    server.requests().iter().map(last).collect()
+    let requests = server.requests();
+    requests
+        .iter()
+        .map(|request| request.target.rsplit('/').next().unwrap().to_owned())
+        .collect()
 }
 
 fn body(request: &ReceivedRequest) -> Value {
@@ -52,10 +56,12 @@ fn returns_after<T>(limit: Duration, operation: impl FnOnce() -> T) -> T {
     result
 }
 
+/// Closes the connection without a response.
 fn broken() -> MockResponse {
     MockResponse::RawClose(Vec::new())
 }
 
+/// The response to an inquiry about a write that is not in the log.
 fn not_applied() -> MockResponse {
     json(404, r#"{"results":[0],"inquired":true}"#)
 }
@@ -82,7 +88,8 @@ fn operations_end_at_their_timeout_while_a_response_trickles_in() {
     for start in ["Content-Length: 100000\r\n\r\n[", "X-Header:", "\r\n["] {
         let server =
             MockServer::start(move |_| MockResponse::Trickle(format!("HTTP/1.1 200 OK\r\n{start}").into_bytes()));
-        let (client, limit) = (client_within(&[&server.url], 100), Duration::from_millis(100));
+        let client = client_within(&[&server.url], 100);
+        let limit = Duration::from_millis(100);
 
         returns_after(limit, || client.get("x").unwrap_err());
         returns_after(limit, || client.set("x", value!(1)).unwrap_err());
@@ -131,11 +138,12 @@ fn an_agent_with_a_full_backlog_does_not_delay_the_others() {
 
 #[test]
 fn the_number_of_followed_redirects_is_limited() {
-    let (mocks, count) = (Mocks::new(), AtomicUsize::new(0));
-    let own = mocks.next_url();
+    let mocks = Mocks::new();
+    let count = AtomicUsize::new(0);
+    let own_url = mocks.next_url();
     let server = mocks.agent(move |request| {
         let host = format!("//host{}.", count.fetch_add(1, Ordering::SeqCst));
-        redirect(307, &format!("{}{}", own.replace("//", &host), request.target))
+        redirect(307, &format!("{}{}", own_url.replace("//", &host), request.target))
     });
 
     let client = mocks.client(&[&server.url]);
@@ -170,8 +178,9 @@ fn invalid_redirects_are_skipped_for_the_next_agent() {
 #[test]
 fn only_status_307_is_followed() {
     let login = MockServer::start(|_| json(200, "[{}]"));
-    let to = login.url.clone();
-    let proxy = MockServer::start(move |_| redirect(302, &to));
+    let login_url = login.url.clone();
+    let proxy = MockServer::start(move |_| redirect(302, &login_url));
+
     let error = client(&proxy).get("x").unwrap_err();
     assert_eq!(error.kind(), "agency.bad_response");
     assert!(
@@ -190,19 +199,20 @@ fn redirects_keep_method_and_body() {
         "read" => json(200, "[{}]"),
         _ => json(200, r#"{"agency":{}}"#),
     });
-    let to = leader.url.clone();
+
+    let leader_url = leader.url.clone();
     let follower = MockServer::start(move |request| {
         let path = request.target.split('?').next().unwrap();
-        redirect(307, &format!("{to}{path}"))
+        redirect(307, &format!("{leader_url}{path}"))
     });
 
     let calls: [fn(&AgencyClient); 6] = [
-        |one| drop(one.read(&["x"]).unwrap()),
-        |one| drop(one.write(&[Transaction::single("/x", value!(1))]).unwrap()),
-        |one| drop(one.transact(&[value!([{"/x": 1}])]).unwrap()),
-        |one| drop(one.transient(&[value!([{"/x": 1}])]).unwrap()),
-        |one| drop(one.inquire(&["id".to_owned()]).unwrap()),
-        |one| drop(one.state(None).unwrap()),
+        |client| drop(client.read(&["x"]).unwrap()),
+        |client| drop(client.write(&[Transaction::new().operation("/x", value!(1))]).unwrap()),
+        |client| drop(client.transact(&[value!([{"/x": 1}])]).unwrap()),
+        |client| drop(client.transient(&[value!([{"/x": 1}])]).unwrap()),
+        |client| drop(client.inquire(&["id".to_owned()]).unwrap()),
+        |client| drop(client.state(None).unwrap()),
     ];
     for call in calls {
         call(&client(&follower));
@@ -255,6 +265,7 @@ fn only_writes_are_inquired_when_the_server_does_not_speak_http() {
 
 #[test]
 fn a_write_rejected_by_a_tls_server_was_not_applied() {
+    // a TLS record with a fatal alert
     let server = MockServer::start(|_| MockResponse::RawClose(vec![21, 3, 1, 0, 2, 2, 70]));
     for error in [
         client(&server).set("x", value!(1)).unwrap_err(),
@@ -268,14 +279,14 @@ fn a_write_rejected_by_a_tls_server_was_not_applied() {
 #[test]
 fn an_inquiry_follows_redirects_and_waits_for_a_leader() {
     let leader = MockServer::start(|_| json(200, r#"{"results":[42],"inquired":true}"#));
-    let to = leader.url.clone();
+    let leader_url = leader.url.clone();
     let request_count = AtomicUsize::new(0);
     let old = MockServer::start(move |request| match request_count.fetch_add(1, Ordering::SeqCst) {
         0 => broken(),
         1 => json(503, NO_LEADER),
         2 => json(408, ""),
         3 => broken(),
-        _ => redirect(307, &format!("{to}{}", request.target)),
+        _ => redirect(307, &format!("{leader_url}{}", request.target)),
     });
 
     assert_eq!(client(&old).set("x", value!(1)).unwrap(), 42);
@@ -296,16 +307,21 @@ fn a_write_that_reached_no_leader_is_not_inquired() {
 #[test]
 fn a_partially_applied_write_has_an_unknown_outcome_after_the_timeout() {
     let mocks = Mocks::new();
-    let server = mocks.agent(|request| match request.target.ends_with("/inquire") {
-        true if body(request).as_array().unwrap().len() == 2 => json(404, r#"{"results":[3,0],"inquired":true}"#),
-        true => not_applied(),
-        false => broken(),
+    let server = mocks.agent(|request| {
+        if !request.target.ends_with("/inquire") {
+            broken()
+        } else if body(request).as_array().unwrap().len() == 2 {
+            json(404, r#"{"results":[3,0],"inquired":true}"#)
+        } else {
+            not_applied()
+        }
     });
-    let two = [
-        Transaction::single("/a", value!(1)),
-        Transaction::single("/b", value!(2)),
+
+    let transactions = [
+        Transaction::new().operation("/a", value!(1)),
+        Transaction::new().operation("/b", value!(2)),
     ];
-    let error = mocks.client(&[&server.url]).write(&two).unwrap_err();
+    let error = mocks.client(&[&server.url]).write(&transactions).unwrap_err();
     let ClientError::UnknownOutcome { client_ids, .. } = &error else {
         panic!("{error:?}")
     };
@@ -314,10 +330,6 @@ fn a_partially_applied_write_has_an_unknown_outcome_after_the_timeout() {
 
 #[test]
 fn i3_transactions_with_the_same_id_have_an_unknown_outcome() {
-    let with_id = |path: &str, id: &str| Transaction {
-        client_id: Some(id.to_owned()),
-        ..Transaction::single(path, value!(1))
-    };
     let server = MockServer::start(|request| {
         if request.target.ends_with("/inquire") {
             json(200, r#"{"results":[3,3],"inquired":true}"#)
@@ -325,9 +337,9 @@ fn i3_transactions_with_the_same_id_have_an_unknown_outcome() {
             broken()
         }
     });
-    let error = client(&server)
-        .write(&[with_id("/a", "same"), with_id("/b", "same")])
-        .unwrap_err();
+
+    let transactions = ["/a", "/b"].map(|path| Transaction::new().operation(path, value!(1)).with_client_id("same"));
+    let error = client(&server).write(&transactions).unwrap_err();
     assert!(matches!(error, ClientError::UnknownOutcome { .. }), "{error:?}");
 }
 
@@ -342,10 +354,7 @@ fn empty_client_ids_are_replaced() {
     });
 
     let client = client(&server);
-    let transaction = Transaction {
-        client_id: Some(String::new()),
-        ..Transaction::single("/a", value!(1))
-    };
+    let transaction = Transaction::new().operation("/a", value!(1)).with_client_id("");
     client.write(&[transaction]).unwrap();
     client
         .transact(&[value!([{"/a": 1}, {}, ""]), value!([{"/a": 1}, {}, 7])])
@@ -366,11 +375,11 @@ fn zeros_in_results_are_outcomes_for_every_status() {
         (403, Outcome::Forbidden),
     ] {
         let server = MockServer::start(move |_| json(status, r#"{"results":[9,0]}"#));
-        let two = [
-            Transaction::single("/a", value!(1)),
-            Transaction::single("/b", value!(1)),
+        let transactions = [
+            Transaction::new().operation("/a", value!(1)),
+            Transaction::new().operation("/b", value!(1)),
         ];
-        let response = client(&server).write(&two).unwrap();
+        let response = client(&server).write(&transactions).unwrap();
         assert_eq!(response.outcome(0), Outcome::Applied { index: 9 });
         assert_eq!(response.outcome(1), outcome);
         assert_eq!(server.requests().len(), 1);
@@ -388,11 +397,11 @@ fn an_error_object_is_not_a_result() {
         });
 
         let calls: [fn(&AgencyClient) -> ClientError; 5] = [
-            |one| one.set("x", value!(1)).unwrap_err(),
-            |one| one.cas("x", None, value!(1)).unwrap_err(),
-            |one| one.transact(&[value!([{"/x": 1}])]).unwrap_err(),
-            |one| one.transient(&[value!([{"/x": 1}])]).unwrap_err(),
-            |one| one.get("x").unwrap_err(),
+            |client| client.set("x", value!(1)).unwrap_err(),
+            |client| client.cas("x", None, value!(1)).unwrap_err(),
+            |client| client.transact(&[value!([{"/x": 1}])]).unwrap_err(),
+            |client| client.transient(&[value!([{"/x": 1}])]).unwrap_err(),
+            |client| client.get("x").unwrap_err(),
         ];
 
         for call in calls {
@@ -421,13 +430,13 @@ fn a_503_of_a_proxy_is_reported_with_its_body() {
 
 #[test]
 fn read_only_transacts_and_transients_are_retried_without_inquiry() {
-    let again: [fn(&AgencyClient) -> usize; 2] = [
-        |one| one.transact(&[value!(["/a"])]).unwrap().1.len(),
-        |one| one.transient(&[value!([{"/a": 1}])]).unwrap().len(),
+    let calls: [fn(&AgencyClient) -> usize; 2] = [
+        |client| client.transact(&[value!(["/a"])]).unwrap().1.len(),
+        |client| client.transient(&[value!([{"/a": 1}])]).unwrap().len(),
     ];
-    for again in again {
+    for call in calls {
         let server = MockServer::start(in_order(vec![broken, || json(500, ""), || json(200, "[true]")]));
-        assert_eq!(again(&client(&server)), 1);
+        assert_eq!(call(&client(&server)), 1);
         assert_eq!(server.requests().len(), 3);
         assert!(!targets(&server).contains(&"inquire".to_owned()));
     }
@@ -487,24 +496,27 @@ fn p6_a_swap_of_an_empty_object_requires_an_object() {
     assert_eq!(sent[0][1], value!({"/arango/x": {"old": {}, "oldEmpty": false}}));
 }
 
+/// Starts an agent that has this JSON text at `Sync/LatestID`, and accepts all writes.
+fn agent_with_latest_id(latest: &'static str) -> MockServer {
+    MockServer::start(move |request| {
+        if request.target.ends_with("/read") {
+            json(200, &format!(r#"[{{"arango":{{"Sync":{{"LatestID":{latest}}}}}}}]"#))
+        } else {
+            json(200, r#"{"results":[7]}"#)
+        }
+    })
+}
+
 #[test]
 fn m39_unique_ids_start_at_1_and_need_an_integer() {
-    let counter = |latest: &'static str| {
-        MockServer::start(move |request| {
-            if request.target.ends_with("/read") {
-                json(200, &format!(r#"[{{"arango":{{"Sync":{{"LatestID":{latest}}}}}}}]"#))
-            } else {
-                json(200, r#"{"results":[7]}"#)
-            }
-        })
-    };
-    let server = counter("0");
+    let server = agent_with_latest_id("0");
     assert_eq!(client(&server).unique_id(5).unwrap(), 1);
     assert_eq!(body(&server.requests()[1])[0][0]["/arango/Sync/LatestID"]["new"], 6);
-    for other in [r#""text""#, "[1]", "{}", "-3", "1.5", "18446744073709551615"] {
-        let server = counter(other);
+
+    for invalid in [r#""text""#, "[1]", "{}", "-3", "1.5", "18446744073709551615"] {
+        let server = agent_with_latest_id(invalid);
         let error = client(&server).unique_id(5).unwrap_err();
-        assert_eq!(error.kind(), "agency.type_error", "{other}");
+        assert_eq!(error.kind(), "agency.type_error", "{invalid}");
         assert_eq!(server.requests().len(), 1, "nothing is written");
     }
 }
@@ -561,7 +573,8 @@ fn changes_are_noticed_in_all_forms_of_poll_responses() {
         (
             "a hole",
             vec![
-                r#"{"commitIndex":13,"firstIndex":11,"log":[{"index":11,"query":{"/y":1}},{"index":13,"query":{"/y":1}}]}"#,
+                r#"{"commitIndex":13,"firstIndex":11,
+                    "log":[{"index":11,"query":{"/y":1}},{"index":13,"query":{"/y":1}}]}"#,
             ],
         ),
         (
@@ -584,7 +597,7 @@ fn changes_are_noticed_in_all_forms_of_poll_responses() {
 
 #[test]
 fn l4_an_empty_poll_response_skips_no_entries() {
-    // an agent may return nothing although the entry exists (§8.4)
+    // an agent may return nothing although the entry exists (agency-protocol.md §8.4)
     let (succeeded, indices) = waits_for(
         TIMEOUT,
         vec![
@@ -659,7 +672,8 @@ fn an_agent_with_an_invalid_endpoint_is_unreachable() {
     let server = MockServer::start(|_| {
         json(
             200,
-            r#"{"leaderId":"A","commitIndex":1,"term":1,"configuration":{"pool":{"A":"tcp://0.0.0.0:1","B":"invalid://"}}}"#,
+            r#"{"leaderId":"A","commitIndex":1,"term":1,
+                "configuration":{"pool":{"A":"tcp://0.0.0.0:1","B":"invalid://"}}}"#,
         )
     });
     let health = client(&server).health().unwrap();

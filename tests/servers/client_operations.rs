@@ -27,12 +27,13 @@ struct Leader {
 }
 
 impl Leader {
+    /// Returns the index of the new log entry, or 0 if a precondition fails.
     fn write(&mut self, transaction: &Value) -> u64 {
         let holds = transaction[1].as_object().unwrap().iter().all(|(path, condition)| {
-            let found = self.values.get(path);
+            let current = self.values.get(path);
             match condition.get("old") {
-                Some(old) => found == Some(old),
-                None => found.is_none(),
+                Some(old) => current == Some(old),
+                None => current.is_none(),
             }
         });
         if !holds {
@@ -81,43 +82,48 @@ impl Agency {
         let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
 
         match path {
-            "/_api/agency/read" => respond_json(200, &json!([leader.read(body[0][0].as_str().unwrap())]).to_string()),
+            "/_api/agency/read" => {
+                let tree = leader.read(body[0][0].as_str().unwrap());
+                respond_json(200, &json!([tree]).to_string())
+            }
             "/_api/agency/write" => {
                 let index = leader.write(&body[0]);
-                respond_json(
-                    if index > 0 { 200 } else { 412 },
-                    &json!({ "results": [index] }).to_string(),
-                )
+                let status = if index > 0 { 200 } else { 412 };
+                respond_json(status, &json!({ "results": [index] }).to_string())
             }
-            "/_api/agency/config" => respond_json(
-                200,
-                &json!({"leaderId": "AGNT-1", "commitIndex": leader.log.len()}).to_string(),
-            ),
-            "/_api/agency/poll" => {
-                let mut parameters = query.split('&').map(|part| part.split_once('=').unwrap().1);
-                let from: usize = parameters.next().unwrap().parse().unwrap();
-                let wait = Duration::from_secs_f64(parameters.next().unwrap().parse().unwrap());
-                if leader.log.len() < from {
-                    let write = leader.later.pop_front();
-                    self.clock
-                        .advance(if write.is_some() { Duration::from_secs(1) } else { wait });
-                    if let Some((path, value)) = write {
-                        leader.write(&json!([{ path: { "op": "set", "new": value } }, {}]));
-                    }
-                }
-
-                let commit = leader.log.len();
-                let log: Vec<Value> = (from..=commit)
-                    .map(|at| json!({"index": at, "query": leader.log[at - 1]}))
-                    .collect();
-                let mut result = json!({"commitIndex": commit, "log": log});
-                if commit >= from {
-                    result["firstIndex"] = from.into();
-                }
-                respond_json(200, &json!({"error": false, "code": 200, "result": result}).to_string())
+            "/_api/agency/config" => {
+                let config = json!({"leaderId": "AGNT-1", "commitIndex": leader.log.len()});
+                respond_json(200, &config.to_string())
             }
+            "/_api/agency/poll" => self.poll(&mut leader, query),
             other => panic!("unexpected {other}"),
         }
+    }
+
+    /// Responds to a poll with the query `index=…&timeout=…`. Waiting advances the clock.
+    fn poll(&self, leader: &mut Leader, query: &str) -> MockResponse {
+        let mut parameters = query.split('&').map(|part| part.split_once('=').unwrap().1);
+        let first_index: usize = parameters.next().unwrap().parse().unwrap();
+        let timeout = Duration::from_secs_f64(parameters.next().unwrap().parse().unwrap());
+
+        if leader.log.len() < first_index {
+            if let Some((path, value)) = leader.later.pop_front() {
+                self.clock.advance(Duration::from_secs(1));
+                leader.write(&json!([{ path: { "op": "set", "new": value } }, {}]));
+            } else {
+                self.clock.advance(timeout);
+            }
+        }
+
+        let commit_index = leader.log.len();
+        let log: Vec<Value> = (first_index..=commit_index)
+            .map(|index| json!({"index": index, "query": leader.log[index - 1]}))
+            .collect();
+        let mut result = json!({"commitIndex": commit_index, "log": log});
+        if commit_index >= first_index {
+            result["firstIndex"] = first_index.into();
+        }
+        respond_json(200, &json!({"error": false, "code": 200, "result": result}).to_string())
     }
 }
 
@@ -177,10 +183,11 @@ fn concurrent_updates_lose_nothing() {
             let client = client.clone();
             std::thread::spawn(move || {
                 for _ in 0..10 {
-                    let plus_one = |old: Option<&Value>| {
-                        Ok::<_, ClientError>(Some(json!(old.and_then(Value::as_i64).unwrap_or(0) + 1)))
+                    let increment = |old: Option<&Value>| {
+                        let sum = old.and_then(Value::as_i64).unwrap_or(0);
+                        Ok::<_, ClientError>(Some(json!(sum + 1)))
                     };
-                    client.update("sum", plus_one).unwrap();
+                    client.update("sum", increment).unwrap();
                 }
             })
         })
@@ -210,15 +217,16 @@ fn an_update_with_permanent_conflicts_fails() {
 #[test]
 fn s2_unique_ids_are_never_returned_twice() {
     let client = start();
-    let drawers: Vec<_> = (0..3)
+    let threads: Vec<_> = (0..3)
         .map(|_| {
             let client = client.clone();
             std::thread::spawn(move || (0..5).map(|_| client.unique_id(3).unwrap()).collect::<Vec<_>>())
         })
         .collect();
-    let mut firsts: Vec<u64> = drawers.into_iter().flat_map(|drawer| drawer.join().unwrap()).collect();
+
+    let mut firsts: Vec<u64> = threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect();
     firsts.sort_unstable();
-    assert_eq!(firsts, (0..15).map(|at| 1 + 3 * at).collect::<Vec<u64>>());
+    assert_eq!(firsts, (0..15).map(|index| 1 + 3 * index).collect::<Vec<u64>>());
     assert!(client.unique_id(0).is_err());
 }
 

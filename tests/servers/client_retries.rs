@@ -18,6 +18,10 @@ fn id_of(request: &ReceivedRequest) -> String {
     body[0][2].as_str().unwrap().to_owned()
 }
 
+fn targets(requests: &[ReceivedRequest]) -> Vec<String> {
+    requests.iter().map(|request| request.target.clone()).collect()
+}
+
 #[test]
 fn a_redirect_is_followed_and_the_leader_is_remembered() {
     let leader = MockServer::start(leader_response);
@@ -46,11 +50,14 @@ fn a_redirected_poll_keeps_its_parameters() {
     let leader = mocks.agent(|_| {
         json(
             200,
-            r#"{"error":false,"code":200,"result":{"commitIndex":9,"firstIndex":9,"log":[{"index":9,"query":{"/a":1}}]}}"#,
+            r#"{"error":false,"code":200,
+                "result":{"commitIndex":9,"firstIndex":9,"log":[{"index":9,"query":{"/a":1}}]}}"#,
         )
     });
-    let to = leader.url.clone();
-    let follower = mocks.agent(move |_| redirect(307, &format!("{to}/_api/agency/poll")));
+
+    let leader_url = leader.url.clone();
+    let follower = mocks.agent(move |_| redirect(307, &format!("{leader_url}/_api/agency/poll")));
+
     let poll = mocks.client(&[&follower.url]).poll(9, Duration::from_secs(30)).unwrap();
     assert_eq!(
         (poll.commit_index, poll.first_index, poll.log[0].index),
@@ -71,7 +78,7 @@ fn a_write_is_retried_until_there_is_a_leader() {
 
     // each attempt takes 1 ms; the delays double from 10 ms to 250 ms
     assert_eq!(server.request_times(), [0, 11, 32, 73, 154, 315, 566, 817]);
-    let targets: Vec<_> = server.requests().iter().map(|request| request.target.clone()).collect();
+    let targets = targets(&server.requests());
     assert!(
         targets.iter().all(|target| target == "/_api/agency/write"),
         "nothing to inquire: {targets:?}"
@@ -118,17 +125,21 @@ fn an_unreachable_agency_is_reported_after_the_connect_timeout() {
 #[test]
 fn an_agent_that_crashes_after_a_slow_response_is_skipped() {
     let mocks = Mocks::new();
-    let (clock, has_crashed) = (mocks.clock.clone(), AtomicBool::new(false));
-    let going = mocks.agent(move |request| {
+    let clock = mocks.clock.clone();
+    let has_crashed = AtomicBool::new(false);
+    let crashing = mocks.agent(move |request| {
         (!has_crashed.swap(true, Ordering::SeqCst)).then(|| {
             clock.advance(Duration::from_secs(6));
             leader_response(request)
         })
     });
-    let staying = mocks.agent(leader_response);
+    let healthy = mocks.agent(leader_response);
 
-    assert_eq!(mocks.client(&[&going.url, &staying.url]).cas_add("x", 1).unwrap(), 1);
-    assert_eq!((going.request_times(), staying.request_times()), (vec![0], vec![6012]));
+    assert_eq!(mocks.client(&[&crashing.url, &healthy.url]).cas_add("x", 1).unwrap(), 1);
+    assert_eq!(
+        (crashing.request_times(), healthy.request_times()),
+        (vec![0], vec![6012])
+    );
 }
 
 #[test]
@@ -145,14 +156,16 @@ fn a_write_with_a_lost_response_is_inquired_and_not_repeated() {
         }
     });
     assert_eq!(client(&[&server.url]).set("x", value!(1)).unwrap(), 42);
-    let targets: Vec<_> = server.requests().iter().map(|request| request.target.clone()).collect();
+
+    let targets = targets(&server.requests());
     assert_eq!(targets, ["/_api/agency/write", "/_api/agency/inquire"]);
 }
 
 /// A resumed agent may handle the inquiry before the write.
 #[test]
 fn a_write_is_inquired_twice_after_a_timeout() {
-    let (mocks, inquiries) = (Mocks::new(), AtomicUsize::new(0));
+    let mocks = Mocks::new();
+    let inquiries = AtomicUsize::new(0);
     let server = mocks.agent(move |request| match request.target.as_str() {
         "/_api/agency/write" => MockResponse::Hang,
         _ => match inquiries.fetch_add(1, Ordering::SeqCst) {
@@ -162,7 +175,7 @@ fn a_write_is_inquired_twice_after_a_timeout() {
     });
 
     assert_eq!(mocks.client(&[&server.url]).set("x", value!(1)).unwrap(), 42);
-    let targets: Vec<_> = server.requests().iter().map(|request| request.target.clone()).collect();
+    let targets = targets(&server.requests());
     assert_eq!(
         targets,
         ["/_api/agency/write", "/_api/agency/inquire", "/_api/agency/inquire"]
@@ -198,10 +211,7 @@ fn a_failed_precondition_is_an_outcome_and_a_failed_operation_an_error() {
         _ => json(200, r#"{"results":[0]}"#),
     });
     let client = client(&[&server.url]);
-    let transaction = Transaction {
-        client_id: Some("p".to_owned()),
-        ..Transaction::single("/a", value!(1))
-    };
+    let transaction = Transaction::new().operation("/a", value!(1)).with_client_id("p");
     assert_eq!(
         client.write(&[transaction]).unwrap().outcome(0),
         Outcome::PreconditionFailed
@@ -282,8 +292,8 @@ fn a_hanging_and_an_unreachable_agent_are_a_timeout() {
 #[test]
 fn a_redirect_loop_is_reported_after_the_timeout() {
     let mocks = Mocks::new();
-    let own = mocks.next_url();
-    let server = mocks.agent(move |request| redirect(307, &format!("{own}{}", request.target)));
+    let own_url = mocks.next_url();
+    let server = mocks.agent(move |request| redirect(307, &format!("{own_url}{}", request.target)));
 
     mocks.read_error_at_timeout(&[&server.url], "agency.redirect_loop");
     assert_eq!(
@@ -306,7 +316,7 @@ fn rejections_are_not_retried() {
         let server = MockServer::start(move |_| json(status, r#"{"message":"no"}"#));
         assert_eq!(client(&[&server.url]).get("x").unwrap_err().kind(), kind);
 
-        // What is no agent is also asked whether it is a coordinator.
+        // a server that is no agent is also asked whether it is a coordinator, so only the reads are counted
         let reads = server.requests().into_iter().filter(|request| request.method == "POST");
         assert_eq!(reads.count(), 1);
     }

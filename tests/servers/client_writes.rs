@@ -10,7 +10,7 @@ use serde_json::{Value, json as value};
 use crate::mocks::{MockAgent, Mocks};
 use crate::server::{MockResponse, json, respond};
 
-/// An agent that says term 1 and commit index 40 before the first write.
+/// An agent that reports term 1 and commit index 40 before the first write.
 struct Agent {
     /// The term after the first write.
     term: u64,
@@ -22,6 +22,7 @@ struct Agent {
 }
 
 impl Agent {
+    /// An agent that loses the response to the first write.
     fn losing(term: u64, inquiries: &'static [&'static str]) -> Self {
         Self {
             term,
@@ -38,7 +39,8 @@ impl Agent {
             inquiries,
             has_compacted,
         } = self;
-        let (writes, inquired) = (Mutex::new(writes.into_iter()), AtomicUsize::new(0));
+        let writes = Mutex::new(writes.into_iter());
+        let inquired = AtomicUsize::new(0);
 
         let mocks = Mocks::new();
         let server = mocks.agent(move |request| match request.target.rsplit('/').next().unwrap() {
@@ -54,6 +56,7 @@ impl Agent {
                 let turn = inquired.fetch_add(1, Ordering::SeqCst).min(inquiries.len() - 1);
                 json(200, &format!(r#"{{"results":{}}}"#, inquiries[turn]))
             }
+            // polls
             _ if has_compacted => json(200, r#"{"result":{"commitIndex":45,"firstIndex":0,"readDB":{}}}"#),
             _ => json(
                 200,
@@ -78,8 +81,8 @@ fn sent(server: &MockAgent) -> Vec<Value> {
 
 fn two_writes() -> [Transaction; 2] {
     [
-        Transaction::single("/a", value!(1)),
-        Transaction::single("/b", value!(2)),
+        Transaction::new().operation("/a", value!(1)),
+        Transaction::new().operation("/b", value!(2)),
     ]
 }
 

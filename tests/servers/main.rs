@@ -1,4 +1,7 @@
 //! Servers over HTTP: the agency's protocol and its client, emulated clusters, and agents with faults.
+//!
+//! `protocol` has the statements about the agency, `cluster` those about DB-servers and coordinators, `faults` the
+//! tests with injected faults. The files `client_…` test the agency client.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(unreachable_pub, reason = "a test program has no public API")]

@@ -78,12 +78,11 @@ pub(crate) struct Mocks {
 
 impl Mocks {
     pub(crate) fn new() -> Arc<Self> {
-        let (clock, random, agents) = Default::default();
         Arc::new(Self {
-            clock,
+            clock: Clock::default(),
             start: Instant::now(),
-            random,
-            agents,
+            random: AtomicU64::new(0),
+            agents: Mutex::default(),
         })
     }
 
@@ -110,14 +109,12 @@ impl Mocks {
 
     /// A client with the default timeouts.
     pub(crate) fn client(self: &Arc<Self>, urls: &[&str]) -> AgencyClient {
-        // most mock agents know no terms
-        self.client_with(
-            urls,
-            ClientOptions {
-                fence_writes: false,
-                ..ClientOptions::default()
-            },
-        )
+        let options = ClientOptions {
+            // most mock agents know no terms
+            fence_writes: false,
+            ..ClientOptions::default()
+        };
+        self.client_with(urls, options)
     }
 
     pub(crate) fn client_with(self: &Arc<Self>, urls: &[&str], options: ClientOptions) -> AgencyClient {
@@ -199,6 +196,7 @@ impl Simulation for Mocks {
 
         let response = self.deliver(request, sent);
         if matches!(response, Some(MockResponse::Hang)) || self.clock.elapsed() > sent + timeout {
+            // the client gives up at its timeout, even if the handler has advanced the clock further
             *self.clock.0.lock().unwrap() = sent + timeout;
             return Err(HttpError::Timeout {
                 endpoint,
@@ -222,7 +220,9 @@ impl Simulation for Mocks {
 fn parse_response(text: &str) -> Response<Vec<u8>> {
     let (head, body) = text.split_once("\r\n\r\n").unwrap();
     let mut lines = head.lines();
-    let mut response = Response::builder().status(lines.next().unwrap().split(' ').nth(1).unwrap());
+    let status = lines.next().unwrap().split(' ').nth(1).unwrap();
+
+    let mut response = Response::builder().status(status);
     for (name, value) in lines.map(|line| line.split_once(": ").unwrap()) {
         response = response.header(name, value);
     }

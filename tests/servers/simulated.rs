@@ -45,6 +45,7 @@ pub(crate) fn launch(options: LaunchOptions, settings: EmulatorSettings) -> Clus
     CURRENT.set(Arc::downgrade(&simulation));
 
     let cluster = Cluster::prepare(options, settings, deadline()).unwrap();
+    // a prepared cluster starts on its first use
     cluster.servers().unwrap();
     cluster
 }
@@ -69,10 +70,10 @@ pub(crate) fn timed<T>(work: impl FnOnce() -> T) -> (T, Duration) {
 /// Checks that a server holds a request for exactly this time, and returns the response.
 #[track_caller]
 pub(crate) fn responds_after<T>(expected: Duration, request: impl FnOnce() -> T) -> T {
-    let (response, taken) = timed(request);
+    let (response, elapsed) = timed(request);
     assert!(
-        (expected..=expected + ROUND_TRIP).contains(&taken),
-        "{taken:?} for {expected:?}"
+        (expected..=expected + ROUND_TRIP).contains(&elapsed),
+        "{elapsed:?} for {expected:?}"
     );
     response
 }
@@ -114,7 +115,7 @@ pub(crate) fn transport() -> Arc<dyn AsyncTransport> {
     current().unwrap().transport()
 }
 
-/// A client that runs beside the test, whenever that lets time pass.
+/// A client that runs beside the test, whenever the test lets virtual time pass.
 pub(crate) struct Task<T>(mpsc::Receiver<T>);
 
 impl<T: Send + 'static> Task<T> {

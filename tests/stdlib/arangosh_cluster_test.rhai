@@ -331,9 +331,9 @@ fn test_logs_in_the_plan() {
 fn test_logs_of_a_collection() {
     db::_useDatabase("ledger");
     let entries = db::_create("entries", #{ numberOfShards: 2, replicationFactor: 3, writeConcern: 2 });
-    let found = agencyMgr::getCollectionShardsAndLogs(js::require("arangosh/db"), entries);
-    let id = found.logs[0].id();
-    same(agencyMgr::getShardsToLogsMapping("ledger", entries._id)[found.shards[0]], id);
+    let mapping = agencyMgr::getCollectionShardsAndLogs(js::require("arangosh/db"), entries);
+    let id = mapping.logs[0].id();
+    same(agencyMgr::getShardsToLogsMapping("ledger", entries._id)[mapping.shards[0]], id);
 
     let before = agencyMgr::getReplicatedLogLeaderPlan("ledger", id);
     same(helper::findCollectionServers("ledger", "entries", "2")[0], before.leader);

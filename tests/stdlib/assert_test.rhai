@@ -24,7 +24,9 @@ fn test_m85_values_of_different_types_differ() {
 }
 
 fn test_m85_the_order_of_keys_does_not_matter() {
-    assert::equal(json::parse("{\"a\":1,\"b\":{\"c\":[1,2],\"d\":null}}"), json::parse("{\"b\":{\"d\":null,\"c\":[1,2]},\"a\":1}"));
+    let ascending = json::parse(`{"a":1,"b":{"c":[1,2],"d":null}}`);
+    let descending = json::parse(`{"b":{"d":null,"c":[1,2]},"a":1}`);
+    assert::equal(ascending, descending);
 }
 
 fn test_f1_numbers_are_compared_by_value_at_any_depth() {
@@ -60,9 +62,11 @@ fn test_truth_is_a_boolean() {
 fn test_patterns() {
     assert::matches("PRMR-17", "^PRMR-[0-9]+$");
     assert::not_matches("PRMR-17", "^AGNT");
+
     let error = fails("assert.matches", || assert::matches("abc", "^b", "the name"));
     assert::equal(error.message, "the name: \"abc\" does not match ^b");
     fails("assert.not_matches", || assert::not_matches("abc", "b"));
+
     // a value that is not a string fails both
     fails("assert.matches", || assert::matches(17, "17"));
     fails("assert.not_matches", || assert::not_matches(17, "18"));
@@ -70,9 +74,12 @@ fn test_patterns() {
 }
 
 fn test_types() {
-    for pair in [[1, "i64"], [1.0, "f64"], ["", "string"], [[], "array"], [#{}, "map"], [(), "()"], [true, "bool"], [|| 1, "Fn"]] {
+    for pair in [
+        [1, "i64"], [1.0, "f64"], ["", "string"], [[], "array"], [#{}, "map"], [(), "()"], [true, "bool"], [|| 1, "Fn"],
+    ] {
         assert::type_is(pair[0], pair[1]);
     }
+
     fails("assert.type_is", || assert::type_is("1", "i64"));
     assert::type_is_not("1", "i64");
     fails("assert.type_is_not", || assert::type_is_not(1, "i64"));
@@ -84,15 +91,18 @@ fn test_units_and_nan() {
     fails("assert.is_unit", || assert::is_unit(0));
     fails("assert.is_unit", || assert::is_unit(""));
     fails("assert.not_unit", || assert::not_unit(()));
+
     assert::is_nan(0.0 / 0.0);
     assert::equal(1.0 / 0.0, 1.0 / 0.0);
     fails("assert.equal", || assert::equal(1.0 / 0.0, 5));
     fails("assert.equal", || assert::equal(0.0 / 0.0, 5));
+
     assert::not_nan(1);
     assert::not_nan(1.5);
     fails("assert.is_nan", || assert::is_nan(1.5));
     fails("assert.is_nan", || assert::is_nan("NaN"));
     fails("assert.not_nan", || assert::not_nan(0.0 / 0.0));
+
     fails("assert.equal", || assert::equal(0.0 / 0.0, 0));
     fails("assert.less_or_equal", || assert::less_or_equal(0.0 / 0.0, 0));
     fails("assert.close", || assert::close(9007199254740993, 9007199254740992, 0));
@@ -164,6 +174,7 @@ fn test_operators_mean_in_an_assertion_what_they_mean_elsewhere() {
             if outside[2] { assert(a in [b]); } else { assert(a !in [b]); }
         }
     }
+
     for a in values.extract(0, 9) {
         for b in values.extract(0, 9) {
             if a < b { assert(a < b); } else { assert(!(a < b)); }

@@ -84,7 +84,7 @@ fn test_failed_elements_stay_in_the_result_of_a_list() {
     assert::equal(inserted.map(|result| result.errorNum), [(), 1210, ()]);
 
     orders.update(["a", inserted[2]], [#{ n: 1 }, #{ n: 2 }]);
-    assert::equal(orders.get(["b", "none", "a"]).map(|found| found.n ?? found.errorNum), [2, 1202, 1]);
+    assert::equal(orders.get(["b", "none", "a"]).map(|order| order.n ?? order.errorNum), [2, 1202, 1]);
     assert::equal(orders.remove(["a", "none"]).map(|result| result.errorNum), [(), 1202]);
     assert::equal(orders.all().map(|order| order._key), ["b"]);
 }
@@ -172,7 +172,7 @@ fn test_classes() {
 fn test_users() {
     db::create_user("clerk", "secret");
     db::grant("clerk", "_system", "ro");
-    assert::is_true("clerk" in db::users().map(|found| found.user));
+    assert::is_true("clerk" in db::users().map(|user| user.user));
     assert::equal(arango::get("/_api/user/clerk/database/_system").result, "ro");
     db::drop_user("clerk");
 }

@@ -1,4 +1,4 @@
-//! Health of servers: M60, the predicates of D83, names as in D84.
+//! Health of servers: M60, the predicates of D83, names as in D84 (agency-manager.md).
 
 import "agency_agents" as agents;
 import "agency_manager" as am;
@@ -21,6 +21,7 @@ fn test_m60_a_reboot_id_is_counted_up_and_an_unknown_server_gets_none() {
     let before = health::reboot_id(m, server);
     assert::equal(health::bump_reboot_id(m, server), before + 1);
     assert::equal(health::reboot_id(m, server), before + 1);
+
     let error = assert::throws(|| health::bump_reboot_id(m, "PRMR-nobody"), "health.unknown_server");
     assert::equal(error.context.server, "PRMR-nobody");
     assert::is_false(am::has_at(m, "Current/ServersKnown/PRMR-nobody"));
@@ -39,11 +40,13 @@ fn test_d83_predicates_wait_for_the_reports_of_the_supervision() {
     let server = dbserver(m);
     assert::is_true(health::is_healthy(m, server.id));
     assert::equal(health::status(m, server.id), "GOOD");
+
     server.suspend();
     wait::wait_for(health::failed_pred(m, server.id), #{ timeout: 60 });
     assert::is_true(health::is_failed(m, server.id) && !health::is_healthy(m, server.id));
-    let reason = assert::throws(|| wait::wait_for(health::all_healthy_pred(m), #{ timeout: 0.2 }), "wait.timeout").context.reason;
-    assert::equal(reason, `${server.id} is FAILED`);
+    let error = assert::throws(|| wait::wait_for(health::all_healthy_pred(m), #{ timeout: 0.2 }), "wait.timeout");
+    assert::equal(error.context.reason, `${server.id} is FAILED`);
+
     server.resume();
     wait::wait_for(health::healthy_pred(m, server.id), #{ timeout: 60 });
     wait::wait_for(health::all_healthy_pred(m), #{ timeout: 60 });
@@ -56,6 +59,7 @@ fn test_d84_a_server_is_found_by_all_its_names() {
         assert::equal(health::reboot_id(m, name), health::reboot_id(m, server.id), name);
         assert::is_true(health::is_in_current(m, name), name);
     }
+
     assert::throws(|| health::status(m, "nobody"), "cluster.unknown_server");
     assert::throws(|| health::status(m, ""), "argument.type");
     assert::throws(|| health::has_status(m, server.id, "FINE"), "argument.invalid");

@@ -1,4 +1,4 @@
-//! Changes of logs: D50, D61, D71; M47 to M49 are in `replicated_log_test.rhai`.
+//! Changes of logs: D61, D71; M47 to M49 are in `replicated_log_test.rhai` (agency-manager.md).
 
 import "agency_manager" as am;
 import "assert" as assert;
@@ -14,6 +14,7 @@ fn test_d71_invalid_configurations_are_not_written() {
     let m = am::current();
     let plan = #{ id: 71, currentTerm: #{ term: 2 } };
     m.agency.set("Plan/ReplicatedLogs/shop/71", plan);
+
     for action in [
         || log_edits::set_plan_term(m, "shop", 71, "3"),
         || log_edits::set_plan_term(m, "shop", 71, 3.5),
@@ -25,6 +26,7 @@ fn test_d71_invalid_configurations_are_not_written() {
         let error = assert::throws(action, "log.bad_spec");
         assert::equal(error.context.log_id, 71);
     }
+
     assert::equal(m.agency.get("Plan/ReplicatedLogs/shop/71"), plan);
 }
 
@@ -32,6 +34,7 @@ fn test_unknown_flags_are_rejected() {
     let m = am::current();
     let before = #{ id: 72, participants: #{ A: #{ forced: true } } };
     m.agency.set("Target/ReplicatedLogs/shop/72", before);
+
     for changes in [#{ A: #{ force: true } }, #{ A: #{ forced: 1 } }, #{ A: 5 }, ["A"], "A"] {
         for action in [
             || log_edits::update_target_participants(m, "shop", 72, changes),
@@ -40,6 +43,7 @@ fn test_unknown_flags_are_rejected() {
             assert::throws(action, "argument.invalid");
         }
     }
+
     assert::equal(m.agency.get("Target/ReplicatedLogs/shop/72"), before);
     m.agency.remove("Target/ReplicatedLogs/shop");
 }

@@ -18,12 +18,15 @@ fn test_an_isolated_leader_is_replaced_and_becomes_a_follower() {
     let m = am::current();
     let c = m.cluster;
     let old = c.find(c.agency().leader());
+
     c.partition([[old]]);
     let write = [[#{ "/arango/Test/lost": #{ op: "set", "new": 1 } }]];
     let response = old.request("POST", "/_api/agency/write", #{ json: write });
     assert::not_equal(response.code, 200);
+
     wait::wait_for(|| c.agency().leader() != old.id, #{ timeout: 60 });
     c.agency().set("Test/kept", 1);
+
     c.heal();
     let stored = || json::parse(old.request("GET", "/_api/agency/stores").body).read_db[0].arango.Test;
     wait::wait_for(|| stored.call() == #{ kept: 1 }, #{ timeout: 60 });
@@ -35,8 +38,10 @@ fn test_a_new_partition_replaces_the_previous_one() {
     let c = m.cluster;
     let server = c.find("dbserver1");
     let coordinator = c.find("coordinator1");
+
     c.partition([[server]]);
     wait::wait_for(health::failed_pred(m, server.id), #{ timeout: 120 });
+
     c.partition([[coordinator]]);
     wait::wait_for(health::healthy_pred(m, server.id), #{ timeout: 60 });
     wait::wait_for(|| !health::is_healthy(m, coordinator.id), #{ timeout: 120 });

@@ -1,4 +1,4 @@
-//! Recovery of collections and removal of servers: M62 to M64.
+//! Recovery of collections and removal of servers: M62 to M64 (agency-manager.md).
 
 import "agency_manager" as am;
 import "assert" as assert;
@@ -13,7 +13,10 @@ fn cluster() {
 }
 
 fn set_up_all() {
-    for database in [#{ name: "shop", options: #{ replicationVersion: "2" } }, #{ name: "old", options: #{ replicationVersion: "1" } }] {
+    for database in [
+        #{ name: "shop", options: #{ replicationVersion: "2" } },
+        #{ name: "old", options: #{ replicationVersion: "1" } },
+    ] {
         coordinator::result_of(am::current(), "POST", "/_api/database", #{ json: database, timeout: 60 });
     }
 }
@@ -34,6 +37,7 @@ fn test_m62_shards_of_a_group_have_the_logs_at_their_places() {
     let made = collection("shop", "orders", 3);
     let entry = am::get_at(m, `Plan/Collections/shop/${made.id}`);
     let group = am::get_at(m, `Plan/CollectionGroups/shop/${entry.groupId}`);
+
     let logs = recovery::shards_to_logs(m, "shop", made.id);
     assert::equal(logs.len(), 3);
     for i in 0..3 {
@@ -41,6 +45,7 @@ fn test_m62_shards_of_a_group_have_the_logs_at_their_places() {
         assert::equal(log, group.shardSheaves[i].replicatedLog);
         assert::equal(type_of(log), "i64");
     }
+
     let all = recovery::shards_and_logs(m, "shop", "orders");
     assert::equal(all.shards, entry.shardsR2);
     assert::equal(all.shards_to_logs, logs);
@@ -57,17 +62,24 @@ fn test_m62_shards_of_plain_collections_have_logs_of_their_number() {
 fn test_m62_missing_parts_are_reported() {
     let m = am::current();
     assert::throws(|| recovery::shards_to_logs(m, "nowhere", "21"), "recovery.collection_not_found");
+
     m.agency.set("Plan/Collections/nowhere/22", #{ name: "d", groupId: 19, shardsR2: ["s1", "s2"] });
     assert::throws(|| recovery::shards_to_logs(m, "nowhere", "d"), "recovery.group_not_found");
-    for sheaves in [[#{ replicatedLog: 30 }], [#{ replicatedLog: 30 }, #{}], [#{ replicatedLog: 30 }, #{ replicatedLog: "31" }]] {
+    for sheaves in [
+        [#{ replicatedLog: 30 }],
+        [#{ replicatedLog: 30 }, #{}],
+        [#{ replicatedLog: 30 }, #{ replicatedLog: "31" }],
+    ] {
         m.agency.set("Plan/CollectionGroups/nowhere/19", #{ id: 19, shardSheaves: sheaves });
         assert::throws(|| recovery::shards_to_logs(m, "nowhere", "d"), "recovery.mapping_incomplete");
     }
+
     m.agency.set("Plan/Collections/nowhere/23", #{ name: "e", shards: #{ t1: [] } });
     assert::throws(|| recovery::shards_to_logs(m, "nowhere", "e"), "recovery.bad_shard_id");
     for shard in ["", "s", "4711", "s1a", "s-1", "x1", 5] {
         assert::throws(|| recovery::log_id_of_shard(shard), "recovery.bad_shard_id");
     }
+
     m.agency.remove("Plan/Collections/nowhere");
     m.agency.remove("Plan/CollectionGroups/nowhere");
 }
@@ -78,14 +90,19 @@ fn test_m63_target_leaders_are_removed_before_the_first_election() {
     let logs = recovery::shards_and_logs(m, "shop", "parts").logs;
     let before = logs.map(|id| replicated_log::leader_in_plan(m, "shop", id).term);
     let index = m.agency.increment("Test/mark") + 1;
+
     let recovered = recovery::recover_collection(m, "shop", "parts");
+
     let entries = m.agency.poll(index, 1).log;
-    let unset = entries.filter(|entry| entry.operations.keys().some(|key| key.starts_with("/arango/Target/ReplicatedLogs/shop/") && key.ends_with("/leader")));
+    let unset = entries.filter(|entry| entry.operations.keys().some(|key| {
+        key.starts_with("/arango/Target/ReplicatedLogs/shop/") && key.ends_with("/leader")
+    }));
     let elections = entries.filter(|entry| entry.operations.keys().some(|key| key.ends_with("/currentTerm/leader")));
     assert::equal(unset.len, 1);
     assert::equal(elections.len, 4);
     assert::is_true(unset[0].index < elections[0].index);
     assert::equal(unset[0].operations.len(), 5);
+
     assert::equal(recovered.len(), 4);
     for i in 0..4 {
         let result = recovered[logs[i].to_string()];
@@ -102,9 +119,13 @@ fn test_d88_the_local_part_of_a_smart_edge_collection_is_looked_for_in_its_datab
     let log = replicated_log::create(m, "shop", #{ writeConcern: 2, waitForSync: false });
     m.agency.set("Plan/CollectionGroups/smart/50", #{ id: 50, shardSheaves: [#{ replicatedLog: log.logId }] });
     m.agency.set("Plan/Databases/smart", #{ id: "49", name: "smart", replicationVersion: "2" });
-    m.agency.set("Plan/Collections/smart/51", #{ id: "51", name: "edges", "type": 3, isSmart: true, numberOfShards: 0, shards: #{} });
+    m.agency.set("Plan/Collections/smart/51", #{
+        id: "51", name: "edges", "type": 3, isSmart: true, numberOfShards: 0, shards: #{},
+    });
+
     let error = assert::throws(|| recovery::recover_collection(m, "smart", "edges"), "recovery.collection_not_found");
     assert::equal(error.context.collection, "_local_edges");
+
     for part in ["Databases", "Collections", "CollectionGroups"] {
         m.agency.remove(`Plan/${part}/smart`);
     }
@@ -114,11 +135,13 @@ fn test_d88_the_local_part_of_a_smart_edge_collection_is_looked_for_in_its_datab
 fn test_d90_collections_without_logs_are_rejected() {
     let m = am::current();
     collection("old", "orders", 2);
-    let versions = ["Plan/Version", "Target/Version"].map(|key| m.agency.get(key));
     let index = m.agency.increment("Test/mark") + 1;
+
     let error = assert::throws(|| recovery::recover_collection(m, "old", "orders"), "recovery.not_replicated_by_logs");
     assert::equal(error.context.collection, "orders");
-    let touched = m.agency.poll(index, 0.1).log.filter(|entry| entry.operations.keys().some(|key| key.contains("/ReplicatedLogs/old")));
+
+    let entries = m.agency.poll(index, 0.1).log;
+    let touched = entries.filter(|entry| entry.operations.keys().some(|key| key.contains("/ReplicatedLogs/old")));
     assert::equal(touched, []);
 }
 
@@ -126,11 +149,14 @@ fn test_d92_leaders_are_set_and_unset_through_a_coordinator() {
     let m = am::current();
     let log = replicated_log::create(m, "shop", #{ writeConcern: 2, waitForSync: false });
     let next = log.followers[0];
+
     assert::equal(recovery::set_leader(m, "shop", log.logId, m.cluster.find(next).short_name), #{});
     wait::wait_for(log_predicates::leader_plan_is_pred(m, "shop", log.logId, next));
     assert::equal(replicated_log::leader_in_target(m, "shop", log.logId), next);
+
     assert::equal(recovery::unset_leader(m, "shop", log.logId), #{});
     wait::wait_for(log_predicates::leader_target_is_pred(m, "shop", log.logId, ()));
+
     assert::throws(|| recovery::set_leader(m, "shop", log.logId, "PRMR-nobody"), "agency.precondition_failed");
     replicated_log::delete_target(m, "shop", log.logId, #{ wait_gone: true });
 }

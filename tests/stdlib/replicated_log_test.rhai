@@ -1,4 +1,4 @@
-//! Replicated logs: M15, M40 to M47 and M49 to M52.
+//! Replicated logs: M15, M40 to M47 and M49 to M52 (agency-manager.md).
 
 import "agency_agents" as agents;
 import "agency_manager" as am;
@@ -61,10 +61,12 @@ fn test_m41_create_writes_target_and_version_in_one_transaction() {
     let m = am::current();
     let index = next_index(m);
     let log = replicated_log::create(m, "shop", config(), #{ wait: "none" });
+
     let key = `Target/ReplicatedLogs/shop/${log.logId}`;
     let written = entries(m, index, key);
     assert::equal(written.len, 1);
     assert::equal(written[0].operations["/arango/Target/Version"], #{ op: "increment" });
+
     let target = written[0].operations[`/arango/${key}`]["new"];
     assert::equal(target, #{
         id: log.logId,
@@ -74,6 +76,7 @@ fn test_m41_create_writes_target_and_version_in_one_transaction() {
         properties: #{ implementation: #{ "type": "black-hole", parameters: #{} } },
     });
     assert::equal(type_of(target.id), "i64");
+
     replicated_log::delete_target(m, "shop", log.logId, #{ wait_gone: true });
 }
 
@@ -98,9 +101,11 @@ fn test_m42_create_plan_only_returns_the_remaining_servers() {
     assert::equal(log.servers.len, 3);
     assert::equal(log.term, 1);
     assert::equal(log.leader, log.servers[0]);
+
     let all = log.servers + log.remaining;
     all.sort();
     assert::equal(all, am::unwrap_at("Plan/DBServers", am::get_tree(m, "Plan/DBServers")).keys());
+
     let current = replicated_log::read_log(m, "shop", log.logId).current;
     for server in log.servers {
         assert::equal(current.localStatus[server].state, "ServiceOperational");
@@ -113,30 +118,39 @@ fn test_m43_ready_pred_returns_the_first_missing_part() {
     let ready = log_predicates::ready_pred(m, "nowhere", 43, 2, ["A", "B"], "A");
     let check = |expected| assert::equal(ready.check.call(), expected);
     check.call("log nowhere/43: not in Plan");
+
     let term = #{ term: 2, leader: #{ serverId: "A", rebootId: 1 } };
     m.agency.set("Plan/ReplicatedLogs/nowhere/43", #{ id: 43, currentTerm: term });
     check.call("log nowhere/43: not in Current");
+
     set_log(m, 43, #{ id: 43 }, #{});
     check.call("log nowhere/43: no term in Plan");
+
     set_log(m, 43, #{ id: 43, currentTerm: term }, #{ localStatus: #{ A: local(2, "ServiceOperational") } });
     check.call("log nowhere/43: B has no local status");
     let both = |of_b| #{ localStatus: #{ A: local(2, "ServiceOperational"), B: of_b } };
+
     set_log(m, 43, #{ id: 43, currentTerm: term }, both.call(local(1, "ServiceOperational")));
     check.call("log nowhere/43: the term of B is 1, expected 2");
     set_log(m, 43, #{ id: 43, currentTerm: term }, both.call(local(2, "Connecting")));
     check.call("log nowhere/43: B is Connecting, expected ServiceOperational");
+
     let current = both.call(local(2, "ServiceOperational"));
     set_log(m, 43, #{ id: 43, currentTerm: term }, current);
     check.call("log nowhere/43: no leader in Current");
+
     current.leader = #{ serverId: "B", term: 2, leadershipEstablished: true };
     set_log(m, 43, #{ id: 43, currentTerm: term }, current);
     check.call("log nowhere/43: the leader in Current is B, expected A");
+
     current.leader = #{ serverId: "A", term: 1, leadershipEstablished: true };
     set_log(m, 43, #{ id: 43, currentTerm: term }, current);
     check.call("log nowhere/43: the term of leader A is 1, expected 2");
+
     current.leader = #{ serverId: "A", term: 2, leadershipEstablished: false };
     set_log(m, 43, #{ id: 43, currentTerm: term }, current);
     check.call("log nowhere/43: leader A is not established in term 2");
+
     current.leader.leadershipEstablished = true;
     set_log(m, 43, #{ id: 43, currentTerm: term }, current);
     check.call(true);
@@ -154,13 +168,16 @@ fn test_m44_ready_pred_expects_connecting_without_leader() {
     let m = am::current();
     let ready = log_predicates::ready_pred(m, "nowhere", 44, 1, ["A"]);
     let check = |expected| assert::equal(ready.check.call(), expected);
+
     set_log(m, 44, #{ id: 44, currentTerm: #{ term: 1 } }, #{ localStatus: #{ A: local(1, "Connecting") } });
     check.call(true);
     set_log(m, 44, #{ id: 44, currentTerm: #{ term: 1 } }, #{ localStatus: #{ A: local(1, "AcquiringSnapshot") } });
     check.call("log nowhere/44: A is AcquiringSnapshot, expected Connecting");
+
     let led = #{ term: 1, leader: #{ serverId: "A", rebootId: 1 } };
     set_log(m, 44, #{ id: 44, currentTerm: led }, #{ localStatus: #{ A: local(1, "Connecting") } });
     check.call("log nowhere/44: A is Connecting, expected ServiceOperational");
+
     set_log(m, 44, #{ id: 44, currentTerm: #{} }, #{ localStatus: #{ A: local(1, "ServiceOperational") } });
     check.call("log nowhere/44: no term in Plan");
 }
@@ -170,12 +187,14 @@ fn test_m45_established_pred_follows_a_term_that_moves() {
     let established = log_predicates::established_pred(m, "nowhere", 45, (), []);
     let plan = |term| #{ id: 45, currentTerm: #{ term: term, leader: #{ serverId: "A", rebootId: 1 } } };
     let current = |term| #{ leader: #{ serverId: "A", term: term, leadershipEstablished: true } };
+
     set_log(m, 45, plan.call(1), current.call(1));
     assert::equal(established.check.call(), true);
     set_log(m, 45, plan.call(2), current.call(1));
     assert::equal(established.check.call(), "log nowhere/45: the term of leader A is 1, expected 2");
     set_log(m, 45, plan.call(2), current.call(2));
     assert::equal(established.check.call(), true);
+
     let fixed = log_predicates::established_pred(m, "nowhere", 45, 3, []);
     assert::equal(fixed.check.call(), "log nowhere/45: the term of leader A is 2, expected 3");
 }
@@ -203,6 +222,7 @@ fn test_m46_a_status_without_term_acknowledges_nothing() {
     ] {
         assert::equal(predicate.check.call(), "log nowhere/46: the term of A is none, expected 1");
     }
+
     let leader = #{ serverId: "A", leadershipEstablished: true };
     set_log(m, 46, #{ id: 46, currentTerm: term }, #{ leader: leader });
     let established = log_predicates::established_pred(m, "nowhere", 46, (), []);
@@ -214,18 +234,22 @@ fn test_m47_participants_of_the_target_are_merged() {
     let log = replicated_log::create(m, "shop", config());
     let spare = parts::able_servers(m).find(|server| !(server in log.servers));
     let leaving = log.followers[0];
+
     let index = next_index(m);
     let changes = #{};
     changes[leaving] = ();
     changes[spare] = #{ allowedAsLeader: false };
     log_edits::update_target_participants(m, "shop", log.logId, changes);
+
     let participants = replicated_log::read_log(m, "shop", log.logId).target.participants;
     let expected = parts::participants_for(log.servers.filter(|server| server != leaving));
     expected[spare] = #{ allowedAsLeader: false };
     assert::equal(participants, expected);
+
     let written = entries(m, index, `Target/ReplicatedLogs/shop/${log.logId}/participants`);
     assert::equal(written.len, 1);
     assert::equal(written[0].operations["/arango/Target/Version"], #{ op: "increment" });
+
     let flags = #{};
     flags[leaving] = ();
     flags[spare] = #{ allowedAsLeader: false, allowedInQuorum: true };
@@ -237,18 +261,22 @@ fn test_m49_an_election_is_triggered_in_one_transaction() {
     let m = am::current();
     let term = #{ term: 4, leader: #{ serverId: "A", rebootId: 1 } };
     m.agency.set("Plan/ReplicatedLogs/nowhere/49", #{ id: 49, currentTerm: term });
+
     let index = next_index(m);
     assert::equal(log_edits::trigger_election(m, "nowhere", 49), 5);
+
     let key = "Plan/ReplicatedLogs/nowhere/49/currentTerm";
     let written = entries(m, index, `${key}/term`);
     assert::equal(written.len, 1);
-    assert::equal(written[0].operations.keys(), [`/arango/${key}/leader`, `/arango/${key}/term`, "/arango/Plan/Version"]);
+    let changed_keys = [`/arango/${key}/leader`, `/arango/${key}/term`, "/arango/Plan/Version"];
+    assert::equal(written[0].operations.keys(), changed_keys);
     assert::equal(m.agency.get(key), #{ term: 5 });
 }
 
 fn test_m49_nothing_is_written_for_a_missing_log() {
     let m = am::current();
     let index = next_index(m);
+
     for action in [
         || log_edits::trigger_election(m, "nowhere", 4949),
         || log_edits::set_plan_term(m, "nowhere", 4949, 3),
@@ -261,7 +289,9 @@ fn test_m49_nothing_is_written_for_a_missing_log() {
         let error = assert::throws(action, "log.not_found");
         assert::equal(error.context.log_id, 4949);
     }
-    let touched = m.agency.poll(index, 0.1).log.filter(|entry| entry.operations.keys().some(|key| key.contains("/4949")));
+
+    let written = m.agency.poll(index, 0.1).log;
+    let touched = written.filter(|entry| entry.operations.keys().some(|key| key.contains("/4949")));
     assert::equal(touched, []);
 }
 
@@ -283,6 +313,7 @@ fn test_m51_the_leader_of_the_plan_may_be_missing_in_three_ways() {
         let error = assert::throws(|| replicated_log::leader_in_plan(m, "nowhere", 51), "log.not_found");
         assert::equal(error.context.missing, example[1]);
     }
+
     let term = #{ term: 3, leader: #{ serverId: "A", rebootId: 2 } };
     m.agency.set("Plan/ReplicatedLogs/nowhere/51", #{ id: 51, currentTerm: term });
     let expected = #{ leader: "A", term: 3, rebootId: 2 };
@@ -295,6 +326,7 @@ fn test_m52_too_few_servers_mean_that_nothing_is_written() {
     let m = am::current();
     let index = next_index(m);
     let plan_config = #{ effectiveWriteConcern: 2, waitForSync: false };
+
     for action in [
         || replicated_log::create(m, "shop", config(), #{ replication_factor: 5 }),
         || replicated_log::create_plan_only(m, "shop", plan_config, 5),
@@ -303,12 +335,17 @@ fn test_m52_too_few_servers_mean_that_nothing_is_written() {
         assert::equal(error.context.wanted, 5);
         assert::equal(error.context.available.len, 4);
     }
+
     let suspended = m.cluster.find("dbserver1");
     suspended.suspend();
-    let error = assert::throws(|| replicated_log::create(m, "shop", config(), #{ replication_factor: 4 }), "cluster.not_enough_servers");
+    let on_all = #{ replication_factor: 4 };
+    let error = assert::throws(|| replicated_log::create(m, "shop", config(), on_all), "cluster.not_enough_servers");
     suspended.resume();
     assert::is_false(suspended.id in error.context.available);
-    let made = m.agency.poll(index, 0.1).log.filter(|entry| entry.operations.keys().some(|key| key.starts_with("/arango/Target/ReplicatedLogs")));
+
+    let made = m.agency.poll(index, 0.1).log.filter(|entry| {
+        entry.operations.keys().some(|key| key.starts_with("/arango/Target/ReplicatedLogs"))
+    });
     assert::equal(made, []);
 }
 
@@ -352,8 +389,10 @@ fn test_m15_logs_are_made_and_watched_without_a_cluster() {
     let registered = m.agency.get("Plan/DBServers").keys();
     assert::is_true(log.servers.all(|server| server in registered));
     wait::wait_for(log_predicates::replicated_pred(alone, "shop", log.logId));
+
     let planned = replicated_log::create_plan_only(alone, "shop", #{ effectiveWriteConcern: 2, waitForSync: false });
     assert::equal(planned.remaining.len(), 1);
+
     for action in [
         || recovery::remove_server(alone, log.leader),
         || recovery::set_leader(alone, "shop", log.logId, log.leader),
@@ -366,5 +405,6 @@ fn test_m15_logs_are_made_and_watched_without_a_cluster() {
     ] {
         assert::throws(action, "agency.no_cluster");
     }
+
     replicated_log::delete_target(alone, "shop", log.logId, #{ wait_gone: true });
 }

@@ -48,6 +48,7 @@ fn test_m75_a_slash_makes_no_levels_and_begin_removes_an_old_end() {
     testing::mark_begin(a, "a/b/c");
     testing::mark_end(a, "a/b/c");
     assert::equal(a.get("Testing/a~b~c").keys(), ["Begin", "End"]);
+
     testing::mark_begin(a, "a/b/c");
     assert::equal(a.get("Testing/a~b~c").keys(), ["Begin"]);
     assert::is_false(a.exists("Testing/a"));
@@ -57,6 +58,7 @@ fn test_m75_a_mark_that_fails_is_a_warning_unless_strict() {
     let ended = cluster::launch(#{ agents: 1 });
     let nobody = agency::connect(#{ endpoints: [ended.find("agent1").url] });
     ended.shutdown(#{ dump: false });
+
     assert::is_false(testing::mark_begin(nobody, "test_x"));
     assert::throws(|| testing::mark_begin(nobody, "test_x", #{ strict: true }));
 }
@@ -65,6 +67,7 @@ fn test_functions_run_in_their_order() {
     let suite = traced("Trace/order", #{
         set_up_all: || 0, set_up: || 0, test_b: || 0, test_a: || 0, tear_down: || 0, tear_down_all: || 0,
     });
+
     let result = testing::run_suite("x", suite, #{ order: ["test_b"], suffix: "_V2" });
     assert::equal(result.status, true);
     assert::equal(trace("Trace/order"), [
@@ -112,10 +115,12 @@ fn test_m88_leftovers_of_a_suite_are_counted() {
         a.set("Plan/Databases/shop", #{ name: "shop" });
         a.set("Plan/Collections/shop/9", #{ name: "orders" });
     } };
+
     let result = testing::run_suite("x", suite, #{ checks: testing::isolation_checks(), m: m, note: false });
     for path in ["Target/ReplicatedLogs/shop", "Plan/Databases/shop", "Plan/Collections/shop"] {
         a.remove(path);
     }
+
     assert::equal(result.messages, [
         "agency: left behind: the replicated log shop/2",
         "collections: left behind: the collection shop/orders",
@@ -129,10 +134,12 @@ fn test_m88_a_suspended_server_is_left_behind_until_it_is_good_again() {
     let m = am::of_cluster(c);
     let check = testing::isolation_checks().find(|check| check.name == "servers");
     let server = c.find("dbserver1");
+
     let before = c.configure_agents(#{ okThreshold: 1.5 });
     server.suspend();
     agency::current().wait_until("Supervision/Health", |health| health[server.id].Status != "GOOD", 60);
     assert::not_equal(check.look.call(m), []);
+
     c.configure_agents(before);
     assert::equal(testing::resume_all(c), 1);
     assert::equal(check.look.call(m), []);
@@ -141,11 +148,14 @@ fn test_m88_a_suspended_server_is_left_behind_until_it_is_good_again() {
 fn test_m87_results_have_the_shape_of_the_test_framework() {
     let folder = fs::temp_file() + "-reports";
     let read = |name| json::parse(fs::read(fs::join(folder, name)));
+
     testing::report([], #{ directory: folder });
     assert::equal(read.call("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), false);
     assert::equal(read.call("UNITTEST_RESULT_CRASHED.json"), true);
+
     let result = testing::run_suite("shop", #{ test_a: || 0, test_b: || fail() }, #{ note: false });
     testing::report([result], #{ directory: folder, suite: "agency" });
+
     let tree = read.call("UNITTEST_RESULT.json");
     assert::equal([tree.status, tree.crashed], [false, false]);
     assert::equal([tree.agency.failed, tree.agency.shop.total, tree.agency.shop.failed], [1, 2, 1]);
@@ -153,6 +163,7 @@ fn test_m87_results_have_the_shape_of_the_test_framework() {
     assert::equal(tree.agency.shop.test_a.keys(), ["duration", "setUpDuration", "status", "tearDownDuration"]);
     assert::equal(read.call("UNITTEST_RESULT_CRASHED.json"), false);
     assert::matches(fs::read(fs::join(folder, "testfailures.txt")), "\"test_b\" failed: test: no");
+
     fs::remove_dir_all(folder);
 }
 
@@ -162,16 +173,20 @@ fn test_the_fixture_creates_and_drops_a_database_and_records_tests() {
     let hooks = testing::log_fixture(cluster::current(), "fixture_db", #{
         set_up: |name| agency::current().set(seen, name),
     });
+
     hooks.set_up_all.call();
     assert::is_true(m.agency.exists("Plan/Databases/fixture_db"));
     assert::equal(arango::database(), "fixture_db");
+
     hooks.set_up.call("test_y");
     assert::equal(m.agency.get(seen), "test_y");
     assert::is_true(m.agency.exists("Testing/test_y/Begin"));
+
     cluster::current().find("dbserver2").suspend();
     hooks.tear_down.call("test_y");
     assert::equal(cluster::current().find("dbserver2").state, "running");
     assert::is_true(m.agency.exists("Testing/test_y/End"));
+
     hooks.tear_down_all.call();
     assert::is_false(m.agency.exists("Plan/Databases/fixture_db"));
     assert::equal(arango::database(), "_system");

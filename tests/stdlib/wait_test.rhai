@@ -1,4 +1,4 @@
-//! Waits: M3, M4, M6, M7; retry delays are tested with a manual clock in `tests/script/waits.rs`.
+//! Waits: M3, M4, M6, M7; retry delays are tested with a manual clock in `tests/script/waits.rs` (agency-manager.md).
 
 import "assert" as assert;
 import "wait" as wait;
@@ -26,7 +26,12 @@ fn test_m3_a_predicate_without_result_fails_the_first_try() {
 fn test_m4_false_a_string_and_a_map_mean_not_yet_and_the_last_one_is_the_reason() {
     for reason in ["no leader", #{ missing: "leader" }] {
         let tries = 0;
-        let error = failure(|| { tries += 1; if tries < 3 { false } else { reason } }, #{ max_tries: 4, label: "a leader" });
+        let predicate = || {
+            tries += 1;
+            if tries < 3 { false } else { reason }
+        };
+
+        let error = failure(predicate, #{ max_tries: 4, label: "a leader" });
         assert::equal(error.kind, "wait.timeout");
         assert::equal(error.context.reason, reason);
         assert::equal(error.context.tries, 4);
@@ -42,10 +47,12 @@ fn test_m4_every_reason_is_listed_with_its_times() {
     let reasons = error.context.reasons;
     assert::equal(reasons.map(|reason| reason.reason), ["first", "second"]);
     assert::equal(reasons.map(|reason| reason.times), [2, 3]);
+
     let millis = |seconds| (seconds * 1000.0).round().to_int();
     let times = reasons.map(|reason| [millis.call(reason.first_after), millis.call(reason.last_after)]);
     assert::equal(times, [[0, 100], [200, 600]]);
     assert::matches(error.message, "last reason: second; before that: first \\(from .* s on, 2 times\\)$");
+
     assert::equal(failure(|| false, #{ max_tries: 1 }).context.reason, "predicate is false");
 }
 
@@ -60,6 +67,7 @@ fn test_m6_an_agency_without_a_leader_is_waited_for_and_bad_credentials_are_not(
     };
     assert::equal(wait::wait_for(throws_twice), true);
     assert::equal(tries, 3);
+
     tries = 0;
     let unauthorized = || {
         tries += 1;
@@ -67,7 +75,10 @@ fn test_m6_an_agency_without_a_leader_is_waited_for_and_bad_credentials_are_not(
     };
     assert::equal(failure(unauthorized, #{}).kind, "agency.unauthorized");
     assert::equal(tries, 1);
-    for temporary in [["agency.unreachable", ()], ["agency.reset", ()], ["agency.unauthorized", 500], ["arango.failed", 503]] {
+
+    for temporary in [
+        ["agency.unreachable", ()], ["agency.reset", ()], ["agency.unauthorized", 500], ["arango.failed", 503],
+    ] {
         tries = 0;
         let once = || {
             tries += 1;
@@ -81,6 +92,7 @@ fn test_m6_an_agency_without_a_leader_is_waited_for_and_bad_credentials_are_not(
         assert::is_true(wait::wait_for(once));
         assert::equal(tries, 2, temporary[0]);
     }
+
     let timeouts = || { throw errors::of_kind("agency.timeout", "no response") };
     let error = failure(timeouts, #{ max_tries: 2 });
     assert::equal(error.kind, "wait.timeout");
@@ -92,8 +104,10 @@ fn test_m7_the_handler_is_called_once_and_its_value_is_the_result_unless_it_is_u
     let error = failure(|| "why", #{ max_tries: 2, on_timeout: |reason| { calls.push(reason); () } });
     assert::equal(error.kind, "wait.timeout");
     assert::equal(calls, ["why"]);
+
     let value = wait::wait_for(|| "why", #{ max_tries: 2, on_timeout: |reason| `never: ${reason}` });
     assert::equal(value, "never: why");
+
     assert::equal(wait::wait_for(|| true, #{ on_timeout: |reason| calls.push(reason) }), true);
     assert::equal(calls.len(), 1);
 }
@@ -110,7 +124,10 @@ fn test_a_misspelled_option_gets_a_suggestion() {
     ] {
         assert::equal(failure(|| true, bad).kind, "argument.invalid");
     }
-    for bad in [#{ timeout: 0 }, #{ max_tries: 0 }, #{ max_tries: "1" }, #{ kinds: "shop.busy" }, #{ policy: "hasty" }] {
+
+    for bad in [
+        #{ timeout: 0 }, #{ max_tries: 0 }, #{ max_tries: "1" }, #{ kinds: "shop.busy" }, #{ policy: "hasty" },
+    ] {
         assert::throws(|| wait::retry(|| 1, bad), "argument.invalid");
     }
 }
@@ -130,6 +147,7 @@ fn test_m8_a_deadline_that_passes_before_a_pause_is_reported_as_reached() {
             time::sleep(0.01);
         }
     };
+
     let waiting = || wait::wait_for(|| { pass_deadline.call(); "not yet" });
     let retrying = || wait::retry(|| { pass_deadline.call(); throw errors::of_kind("agency.unreachable", "down"); });
     for work in [waiting, retrying] {
@@ -158,11 +176,17 @@ fn test_retries_end_with_the_first_success_or_a_permanent_error() {
         tries * 10
     });
     assert::equal(value, 30);
+
     let error = assert::throws(|| wait::retry(|| { throw errors::of_kind("agency.type_error", "no integer") }));
     assert::equal(error.kind, "agency.type_error");
     assert::equal(error.context.tries, 1);
+
     tries = 0;
-    let error = assert::throws(|| wait::retry(|| { tries += 1; throw errors::of_kind("shop.busy", "later") }, #{ kinds: ["shop.busy"], max_tries: 4 }));
+    let busy = || {
+        tries += 1;
+        throw errors::of_kind("shop.busy", "later")
+    };
+    let error = assert::throws(|| wait::retry(busy, #{ kinds: ["shop.busy"], max_tries: 4 }));
     assert::equal(error.context.tries, 4);
     assert::equal(tries, 4);
 }
@@ -173,8 +197,10 @@ fn test_a_change_in_the_agency_wakes_a_wait_long_before_its_pause_ends() {
     let changes = a.changes("Test/woken");
     assert::is_true(changes.wait(30), "the agency has responded");
     assert::is_false(changes.wait(0.05));
+
     a.set("Test/other", 1);
     assert::is_false(changes.wait(0.05));
+
     let begin = time::monotonic();
     a.set("Test/woken", 1);
     assert::is_true(changes.wait(30));

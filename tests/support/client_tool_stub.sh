@@ -1,5 +1,5 @@
-# Takes the connection options of a client tool as the manual describes them, and runs the script in `--script` with that
-# connection. The test puts the variable `agencysh` before this text.
+# Takes the connection options of a client tool as the manual describes them, and runs the script in `--script` with
+# that connection. The test puts the variable `agencysh` before this text.
 
 fatal() {
     echo "FATAL $1" >&2
@@ -32,4 +32,5 @@ fi
 case $password in
     @*@) password=$(printenv "$(echo "$password" | tr -d @)") ;;
 esac
-exec "$agencysh" --server.endpoint "$endpoint" --server.username "$username" --server.password "$password" eval "$script"
+exec "$agencysh" --server.endpoint "$endpoint" --server.username "$username" --server.password "$password" \
+    eval "$script"

@@ -12,17 +12,10 @@ pub(crate) fn file_names(folder: &Path) -> Vec<String> {
     names
 }
 
-/// Returns a recorded file of a real cluster from the folder `AGENCYSH_DATA`. Recordings are not part of the repository;
-/// without the file it prints a note.
-#[allow(clippy::print_stderr, reason = "a skipped test is reported")]
-pub(crate) fn recorded(name: &str) -> Option<PathBuf> {
-    let default = || PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../shared/data"));
-    let path = std::env::var_os("AGENCYSH_DATA")
-        .map_or_else(default, PathBuf::from)
-        .join(name);
-    if path.exists() {
-        return Some(path);
-    }
-    eprintln!("skipped: there is no {}", path.display());
-    None
+/// A file that was recorded from a real cluster. These are not part of the repository, so their tests are `#[ignore]`d.
+pub(crate) fn recorded(name: &str) -> PathBuf {
+    let folder = std::env::var_os("AGENCYSH_DATA").expect("AGENCYSH_DATA must name the folder of recorded dumps");
+    let file = PathBuf::from(folder).join(name);
+    assert!(file.exists(), "there is no {}", file.display());
+    file
 }

@@ -14,6 +14,12 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+/// How long [`MockResponse::Hang`] and [`MockResponse::Trickle`] keep a client waiting.
+const STALL_DURATION: Duration = Duration::from_secs(60);
+const TRICKLE_INTERVAL: Duration = Duration::from_millis(5);
+/// Size of a write of [`MockResponse::Endless`].
+const ENDLESS_WRITE_BYTES: usize = 64 * 1024;
+
 /// A request that the server has received.
 #[derive(Debug, Clone)]
 pub struct ReceivedRequest {
@@ -31,7 +37,7 @@ impl ReceivedRequest {
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers
             .iter()
-            .find(|(found, _)| found == name)
+            .find(|(key, _)| key == name)
             .map(|(_, value)| value.as_str())
     }
 }
@@ -73,6 +79,7 @@ pub fn redirect(status: u16, location: &str) -> MockResponse {
     respond(status, &[("Location", location)], "")
 }
 
+/// A server on a port of its own, with a thread for each connection. It runs until the test program ends.
 pub struct MockServer {
     pub url: String,
     requests: Arc<Mutex<Vec<ReceivedRequest>>>,
@@ -151,6 +158,8 @@ fn reserve_port(port: u16) -> nix::Result<u16> {
     let socket = socket::socket(AddressFamily::Inet, SockType::Stream, SockFlag::empty(), None)?;
     fcntl(&socket, FcntlArg::F_SETFD(FdFlag::FD_CLOEXEC))?;
     socket::bind(socket.as_raw_fd(), &SockaddrIn::new(127, 0, 0, 1, port))?;
+    // only after the bind, so that the port is one that nothing uses; a server that sets this option too can listen on
+    // it
     socket::setsockopt(&socket, sockopt::ReuseAddr, &true)?;
     Ok(socket::getsockname::<SockaddrIn>(socket.into_raw_fd())?.port())
 }
@@ -182,6 +191,7 @@ impl FullBacklog {
     }
 }
 
+/// Responds to the requests of one connection. Errors of writes are ignored: the client is free to hang up.
 fn serve(
     stream: TcpStream,
     connection: usize,
@@ -204,18 +214,18 @@ fn serve(
                 writer.shutdown(Shutdown::Both).ok();
                 return;
             }
-            MockResponse::Hang => std::thread::sleep(Duration::from_secs(60)),
+            MockResponse::Hang => std::thread::sleep(STALL_DURATION),
             MockResponse::Trickle(bytes) => {
                 writer.write_all(&bytes).ok();
-                for _ in 0..12_000 {
-                    std::thread::sleep(Duration::from_millis(5));
+                for _ in 0..STALL_DURATION.as_millis() / TRICKLE_INTERVAL.as_millis() {
+                    std::thread::sleep(TRICKLE_INTERVAL);
                     if writer.write_all(b" ").is_err() {
                         return;
                     }
                 }
             }
             MockResponse::Endless(head, chunk) => {
-                let chunks = chunk.repeat(65536_usize.div_ceil(chunk.len()));
+                let chunks = chunk.repeat(ENDLESS_WRITE_BYTES.div_ceil(chunk.len()));
                 let mut sent = writer.write_all(&head);
                 while sent.is_ok() {
                     sent = writer.write_all(&chunks);
@@ -224,18 +234,18 @@ fn serve(
             }
             MockResponse::Reset => {
                 // with a linger time of 0, closing the socket sends a reset
-                let socket = nix::sys::socket::sockopt::Linger;
                 let linger = nix::libc::linger {
                     l_onoff: 1,
                     l_linger: 0,
                 };
-                nix::sys::socket::setsockopt(&writer, socket, &linger).unwrap();
+                nix::sys::socket::setsockopt(&writer, nix::sys::socket::sockopt::Linger, &linger).unwrap();
                 return;
             }
         }
     }
 }
 
+/// Reads the next request; `None` at the end of the connection, or if the request is malformed.
 pub fn read_request(reader: &mut impl BufRead, connection: usize) -> Option<ReceivedRequest> {
     let mut line = String::new();
     if reader.read_line(&mut line).ok()? == 0 {

@@ -11,6 +11,9 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
+/// From this timeout on, [`with_doubled_timeout`] makes no further attempt.
+const MAX_DOUBLED_TIMEOUT: Duration = Duration::from_secs(8);
+
 /// Polls until the closure returns a value; panics with `condition` after the timeout.
 #[track_caller]
 pub(crate) fn wait_for<T>(condition: &str, mut poll: impl FnMut() -> Option<T>) -> T {
@@ -55,7 +58,7 @@ pub(crate) fn with_doubled_timeout<T>(
     let mut timeout = Duration::from_millis(millis);
     loop {
         let result = attempt(timeout);
-        if was_in_time(&result) || timeout >= Duration::from_secs(8) {
+        if was_in_time(&result) || timeout >= MAX_DOUBLED_TIMEOUT {
             return result;
         }
         timeout *= 2;
@@ -69,6 +72,6 @@ pub(crate) fn assert_eq_with_doubled_timeout<T: PartialEq + std::fmt::Debug>(
     attempt: impl FnMut(Duration) -> T,
     expected: T,
 ) {
-    let found = with_doubled_timeout(millis, attempt, |found| *found == expected);
-    assert_eq!(found, expected);
+    let actual = with_doubled_timeout(millis, attempt, |actual| *actual == expected);
+    assert_eq!(actual, expected);
 }

@@ -62,6 +62,7 @@ int main(void) {
     agencysh_host_free(host);
     _exit(0);
   }
+
   int status;
   CHECK(waitpid(child, &status, 0) == child && status == 0);
   value = agencysh_eval(host, "agency::current().get(`x`)", &error);

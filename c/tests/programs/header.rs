@@ -10,11 +10,14 @@ fn generated() -> String {
     let modules = root
         .lines()
         .filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';'));
-    let source = |module: &str| package.join("src").join(module).with_extension("rs");
-    let sources: Vec<PathBuf> = modules.map(source).collect();
+    let sources: Vec<PathBuf> = modules.map(|module| package.join(format!("src/{module}.rs"))).collect();
     assert!(sources.len() > 5, "lib.rs lists the public modules: {sources:?}");
-    let add = |builder: cbindgen::Builder, source| builder.with_src(source);
-    let builder = sources.iter().fold(cbindgen::Builder::new().with_config(config), add);
+
+    let mut builder = cbindgen::Builder::new().with_config(config);
+    for source in &sources {
+        builder = builder.with_src(source);
+    }
+
     let mut text = Vec::new();
     builder.generate().unwrap().write(&mut text);
     String::from_utf8(text).unwrap()

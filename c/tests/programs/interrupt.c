@@ -34,6 +34,7 @@ static void *interrupt(void *user) {
     pthread_cond_wait(&request->gate->changed, &request->gate->lock);
   request->gate->open = false;
   pthread_mutex_unlock(&request->gate->lock);
+
   if (request->interrupter)
     agencysh_interrupter_interrupt(request->interrupter);
   else

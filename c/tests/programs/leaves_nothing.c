@@ -57,13 +57,16 @@ int main(void) {
   const char *settings = "{\"embedded\": 1, \"deadline\": 120}";
   const char *code = "let a = agency::current(); a.set(\"x\", 41); "
                      "a.increment(\"x\"); a.get(\"x\")";
+
   /* the first host also creates what all hosts of a process share */
   use(settings, code, "42");
   CHECK(wait_for_entries(threads, ONE_THREAD));
   int files = entries("/proc/self/fd");
+
   use(settings, code, "42");
   for (int round = 0; round < 5; round++)
     use(NULL, "fs::join(\"a\", \"b\")", "\"a/b\"");
+
   CHECK(wait_for_entries(threads, ONE_THREAD));
   CHECK(wait_for_entries("/proc/self/fd", files));
   handlers(known, 1);

@@ -55,17 +55,25 @@ fn library() -> &'static Library {
         assert!(built.status.success(), "{cargo:?}: {errors}");
 
         let files = files(&String::from_utf8(built.stdout).unwrap());
-        let file = |extension: &str| {
-            let found = files
-                .iter()
-                .find(|file| file.extension().is_some_and(|is| is == extension));
-            found.unwrap_or_else(|| panic!("no {extension} in {files:?}")).clone()
-        };
         Library {
-            shared: file(std::env::consts::DLL_EXTENSION),
-            archive: file("a"),
+            shared: with_extension(&files, std::env::consts::DLL_EXTENSION),
+            archive: with_extension(&files, "a"),
         }
     })
+}
+
+fn with_extension(files: &[PathBuf], extension: &str) -> PathBuf {
+    let file = files.iter().find(|file| file.extension() == Some(extension.as_ref()));
+    file.unwrap_or_else(|| panic!("no {extension} in {files:?}")).clone()
+}
+
+/// Returns whether a JSON message of cargo is about the C library.
+fn is_library_artifact(message: &Value) -> bool {
+    let target = &message["target"];
+    let is_cdylib = target["crate_types"]
+        .as_array()
+        .is_some_and(|types| types.contains(&"cdylib".into()));
+    message["reason"] == "compiler-artifact" && is_cdylib && target["name"] == "agencysh"
 }
 
 /// The library files in the JSON messages of cargo.
@@ -73,15 +81,8 @@ fn files(messages: &str) -> Vec<PathBuf> {
     let messages = messages
         .lines()
         .map(|line| serde_json::from_str::<Value>(line).unwrap());
-    let is_ours = |message: &Value| {
-        message["reason"] == "compiler-artifact"
-            && message["target"]["crate_types"]
-                .as_array()
-                .is_some_and(|types| types.contains(&"cdylib".into()))
-            && message["target"]["name"] == "agencysh"
-    };
     let names = messages
-        .filter(is_ours)
+        .filter(is_library_artifact)
         .flat_map(|mut message| match message["filenames"].take() {
             Value::Array(names) => names,
             other => panic!("file names: {other}"),
@@ -89,7 +90,7 @@ fn files(messages: &str) -> Vec<PathBuf> {
     names.map(|name| PathBuf::from(name.as_str().unwrap())).collect()
 }
 
-/// Options of `cc` for the LLD of the Rust toolchain, if it has one: GNU ld needs ten seconds for the unoptimized library.
+/// Options of `cc` for the toolchain's LLD, if it has one: GNU ld needs ten seconds for the unoptimized library.
 fn rust_linker_options() -> Vec<String> {
     let libraries = succeed(Command::new("rustc").args(["--print", "target-libdir"]));
     let folder = Path::new(libraries.trim()).with_file_name("bin").join("gcc-ld");
@@ -158,10 +159,6 @@ impl Program {
     pub(crate) fn command(&self) -> Command {
         Command::new(&self.file)
     }
-
-    pub(crate) fn path(&self) -> &Path {
-        &self.file
-    }
 }
 
 /// The folder with the programs.
@@ -184,4 +181,12 @@ pub(crate) fn succeed(command: &mut Command) -> String {
         output.status
     );
     text
+}
+
+/// Script files for `values.c`.
+pub(crate) fn scripts_of_values(program: &Program) -> [String; 2] {
+    [
+        program.file("arguments.rhai", "env::args()"),
+        program.file("leaves.rhai", "process::exit(3); 7"),
+    ]
 }

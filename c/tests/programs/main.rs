@@ -1,4 +1,6 @@
-//! Programs in C that use the library.
+//! Programs in C that use the library: a test compiles one of the `.c` files here and runs it.
+//!
+//! `library` builds them. The tests that need more than a C compiler are in `../tools.rs`.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -7,17 +9,8 @@ mod library;
 mod panics;
 
 use std::path::Path;
-use std::process::Command;
 
-use library::{Link, Program, SYSTEM_LIBRARIES, programs, source, succeed};
-
-/// Script files for `values.c`.
-fn scripts_of_values(program: &Program) -> [String; 2] {
-    [
-        program.file("arguments.rhai", "env::args()"),
-        program.file("leaves.rhai", "process::exit(3); 7"),
-    ]
-}
+use library::{Link, Program, SYSTEM_LIBRARIES, programs, scripts_of_values, source, succeed};
 
 #[test]
 fn values_come_and_go_as_json() {
@@ -115,50 +108,11 @@ fn assert_prints(text: &str, link: Link, expected: &str) {
 }
 
 #[test]
-fn the_header_is_for_cpp_as_well() {
-    let header = programs().join("../../include/agencysh.h");
-    if !is_installed("c++") {
-        eprintln!("skipped: c++ is not installed");
-        return;
-    }
-    let options = [
-        "-std=c++11",
-        "-Wall",
-        "-Wextra",
-        "-Werror",
-        "-pedantic",
-        "-fsyntax-only",
-    ];
-    succeed(Command::new("c++").args(options).args(["-x", "c++"]).arg(header));
-}
-
-fn is_installed(program: &str) -> bool {
-    let version = Command::new(program).arg("--version").output();
-    version.is_ok_and(|output| output.status.success())
-}
-
-#[test]
 fn sanitizers_find_nothing() {
     let options = ["-fsanitize=address,undefined", "-fno-sanitize-recover=all"];
     for name in ["natives", "misuse", "interrupt", "leaves_nothing", "caller"] {
         succeed(&mut Program::compile(&source(name), Link::Shared, &options).command());
     }
-}
-
-#[test]
-fn valgrind_finds_nothing() {
-    if !is_installed("valgrind") {
-        eprintln!("skipped: valgrind is not installed");
-        return;
-    }
-    // one program only: valgrind is slow, and the sanitizers detect leaks as well
-    let program = Program::of("values");
-    let mut command = Command::new("valgrind");
-    // valgrind reports hash tables and shared values as possibly lost, as pointers lead into their blocks
-    command.args(["--leak-check=full", "--errors-for-leak-kinds=definite,indirect"]);
-    command.args(["--show-leak-kinds=definite,indirect", "--error-exitcode=99", "--quiet"]);
-    command.arg(program.path()).args(scripts_of_values(&program));
-    succeed(&mut command);
 }
 
 #[test]

@@ -17,7 +17,8 @@ mod text;
 use std::ffi::CStr;
 use std::ptr::null_mut;
 
-use boundary::{catch_panic, guarded};
+use boundary::{catch_panic, invalid};
+use error::guarded;
 
 /// Kind and message of the error that a function with this body returns.
 fn error_of(body: impl FnOnce()) -> (String, String) {
@@ -62,8 +63,6 @@ fn an_error_from_before_is_overwritten_by_success() {
     assert!(handle.is_null());
 
     // SAFETY: NULL is allowed
-    assert_eq!(
-        unsafe { guarded(null_mut(), 0, || Err(error::invalid("x".to_owned()))) },
-        0
-    );
+    let result = unsafe { guarded(null_mut(), 0, || Err(invalid("x".to_owned()))) };
+    assert_eq!(result, 0);
 }

@@ -1,9 +1,8 @@
 //! Deserializes typed structures from values.
 
-use serde::Deserializer;
 use serde::de::value::{Error, MapAccessDeserializer, MapDeserializer, SeqDeserializer};
 use serde::de::{Error as _, IntoDeserializer, Visitor};
-use serde::forward_to_deserialize_any;
+use serde::{Deserializer, forward_to_deserialize_any};
 
 use super::Value;
 

@@ -1,14 +1,13 @@
 //! JSON text as the agency parses and writes it.
 
 use std::io;
-use std::ops::ControlFlow;
 
 use serde::Serialize;
 use serde::de::DeserializeSeed;
 use serde_json::ser::Formatter;
 
 use super::value::RecentContainers;
-use super::{Value, ValueVisitor};
+use super::{CancelCheck, Value, ValueVisitor};
 
 /// Maximum nesting of arrays and objects, also in VelocyPack.
 pub(crate) const MAX_DEPTH: usize = 200;
@@ -16,6 +15,8 @@ pub(crate) const MAX_DEPTH: usize = 200;
 /// Maximum number of values in a response that is parsed. A value takes up to 150 bytes in memory, but
 /// may take two in the text.
 pub const MAX_VALUES: usize = 1 << 24;
+
+const UTF8_BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// 2^53: whole doubles below are written without fraction.
 const MAX_WHOLE_DOUBLE: f64 = 9_007_199_254_740_992.0;
@@ -43,17 +44,15 @@ pub fn parse(text: &[u8]) -> serde_json::Result<Value> {
 /// # Errors
 /// Invalid JSON, trailing characters, and errors of `seed`.
 pub fn deserialize<'de, S: DeserializeSeed<'de>>(text: &'de [u8], seed: S) -> serde_json::Result<S::Value> {
-    let text = text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text);
+    let text = text.strip_prefix(UTF8_BYTE_ORDER_MARK).unwrap_or(text);
     let mut deserializer = serde_json::Deserializer::from_slice(text);
+    // serde_json's limit of 128 levels is below the agency's
     deserializer.disable_recursion_limit();
 
     let value = seed.deserialize(&mut deserializer)?;
     deserializer.end()?;
     Ok(value)
 }
-
-/// Called regularly during long operations; `Break` cancels them.
-pub type CancelCheck<'a> = &'a dyn Fn() -> ControlFlow<()>;
 
 /// Error of [`parse_lenient`], and of operations on its results that can be cancelled.
 #[derive(Debug, thiserror::Error)]
@@ -84,6 +83,7 @@ pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, Leni
     };
 
     let value = deserialize(text, visitor);
+    // a cancelled visitor fails like malformed JSON, so cancellation is checked first
     if cancel().is_break() {
         return Err(LenientParseError::Cancelled);
     }
@@ -115,8 +115,11 @@ pub struct JsonComplexity {
 impl JsonComplexity {
     /// Scans a text; for invalid JSON the result is an upper bound.
     pub fn measure(text: &[u8]) -> Self {
-        let (mut level, mut size) = (0_usize, Self { depth: 0, values: 1 });
-        let (mut in_string, mut escaped) = (false, false);
+        let mut size = Self { depth: 0, values: 1 };
+        let mut level = 0_usize;
+        let mut in_string = false;
+        let mut escaped = false;
+
         for byte in text {
             match byte {
                 _ if escaped => escaped = false,
@@ -140,11 +143,13 @@ impl JsonComplexity {
 
 /// Returns whether a text has more than [`MAX_VALUES`] values.
 pub fn has_too_many_values(text: &[u8]) -> bool {
-    let separates = |byte: &&u8| matches!(byte, b',' | b'[' | b'{');
-    // the fast count includes strings
-    text.len() > MAX_VALUES
-        && text.iter().filter(separates).count() >= MAX_VALUES
-        && JsonComplexity::measure(text).values > MAX_VALUES
+    if text.len() <= MAX_VALUES {
+        return false;
+    }
+
+    // the fast count includes separators in strings, so it is only an upper bound
+    let separators = text.iter().filter(|byte| matches!(byte, b',' | b'[' | b'{')).count();
+    separators >= MAX_VALUES && JsonComplexity::measure(text).values > MAX_VALUES
 }
 
 /// A value as JSON text; see [`write()`].
@@ -232,13 +237,12 @@ mod tests {
     #[test]
     fn doubles_read_back_identical() {
         for double in [0.1, 1.0 / 3.0, f64::MAX, f64::MIN_POSITIVE, 5e-324, 1e15, 1e16, -2.5e-7] {
-            assert_eq!(parse(to_string(&Value::Double(double)).as_bytes()).unwrap(), {
-                if double.fract() == 0.0 && double.abs() < MAX_WHOLE_DOUBLE {
-                    Value::Int(double as i64)
-                } else {
-                    Value::Double(double)
-                }
-            });
+            let expected = if double.fract() == 0.0 && double.abs() < MAX_WHOLE_DOUBLE {
+                Value::Int(double as i64)
+            } else {
+                Value::Double(double)
+            };
+            assert_eq!(parsed(&to_string(&Value::Double(double))), expected);
         }
     }
 

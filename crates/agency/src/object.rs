@@ -41,14 +41,6 @@ impl Object {
         }
     }
 
-    /// Returns whether there are several references to the memory.
-    pub(crate) fn is_shared(&self) -> bool {
-        match &self.0 {
-            ObjectStorage::Vector(children) => Arc::strong_count(children) > 1,
-            ObjectStorage::Tree(children) => Arc::strong_count(children) > 1,
-        }
-    }
-
     /// Number of keys.
     pub fn len(&self) -> usize {
         match &self.0 {
@@ -122,6 +114,7 @@ impl Object {
                 Some(Arc::make_mut(children).remove(position).1)
             }
             ObjectStorage::Tree(children) => {
+                // a missing key must not copy the object
                 children.get(key)?;
                 Arc::make_mut(children).remove(key)
             }
@@ -130,6 +123,7 @@ impl Object {
 
     /// Keys and values in byte order of the keys.
     pub fn iter(&self) -> impl Iterator<Item = (&Arc<str>, &Value)> {
+        // the two iterators have different types; chaining two options avoids a box
         let (vector, tree) = match &self.0 {
             ObjectStorage::Vector(children) => (Some(children.iter().map(|(k, v)| (k, v))), None),
             ObjectStorage::Tree(children) => (None, Some(children.iter())),
@@ -149,13 +143,8 @@ impl Object {
         &'a self,
         newer: &'a Self,
     ) -> impl Iterator<Item = (&'a Arc<str>, Option<&'a Value>, Option<&'a Value>)> {
-        let changed = |item| match item {
-            DiffItem::Add(key, new) => (key, None, Some(new)),
-            DiffItem::Update { old, new } => (old.0, Some(old.1), Some(new.1)),
-            DiffItem::Remove(key, old) => (key, Some(old), None),
-        };
         let (tree, merged) = match (&self.0, &newer.0) {
-            (ObjectStorage::Tree(a), ObjectStorage::Tree(b)) => (Some(a.diff(b).map(changed)), None),
+            (ObjectStorage::Tree(a), ObjectStorage::Tree(b)) => (Some(a.diff(b).map(tree_difference)), None),
             _ if self.ptr_eq(newer) => (None, None),
             _ => (None, Some(merge(self.iter(), newer.iter()))),
         };
@@ -181,11 +170,22 @@ impl Object {
     }
 }
 
+/// A key with its old and its new value.
+type Difference<'a> = (&'a Arc<str>, Option<&'a Value>, Option<&'a Value>);
+
+fn tree_difference<'a>(item: DiffItem<'a, 'a, Arc<str>, Value>) -> Difference<'a> {
+    match item {
+        DiffItem::Add(key, new) => (key, None, Some(new)),
+        DiffItem::Update { old, new } => (old.0, Some(old.1), Some(new.1)),
+        DiffItem::Remove(key, old) => (key, Some(old), None),
+    }
+}
+
 /// Merges sorted members by key; skips identical values.
 fn merge<'a>(
     old: impl Iterator<Item = (&'a Arc<str>, &'a Value)>,
     new: impl Iterator<Item = (&'a Arc<str>, &'a Value)>,
-) -> impl Iterator<Item = (&'a Arc<str>, Option<&'a Value>, Option<&'a Value>)> {
+) -> impl Iterator<Item = Difference<'a>> {
     let (mut old, mut new) = (old.peekable(), new.peekable());
     std::iter::from_fn(move || {
         let order = match (old.peek(), new.peek()) {
@@ -203,6 +203,7 @@ fn merge<'a>(
     .filter(|(_, old, new)| !matches!((old, new), (Some(old), Some(new)) if old.ptr_eq(new)))
 }
 
+/// Position of a key in sorted members; the error is the position at which to insert it.
 fn find(children: &[(Arc<str>, Value)], key: &str) -> Result<usize, usize> {
     children.binary_search_by(|(candidate, _)| (**candidate).cmp(key))
 }
@@ -233,6 +234,7 @@ impl fmt::Debug for Object {
 impl FromIterator<(Arc<str>, Value)> for Object {
     fn from_iter<T: IntoIterator<Item = (Arc<str>, Value)>>(children: T) -> Self {
         let mut children: Vec<_> = children.into_iter().collect();
+        // the sort is stable, and `dedup_by` keeps the first of equal keys
         children.reverse();
         children.sort_by(|(a, _), (b, _)| a.cmp(b));
         children.dedup_by(|(a, _), (b, _)| a == b);
@@ -283,8 +285,9 @@ mod tests {
     /// Differences found by comparing all keys.
     fn differing(old: &Object, new: &Object) -> Vec<(Arc<str>, Option<Value>, Option<Value>)> {
         let keys: std::collections::BTreeSet<_> = old.keys().chain(new.keys()).collect();
-        let both = |key: &Arc<str>| (old.get(key).cloned(), new.get(key).cloned());
-        let rows = keys.into_iter().map(|key| (key.clone(), both(key).0, both(key).1));
+        let rows = keys
+            .into_iter()
+            .map(|key| (key.clone(), old.get(key).cloned(), new.get(key).cloned()));
         rows.filter(|(_, old, new)| old != new).collect()
     }
 

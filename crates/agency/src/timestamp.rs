@@ -4,32 +4,38 @@ use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
 use time::{Date, OffsetDateTime, PrimitiveDateTime};
 
-/// Parses a timestamp such as `2026-11-28 11:43:12 UTC`, `2026-11-28T11:43:12.5+01:00` or `2026-11-28` into milliseconds
-/// since 1970. The default time zone is UTC.
+const NANOS_PER_MILLI: i128 = 1_000_000;
+
+/// Parses a timestamp such as `2026-11-28 11:43:12 UTC`, `2026-11-28T11:43:12.5+01:00` or `2026-11-28` into
+/// milliseconds since 1970. The default time zone is UTC.
 pub fn parse_millis(text: &str) -> Option<i64> {
     let text = text.trim();
-    let utc = text
+    let at = match OffsetDateTime::parse(&text.replacen(' ', "T", 1), &Rfc3339) {
+        Ok(at) => at,
+        Err(_) => parse_utc(text)?.assume_utc(),
+    };
+    i64::try_from(at.unix_timestamp_nanos().div_euclid(NANOS_PER_MILLI)).ok()
+}
+
+/// Parses a date with an optional time, and an optional `UTC` or `Z`.
+fn parse_utc(text: &str) -> Option<PrimitiveDateTime> {
+    let without_zone = text
         .strip_suffix("UTC")
         .or_else(|| text.strip_suffix('Z'))
-        .unwrap_or(text)
-        .trim_end();
-    let utc = utc.replacen('T', " ", 1);
-    let time =
+        .unwrap_or(text);
+    let text = without_zone.trim_end().replacen('T', " ", 1);
+
+    let with_time =
         format_description!("[year]-[month]-[day] [hour]:[minute][optional [:[second][optional [.[subsecond]]]]]");
-    let at = OffsetDateTime::parse(&text.replacen(' ', "T", 1), &Rfc3339)
-        .or_else(|_| PrimitiveDateTime::parse(&utc, time).map(PrimitiveDateTime::assume_utc))
-        .or_else(|_| {
-            let day = Date::parse(&utc, format_description!("[year]-[month]-[day]"));
-            day.map(|day| day.midnight().assume_utc())
-        })
-        .ok()?;
-    i64::try_from(at.unix_timestamp_nanos().div_euclid(1_000_000)).ok()
+    PrimitiveDateTime::parse(&text, with_time)
+        .or_else(|_| Date::parse(&text, format_description!("[year]-[month]-[day]")).map(Date::midnight))
+        .ok()
 }
 
 /// Formats milliseconds since 1970 in UTC, such as `2026-11-28 11:43:12.500`.
 pub fn format_utc_millis(millis: i64) -> Option<String> {
     let format = format_description!("[year]-[month]-[day] [hour]:[minute]:[second].[subsecond digits:3]");
-    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(millis) * 1_000_000).ok()?;
+    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(millis) * NANOS_PER_MILLI).ok()?;
     at.format(&format).ok()
 }
 

@@ -9,7 +9,8 @@ use std::sync::Arc;
 use serde::de::{DeserializeSeed, Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::json::CancelCheck;
+use super::CancelCheck;
+
 pub use super::object::Object;
 
 /// A JSON value. Clones are O(1) and share their memory.
@@ -69,7 +70,8 @@ impl Value {
         }
     }
 
-    /// Returns whether both share the same array or object in memory, or are equal scalars; O(1). Equal values need not be the same.
+    /// Returns whether both share the same array or object in memory, or are equal scalars; O(1).
+    /// Equal arrays and objects need not share it.
     pub fn ptr_eq(&self, other: &Self) -> bool {
         match (self.address(), other.address()) {
             (None, None) => self == other,
@@ -84,16 +86,6 @@ impl Value {
             Self::Object(object) => Some(object.address()),
             _ => None,
         }
-    }
-
-    /// Address of an array or object that has several references.
-    pub fn shared_address(&self) -> Option<usize> {
-        let is_shared = match self {
-            Self::Array(elements) => Arc::strong_count(elements) > 1,
-            Self::Object(object) => object.is_shared(),
-            _ => false,
-        };
-        self.address().filter(|_| is_shared)
     }
 
     /// Hashes arrays and objects by their address, and frequent scalars by value.
@@ -196,6 +188,7 @@ pub(super) struct ValueVisitor<'c> {
 }
 
 impl ValueVisitor<'_> {
+    /// The visitor for the members of an array or object; `container` names it in the error.
     fn nested<E: Error>(self, container: &str) -> Result<Self, E> {
         if self.cancel.is_some_and(|cancel| cancel().is_break()) {
             return Err(E::custom("cancelled"));
@@ -299,6 +292,7 @@ impl Default for RecentContainers {
 impl RecentContainers {
     /// Returns a recent container if it is equal.
     fn share(&self, container: Value) -> Value {
+        // members have been shared before their container, so their addresses are enough
         let mut hasher = DefaultHasher::default();
         match &container {
             Value::Array(elements) if elements.len() <= MAX_SHARED_MEMBERS => {
@@ -325,6 +319,7 @@ impl RecentContainers {
 /// Longer strings are not shared: they are rarely repeated.
 const MAX_INTERNED_BYTES: usize = 48;
 
+/// Size of the caches of strings and of containers; a collision replaces the older entry.
 const CACHE_SLOTS: usize = 1024;
 
 thread_local! {
@@ -354,9 +349,8 @@ pub(crate) fn intern(text: &str) -> Arc<str> {
 mod tests {
     use std::ops::ControlFlow;
 
-    use serde_json::json;
-
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn values_round_trip_through_serde() {
@@ -377,7 +371,6 @@ mod tests {
         );
         let [a, b, c] = ["a", "b", "c"].map(|key| value.get(key).unwrap());
         assert!(a.ptr_eq(b) && !a.ptr_eq(c));
-        assert!(a.shared_address().is_some() && c.shared_address().is_none());
     }
 
     #[test]

@@ -10,7 +10,10 @@ const MAX_ROWS: usize = 1_000_000;
 /// Size of all values that a query builds, writes and returns, whether or not it keeps them.
 const MAX_BYTES: usize = 512 << 20;
 
-/// Values that the operators of a query visit. A string counts as one for each 64 bytes.
+/// Bytes of a string that count as one step.
+const BYTES_PER_STEP: usize = 64;
+
+/// Values that the operators of a query visit.
 const MAX_STEPS: usize = 500_000_000;
 
 /// Levels of arrays and objects. A message around such a value stays within the 200 levels that servers parse.
@@ -81,9 +84,10 @@ impl Budget {
     }
 }
 
+/// The work of visiting a value with all its parts.
 fn steps(value: &Value) -> usize {
     1 + match value {
-        Value::String(text) => text.len() / 64,
+        Value::String(text) => text.len() / BYTES_PER_STEP,
         Value::Array(elements) => elements.iter().map(steps).sum(),
         Value::Object(object) => object.iter().map(|(_, member)| steps(member)).sum(),
         _ => 0,

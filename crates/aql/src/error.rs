@@ -1,5 +1,7 @@
 //! Errors and warnings of queries.
 
+use agencysh_agency::ErrorCode;
+
 pub(crate) type Result<T> = std::result::Result<T, QueryError>;
 
 /// Why a query fails, or a warning.
@@ -75,29 +77,29 @@ pub enum QueryError {
 }
 
 impl QueryError {
-    /// ArangoDB's error number.
-    pub fn number(&self) -> u32 {
+    /// ArangoDB's error code.
+    pub fn code(&self) -> ErrorCode {
         match self {
-            Self::Unsupported(_) => 9,
-            Self::InvalidOption(_) => 10,
-            Self::ResourceLimit(_) => 32,
-            Self::IdAsKey(_) => 1202,
-            Self::KeyMissing => 1226,
-            Self::DocumentType => 1227,
-            Self::Syntax { .. } => 1501,
-            Self::Empty => 1502,
-            Self::InvalidLimit => 1504,
-            Self::VariableRedeclared(_) => 1511,
-            Self::UnknownVariable(_) => 1512,
-            Self::TooMuchNesting(_) => 1524,
-            Self::ArgumentCount(_) => 1541,
-            Self::ParameterMissing(_) => 1551,
-            Self::ParameterUnused(_) => 1552,
-            Self::ParameterType(_) => 1553,
-            Self::DivisionByZero => 1562,
-            Self::ArrayExpected => 1563,
-            Self::CollectionAsOperand(_) => 1568,
-            Self::AccessAfterWrite(_) => 1579,
+            Self::Unsupported(_) => ErrorCode::NotImplemented,
+            Self::InvalidOption(_) => ErrorCode::BadParameter,
+            Self::ResourceLimit(_) => ErrorCode::ResourceLimit,
+            Self::IdAsKey(_) => ErrorCode::ArangoDocumentNotFound,
+            Self::KeyMissing => ErrorCode::ArangoDocumentKeyMissing,
+            Self::DocumentType => ErrorCode::ArangoDocumentTypeInvalid,
+            Self::Syntax { .. } => ErrorCode::QueryParse,
+            Self::Empty => ErrorCode::QueryEmpty,
+            Self::InvalidLimit => ErrorCode::QueryNumberOutOfRange,
+            Self::VariableRedeclared(_) => ErrorCode::QueryVariableRedeclared,
+            Self::UnknownVariable(_) => ErrorCode::QueryVariableNameUnknown,
+            Self::TooMuchNesting(_) => ErrorCode::QueryTooMuchNesting,
+            Self::ArgumentCount(_) => ErrorCode::QueryFunctionArgumentNumberMismatch,
+            Self::ParameterMissing(_) => ErrorCode::QueryBindParameterMissing,
+            Self::ParameterUnused(_) => ErrorCode::QueryBindParameterUndeclared,
+            Self::ParameterType(_) => ErrorCode::QueryBindParameterType,
+            Self::DivisionByZero => ErrorCode::QueryDivisionByZero,
+            Self::ArrayExpected => ErrorCode::QueryArrayExpected,
+            Self::CollectionAsOperand(_) => ErrorCode::QueryCollectionUsedInExpression,
+            Self::AccessAfterWrite(_) => ErrorCode::QueryAccessAfterModification,
         }
     }
 

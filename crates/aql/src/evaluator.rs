@@ -22,6 +22,7 @@ pub type Collections = BTreeMap<String, Vec<Value>>;
 /// The source of `RAND()`: numbers from 0 up to, but without 1.
 pub type Random = Box<dyn FnMut() -> f64 + Send + Sync>;
 
+/// Evaluates the expressions of one query within its budget.
 pub(crate) struct Evaluator {
     pub(crate) collections: Arc<Collections>,
     pub(crate) budget: Budget,
@@ -110,6 +111,7 @@ impl Evaluator {
             self.budget.charge(&value)?;
 
             match value.as_array() {
+                // an array as the only argument stands for its elements
                 Some(parts) if arguments.len() == 1 => {
                     parts.iter().for_each(|part| append_text(part, &mut text));
                 }
@@ -156,8 +158,9 @@ impl Evaluator {
         })
     }
 
+    /// Evaluates `value IN array`; anything but an array has no elements.
     fn is_element(&mut self, value: &Value, array: &Expression, row: &[Value]) -> Result<bool> {
-        // A filter would otherwise build the range again for each row.
+        // a filter would otherwise build the range again for each row
         if let Some((from, to)) = array.as_range() {
             let from = bound(&self.evaluate(from, row)?);
             let to = bound(&self.evaluate(to, row)?);
@@ -171,6 +174,7 @@ impl Evaluator {
         Ok(elements.iter().any(|element| compare(element, value).is_eq()))
     }
 
+    /// The integers from `from` to `to`, both included, ascending or descending.
     fn range(&mut self, from: i64, to: i64) -> Result<Value> {
         let length = usize::try_from(from.abs_diff(to))
             .unwrap_or(usize::MAX)

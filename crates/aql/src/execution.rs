@@ -107,6 +107,7 @@ impl Query {
     }
 }
 
+/// The state of a running query, which outlives its stops at writes.
 struct Execution {
     query: Arc<Query>,
     next_operation: usize,
@@ -136,11 +137,11 @@ impl Execution {
             Some(projection) => self.project(projection)?,
             None => Vec::new(),
         };
-        let (warnings, statistics) = (self.evaluator.warnings, self.statistics);
+
         Ok(Progress::Done(QueryResult {
             rows,
-            warnings,
-            statistics,
+            warnings: self.evaluator.warnings,
+            statistics: self.statistics,
         }))
     }
 
@@ -199,7 +200,7 @@ impl Execution {
             .budget
             .charge_slots(self.rows.len().saturating_mul(keys.len()))?;
 
-        // Each key is evaluated once: that is quicker, and `RAND()` would give no order otherwise.
+        // each key is evaluated once: that is quicker, and `RAND()` would give no order otherwise
         let mut keyed_rows = Vec::with_capacity(self.rows.len());
         for row in mem::take(&mut self.rows) {
             let values = keys.iter().map(|key| self.evaluator.visit(&key.value, &row));
@@ -279,6 +280,7 @@ fn compare_keys(keys: &[SortKey], left: &[Value], right: &[Value]) -> Ordering {
 /// Keeps the first of equal values, in their order.
 fn distinct(values: Vec<Value>) -> Vec<Value> {
     let mut numbered: Vec<(usize, Value)> = values.into_iter().enumerate().collect();
+    // the sort is stable, so the first of equal values stays
     numbered.sort_by(|(_, left), (_, right)| compare(left, right));
     numbered.dedup_by(|(_, left), (_, right)| compare(left, right).is_eq());
 
@@ -295,13 +297,13 @@ fn write_element(kind: WriteKind, subject: Value, content: Option<Value>) -> Res
         _ => return Err(QueryError::DocumentType),
     };
 
-    // Only the subject selects the document, whatever key and revision the content has.
+    // only the subject selects the document, whatever key and revision the content has
     let key = match (&subject, subject.get("_key")) {
         (Value::String(key), _) | (_, Some(Value::String(key))) => key,
         (Value::Object(_), _) => return Err(QueryError::KeyMissing),
         _ => return Err(QueryError::DocumentType),
     };
-    // Unlike AQL, the document API would accept an id.
+    // unlike AQL, the document API would accept an id
     if key.contains('/') {
         return Err(QueryError::IdAsKey(key.to_string()));
     }

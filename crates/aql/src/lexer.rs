@@ -152,20 +152,19 @@ impl<'a> Lexer<'a> {
             }
         }
 
-        let is_digit = |character: char| character.is_ascii_digit();
-        let whole = self.take_while(is_digit);
+        let whole = self.digits();
         if whole.len() > 1 && whole.starts_with('0') {
             return Err(self.error("number with a leading zero"));
         }
         if self.is_at_fraction() {
             self.accept(".");
-            self.take_while(is_digit);
+            self.digits();
         }
-        if ["e+", "e-", "e", "E+", "E-", "E"]
+        let has_exponent = ["e+", "e-", "e", "E+", "E-", "E"]
             .iter()
-            .any(|exponent| self.accept(exponent))
-        {
-            self.take_while(is_digit);
+            .any(|exponent| self.accept(exponent));
+        if has_exponent {
+            self.digits();
         }
 
         let text = self.token_text();
@@ -176,12 +175,18 @@ impl<'a> Lexer<'a> {
         }
     }
 
+    fn digits(&mut self) -> &'a str {
+        self.take_while(|character| character.is_ascii_digit())
+    }
+
     /// A dot without a digit after it is an operator, as in `1..5`.
     fn is_at_fraction(&self) -> bool {
         matches!(self.rest.as_bytes(), [b'.', b'0'..=b'9', ..])
     }
 
+    /// The content of a string or a quoted name.
     fn quoted(&mut self, quote: char) -> Result<String> {
+        // the opening quote
         self.quoted_character()?;
 
         let mut text = String::new();
@@ -222,22 +227,24 @@ impl<'a> Lexer<'a> {
             return Some(character);
         }
 
-        let second = if self.accept("\\u") {
-            self.code_unit()?
-        } else {
+        // a surrogate is valid only with its other half
+        if !self.accept("\\u") {
             return None;
-        };
+        }
+        let second = self.code_unit()?;
         char::decode_utf16([first, second]).next()?.ok()
     }
 
     fn code_unit(&mut self) -> Option<u16> {
         let (digits, rest) = self.rest.split_at_checked(4)?;
         self.rest = rest;
+        // `from_str_radix` accepts a sign
         u16::from_str_radix(digits, 16)
             .ok()
             .filter(|_| !digits.starts_with('+'))
     }
 
+    /// Skips `prefix` if it comes next.
     fn accept(&mut self, prefix: &str) -> bool {
         let Some(rest) = self.rest.strip_prefix(prefix) else {
             return false;

@@ -1,8 +1,7 @@
-//! DS24 to DS31, as far as they need no server.
+//! DS24 to DS31, as far as they need no server (documents.md).
 
 use std::sync::Arc;
 
-use agencysh_agency::error_codes::error_code;
 use agencysh_agency::{Object, Value};
 use serde_json::{Value as Json, json};
 
@@ -58,7 +57,6 @@ fn error_with(text: &str, parameters: Json) -> QueryError {
     let Err(error) = start(text, parameters) else {
         panic!("no error: {text}")
     };
-    assert!(error_code(error.number()).is_some());
     error
 }
 
@@ -145,7 +143,7 @@ fn ds25_misused_operations_have_their_error_numbers() {
         ("REMOVE {n: 1} IN c", 1226),
         ("REMOVE 'c/a' IN c", 1202),
     ] {
-        assert_eq!(error(text).number(), number, "{text}");
+        assert_eq!(error(text).code().number(), number, "{text}");
     }
 }
 
@@ -280,7 +278,7 @@ fn ds29_bind_parameters_are_values_attributes_and_collections() {
         ("RETURN {}.@a", json!({"a": []}), 1553),
         ("FOR d IN @c RETURN d", json!({"c": "c"}), 1563),
     ] {
-        assert_eq!(error_with(text, parameters).number(), number, "{text}");
+        assert_eq!(error_with(text, parameters).code().number(), number, "{text}");
     }
 }
 
@@ -353,7 +351,7 @@ fn ds31_a_syntax_error_has_line_and_column() {
         | RETURN '\ud83d' | RETURN '\u1é' | RETURN 1 ? 2 | LET for = 1 RETURN 1 | INSERT {}
         | INSERT {} INTO c LET a = 1 | SELECT * FROM c | RETURN ä";
     for text in mistakes.split('|') {
-        assert_eq!(error(text).number(), 1501, "{text}");
+        assert_eq!(error(text).code().number(), 1501, "{text}");
     }
 }
 
@@ -404,7 +402,7 @@ fn ds31_valid_aql_outside_the_subset_is_named() {
     ] {
         let error = Query::parse(text, &Object::new()).unwrap_err();
         assert!(
-            error.number() == 9 && error.to_string().contains(construct),
+            error.code().number() == 9 && error.to_string().contains(construct),
             "{text}: {error}"
         );
     }
@@ -437,7 +435,7 @@ fn queries_that_need_too_much_memory_end_with_an_error() {
         chain_of_variables("'text'", "CONCAT(V, V)", 64),
         chain_of_variables(&format!("'{}'", "x".repeat(1000)), "[V, V]", 64),
     ] {
-        assert_eq!(error(&text).number(), 32, "{text}");
+        assert_eq!(error(&text).code().number(), 32, "{text}");
     }
 }
 
@@ -447,7 +445,7 @@ fn a_query_that_compares_large_values_in_a_loop_ends_with_an_error() {
         "LET text = '{}' FOR i IN 1..1000000 FILTER text < i RETURN 1",
         "x".repeat(1 << 20)
     );
-    assert_eq!(error(&text).number(), 32);
+    assert_eq!(error(&text).code().number(), 32);
 }
 
 #[test]
@@ -466,9 +464,9 @@ fn nesting_is_limited_and_chains_are_not() {
             let nested = |n| format!("LET x = 0 RETURN {}x{}", open.repeat(n), close.repeat(n));
             done(start(&nested(15), json!({})));
             let _ = start(&nested(99), json!({}));
-            assert_eq!(error(&nested(2000)).number(), 1524, "{open}");
+            assert_eq!(error(&nested(2000)).code().number(), 1524, "{open}");
         }
-        assert_eq!(error(&chain_of_variables("1", "[V]", 500)).number(), 1524);
+        assert_eq!(error(&chain_of_variables("1", "[V]", 500)).code().number(), 1524);
 
         assert_eq!(rows(&format!("RETURN 0{}", " + 1".repeat(20_000))), json!([20_000]));
         assert_eq!(rows(&format!("RETURN {{}}{}", ".a".repeat(20_000))), json!([null]));

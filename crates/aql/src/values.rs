@@ -116,7 +116,7 @@ pub(crate) fn apply_unary(operator: UnaryOperator, operand: &Value) -> Value {
         UnaryOperator::Not => Value::Bool(!is_true(operand)),
         UnaryOperator::Plus if is_integer => operand.clone(),
         UnaryOperator::Plus => from_double(to_double(operand)),
-        // Negative literals keep all their 64 bits.
+        // negative literals keep all their 64 bits
         UnaryOperator::Minus if is_integer => {
             i64::try_from(-to_integer(operand)).map_or_else(|_| from_double(-to_double(operand)), Value::Int)
         }
@@ -128,7 +128,7 @@ pub(crate) fn apply_unary(operator: UnaryOperator, operand: &Value) -> Value {
 pub(crate) fn element<'a>(base: &'a Value, index: &Value) -> Option<&'a Value> {
     match (base, index) {
         (Value::Object(object), Value::String(name)) => object.get(name),
-        (Value::Object(object), _) => as_double(index).and_then(|_| object.get(&to_integer(index).to_string())),
+        (Value::Object(object), _) if as_double(index).is_some() => object.get(&to_integer(index).to_string()),
         (Value::Array(elements), _) => {
             let index: i64 = match index {
                 Value::String(digits) => digits.parse().ok()?,
@@ -173,7 +173,9 @@ fn append_json(value: &Value, text: &mut String) {
         Value::Array(elements) => {
             text.push('[');
             for (position, element) in elements.iter().enumerate() {
-                text.push_str(if position == 0 { "" } else { "," });
+                if position > 0 {
+                    text.push(',');
+                }
                 append_json(element, text);
             }
             text.push(']');
@@ -181,7 +183,9 @@ fn append_json(value: &Value, text: &mut String) {
         Value::Object(object) => {
             text.push('{');
             for (position, (name, member)) in object.iter().enumerate() {
-                text.push_str(if position == 0 { "" } else { "," });
+                if position > 0 {
+                    text.push(',');
+                }
                 append_quoted(name, text);
                 text.push(':');
                 append_json(member, text);

@@ -7,12 +7,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::detached::run_detached;
-use crate::memory::MemoryMeter;
-use crate::{Environment, lock};
+use agencysh_os::detached::run_detached;
+use agencysh_os::memory::MemoryMeter;
+use agencysh_os::{POLL_INTERVAL, lock};
 
-/// Maximum time between two checks of the deadline in a blocking call.
-pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
+use crate::Environment;
 
 /// Maximum time between two calls of the hook of [`Deadline::set_wait_hook`].
 pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
@@ -73,10 +72,13 @@ pub const INTERRUPT_REASON: &str = "interrupted by a signal";
 
 #[derive(Debug, Default)]
 struct DeadlineState {
+    /// The run's deadline, on the clock of the environment.
     run_end: Option<Instant>,
     /// End of a simulated run on the system's clock.
     real_end: Option<Instant>,
+    /// The deadline that the script has set for itself.
     script_end: Option<Instant>,
+    /// Reason to end the run; it stays until it is cleared.
     stopped: Option<Stop>,
     interrupt_expires_script: bool,
     /// Reason for expiring the script's deadline early.
@@ -247,10 +249,9 @@ impl Deadline {
     /// also ends after that much real time, because virtual time stands still while the script hangs.
     pub fn start_run(&self, timeout: Option<Duration>) {
         let run_end = self.deadline_after(timeout);
-        let real_end = self
-            .environment()
-            .simulation()
-            .and_then(|_| Instant::now().checked_add(timeout?));
+        let is_simulated = self.environment().simulation().is_some();
+        let real_timeout = timeout.filter(|_| is_simulated);
+        let real_end = real_timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         let real_end = earlier(real_end, self.inner.real_limit.get().copied());
 
         self.inner.operations.store(0, Ordering::Relaxed);
@@ -271,6 +272,7 @@ impl Deadline {
     pub fn set_run_timeout(&self, timeout: Option<Duration>) {
         self.update(|state| {
             (state.run_end, state.real_end) = (self.deadline_after(timeout), None);
+            // a new deadline lifts every reason to stop but an interrupt
             state.stopped.take_if(|stop| *stop != Stop::Interrupted);
         });
     }
@@ -418,6 +420,7 @@ impl Deadline {
 
             let wait = state.remaining(now).map_or(left, |remaining| remaining.min(left));
             if let Some(simulation) = self.environment().simulation() {
+                // the simulation checks this deadline, which takes the lock
                 drop(state);
                 simulation.sleep(wait.min(MAX_WAIT), self);
                 state = lock(&self.inner.state);
@@ -427,6 +430,7 @@ impl Deadline {
             let woken = self.inner.changed.wait_timeout(state, wait.min(max_wait));
             state = woken.unwrap_or_else(PoisonError::into_inner).0;
             if has_hook {
+                // the hook may interrupt, which takes the lock
                 drop(state);
                 self.run_wait_hook();
                 state = lock(&self.inner.state);
@@ -592,8 +596,8 @@ mod tests {
     #[test]
     fn d12_an_expired_script_deadline_keeps_its_reason_until_it_is_reset() {
         let deadline = Deadline::default();
-        let other = deadline.clone();
-        let sleeper = std::thread::spawn(move || other.sleep(Duration::from_secs(60)));
+        let shared = deadline.clone();
+        let sleeper = std::thread::spawn(move || shared.sleep(Duration::from_secs(60)));
         deadline.expire_script("process crashed - 7".to_owned());
 
         // the sleep may begin after the deadline has expired, and ends in either case
@@ -612,8 +616,8 @@ mod tests {
     #[test]
     fn interrupt_ends_a_pause_of_another_thread() {
         let deadline = Deadline::default();
-        let other = deadline.clone();
-        let sleeper = std::thread::spawn(move || other.sleep(Duration::from_secs(60)));
+        let shared = deadline.clone();
+        let sleeper = std::thread::spawn(move || shared.sleep(Duration::from_secs(60)));
         deadline.interrupt();
         assert_eq!(sleeper.join().expect("sleeper does not panic"), Err(Stop::Interrupted));
         deadline.clear_interrupt();

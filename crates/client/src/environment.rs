@@ -96,6 +96,7 @@ impl Environment {
         }
 
         std::thread::scope(|scope| {
+            // collected, so that all threads run before the first one is joined
             let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(|| work(item))).collect();
             let results = threads.into_iter().map(|thread| thread.join());
             results
@@ -117,7 +118,7 @@ impl Environment {
             }
 
             fn now(&self) -> Instant {
-                *crate::lock(&self.0)
+                *agencysh_os::lock(&self.0)
             }
 
             fn system_now(&self) -> SystemTime {
@@ -129,7 +130,7 @@ impl Environment {
             }
 
             fn sleep(&self, duration: Duration, _: &Deadline) {
-                *crate::lock(&self.0) += duration;
+                *agencysh_os::lock(&self.0) += duration;
             }
 
             fn send(

@@ -1,33 +1,22 @@
 //! Client for ArangoDB's agency, and for any other server over HTTP.
+//!
+//! Begin with [`AgencyClient`].
+//!
+//! * [`client`]: the protocol of the agency, with redirects, retries and inquiries
+//! * [`connection`]: requests to one server of any role, as arangosh sends them
+//! * [`http`], [`auth`]: the HTTP client below both, and its tokens
+//! * [`deadline`], [`environment`]: the end of a run, and its clock, randomness and network. They refer to each other,
+//!   as a deadline carries its environment to every wait, and each wait of an environment has a deadline.
 
 pub mod auth;
 pub mod client;
 pub mod connection;
 pub mod deadline;
-pub mod detached;
-pub mod dump;
 pub mod environment;
-pub mod foreign_process;
 pub mod http;
-pub mod log_levels;
-mod memory;
-pub mod owner;
-pub mod proc_stat;
-pub mod process_identity;
-pub mod replay;
-pub mod server_log;
-pub mod source;
-
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};
 pub use client::*;
-pub use deadline::{Deadline, POLL_INTERVAL, Stop};
+pub use deadline::{Deadline, Stop};
 pub use environment::Environment;
-pub use owner::{ForkedError, OwnerProcess};
-
-/// Locks a mutex, also after a panic of a thread that held it.
-pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}

@@ -2,7 +2,7 @@
 //! endpoints are known.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, TlsOptions};
@@ -11,8 +11,10 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::backend::agent_urls;
-use crate::processes::{ControlRequest, ServerStatus, Topology, log_tail, send_request};
-use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess};
+use crate::processes::{ControlRequest, ServerStatus, log_tail, send_request};
+use crate::{
+    Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess, Topology,
+};
 
 /// Running servers and the way to them. No file that it names has been read yet, so that a caller can check them.
 #[derive(Debug, Clone)]
@@ -97,7 +99,8 @@ impl Attachment {
         })
     }
 
-    /// Reads an object with `agents`, and optionally `dbservers`, `coordinators`, `jwt_secret_file`, `ca_file`, `insecure`.
+    /// Reads an object with `agents`, and optionally `dbservers`, `coordinators`, `jwt_secret_file`, `ca_file` and
+    /// `insecure`.
     ///
     /// # Errors
     /// It has another shape, or no agent.
@@ -145,6 +148,7 @@ impl Attachment {
             topology: self.topology,
             jwt_secret_file: self.jwt_secret_file,
             access,
+            final_statuses: OnceLock::new(),
         };
         Ok(Cluster::new(Arc::new(attached), deadline))
     }
@@ -155,6 +159,8 @@ struct Attached {
     topology: Option<PathBuf>,
     jwt_secret_file: Option<PathBuf>,
     access: ServerAccess,
+    /// The response to the shutdown, after which there is no `cluster up` to ask.
+    final_statuses: OnceLock<Vec<ServerStatus>>,
 }
 
 impl Attached {
@@ -164,8 +170,15 @@ impl Attached {
         })
     }
 
-    fn send(&self, request: &ControlRequest) -> Result<Vec<ServerStatus>> {
-        Ok(send_request(self.control_file()?, request)?)
+    fn send(&self, request: &ControlRequest, deadline: &Deadline) -> Result<Vec<ServerStatus>> {
+        send_request(self.control_file()?, request, deadline)
+    }
+
+    fn statuses(&self, deadline: &Deadline) -> Result<Vec<ServerStatus>> {
+        match self.final_statuses.get() {
+            Some(statuses) => Ok(statuses.clone()),
+            None => self.send(&ControlRequest::Status, deadline),
+        }
     }
 }
 
@@ -189,15 +202,11 @@ impl Backend for Attached {
         Ok(self.access.clone())
     }
 
-    fn servers(&self, _deadline: &Deadline) -> Result<Vec<Server>> {
+    fn servers(&self, deadline: &Deadline) -> Result<Vec<Server>> {
         if self.topology.is_none() {
             return Ok(self.servers.clone());
         }
-        Ok(self
-            .send(&ControlRequest::Status)?
-            .into_iter()
-            .map(Server::from)
-            .collect())
+        Ok(self.statuses(deadline)?.into_iter().map(Server::from).collect())
     }
 
     /// The agents may have outlived their `cluster up`.
@@ -205,7 +214,7 @@ impl Backend for Attached {
         Ok(agent_urls(&self.servers))
     }
 
-    fn act(&self, server: &str, action: &Action, _deadline: &Deadline) -> Result<()> {
+    fn act(&self, server: &str, action: &Action, deadline: &Deadline) -> Result<()> {
         // `cluster up` would wait without end for a server that survives its signal
         let is_supported = match action {
             Action::Kill(_) => *action == Action::KILL,
@@ -217,27 +226,69 @@ impl Backend for Attached {
                 "`cluster up` supports only signal 9, and restarts without arguments",
             ));
         }
-        self.send(&ControlRequest::Act {
+
+        let request = ControlRequest::Act {
             server: server.to_owned(),
             action: action.clone(),
-        })
-        .map(drop)
+        };
+        self.send(&request, deadline).map(drop)
     }
 
-    fn crashes(&self) -> Vec<Crash> {
-        let servers = self.send(&ControlRequest::Status).unwrap_or_default().into_iter();
-        let crash = |status: ServerStatus| {
+    fn crashes(&self, deadline: &Deadline) -> Result<Vec<Crash>> {
+        // nothing monitors servers of which only the endpoints are known
+        if self.topology.is_none() {
+            return Ok(Vec::new());
+        }
+
+        let crashes = self.statuses(deadline)?.into_iter().filter_map(|status| {
             let log = log_tail(&status.server.log);
             status.into_crash(log)
-        };
-        servers.filter_map(crash).collect()
+        });
+        Ok(crashes.collect())
     }
 
     fn check_shutdown_allowed(&self) -> Result<()> {
         self.control_file().map(drop)
     }
 
-    fn shutdown(&self, _timeout: Duration, _deadline: &Deadline) -> Result<()> {
-        self.send(&ControlRequest::Down).map(drop)
+    /// `cluster up` applies its own timeout to the servers.
+    fn shutdown(&self, _timeout: Duration, deadline: &Deadline) -> Result<()> {
+        let statuses = self.send(&ControlRequest::Down, deadline)?;
+        self.final_statuses.get_or_init(|| statuses);
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::net::UnixListener;
+
+    use super::*;
+
+    /// A cluster whose `cluster up` has the socket `control` in `folder`.
+    fn attach(folder: &Path, deadline: Deadline) -> Cluster {
+        let path = folder.join("topology.json");
+        let topology = serde_json::json!({
+            "agents": [], "dbservers": [], "coordinators": [], "control": folder.join("control"),
+        });
+        std::fs::write(&path, topology.to_string()).unwrap();
+        Attachment::from_topology(&path).unwrap().attach(deadline).unwrap()
+    }
+
+    #[test]
+    fn crashes_are_unknown_without_cluster_up() {
+        let folder = tempfile::tempdir().unwrap();
+        let cluster = attach(folder.path(), Deadline::default());
+
+        assert_eq!(cluster.crashes().unwrap_err().kind(), "cluster.nobody_there");
+    }
+
+    #[test]
+    fn the_deadline_ends_a_request_to_a_stuck_cluster_up() {
+        let folder = tempfile::tempdir().unwrap();
+        let _never_accepts = UnixListener::bind(folder.path().join("control")).unwrap();
+        let cluster = attach(folder.path(), Deadline::after(Some(Duration::from_millis(10))));
+
+        assert_eq!(cluster.servers().unwrap_err().kind(), "deadline.reached");
     }
 }

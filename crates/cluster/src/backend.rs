@@ -1,4 +1,4 @@
-//! The interface between a [`Cluster`](crate::Cluster) and that which runs its servers.
+//! The interface between a [`Cluster`](crate::Cluster) and the backend that runs its servers.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -6,8 +6,8 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use agencysh_client::http::TlsOptions;
-use agencysh_client::server_log::ServerLog;
 use agencysh_client::{ClientAuth, Deadline};
+use agencysh_logging::server_log::ServerLog;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -144,8 +144,8 @@ pub trait Backend: Send + Sync {
     fn add_host_log(&self, _log: Weak<ServerLog>) {}
 
     /// Servers that have crashed so far.
-    fn crashes(&self) -> Vec<Crash> {
-        Vec::new()
+    fn crashes(&self, _deadline: &Deadline) -> Result<Vec<Crash>> {
+        Ok(Vec::new())
     }
 
     /// Fails if this process must not shut the cluster down.

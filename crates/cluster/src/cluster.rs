@@ -5,7 +5,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
-use agencysh_client::{AgencyClient, ClientOptions, Deadline, OwnerProcess, lock};
+use agencysh_client::{AgencyClient, ClientOptions, Deadline};
+use agencysh_model::paths;
+use agencysh_os::{OwnerProcess, lock};
 use serde_json::Value;
 
 use crate::backend::no_faults;
@@ -14,8 +16,8 @@ use crate::{Action, Backend, BackendKind, ClusterError, Crash, Fault, Result, Ro
 /// Number of the newest cluster in this process. Names of dumps contain it, so that they are unique.
 static LAST_NUMBER: AtomicI64 = AtomicI64::new(0);
 
-/// The agency's map from the id of a DB-server or coordinator to its short name.
-const SHORT_NAMES: &str = "Target/MapUniqueToShortID";
+/// Time between the request to stop and SIGKILL in [`Cluster::shutdown`].
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns whether a name has the form of `DBServer0001` or `Coordinator0001`.
 fn is_short_name(name: &str) -> bool {
@@ -26,7 +28,7 @@ fn is_short_name(name: &str) -> bool {
     number.is_some_and(|number| number.len() >= 4 && number.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
-/// Looks a server up in the value of [`SHORT_NAMES`].
+/// Looks a server up in the value of [`paths::SHORT_IDS`].
 fn short_name<'a>(names: &'a Value, server: &Server) -> Option<&'a str> {
     names[server.id.as_deref()?]["ShortName"].as_str()
 }
@@ -35,7 +37,8 @@ fn short_name<'a>(names: &'a Value, server: &Server) -> Option<&'a str> {
 /// one, whose servers end with the last of them.
 ///
 /// A server is given by any of its names, see [`Cluster::find`]. All waits end with [`Cluster::deadline`]. A cluster
-/// belongs to the process that created it: in a forked child all operations fail, and dropping it has no effect.
+/// belongs to the process that created it: in a forked child every method that returns a `Result` fails with
+/// [`ClusterError::Forked`], and dropping the cluster has no effect.
 ///
 /// ```
 /// # use agencysh_cluster::Cluster;
@@ -87,15 +90,14 @@ impl Cluster {
     }
 
     pub(crate) fn numbered(backend: Arc<dyn Backend>, deadline: Deadline, number: i64) -> Self {
-        let (owner, agency) = (OwnerProcess::default(), Arc::default());
         Self {
             backend,
             number,
-            owner,
+            owner: OwnerProcess::default(),
             deadline,
             operation_timeout: None,
             hosts: None,
-            agency,
+            agency: Arc::default(),
         }
     }
 
@@ -103,22 +105,26 @@ impl Cluster {
     /// agency client of its own.
     #[must_use]
     pub fn with_deadline(&self, deadline: Deadline) -> Self {
-        let mut other = self.clone();
-        (other.deadline, other.agency) = (deadline, Arc::default());
-        other
+        let mut handle = self.clone();
+        handle.deadline = deadline;
+        handle.agency = Arc::default();
+        handle
     }
 
     /// Lets its agency client connect only to the agents and to `hosts`; `None` means all.
     #[must_use]
     pub fn restrict_hosts(mut self, hosts: Option<Arc<AllowedHosts>>) -> Self {
-        (self.hosts, self.agency) = (hosts, Arc::default());
+        self.hosts = hosts;
+        // the client is created again, with the new setting
+        self.agency = Arc::default();
         self
     }
 
     /// Limits each operation of its agency client, retries included; `None` is the client's default.
     #[must_use]
     pub fn with_operation_timeout(mut self, timeout: Option<Duration>) -> Self {
-        (self.operation_timeout, self.agency) = (timeout, Arc::default());
+        self.operation_timeout = timeout;
+        self.agency = Arc::default();
         self
     }
 
@@ -132,17 +138,17 @@ impl Cluster {
         self.number
     }
 
-    /// That which runs the servers, for its properties.
+    /// The backend that runs the servers, for its properties.
     pub fn backend(&self) -> &dyn Backend {
         &*self.backend
     }
 
     /// The seed of a simulated cluster.
     pub fn seed(&self) -> Option<u64> {
-        let simulation = self.deadline.environment().simulation();
-        simulation
-            .filter(|_| self.backend.kind() == BackendKind::Simulated)
-            .map(|simulation| simulation.seed())
+        if self.backend.kind() != BackendKind::Simulated {
+            return None;
+        }
+        Some(self.deadline.environment().simulation()?.seed())
     }
 
     /// Fails in a forked child.
@@ -156,7 +162,7 @@ impl Cluster {
     /// Client of its agency; always the same one.
     ///
     /// # Errors
-    /// The servers do not start.
+    /// As [`Self::agent_urls`]; a URL is invalid; the credentials or TLS settings cannot be used.
     pub fn agency(&self) -> Result<AgencyClient> {
         self.check_owner()?;
         let mut agency = lock(&self.agency);
@@ -166,7 +172,8 @@ impl Cluster {
 
         let urls = self.agent_urls()?;
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
-        let (access, defaults) = (self.backend.access()?, ClientOptions::default());
+        let access = self.backend.access()?;
+        let defaults = ClientOptions::default();
         let timeout = self.operation_timeout.unwrap_or(defaults.timeout);
         let options = ClientOptions {
             endpoints,
@@ -186,7 +193,7 @@ impl Cluster {
     /// The URLs of all agents, whatever their states.
     ///
     /// # Errors
-    /// The servers do not start.
+    /// [`ClusterError::Forked`]; the servers do not start; whoever runs them does not respond; the deadline passes.
     pub fn agent_urls(&self) -> Result<Vec<String>> {
         self.check_owner()?;
         self.backend.agent_urls(&self.deadline)
@@ -195,7 +202,7 @@ impl Cluster {
     /// All servers: agents, DB-servers and coordinators, each in start order.
     ///
     /// # Errors
-    /// The servers do not start.
+    /// [`ClusterError::Forked`]; the servers do not start; whoever runs them does not respond; the deadline passes.
     pub fn servers(&self) -> Result<Vec<Server>> {
         self.check_owner()?;
         self.backend.servers(&self.deadline)
@@ -204,7 +211,7 @@ impl Cluster {
     /// The servers with one role, in start order.
     ///
     /// # Errors
-    /// The servers do not start.
+    /// As [`Self::servers`].
     pub fn servers_with(&self, role: Role) -> Result<Vec<Server>> {
         Ok(self
             .servers()?
@@ -222,24 +229,21 @@ impl Cluster {
     pub fn find(&self, name: &str) -> Result<Server> {
         let mut servers = self.servers()?;
         let url = Endpoint::parse(name).ok().map(|endpoint| endpoint.url());
-        let found = servers.iter().position(|server| {
+        let mut position = servers.iter().position(|server| {
             server.name.eq_ignore_ascii_case(name)
                 || server.id.as_deref() == Some(name)
                 || url.as_ref() == Some(&server.url)
         });
 
-        let found = match found {
-            None if is_short_name(name) && servers.iter().any(|server| server.role != Role::Agent) => {
-                let names = self.agency()?.get(SHORT_NAMES)?.unwrap_or_default();
-                let has_name = |short: &str| short.eq_ignore_ascii_case(name);
-                servers
-                    .iter()
-                    .position(|server| short_name(&names, server).is_some_and(has_name))
-            }
-            found => found,
-        };
+        // short names come last, as they cost a request to the agency
+        if position.is_none() && is_short_name(name) && servers.iter().any(|server| server.role != Role::Agent) {
+            let names = self.agency()?.get(paths::SHORT_IDS)?.unwrap_or_default();
+            position = servers
+                .iter()
+                .position(|server| short_name(&names, server).is_some_and(|short| short.eq_ignore_ascii_case(name)));
+        }
 
-        match found {
+        match position {
             Some(index) => Ok(servers.swap_remove(index)),
             None => Err(ClusterError::UnknownServer {
                 name: name.to_owned(),
@@ -253,7 +257,7 @@ impl Cluster {
         if server.role == Role::Agent {
             return None;
         }
-        let names = self.agency().ok()?.get(SHORT_NAMES).ok()??;
+        let names = self.agency().ok()?.get(paths::SHORT_IDS).ok()??;
         short_name(&names, server).map(str::to_owned)
     }
 
@@ -358,6 +362,7 @@ impl Cluster {
             Fault::Heal => Vec::new(),
         };
 
+        // the backend knows servers only by their own names
         let mut named = Vec::new();
         for server in servers {
             *server = self.find(server)?.name;
@@ -375,8 +380,11 @@ impl Cluster {
     /// # Errors
     /// As [`Self::inject`].
     pub fn partition<G: AsRef<[S]>, S: AsRef<str>>(&self, groups: &[G]) -> Result<()> {
-        let names = |group: &G| group.as_ref().iter().map(|name| name.as_ref().to_owned()).collect();
-        self.inject(Fault::Partition(groups.iter().map(names).collect()))
+        let groups = groups
+            .iter()
+            .map(|group| group.as_ref().iter().map(|name| name.as_ref().to_owned()).collect())
+            .collect();
+        self.inject(Fault::Partition(groups))
     }
 
     /// Ends all faults of the network.
@@ -408,7 +416,9 @@ impl Cluster {
         body: Option<&Value>,
         timeout: Duration,
     ) -> Result<Response> {
-        let (server, access) = (self.find(server)?, self.backend.access()?);
+        let server = self.find(server)?;
+        let access = self.backend.access()?;
+
         let url = format!("{}/{}", server.url, path.trim_start_matches('/'));
         let mut request = Request::new(method, url).auth(access.auth.header()?);
         if let Some(body) = body {
@@ -435,22 +445,31 @@ impl Cluster {
         if !self.backend.is_started() || self.seed().is_some() {
             return false;
         }
-        // processes have no such faults
-        let _ = self.heal();
+
+        // a fault that remains would disturb the next run
+        if self.backend.capabilities().faults && self.heal().is_err() {
+            return false;
+        }
+
         self.servers()
             .is_ok_and(|servers| servers.iter().all(|server| server.state == State::Running))
     }
 
     /// Servers that have crashed so far.
-    pub fn crashes(&self) -> Vec<Crash> {
-        self.backend.crashes()
+    ///
+    /// # Errors
+    /// [`ClusterError::Forked`]; the servers belong to a `cluster up` that does not respond.
+    pub fn crashes(&self) -> Result<Vec<Crash>> {
+        self.check_owner()?;
+        self.backend.crashes(&self.deadline)
     }
 
     /// Stops all servers gracefully, even if other handles use the cluster; those still running after `timeout` are
     /// killed. Does nothing after the first call.
     ///
     /// # Errors
-    /// The cluster belongs to another process.
+    /// [`ClusterError::Forked`]; only the process that started the cluster may stop it; its `cluster up` is gone, or
+    /// does not respond before the deadline.
     pub fn shutdown_within(&self, timeout: Duration) -> Result<()> {
         self.check_owner()?;
         self.backend.check_shutdown_allowed()?;
@@ -464,8 +483,8 @@ impl Cluster {
     /// [`Self::shutdown_within`] ten seconds.
     ///
     /// # Errors
-    /// The cluster belongs to another process.
+    /// As [`Self::shutdown_within`].
     pub fn shutdown(&self) -> Result<()> {
-        self.shutdown_within(Duration::from_secs(10))
+        self.shutdown_within(SHUTDOWN_TIMEOUT)
     }
 }

@@ -2,9 +2,7 @@
 
 use std::path::PathBuf;
 
-use agencysh_client::dump::{
-    AgentProcessState, DumpDestination, DumpOptions, DumpTarget, cluster_dump_stem, dump_agency,
-};
+use agencysh_dump::{AgentProcessState, DumpDestination, DumpOptions, DumpTarget, cluster_dump_stem, dump_agency};
 
 use crate::{Cluster, Result, Role, Server, State};
 
@@ -25,7 +23,8 @@ impl Cluster {
             ..DumpOptions::new(destination)
         };
 
-        let (client, agents) = (self.agency()?, self.dump_targets()?);
+        let client = self.agency()?;
+        let agents = self.dump_targets()?;
         let check = || self.deadline().check();
         Ok(dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {})?.archive)
     }

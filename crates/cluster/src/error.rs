@@ -1,9 +1,11 @@
 //! Errors of clusters.
 
+use agencysh_agency::ErrorCode;
 use agencysh_client::auth::{JwtSecretError, TokenError};
-use agencysh_client::dump::DumpError;
 use agencysh_client::http::{EndpointError, HttpError};
-use agencysh_client::{ClientError, ForkedError, Stop};
+use agencysh_client::{ClientError, Stop};
+use agencysh_dump::DumpError;
+use agencysh_os::ForkedError;
 
 use crate::State;
 
@@ -114,26 +116,26 @@ impl ClusterError {
         }
     }
 
-    /// The ArangoDB error number that is closest in meaning.
-    pub fn error_num(&self) -> i64 {
+    /// The ArangoDB error code that is closest in meaning.
+    pub fn error_code(&self) -> ErrorCode {
         match self {
-            Self::Unsupported(_) => 9,
+            Self::Unsupported(_) => ErrorCode::NotImplemented,
             #[cfg(feature = "emulator")]
-            Self::Options(error) if error.kind() == "cluster.unsupported" => 9,
+            Self::Options(crate::LaunchError::Unsupported { .. }) => ErrorCode::NotImplemented,
             #[cfg(feature = "emulator")]
-            Self::Options(_) => 10,
+            Self::Options(_) => ErrorCode::BadParameter,
             #[cfg(feature = "emulator")]
-            Self::Processes(error) => error.error_num(),
+            Self::Processes(error) => error.error_code(),
             Self::UnknownServer { .. }
             | Self::WrongState { .. }
             | Self::ShutDown
             | Self::InvalidArgument(_)
             | Self::Description(_)
             | Self::Endpoint(_)
-            | Self::Secret(_) => 10,
-            Self::NotOurs(_) | Self::Forked(_) => 11,
-            Self::Request { .. } | Self::Token(_) => 2001,
-            _ => 4,
+            | Self::Secret(_) => ErrorCode::BadParameter,
+            Self::NotOurs(_) | Self::Forked(_) => ErrorCode::Forbidden,
+            Self::Request { .. } | Self::Token(_) => ErrorCode::SimpleClientCouldNotConnect,
+            _ => ErrorCode::Internal,
         }
     }
 }

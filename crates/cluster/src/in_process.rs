@@ -6,15 +6,17 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::server_log::ServerLog;
-use agencysh_client::{AgencyClient, ClientOptions, Deadline, lock};
+use agencysh_client::{AgencyClient, ClientOptions, Deadline};
 use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig};
 use agencysh_emulator::web::to_url;
 use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
+use agencysh_logging::server_log::ServerLog;
+use agencysh_os::lock;
 use serde_json::{Map, Value};
 
+use crate::backend::agent_urls;
 use crate::readiness::member_problem;
 use crate::server::FIRST_PSEUDO_PID;
 use crate::{
@@ -30,18 +32,20 @@ const MAX_PING: Duration = Duration::from_millis(1200);
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
+const SIGKILL: i32 = 9;
+
 const GRACEFUL_EXIT: Exit = Exit {
     code: Some(0),
     signal: None,
 };
-/// As that of a Rust program.
+/// The exit of a Rust program that has panicked.
 const PANIC_EXIT: Exit = Exit {
     code: Some(101),
     signal: None,
 };
 const SIGKILL_EXIT: Exit = Exit {
     code: None,
-    signal: Some(9),
+    signal: Some(SIGKILL),
 };
 
 /// Time for the agents to release their data directories at the end.
@@ -73,6 +77,7 @@ impl Default for EmulatorSettings {
     }
 }
 
+/// A cluster of servers inside this process.
 pub(crate) struct InProcess {
     options: LaunchOptions,
     settings: EmulatorSettings,
@@ -83,6 +88,7 @@ pub(crate) struct InProcess {
     crashes: Mutex<Vec<Crash>>,
 }
 
+/// The servers are started on first use, and only once.
 enum Phase {
     New,
     Running(Arc<Running>),
@@ -106,6 +112,7 @@ struct Slot {
     config: ServerConfig,
     /// Its latest start.
     server: InProcessServer,
+    /// Stands in for a process id; each start gets a new one.
     pid: i64,
     /// Set when it has been killed.
     signal: Option<i32>,
@@ -155,14 +162,14 @@ impl Running {
 
     fn slot(&self, name: &str) -> Result<((Role, usize), Slot)> {
         let slots = lock(&self.slots);
-        let found = slots
+        let (key, slot) = slots
             .iter()
-            .find(|((role, number), _)| format!("{role}{number}") == name);
-        let unknown = || ClusterError::UnknownServer {
-            name: name.to_owned(),
-            known: Vec::new(),
-        };
-        found.map(|(key, slot)| (*key, slot.clone())).ok_or_else(unknown)
+            .find(|((role, number), _)| format!("{role}{number}") == name)
+            .ok_or_else(|| ClusterError::UnknownServer {
+                name: name.to_owned(),
+                known: Vec::new(),
+            })?;
+        Ok((*key, slot.clone()))
     }
 
     fn agents(&self) -> Vec<InProcessServer> {
@@ -206,21 +213,15 @@ impl Running {
         for ((key, address, config), server) in servers.into_iter().zip(started) {
             match server {
                 Ok(server) => {
-                    let pid = slots
-                        .values()
-                        .map(|slot| slot.pid + 1)
-                        .max()
-                        .unwrap_or(FIRST_PSEUDO_PID);
-                    slots.insert(
-                        key,
-                        Slot {
-                            address,
-                            config,
-                            server,
-                            pid,
-                            signal: None,
-                        },
-                    );
+                    let next_pid = slots.values().map(|slot| slot.pid + 1).max();
+                    let slot = Slot {
+                        address,
+                        config,
+                        server,
+                        pid: next_pid.unwrap_or(FIRST_PSEUDO_PID),
+                        signal: None,
+                    };
+                    slots.insert(key, slot);
                 }
                 Err(error) => result = Err(error.into()),
             }
@@ -230,15 +231,13 @@ impl Running {
 
     /// Waits until `problem` finds none.
     fn wait_ready(&self, deadline: &Deadline, problem: impl Fn(&AgencyClient) -> Option<String>) -> Result<()> {
-        let urls = crate::backend::agent_urls(&self.servers());
+        let urls = agent_urls(&self.servers());
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
-        let agency = AgencyClient::new(
-            ClientOptions {
-                endpoints,
-                ..ClientOptions::default()
-            },
-            deadline.clone(),
-        )?;
+        let options = ClientOptions {
+            endpoints,
+            ..ClientOptions::default()
+        };
+        let agency = AgencyClient::new(options, deadline.clone())?;
 
         let start = deadline.environment().now();
         while let Some(problem) = problem(&agency) {
@@ -266,6 +265,7 @@ impl Drop for Running {
                 slot.server.kill().await;
             }
         };
+        // a destructor has no caller to report to
         let _ = self.driver.run(end_all, &self.unlimited);
     }
 }
@@ -293,15 +293,13 @@ impl InProcess {
             if let Some((exit, log)) = slot.crash()
                 && !crashes.iter().any(|crash| crash.pid == slot.pid)
             {
-                let server = slot.status(*key).name;
-                let (files, program) = (Vec::new(), None);
                 crashes.push(Crash {
-                    server,
+                    server: slot.status(*key).name,
                     pid: slot.pid,
                     exit,
                     log,
-                    files,
-                    program,
+                    files: Vec::new(),
+                    program: None,
                 });
             }
         }
@@ -355,10 +353,7 @@ impl InProcess {
         self.wait_good(&running, &members, deadline)?;
 
         if dbservers > 0 && coordinators > 0 {
-            running.wait_ready(deadline, |agency| match agency.read(&BOOTSTRAP_PATHS) {
-                Ok(tree) => (!is_bootstrapped(&tree.into())).then(|| "the system collections do not exist".to_owned()),
-                Err(error) => Some(error.to_string()),
-            })?;
+            running.wait_ready(deadline, bootstrap_problem)?;
         }
         Ok(running)
     }
@@ -366,6 +361,7 @@ impl InProcess {
     /// Returns when the agency has a leader and its initial contents.
     fn start_agency(&self, running: &Running, deadline: &Deadline) -> Result<()> {
         let count = self.options.agents;
+        // as a task, so that the ids follow from the seed of a simulation
         let ids = running.driver.run(
             async move { (0..count).map(|_| new_agent_id()).collect::<Vec<_>>() },
             deadline,
@@ -386,10 +382,10 @@ impl InProcess {
         let names: BTreeMap<_, _> = names.collect();
 
         // the first agent of the pool calls the election, so it starts last; the seed decides which one that is
-        let first = self
-            .simulation
-            .as_ref()
-            .map_or(0, |_| deadline.environment().random() as usize % count);
+        let first = match self.simulation {
+            Some(_) => deadline.environment().random() as usize % count,
+            None => 0,
+        };
         let mut ordered_pool = pool.clone();
         ordered_pool.rotate_left(first);
         for index in (0..count).rev().map(|position| (position + first) % count) {
@@ -414,7 +410,13 @@ impl InProcess {
             running.start(vec![agent], deadline)?;
         }
 
-        let (agents, heartbeat) = (running.agents(), self.settings.heartbeat);
+        self.initialize_agency(running, deadline)
+    }
+
+    /// Waits for the first election, and writes the initial tree unless the agency is to be empty.
+    fn initialize_agency(&self, running: &Running, deadline: &Deadline) -> Result<()> {
+        let agents = running.agents();
+        let heartbeat = self.settings.heartbeat;
         let has_initial_tree = !self.options.empty_agency;
         let initialize = async move {
             let mut tree = agencysh_emulator::initial_tree();
@@ -432,10 +434,11 @@ impl InProcess {
     }
 
     fn start_members(&self, running: &Running, members: &[(Role, usize)], deadline: &Deadline) -> Result<()> {
-        let agents = crate::backend::agent_urls(&running.servers());
+        let agents = agent_urls(&running.servers());
         let mut servers = Vec::new();
         for &(role, number) in members {
-            let (Some(member_role), address) = (role.member_role(), running.reserve_address()?) else {
+            let address = running.reserve_address()?;
+            let Some(member_role) = role.member_role() else {
                 continue;
             };
             let config = MemberConfig {
@@ -460,6 +463,14 @@ impl InProcess {
             })?;
         }
         Ok(())
+    }
+}
+
+/// Reason why the system collections are not ready, or `None`.
+fn bootstrap_problem(agency: &AgencyClient) -> Option<String> {
+    match agency.read(&BOOTSTRAP_PATHS) {
+        Ok(tree) => (!is_bootstrapped(&tree.into())).then(|| "the system collections do not exist".to_owned()),
+        Err(error) => Some(error.to_string()),
     }
 }
 
@@ -502,20 +513,19 @@ impl Backend for InProcess {
     }
 
     fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
-        Ok(crate::backend::agent_urls(&self.running(deadline)?.servers()))
+        Ok(agent_urls(&self.running(deadline)?.servers()))
     }
 
     fn act(&self, name: &str, action: &Action, deadline: &Deadline) -> Result<()> {
         let running = self.running(deadline)?;
-        let (
-            key,
-            Slot {
-                address,
-                config,
-                server,
-                ..
-            },
-        ) = running.slot(name)?;
+        let (key, slot) = running.slot(name)?;
+        let Slot {
+            address,
+            config,
+            server,
+            ..
+        } = slot;
+
         let signal = match action {
             Action::Restart(arguments) if !arguments.is_empty() => {
                 return Err(ClusterError::Unsupported(
@@ -523,7 +533,7 @@ impl Backend for InProcess {
                 ));
             }
             Action::Kill(signal) => Some(*signal),
-            Action::PowerOff => Some(9),
+            Action::PowerOff => Some(SIGKILL),
             _ => None,
         };
 
@@ -583,12 +593,9 @@ impl Backend for InProcess {
 
     fn add_dbserver(&self, deadline: &Deadline) -> Result<String> {
         let running = self.running(deadline)?;
-        let number = running
-            .servers()
-            .iter()
-            .filter(|server| server.role == Role::DbServer)
-            .count()
-            + 1;
+        let servers = running.servers();
+        let number = servers.iter().filter(|server| server.role == Role::DbServer).count() + 1;
+
         let new = [(Role::DbServer, number)];
         self.start_members(&running, &new, deadline)?;
         self.wait_good(&running, &new, deadline)?;
@@ -599,11 +606,12 @@ impl Backend for InProcess {
         self.host_logs.add(log);
     }
 
-    fn crashes(&self) -> Vec<Crash> {
+    fn crashes(&self, _deadline: &Deadline) -> Result<Vec<Crash>> {
         self.record_crashes();
-        lock(&self.crashes).clone()
+        Ok(lock(&self.crashes).clone())
     }
 
+    /// Each agent gets [`STOP_TIMEOUT`], whatever the timeout; the other servers are killed at once.
     fn shutdown(&self, _timeout: Duration, deadline: &Deadline) -> Result<()> {
         self.record_crashes();
         let mut servers = self.servers(deadline)?;

@@ -21,9 +21,8 @@ impl LaunchOptions {
             return Ok(Environment::default());
         }
         let seed = self.seed.unwrap_or_else(random_seed);
-        Ok(Environment::simulated(
-            Simulation::start(seed).map_err(ClusterError::Resources)?,
-        ))
+        let simulation = Simulation::start(seed).map_err(ClusterError::Resources)?;
+        Ok(Environment::simulated(simulation))
     }
 }
 
@@ -46,6 +45,7 @@ impl Cluster {
     pub fn launch_with(options: LaunchOptions, settings: EmulatorSettings) -> Result<Self> {
         let deadline = Deadline::in_environment(options.environment()?);
         let cluster = Self::prepare(options, settings, deadline)?;
+        // the servers are started on first use
         cluster.servers()?;
         Ok(cluster)
     }

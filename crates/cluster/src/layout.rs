@@ -28,10 +28,10 @@ pub(crate) fn find_program(program: &Path, search_path: Option<&OsStr>) -> Optio
 
     let folders = search_path.into_iter().flat_map(std::env::split_paths);
     let folders = folders.chain(SYSTEM_FOLDERS.map(PathBuf::from));
-    let found = folders
+    let executable = folders
         .map(|folder| folder.join(program))
         .find(|path| is_executable(path))?;
-    std::path::absolute(found).ok()
+    std::path::absolute(executable).ok()
 }
 
 pub(crate) fn is_executable(path: &Path) -> bool {
@@ -49,14 +49,14 @@ pub(crate) fn program_folders(program: &Path) -> Vec<PathBuf> {
 
 /// Existing folders with the shared files of the package or archive that a program belongs to.
 pub(crate) fn package_folders(program: &Path) -> Vec<PathBuf> {
-    let mut found = Vec::new();
+    let mut packages = Vec::new();
     for folder in program_folders(program) {
         for share in SHARE_FOLDERS {
             let candidates = PACKAGE_NAMES.map(|name| folder.join(share).join(name));
-            found.extend(candidates.iter().filter_map(|path| path.canonicalize().ok()));
+            packages.extend(candidates.iter().filter_map(|path| path.canonicalize().ok()));
         }
     }
-    found
+    packages
 }
 
 /// Environment variables that lead a program to its ICU and timezone data. Without them, it finds these only in the

@@ -7,6 +7,8 @@
 //! | `embedded` | the emulator, in this process | real, loopback | `in_process` |
 //! | `processes` | the emulator, or arangod | real | `processes/` |
 //! | `attached` | whatever another process has started | real | `attached`, `snapshot` |
+//!
+//! `error` and `options` include those of the backend `processes`, and so refer to it.
 
 #[cfg(feature = "emulator")]
 mod attached;
@@ -30,6 +32,7 @@ mod server;
 #[cfg(feature = "emulator")]
 mod snapshot;
 mod tool;
+mod topology;
 
 #[cfg(feature = "emulator")]
 pub use attached::Attachment;
@@ -43,6 +46,7 @@ pub use in_process::EmulatorSettings;
 pub use options::{LaunchError, LaunchOptions, OnCrash, program_from_environment};
 pub use server::{Action, Crash, Exit, Fault, Role, Server, State};
 pub use tool::{ToolCall, ToolError, ToolProcess};
+pub use topology::{Topology, TopologyEndpoint, TopologyServer};
 
 /// Result of this crate's functions, by default with [`ClusterError`].
 type Result<T, E = ClusterError> = std::result::Result<T, E>;

@@ -34,6 +34,10 @@ pub fn program_from_environment() -> Option<PathBuf> {
 
 const MAX_AGENTS: usize = 99;
 const MAX_MEMBERS_PER_ROLE: usize = 100;
+/// An unknown option that is at most this many edits away from a known one counts as a typo.
+const MAX_TYPO_DISTANCE: usize = 3;
+/// Maximum length of the option `name` in the name of a folder.
+const MAX_FOLDER_NAME_CHARS: usize = 64;
 
 /// Options of `cluster::launch`, with their names in scripts.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -187,17 +191,9 @@ impl LaunchOptions {
         let defaults = serde_json::to_value(Self::default())?;
         let known = defaults.as_object().into_iter().flat_map(Map::keys);
         let known: Vec<&str> = known.map(String::as_str).collect();
-        if let Some(key) = map.keys().find(|key| !known.contains(&&***key)) {
-            let near = known
-                .iter()
-                .map(|candidate| (strsim::damerau_levenshtein(candidate, key), candidate))
-                .min()
-                .filter(|(distance, _)| *distance <= 3);
-            let hint = match near {
-                Some((_, near)) => format!("did you mean '{near}'?"),
-                None => format!("known options: {}", known.join(", ")),
-            };
-            return Err(LaunchError::Invalid(format!("unknown option '{key}': {hint}")));
+
+        if let Some(key) = map.keys().find(|key| !known.contains(&key.as_str())) {
+            return Err(unknown_option(key, &known));
         }
 
         // an option with the value `()` counts as omitted
@@ -213,14 +209,14 @@ impl LaunchOptions {
     /// # Errors
     /// An option has an invalid value.
     pub fn check(&self) -> Result<(), LaunchError> {
-        let wrong = |key: &str, problem: &str| Err(LaunchError::Invalid(format!("option '{key}' {problem}")));
         if self.agents.is_multiple_of(2) || self.agents > MAX_AGENTS {
             return Err(LaunchError::AgencySize { agents: self.agents });
         }
 
         for (key, number) in [("dbservers", self.dbservers), ("coordinators", self.coordinators)] {
             if number > MAX_MEMBERS_PER_ROLE {
-                return wrong(key, &format!("must be at most {MAX_MEMBERS_PER_ROLE}, not {number}"));
+                let problem = format!("must be at most {MAX_MEMBERS_PER_ROLE}, not {number}");
+                return Err(invalid_option(key, &problem));
             }
         }
 
@@ -229,33 +225,35 @@ impl LaunchOptions {
             ("supervision_ok_threshold", self.supervision_ok_threshold),
             ("supervision_frequency", self.supervision_frequency),
         ] {
-            let time = seconds.map(Duration::try_from_secs_f64);
-            if time.is_some_and(|time| time.is_err() || time.is_ok_and(|time| time.is_zero())) {
-                return wrong(key, "must be a number of seconds above 0");
+            if seconds.is_some_and(|seconds| !is_positive_duration(seconds)) {
+                return Err(invalid_option(key, "must be a number of seconds above 0"));
             }
         }
 
         let supervision = self.supervision_config();
         if supervision.ok_threshold >= supervision.grace_period {
-            return wrong("supervision_ok_threshold", "must be less than supervision_grace_period");
+            return Err(invalid_option(
+                "supervision_ok_threshold",
+                "must be less than supervision_grace_period",
+            ));
         }
 
         if let Some((from, to)) = self.ports {
             let needed = self.agents + self.dbservers + self.coordinators;
             if from == 0 || usize::from(to.saturating_sub(from)) < needed {
                 let problem = format!("must be [FIRST, END] with room for {needed} servers");
-                return wrong("ports", &problem);
+                return Err(invalid_option("ports", &problem));
             }
         }
 
         let roles = ["agent", "dbserver", "coordinator"];
         if let Some(role) = self.arguments.keys().find(|role| !roles.contains(&role.as_str())) {
             let problem = format!("has keys {}, not '{role}'", roles.join(", "));
-            return wrong("arguments", &problem);
+            return Err(invalid_option("arguments", &problem));
         }
 
         if self.backend == BackendKind::Attached {
-            return wrong("backend", "must be simulated, embedded or processes");
+            return Err(invalid_option("backend", "must be simulated, embedded or processes"));
         }
         if self.backend.is_in_process()
             && let Some(option) = self.unsupported_in_process()
@@ -283,6 +281,7 @@ impl LaunchOptions {
     pub fn supervision_config(&self) -> SupervisionConfig {
         let defaults = SupervisionConfig::default();
         let grace_period = self.supervision_grace_period.unwrap_or(defaults.grace_period);
+        // the default has to stay below a short grace period
         let ok_threshold = defaults.ok_threshold.min(grace_period / 2.0);
         SupervisionConfig {
             enabled: self.supervision,
@@ -318,8 +317,9 @@ impl LaunchOptions {
         // without members nobody initializes the agency, but scripts expect the initial tree with every backend
         let has_no_members = self.dbservers + self.coordinators == 0;
         let has_data = has_files(&root.join("agent1").join("data"));
-        let initial = || Map::from_iter([("arango".to_owned(), initial_tree())]);
-        let contents = (has_no_members && !has_data && !self.empty_agency).then(initial);
+        let needs_initial_tree = has_no_members && !has_data && !self.empty_agency;
+        let contents = needs_initial_tree.then(|| Map::from_iter([("arango".to_owned(), initial_tree())]));
+
         Ok(ClusterOptions {
             launch: self.clone(),
             program,
@@ -347,12 +347,33 @@ impl LaunchOptions {
     }
 }
 
+fn invalid_option(key: &str, problem: &str) -> LaunchError {
+    LaunchError::Invalid(format!("option '{key}' {problem}"))
+}
+
+/// The error for an unknown option; it names the near miss, or else all known options.
+fn unknown_option(key: &str, known: &[&str]) -> LaunchError {
+    let nearest = known
+        .iter()
+        .map(|candidate| (strsim::damerau_levenshtein(candidate, key), candidate))
+        .min();
+    let hint = match nearest {
+        Some((distance, candidate)) if distance <= MAX_TYPO_DISTANCE => format!("did you mean '{candidate}'?"),
+        _ => format!("known options: {}", known.join(", ")),
+    };
+    LaunchError::Invalid(format!("unknown option '{key}': {hint}"))
+}
+
+fn is_positive_duration(seconds: f64) -> bool {
+    Duration::try_from_secs_f64(seconds).is_ok_and(|duration| !duration.is_zero())
+}
+
 /// Replaces characters that are unusual in folder names, and appends `-`.
 fn folder_name(text: &str) -> String {
     let replaced = text
         .chars()
-        .map(|one| if one.is_ascii_alphanumeric() { one } else { '_' });
-    replaced.take(64).chain(['-']).collect()
+        .map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '_' });
+    replaced.take(MAX_FOLDER_NAME_CHARS).chain(['-']).collect()
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The condition under which every backend hands a cluster over.
 
 use agencysh_client::AgencyClient;
-use agencysh_model::MAINTENANCE;
+use agencysh_model::{MAINTENANCE, STATUS_SERVING, paths};
 use serde_json::Value;
 
 use crate::Role;
@@ -9,9 +9,9 @@ use crate::Role;
 /// Reason why a DB-server or coordinator is not registered and, if the cluster is `supervised`, GOOD; or `None`.
 pub(crate) fn member_problem(agency: &AgencyClient, role: Role, id: &str, supervised: bool) -> Option<String> {
     let list = role.member_role()?.agency_list_key();
-    let current = format!("/arango/Current/{list}/{id}");
-    let registered = format!("/arango/Current/ServersRegistered/{id}");
-    let health = format!("/arango/Supervision/Health/{id}");
+    let current = paths::current_server(list, id);
+    let registered = paths::registered_server(id);
+    let health = paths::health(id);
     match agency.read(&[&current, &registered, &health, MAINTENANCE]) {
         Ok(tree) => registration_problem(&tree, [&current, &registered, &health], supervised),
         Err(error) => Some(error.to_string()),
@@ -30,7 +30,7 @@ fn registration_problem(tree: &Value, [current, registered, health]: [&str; 3], 
 
     let field = |key: &str| tree.pointer(health)?.get(key)?.as_str();
     match (field("SyncStatus"), field("Status")) {
-        (Some("SERVING"), Some("GOOD")) => None,
+        (Some(STATUS_SERVING), Some("GOOD")) => None,
         (None, _) => Some("is not supervised".to_owned()),
         (Some(sync), status) => Some(format!("is {sync} and {}", status.unwrap_or("UNCLEAR"))),
     }

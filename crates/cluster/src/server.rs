@@ -1,4 +1,4 @@
-//! The model: servers, their states, and what can be done to them.
+//! The model: servers, their states, and the actions and faults that change them.
 
 use std::fmt;
 use std::path::PathBuf;

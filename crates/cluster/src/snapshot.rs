@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use agencysh_client::foreign_process::ForeignProcess;
 use agencysh_client::http::TlsOptions;
 use agencysh_client::{ClientAuth, Deadline, JwtSecret};
+use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::Deserialize;
@@ -63,10 +63,10 @@ impl InstanceSnapshot {
         match (self.up_and_running, self.process()) {
             (false, _) if self.server_crashed_local => State::Crashed,
             (false, _) => State::Stopped,
-            (true, Some(pid)) => match ForeignProcess::find(pid).and_then(|one| one.status()) {
+            (true, Some(pid)) => match ForeignProcess::find(pid).and_then(|process| process.status()) {
                 None => State::Stopped,
-                Some("STOPPED") => State::Suspended,
-                Some(_) => State::Running,
+                Some(ForeignStatus::Stopped) => State::Suspended,
+                Some(ForeignStatus::Running) => State::Running,
             },
             (true, None) if self.suspended => State::Suspended,
             (true, None) => State::Running,
@@ -89,7 +89,7 @@ impl Cluster {
     pub fn from_snapshot(snapshot: &Map<String, Value>, deadline: Deadline) -> Result<Self> {
         let snapshot: ClusterSnapshot =
             serde_json::from_value(snapshot.clone().into()).map_err(ClusterError::Description)?;
-        let secret = snapshot.arangods.iter().find_map(|one| one.jwt.as_deref());
+        let secret = snapshot.arangods.iter().find_map(|instance| instance.jwt.as_deref());
         // redacted in snapshots without `with_secrets`
         let secret = secret
             .filter(|secret| *secret != "***")
@@ -119,7 +119,7 @@ impl SnapshotCluster {
         let instances = &self.snapshot.arangods;
         let running = instances
             .iter()
-            .find(|one| one.status.name == instance && one.up_and_running);
+            .find(|server| server.status.name == instance && server.up_and_running);
         running.and_then(InstanceSnapshot::process).ok_or_else(|| {
             not_ours(&format!(
                 "{instance} is not a running process, so it cannot get a signal"
@@ -138,14 +138,16 @@ impl Backend for SnapshotCluster {
     }
 
     fn jwt_secret(&self) -> Option<String> {
-        self.snapshot.arangods.iter().find_map(|one| one.jwt.clone())
+        self.snapshot.arangods.iter().find_map(|instance| instance.jwt.clone())
     }
 
     fn capabilities(&self) -> Capabilities {
         let option = |key: &str| self.snapshot.options.get(key);
         let instances = &self.snapshot.arangods;
-        let has_processes = instances.iter().any(|one| one.process().is_some());
-        let coordinator_api = instances.iter().any(|one| one.status.role == Role::Coordinator);
+        let has_processes = instances.iter().any(|instance| instance.process().is_some());
+        let coordinator_api = instances
+            .iter()
+            .any(|instance| instance.status.role == Role::Coordinator);
         let real_servers = option("arangod").is_some_and(|program| !program.is_null());
         Capabilities {
             real_servers,
@@ -189,14 +191,13 @@ impl Backend for SnapshotCluster {
         let begin = Instant::now();
         while ends_process && process.is_some_and(|process| process.status().is_some()) {
             deadline.check()?;
-            if begin.elapsed() < STOP_TIMEOUT {
-                std::thread::sleep(POLL_INTERVAL);
-                continue;
+            if begin.elapsed() >= STOP_TIMEOUT {
+                return Err(ClusterError::NotEnded {
+                    name: instance.to_owned(),
+                    seconds: STOP_TIMEOUT.as_secs(),
+                });
             }
-            return Err(ClusterError::NotEnded {
-                name: instance.to_owned(),
-                seconds: STOP_TIMEOUT.as_secs(),
-            });
+            std::thread::sleep(POLL_INTERVAL);
         }
 
         Ok(())

@@ -81,10 +81,9 @@ impl Cluster {
             });
         };
         let server = self.tool_server(call)?;
-        let not_found = || ToolError::NotFound {
+        let program = self.find_tool(call).ok_or_else(|| ToolError::NotFound {
             tool: call.tool.clone(),
-        };
-        let program = self.find_tool(call).ok_or_else(not_found)?;
+        })?;
 
         let mut command = Command::new(&program);
         command
@@ -130,7 +129,10 @@ impl Cluster {
         let arangod = options.get("arangod").and_then(|path| path.as_str());
         let arangod = arangod.and_then(|path| layout::find_program(path.as_ref(), search_path));
 
-        if let Some(arangod) = arangod.filter(|_| !call.tool.contains('/')) {
+        let is_path = call.tool.contains('/');
+        if let Some(arangod) = arangod
+            && !is_path
+        {
             for folder in layout::program_folders(&arangod) {
                 let paths = TOOL_FOLDERS.map(|relative| folder.join(relative).join(&call.tool));
                 if let Some(path) = paths.into_iter().find(|path| layout::is_executable(path)) {
@@ -165,7 +167,9 @@ impl ToolCall {
             || self.password.is_some()
             || self.has_argument("--server.username")
             || self.has_argument("--server.password");
-        if let Some(file) = secret_file.filter(|_| !has_user) {
+        if let Some(file) = secret_file
+            && !has_user
+        {
             options.push(("--server.jwt-secret-keyfile", file.into()));
             return options;
         }
@@ -175,6 +179,7 @@ impl ToolCall {
             None | Some("") => String::new(),
             Some(_) => format!("@{PASSWORD_VARIABLE}@"),
         };
+        // a single `@` would begin the name of a variable
         let username = self.username.as_deref().unwrap_or("root").replace('@', "@@");
         options.push(("--server.username", username.into()));
         options.push(("--server.password", password.into()));
@@ -269,6 +274,7 @@ impl ToolProcess {
 impl Drop for ToolProcess {
     fn drop(&mut self) {
         self.kill();
+        // only reaps the process; its status does not matter after the kill
         let _ = self.guard.wait();
     }
 }

@@ -6,15 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agencysh_agency::Value;
-use agencysh_model::{Node, Read, Reads, Snapshot, Transaction, Tree};
+use agencysh_model::{Node, Read, Reads, Snapshot, Transaction, Tree, paths};
 use serde::Serialize;
 use serde_json::json;
 
-/// The id of the cluster; a precondition of each change.
-const CLUSTER_ID: &str = "/arango/Cluster";
-
 /// Sections whose version the servers watch.
-const VERSIONED_SECTIONS: [&str; 2] = ["/arango/Plan", "/arango/Current"];
+const VERSIONED_SECTIONS: [&str; 2] = [paths::PLAN, paths::CURRENT];
 
 /// The reason why a change is not made.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -45,11 +42,10 @@ pub struct Step {
 
 impl Step {
     pub(crate) fn new(verb: &'static str, object: impl Into<String>) -> Self {
-        let (object, edits) = (object.into(), Transaction::new());
         Self {
             verb,
-            object,
-            edits,
+            object: object.into(),
+            edits: Transaction::new(),
             warnings: Vec::new(),
             irreversible: None,
             job: None,
@@ -150,11 +146,12 @@ impl Change {
     /// A change without steps.
     pub fn new(snapshot: &Snapshot) -> Self {
         let mut reads = Reads::default();
-        reads.add(CLUSTER_ID.to_owned(), Read::Value);
-        let (before, after) = (snapshot.tree.clone(), snapshot.clone());
+        // ties the change, and its undo, to this cluster
+        reads.add(paths::CLUSTER_ID.to_owned(), Read::Value);
+
         Self {
-            before,
-            after,
+            before: snapshot.tree.clone(),
+            after: snapshot.clone(),
             steps: Vec::new(),
             reads,
             written: BTreeSet::new(),
@@ -182,7 +179,8 @@ impl Change {
             ..self.after.clone()
         };
         let step = decide(&recording)?;
-        recording.tree.get(CLUSTER_ID);
+        // read only to be recorded, like the reads of the step itself
+        recording.tree.get(paths::CLUSTER_ID);
         let reads = recording.tree.take_reads();
         if reads.is_uncertain {
             return Err(Refusal::WrongState(
@@ -280,18 +278,21 @@ impl Change {
             counters.extend(sections.map(|section| (format!("{section}/Version"), 1)));
         }
 
+        // an increment must not interfere with a value that the change writes itself
         counters.retain(|path, _| !self.written.contains(path) && !self.is_below_written(path));
-        counters
-            .into_iter()
-            .fold(transaction, |transaction, (path, step)| match step {
+        for (path, step) in counters {
+            transaction = match step {
                 1 => transaction.increment(path),
                 _ => transaction.operation(path, json!({ "op": "increment", "step": step })),
-            })
+            };
+        }
+        transaction
     }
 
     /// Requires that all that was read is as in `tree`.
     fn guarded(&self, mut transaction: Transaction, tree: &Tree) -> Transaction {
         let paths = &self.reads.paths;
+        // a precondition on the value of a parent, or on its absence, covers everything below it
         let is_fixed = |parent: &str| match paths.get(parent) {
             Some(Read::Value) => true,
             Some(Read::Presence) => !tree.has(parent),
@@ -302,7 +303,7 @@ impl Change {
             transaction = match (tree.get(path), read) {
                 (None, _) => transaction.when_missing(path),
                 (Some(_), Read::Presence) => transaction.when_exists(path),
-                // The agency finds a missing key equal to `{}`.
+                // the agency finds a missing key equal to `{}`
                 (Some(Value::Object(object)), _) if object.is_empty() => {
                     transaction.when(path, json!({ "old": {}, "oldEmpty": false }))
                 }

@@ -10,16 +10,16 @@ use serde_json::Value as Json;
 
 use crate::checks::{self, Check, Keys, Scope};
 use crate::finding::Problem;
-use crate::{Change, Finding, Refusal};
+use crate::{Change, Finding, Refusal, Step};
 
 /// The meaning of each finding, under its id as a heading.
-const FINDINGS_PAGE: &str = include_str!("../findings.md");
+pub const FINDINGS_PAGE: &str = include_str!("../findings.md");
 
 /// Number of times that [`fix`] looks for further fixes in its own result.
 const MAX_FIX_ROUNDS: usize = 4;
 
 /// A problem with the check and the entry that it comes from.
-struct Found {
+struct TracedProblem {
     check: &'static Check,
     keys: Keys,
     problem: Problem,
@@ -41,34 +41,32 @@ pub fn explain(id: &str) -> Option<&'static str> {
 
 /// Finds the problems of a cluster, the worst first. `only` selects findings by their ids, unless it is empty.
 pub fn diagnose(snapshot: &Snapshot, only: &[&str]) -> Vec<Finding> {
-    let found = find(snapshot, only);
+    let traced_problems = find(snapshot, only);
 
+    // groups with the same impact stay in the order in which they first occur
     let mut positions = HashMap::new();
-    let mut groups: BTreeMap<_, Vec<&Found>> = BTreeMap::new();
-    for one in &found {
-        let Problem {
-            impact,
-            consequence,
-            cause,
-            ..
-        } = &one.problem;
+    let mut groups: BTreeMap<_, Vec<&TracedProblem>> = BTreeMap::new();
+    for traced in &traced_problems {
+        let problem = &traced.problem;
+        let key = (traced.check.id, problem.impact, &problem.consequence, &problem.cause);
         let next = positions.len();
-        let position = *positions
-            .entry((one.check.id, impact, consequence, cause))
-            .or_insert(next);
-        groups.entry((*impact, position)).or_default().push(one);
+        let position = *positions.entry(key).or_insert(next);
+        groups.entry((problem.impact, position)).or_default().push(traced);
     }
 
-    let finding = |group: Vec<&Found>| {
-        let mut change = Change::new(snapshot);
-        add_fixes(&mut change, group.iter().copied());
-        let body = change
-            .transaction()
-            .map(|transaction| Json::Array(vec![transaction.to_value().into()]));
-        let problems: Vec<&Problem> = group.iter().map(|one| &one.problem).collect();
-        Finding::new(snapshot, group[0].check.id, problems[0], &problems, body)
-    };
-    groups.into_values().map(finding).collect()
+    groups.values().map(|group| merge(snapshot, group)).collect()
+}
+
+/// The finding for a non-empty group of problems, with one transaction for all their fixes.
+fn merge(snapshot: &Snapshot, group: &[&TracedProblem]) -> Finding {
+    let mut change = Change::new(snapshot);
+    add_fixes(&mut change, group.iter().copied());
+    let body = change
+        .transaction()
+        .map(|transaction| Json::Array(vec![transaction.to_value().into()]));
+
+    let problems: Vec<&Problem> = group.iter().map(|traced| &traced.problem).collect();
+    Finding::new(snapshot, group[0].check, problems[0], &problems, body)
 }
 
 /// The change that fixes all findings with these ids that have a fix.
@@ -77,8 +75,8 @@ pub fn fix(snapshot: &Snapshot, ids: &[&str]) -> Change {
     // One fix may make another safe, or reveal its problem.
     for _ in 0..MAX_FIX_ROUNDS {
         let steps = change.steps().len();
-        let found = find(change.result(), ids);
-        add_fixes(&mut change, found.iter());
+        let problems = find(change.result(), ids);
+        add_fixes(&mut change, problems.iter());
         if change.steps().len() == steps {
             break;
         }
@@ -87,7 +85,8 @@ pub fn fix(snapshot: &Snapshot, ids: &[&str]) -> Change {
     change
 }
 
-fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<Found> {
+/// Runs the checks, and returns their problems in the order of [`checks::all`].
+fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
     // In an excerpt, a problem counts only if its check has found all that it looked for.
     let tree = if snapshot.tree.is_whole() {
         snapshot.tree.clone()
@@ -108,49 +107,47 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<Found> {
         }
     }
 
-    let mut found = Vec::new();
+    let mut ranked = Vec::new();
     for (scope, checks) in by_scope {
         for keys in scope.keys(&snapshot.tree) {
             let subject = scope.subject(&watched.tree, &keys);
-            let (false, Some(subject)) = (was_uncertain(), subject) else {
+            if was_uncertain() {
                 continue;
-            };
+            }
+            let Some(subject) = subject else { continue };
 
             for &(rank, check) in &checks {
                 let problems = (check.examine)(&watched, &subject);
-                if !was_uncertain() {
-                    let one = |problem| {
-                        (
-                            rank,
-                            Found {
-                                check,
-                                keys: keys.clone(),
-                                problem,
-                            },
-                        )
-                    };
-                    found.extend(problems.into_iter().map(one));
+                if was_uncertain() {
+                    continue;
+                }
+                for problem in problems {
+                    let keys = keys.clone();
+                    ranked.push((rank, TracedProblem { check, keys, problem }));
                 }
             }
         }
     }
-    found.sort_by_key(|(rank, _)| *rank);
-    found.into_iter().map(|(_, one)| one).collect()
+
+    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.into_iter().map(|(_, traced)| traced).collect()
 }
 
-fn add_fixes<'a>(change: &mut Change, found: impl Iterator<Item = &'a Found>) {
-    for Found { check, keys, problem } in found.filter(|one| one.problem.fix.is_some()) {
+fn add_fixes<'a>(change: &mut Change, problems: impl Iterator<Item = &'a TracedProblem>) {
+    for traced in problems.filter(|traced| traced.problem.fix.is_some()) {
         // An earlier step may have solved this problem, too; then there is nothing to add.
         let _ = change.add(|snapshot| {
-            let is_same = |again: &Problem| again.consequence == problem.consequence && again.cause == problem.cause;
-            let subject = check.scope.subject(&snapshot.tree, keys);
-            let problems = subject.map(|subject| (check.examine)(snapshot, &subject));
-            let fix = problems
-                .into_iter()
-                .flatten()
-                .filter(is_same)
-                .find_map(|again| again.fix);
-            fix.ok_or_else(|| Refusal::WrongState("the problem is gone".to_owned()))
+            recheck(snapshot, traced).ok_or_else(|| Refusal::WrongState("the problem is gone".to_owned()))
         });
     }
+}
+
+/// Runs the check of a problem again, and returns its fix if the problem is still there.
+fn recheck(snapshot: &Snapshot, traced: &TracedProblem) -> Option<Step> {
+    let TracedProblem { check, keys, problem } = traced;
+    let subject = check.scope.subject(&snapshot.tree, keys)?;
+    (check.examine)(snapshot, &subject)
+        .into_iter()
+        .filter(|again| again.consequence == problem.consequence && again.cause == problem.cause)
+        .find_map(|again| again.fix)
 }

@@ -7,6 +7,7 @@ use serde::Serialize;
 use serde_json::Value as Json;
 
 use crate::Step;
+use crate::checks::{Check, Tag};
 use crate::words::{count, listed};
 
 /// Number of collections, logs or jobs that a consequence names.
@@ -111,6 +112,9 @@ pub struct Finding {
     pub paths: Vec<String>,
     /// The fix as the body of a write request; `None` if there is no safe one.
     pub transaction: Option<Json>,
+    /// Those of its check.
+    #[serde(skip)]
+    pub(crate) tags: &'static [Tag],
     /// All collections, shards and logs that it is about.
     #[serde(skip)]
     pub(crate) affected: Vec<Affected>,
@@ -245,11 +249,12 @@ impl Finding {
     /// Merges problems with the same consequence and cause; `first` is one of them.
     pub(crate) fn new(
         snapshot: &Snapshot,
-        id: &'static str,
+        check: &Check,
         first: &Problem,
         problems: &[&Problem],
         transaction: Option<Json>,
     ) -> Self {
+        let id = check.id;
         let subjects: Vec<&Subject> = problems.iter().filter_map(|problem| problem.subject.as_ref()).collect();
         let consequence = match &subjects[..] {
             [] => first.consequence.clone(),
@@ -261,22 +266,7 @@ impl Finding {
             (None, None) => format!("agencysh doc {id}"),
         };
 
-        let named = first.servers.iter().map(|id| snapshot.tree.server(id));
-        let mut ids: Vec<String> = named
-            .filter_map(|server| Some(format!("{} is {}", server.short_name()?, server.id)))
-            .collect();
-        let shards: Vec<&str> = subjects
-            .iter()
-            .filter_map(|subject| Some(&*subject.shard.as_ref()?.0))
-            .collect();
-        if !shards.is_empty() {
-            ids.push(format!("{}: {}", count(shards.len(), "shard"), listed(shards)));
-        }
-        let ids = if ids.is_empty() {
-            String::new()
-        } else {
-            format!(" ({})", ids.join("; "))
-        };
+        let ids = id_legend(snapshot, &first.servers, &subjects);
 
         Self {
             id,
@@ -289,9 +279,41 @@ impl Finding {
             path: first.path.clone(),
             paths: problems.iter().map(|problem| problem.path.clone()).collect(),
             transaction,
+            tags: check.tags,
             affected: problems.iter().filter_map(|problem| problem.affected.clone()).collect(),
             servers: first.servers.clone(),
         }
+    }
+}
+
+/// The ids behind the names in an explanation, such as ` (DBServer0003 is PRMR-C; 1 shard: s11)`; empty if none.
+fn id_legend(snapshot: &Snapshot, server_ids: &[String], subjects: &[&Subject]) -> String {
+    let servers = server_ids.iter().map(|id| snapshot.tree.server(id));
+    let mut parts: Vec<String> = servers
+        .filter_map(|server| Some(format!("{} is {}", server.short_name()?, server.id)))
+        .collect();
+
+    let shards: Vec<&str> = subjects
+        .iter()
+        .filter_map(|subject| Some(&*subject.shard.as_ref()?.0))
+        .collect();
+    if !shards.is_empty() {
+        parts.push(format!("{}: {}", count(shards.len(), "shard"), listed(shards)));
+    }
+
+    if parts.is_empty() {
+        String::new()
+    } else {
+        format!(" ({})", parts.join("; "))
+    }
+}
+
+/// A name with its affected shards, unless all are. Each shard comes with the number of shards of its collection.
+fn name_with_shards(name: &str, shards: &[&(String, usize)]) -> String {
+    match shards {
+        [(shard, total)] if *total > 1 => format!("{name} (shard {shard})"),
+        [(_, total), ..] if shards.len() < *total => format!("{name} ({} of {total} shards)", shards.len()),
+        _ => name.to_owned(),
     }
 }
 
@@ -305,6 +327,8 @@ pub(crate) fn subject_phrase(subjects: &[&Subject]) -> String {
             .or_default()
             .extend(&subject.shard);
     }
+
+    // in a long list, system collections are only counted
     let system = by_name.keys().filter(|(is_system, _)| *is_system).count();
     let counted_system = if by_name.len() > MAX_SUBJECTS && system > 1 {
         system
@@ -313,14 +337,10 @@ pub(crate) fn subject_phrase(subjects: &[&Subject]) -> String {
     };
     let own = by_name.len() - counted_system;
 
-    let describe = |((_, name), shards): (&(bool, &str), &Vec<&(String, usize)>)| match shards[..] {
-        [(shard, total)] if *total > 1 => format!("{name} (shard {shard})"),
-        [(_, total), ..] if shards.len() < *total => {
-            format!("{name} ({} of {total} shards)", shards.len())
-        }
-        _ => (*name).to_owned(),
-    };
-    let mut parts: Vec<String> = by_name.iter().take(own.min(MAX_SUBJECTS)).map(describe).collect();
+    let named = by_name.iter().take(own.min(MAX_SUBJECTS));
+    let mut parts: Vec<String> = named
+        .map(|((_, name), shards)| name_with_shards(name, shards))
+        .collect();
     if own > MAX_SUBJECTS {
         parts.push(format!("{} more", by_name.len() - MAX_SUBJECTS));
     } else if counted_system > 0 {

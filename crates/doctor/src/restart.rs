@@ -2,11 +2,19 @@
 
 use std::collections::{HashMap, HashSet};
 
-use agencysh_model::{Job, JobState, Log, Role, Shard, ShardGroup, Snapshot};
+use agencysh_model::{Job, JobKind, JobState, Log, Role, Shard, ShardGroup, Snapshot};
 use serde::Serialize;
 
 use crate::repair::shard::describe;
 use crate::words::{count, listed, names, word};
+
+/// Jobs that take a replica or a leadership away from a server.
+const JOBS_THAT_TAKE_REPLICAS: [JobKind; 4] = [
+    JobKind::MoveShard,
+    JobKind::RemoveFollower,
+    JobKind::CleanOutServer,
+    JobKind::ResignLeadership,
+];
 
 /// The answer to the question whether servers can restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,12 +52,7 @@ struct Outage<'a> {
 pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) -> Verdict {
     let tree = &snapshot.tree;
     let queued: Vec<Job> = Job::all(tree, JobState::ToDo)
-        .filter(|job| {
-            matches!(
-                job.kind(),
-                "moveShard" | "removeFollower" | "cleanOutServer" | "resignLeadership"
-            )
-        })
+        .filter(|job| job.kind().is_some_and(|kind| JOBS_THAT_TAKE_REPLICAS.contains(&kind)))
         .collect();
     let subjects = queued
         .iter()
@@ -60,10 +63,13 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
         silent,
         queued_jobs: subjects.collect(),
     };
-    let is_agent = |id: &str| snapshot.agents.agents.iter().any(|agent| agent.id == id);
-    let members: Vec<&str> = restarting.iter().copied().filter(|id| !is_agent(id)).collect();
+
+    let agents = &snapshot.agents.agents;
+    let mut members = restarting.to_vec();
+    members.retain(|id| agents.iter().all(|agent| agent.id != *id));
 
     let mut obstacles = Vec::from_iter(outage.agency_obstacle());
+    // an obstacle in the agency is an answer, however little is known about the other servers
     if let Some(reason) = lack_of_data(snapshot, &members) {
         return if obstacles.is_empty() {
             Verdict::Unknown(reason)
@@ -79,29 +85,9 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
         obstacles.extend(outage.coordinator_obstacle());
     }
 
-    let failover_obstacle = outage.failover_obstacle();
-    let mut seen = HashSet::new();
-    for shard in tree
-        .shards()
-        .filter(|shard| outage.affects(&shard.planned()) || outage.affects(&shard.in_sync()))
-    {
-        if shard.collection.has_logs() {
-            // A shard without its log is not covered below.
-            let is_covered = shard.log().is_some() || shard.collection.is_building();
-            obstacles
-                .extend((!is_covered).then(|| shard_obstacle(&shard.group(), "its replicated log does not exist")));
-        } else if seen.insert(shard.prototype().name) {
-            let group = shard.group();
-            let reason = outage.reason_for_shards(&group, failover_obstacle.as_deref());
-            obstacles.extend(reason.map(|reason| shard_obstacle(&group, &reason)));
-        }
-    }
-    for log in tree.logs().filter(|log| outage.affects(&log.participants())) {
-        obstacles.extend(outage.reason_for_log(&log).map(|reason| Obstacle {
-            path: log.plan.short_path(),
-            explanation: format!("replicated log {}/{}: {reason}", log.database, log.id),
-        }));
-    }
+    obstacles.extend(outage.shard_obstacles());
+    obstacles.extend(outage.log_obstacles());
+
     if obstacles.is_empty() {
         Verdict::Yes
     } else {
@@ -147,6 +133,46 @@ impl Outage<'_> {
     /// Returns whether a server keeps running.
     fn is_up(&self, id: &str) -> bool {
         !self.restarting.contains(&id) && !self.silent.contains(&id) && self.snapshot.tree.server(id).is_serving()
+    }
+
+    /// At most one obstacle for each group of shards, as they fail over together.
+    fn shard_obstacles(&self) -> Vec<Obstacle> {
+        let failover_obstacle = self.failover_obstacle();
+        let shards = self.snapshot.tree.shards();
+
+        let mut obstacles = Vec::new();
+        let mut seen = HashSet::new();
+        for shard in shards.filter(|shard| self.affects(&shard.planned()) || self.affects(&shard.in_sync())) {
+            if shard.collection.has_logs() {
+                // `log_obstacles` covers these shards, unless their log is missing
+                if shard.log().is_none() && !shard.collection.is_building() {
+                    obstacles.push(shard_obstacle(&shard.group(), "its replicated log does not exist"));
+                }
+            } else if seen.insert(shard.prototype().name) {
+                let group = shard.group();
+                let reason = self.reason_for_shards(&group, failover_obstacle.as_deref());
+                obstacles.extend(reason.map(|reason| shard_obstacle(&group, &reason)));
+            }
+        }
+        obstacles
+    }
+
+    fn log_obstacles(&self) -> Vec<Obstacle> {
+        let mut obstacles = Vec::new();
+        for log in self
+            .snapshot
+            .tree
+            .logs()
+            .filter(|log| self.affects(&log.participants()))
+        {
+            if let Some(reason) = self.reason_for_log(&log) {
+                obstacles.push(Obstacle {
+                    path: log.plan.short_path(),
+                    explanation: format!("replicated log {}/{}: {reason}", log.database, log.id),
+                });
+            }
+        }
+        obstacles
     }
 
     fn agency_obstacle(&self) -> Option<Obstacle> {
@@ -201,9 +227,10 @@ impl Outage<'_> {
 
     /// The reason why no job can replace a leader.
     fn failover_obstacle(&self) -> Option<String> {
-        let blocking = || Job::all_open(&self.snapshot.tree).find(Job::blocks_all_jobs);
-        self.supervision_obstacle()
-            .or_else(|| blocking().map(|job| format!("the malformed job {} stops all jobs", job.id)))
+        self.supervision_obstacle().or_else(|| {
+            let job = Job::all_open(&self.snapshot.tree).find(Job::blocks_all_jobs)?;
+            Some(format!("the malformed job {} stops all jobs", job.id))
+        })
     }
 
     /// The reason why the failure of a DB-server would start no failover.
@@ -226,6 +253,13 @@ impl Outage<'_> {
         } else {
             None
         }
+    }
+
+    /// Returns whether a server with all writes could become a leader during the restart.
+    fn can_succeed(&self, id: &str) -> bool {
+        self.is_up(id)
+            && !self.queued_jobs.contains_key(id)
+            && !self.snapshot.tree.server(id).has_maintenance(self.snapshot.now)
     }
 
     fn reason_for_shards(&self, group: &ShardGroup<'_>, failover_obstacle: Option<&str>) -> Option<String> {
@@ -263,20 +297,16 @@ impl Outage<'_> {
         }
 
         if !self.is_up(leader) {
-            let successors = group.successors();
-            let is_ready = |id: &str| {
-                self.is_up(id)
-                    && !self.queued_jobs.contains_key(id)
-                    && !self.snapshot.tree.server(id).has_maintenance(self.snapshot.now)
-            };
-            if !successors.iter().any(|id| is_ready(id)) {
+            if !group.successors().iter().any(|id| self.can_succeed(id)) {
                 return Some("no running copy with all writes could take over: reads and writes would fail".to_owned());
             }
-            let own = || (!group.has_failover()).then(|| "its replicationFactor or prototype allows none".to_owned());
+
             let obstacle = failover_obstacle
                 .map(str::to_owned)
                 .or_else(|| self.leader_obstacle(leader))
-                .or_else(own);
+                .or_else(|| {
+                    (!group.has_failover()).then(|| "its replicationFactor or prototype allows none".to_owned())
+                });
             if let Some(obstacle) = obstacle {
                 return Some(format!("there would be no failover, as {obstacle}"));
             }
@@ -300,11 +330,11 @@ impl Outage<'_> {
 
     fn reason_for_log(&self, log: &Log<'_>) -> Option<String> {
         let participants = log.participants();
-        let is_in_quorum = |id: &&&str| self.is_up(id) && log.is_in_sync(id) && log.flags(id).allowed_in_quorum;
-        let (left, required) = (
-            participants.iter().filter(is_in_quorum).count() as u64,
-            log.write_concern(),
-        );
+        let quorum = participants
+            .iter()
+            .filter(|id| self.is_up(id) && log.is_in_sync(id) && log.flags(id).allowed_in_quorum);
+        let left = quorum.count() as u64;
+        let required = log.write_concern();
         if left < required {
             return Some(format!(
                 "writeConcern is {required}, with {} left: writes would fail",
@@ -328,10 +358,9 @@ impl Outage<'_> {
                 "it would get no new leader or lower write concern, as {obstacle}"
             ));
         }
-        let (votes, needed) = (
-            log.voters().iter().filter(|id| self.is_up(id)).count() as u64,
-            log.required_votes(),
-        );
+
+        let votes = log.voters().iter().filter(|id| self.is_up(id)).count() as u64;
+        let needed = log.required_votes();
         (!keeps_leader && (votes < needed || needed == 0)).then(|| {
             format!(
                 "the election of another leader needs {}, and would get {votes}",

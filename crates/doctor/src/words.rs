@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agencysh_agency::{Value, json};
-use agencysh_model::{HealthStatus, Role, Snapshot};
+use agencysh_model::{HealthStatus, Job, Role, Snapshot, Tree};
 
 /// Number of names in a list before the rest is only counted.
 const MAX_LISTED: usize = 5;
@@ -33,6 +33,7 @@ pub fn count(number: impl TryInto<u64>, noun: &str) -> String {
 /// Such as `a, b and c`; of a long list only the beginning.
 pub fn listed<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
     let mut names: Vec<String> = names.into_iter().map(|name| name.as_ref().to_owned()).collect();
+    // "1 more" would take the place of the very name that it leaves out
     if names.len() > MAX_LISTED + 1 {
         let more = names.split_off(MAX_LISTED).len();
         names.push(format!("{more} more"));
@@ -92,6 +93,13 @@ pub fn server_with_state(snapshot: &Snapshot, id: &str) -> String {
         (Some(status), _) => status.to_string(),
     };
     format!("{} ({state})", server.name())
+}
+
+/// The full name of the collection that a job names; with its id if it was dropped.
+pub(crate) fn collection_of_job(tree: &Tree, job: &Job) -> Option<String> {
+    let (database, id) = (job.string("database")?, job.string("collection")?);
+    let collection = tree.collection(database, id);
+    Some(collection.map_or_else(|| format!("{database}/{id}"), |collection| collection.full_name()))
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use crate::agent::{self, AgentConfig, AgentGuard, Storage, SupervisionHandle};
 use crate::environment::{self, Address, Environment, Node};
 use crate::member::{self, MemberConfig, MemberError, MemberHandle, ShutdownMode};
-use crate::web::Listener;
+use crate::web::{BoxFuture, Listener};
 use crate::{initial_tree, lock, supervision};
 
 /// Timeout until a member is registered in the agency.
@@ -49,7 +49,7 @@ pub enum ServerConfig {
 }
 
 impl ServerConfig {
-    /// Where the server keeps its data.
+    /// The place where the server keeps its data.
     pub fn storage(&self) -> &Storage {
         match self {
             Self::Agent(config) => &config.storage,
@@ -58,6 +58,7 @@ impl ServerConfig {
     }
 }
 
+/// A running server of any role.
 enum Handle {
     Agent(AgentGuard),
     Member(MemberHandle),
@@ -71,13 +72,24 @@ impl Handle {
             }
             ServerConfig::Member(config) => member::start(listener, *config).await,
         };
-
         let member = member.map_err(|error| StartError::Member(Arc::new(error)))?;
+
         let serving = tokio::time::timeout(REGISTRATION_TIMEOUT, member.wait_serving()).await;
         let serving = serving.map_err(|_| StartError::NotRegistered {
             id: member.id().to_owned(),
         })?;
         serving.map(|()| Self::Member(member)).map_err(StartError::Member)
+    }
+
+    /// Waits until a client requests a shutdown; `None` if the server ends before.
+    fn shutdown_requested(&self) -> BoxFuture<'static, Option<ShutdownMode>> {
+        match self {
+            Self::Agent(agent) => {
+                let requested = agent.shutdown_requested();
+                Box::pin(async { requested.await.then_some(ShutdownMode::KeepRegistered) })
+            }
+            Self::Member(member) => Box::pin(member.shutdown_requested()),
+        }
     }
 
     fn id(&self) -> &str {
@@ -118,7 +130,9 @@ impl InProcessServer {
     /// [`StartError`]; nothing of the server runs then, nor after this future is dropped.
     pub async fn start(environment: &Environment, address: &Address, config: ServerConfig) -> Result<Self, StartError> {
         let listener = environment.listen(address).map_err(StartError::Port)?;
-        let (node, storage) = (Node::new(environment.clone(), address.port()), config.storage().clone());
+        let node = Node::new(environment.clone(), address.port());
+        let storage = config.storage().clone();
+
         let mut starting = Starting(Some(Arc::clone(&node)));
         let started = node.spawn(Handle::start(listener, config)).await;
         starting.0 = None;
@@ -130,13 +144,7 @@ impl InProcessServer {
             }
         };
 
-        let requested: crate::web::BoxFuture<'_, _> = match &handle {
-            Handle::Agent(agent) => {
-                let requested = agent.shutdown_requested();
-                Box::pin(async { requested.await.then_some(ShutdownMode::KeepRegistered) })
-            }
-            Handle::Member(member) => Box::pin(member.shutdown_requested()),
-        };
+        let requested = handle.shutdown_requested();
         let server = Self {
             id: handle.id().into(),
             node,
@@ -235,6 +243,7 @@ impl InProcessServer {
     async fn shut_down(&self, mode: ShutdownMode) {
         self.node.resume();
         let Some(handle) = lock(&self.handle).take() else {
+            // somebody else is ending it
             return self.node.ended().await;
         };
 
@@ -244,7 +253,6 @@ impl InProcessServer {
                 Handle::Member(member) => member.shutdown(mode).await,
             }
         });
-
         // it may be killed meanwhile
         let _ = stopping.await;
         self.node.kill().await;
@@ -276,9 +284,11 @@ impl InProcessServer {
             let Some(Ok(Some(leadership))) = elections.join_next().await else {
                 return;
             };
-            match tree {
-                Some(tree) if initial_tree::write(&leadership, tree).await.is_none() => {}
-                _ => return,
+            let Some(tree) = tree else { return };
+
+            // if the leadership ends before the commit, the next leader gets the tree
+            if initial_tree::write(&leadership, tree).await.is_some() {
+                return;
             }
         }
     }
@@ -287,7 +297,8 @@ impl InProcessServer {
 /// Starts an agency of one agent with the initial tree.
 #[cfg(test)]
 pub(crate) async fn test_agency(environment: &Environment) -> (InProcessServer, agencysh_client::AsyncAgencyClient) {
-    let (id, address) = (agent::new_agent_id(), environment.reserve_address().unwrap());
+    let id = agent::new_agent_id();
+    let address = environment.reserve_address().unwrap();
     let endpoint = address.endpoint().to_owned();
     let config = AgentConfig::new(&id, &endpoint, vec![(id.clone(), endpoint.clone())]);
     let agent = InProcessServer::start(environment, &address, ServerConfig::Agent(config.into()))

@@ -1,6 +1,6 @@
 //! Initial contents of the agency of a new cluster.
 
-use agencysh_model::Transaction;
+use agencysh_model::{Transaction, paths};
 use serde_json::{Value as Json, json};
 
 use super::agent::Leadership;
@@ -13,9 +13,9 @@ pub(super) async fn write(leadership: &Leadership, tree: &Json) -> Option<()> {
     leadership.wait_for_commit().await.ok()
 }
 
-/// Writes the initial tree into an empty agency.
+/// The transaction that writes the initial tree into an empty agency.
 pub(super) fn write_initial_tree(tree: &Json) -> Transaction {
-    Transaction::new().set("/arango", tree).when_missing("/arango/Plan")
+    Transaction::new().set(paths::ROOT, tree).when_missing(paths::PLAN)
 }
 
 /// The initial value of `/arango`.

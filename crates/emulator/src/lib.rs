@@ -1,4 +1,19 @@
 //! An emulator of `arangod`: agents with the agency's HTTP API, DB-servers and coordinators.
+//!
+//! Begin with [`in_process`], which starts a server of any role, and follow it to that role.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | [`agent`], `supervision` | Raft and the agency's API; what the leading agent does for the cluster |
+//! | `member`, `dbserver`, `coordinator` | what both other roles share, and each of them |
+//! | `documents` | operations on the documents of a shard |
+//! | [`web`] | the HTTP server of all roles |
+//! | [`environment`], `tasks` | tasks, clock, randomness, network and disk, real or simulated |
+//! | [`in_process`], [`process`] | a server in this process, and as a process |
+//!
+//! Three circles are intended. `member` starts the role that is built on it. The agent runs the supervision, which
+//! writes through the agent. `environment` stands in for the network and the disks of the modules that use it, so it
+//! knows their types.
 
 use tokio::runtime::{Builder, Runtime};
 
@@ -17,14 +32,14 @@ pub mod process;
 mod supervision;
 mod tasks;
 pub mod temporary_folder;
+mod wal;
 pub mod web;
 
-use agencysh_client::lock;
 pub use coordinator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
 pub use initial_tree::initial_tree;
 pub use member::{CreationPolicy, MemberConfig, MemberError, MemberRole, MemberTiming, UnknownMemberRole};
-#[doc(hidden)]
-pub use supervision::InMemoryLogSupervision;
+
+use agencysh_os::lock;
 
 /// The version of ArangoDB that servers report by default.
 pub const ARANGODB_VERSION: &str = "3.12.7";

@@ -1,7 +1,6 @@
 //! Background tasks of a server.
 
 use std::any::Any;
-use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -10,12 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{environment, lock};
 
-/// Erases the type of a task. Tokio compiles several hundred functions for each type that is spawned.
-pub(crate) fn boxed<T>(task: impl Future<Output = T> + Send + 'static) -> Pin<Box<dyn Future<Output = T> + Send>> {
-    Box::pin(task)
-}
-
-/// [`environment::spawn_blocking`] with one type of task for all callers, see [`boxed`].
+/// [`environment::spawn_blocking`] with one type of task for all callers, see [`environment::boxed`].
 ///
 /// # Errors
 /// `work` panics, or the runtime shuts down before it starts.
@@ -45,7 +39,7 @@ impl BackgroundTasks {
     /// Spawns a task that ends by itself after the start of the shutdown.
     pub(crate) fn spawn_graceful(&self, task: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
         let mut tasks = lock(&self.tasks);
-        // remove finished tasks
+        // the set keeps finished tasks until they are joined
         while tasks.try_join_next().is_some() {}
         environment::spawn_in(&mut tasks, task)
     }

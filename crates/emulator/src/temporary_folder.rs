@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 use std::{fs, io};
 
-use agencysh_client::process_identity::{has_ended, own_identity};
+use agencysh_os::process_identity::{has_ended, own_identity};
 use tempfile::TempDir;
 
 /// Beginning of the names of all folders.
@@ -38,6 +38,7 @@ pub fn keep(folder: TempDir) -> PathBuf {
     path
 }
 
+/// Removes the folders whose owner has ended; those that cannot be read are left alone.
 fn remove_abandoned(parent: &Path) {
     let entries = fs::read_dir(parent).into_iter().flatten().flatten();
     for entry in entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(FOLDER_PREFIX)) {

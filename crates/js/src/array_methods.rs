@@ -1,10 +1,10 @@
 //! The methods of arrays.
 
 use agencysh_runtime::merge_sort;
-use rhai::Dynamic;
+use rhai::{Dynamic, INT};
 
 use crate::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string, truthy};
-use crate::collection::{concat, filter, find, iterate, map, reduce, visit};
+use crate::collection::{Accept, Direction, concat, filter, find, iterate, map, reduce, visit};
 use crate::convert::{elements_of, from_index, from_len, is_function, to_js};
 use crate::equality::{is_strictly_equal, same_value_zero};
 use crate::function::{Function, call as call_function};
@@ -19,19 +19,20 @@ pub(crate) fn is_mutating(name: &str) -> bool {
     )
 }
 
+/// Converts a position to the index of an element; negative ones count from the end. `None` if it is out of range.
+fn element_index(ctx: &Call, position: &Dynamic, length: usize) -> Result<Option<usize>> {
+    let position = to_integer(ctx, position)?;
+    let origin = if position < 0 { length as INT } else { 0 };
+    Ok(usize::try_from(origin + position).ok().filter(|index| *index < length))
+}
+
 /// Calls a method of arrays; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     let (first, second) = (arg(args, 0), arg(args, 1));
     let length = array.array_len().unwrap_or_default();
     let this = || -> Dynamic { array.clone().into() };
     let new_elements = || args.iter().cloned().map(to_js).collect::<Vec<_>>();
-    let position = |start: usize, is_equal: fn(&Dynamic, &Dynamic) -> bool| {
-        array.with_elements(|elements| {
-            let mut rest = elements.iter().skip(start);
-            rest.position(|element| is_equal(element, first))
-                .map(|index| start + index)
-        })
-    };
+
     Ok(Some(match name {
         "push" | "append" => {
             let new = if name == "push" {
@@ -60,6 +61,7 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
                 _ => clamped_index(ctx, second, length, 0)?,
             };
             new_array(array.with_elements(|elements| {
+                // converting the arguments may have run code of the script that shortened the array
                 let start = start.min(elements.len());
                 let end = elements.len().min(start + count);
                 elements
@@ -87,11 +89,11 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
         }
         "indexOf" | "index_of" => {
             let start = relative_index(ctx, second, length, 0)?;
-            from_index(position(start, is_strictly_equal))
+            from_index(position(array, first, start, is_strictly_equal))
         }
         "includes" => {
             let start = relative_index(ctx, second, length, 0)?;
-            position(start, same_value_zero).is_some().into()
+            position(array, first, start, same_value_zero).is_some().into()
         }
         "lastIndexOf" => {
             let last = relative_index(ctx, second, length, length)?;
@@ -112,27 +114,25 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
         }
         "with" => {
             let mut elements = array.elements().unwrap_or_default();
-            let is_inside = to_integer(ctx, first)?.unsigned_abs() <= length as u64;
-            let element = elements
-                .get_mut(relative_index(ctx, first, length, 0)?)
-                .filter(|_| is_inside);
-            *element.ok_or_else(|| error::range_error(ctx, "invalid index"))? = to_js(second.clone());
+            let index = element_index(ctx, first, length)?;
+            let Some(element) = index.and_then(|index| elements.get_mut(index)) else {
+                return Err(error::range_error(ctx, "invalid index"));
+            };
+
+            *element = to_js(second.clone());
             new_array(elements)
         }
-        "at" if to_integer(ctx, first)?.unsigned_abs() > length as u64 => Dynamic::UNIT,
-        "at" => array
-            .element(relative_index(ctx, first, length, 0)?)
+        "at" => element_index(ctx, first, length)?
+            .and_then(|index| array.element(index))
             .unwrap_or_default(),
         "fill" => {
             let start = relative_index(ctx, second, length, 0)?;
             let end = relative_index(ctx, arg(args, 2), length, length)?;
             let value = to_js(first.clone());
             array.with_elements(|elements| {
-                elements
-                    .iter_mut()
-                    .take(end)
-                    .skip(start)
-                    .for_each(|one| *one = value.clone());
+                for element in elements.iter_mut().take(end).skip(start) {
+                    *element = value.clone();
+                }
             });
             this()
         }
@@ -147,6 +147,22 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
         "is_empty" => (length == 0).into(),
         _ => return call_with_callback(ctx, &this(), name, args),
     }))
+}
+
+/// The index of the first element from `start` on that is equal to `wanted`.
+fn position(
+    array: &JsObject,
+    wanted: &Dynamic,
+    start: usize,
+    is_equal: fn(&Dynamic, &Dynamic) -> bool,
+) -> Option<usize> {
+    array.with_elements(|elements| {
+        let offset = elements
+            .iter()
+            .skip(start)
+            .position(|element| is_equal(element, wanted))?;
+        Some(start + offset)
+    })
 }
 
 /// Maximum depth of `flat`.
@@ -173,7 +189,7 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
 /// The methods that call a function for each element.
 fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     let callback = arg(args, 0).clone();
-    // also if there is no element to call it for
+    // JavaScript checks this even if there is no element to call it for
     if matches!(
         name,
         "every" | "filter" | "find" | "findIndex" | "forEach" | "map" | "some" | "flatMap" | "reduce" | "reduceRight"
@@ -185,19 +201,18 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
         ));
     }
 
+    // the second argument is `this` of the callback, but the initial value of `reduce`
     let by = Iteratee::Function(match args.get(1) {
-        Some(this) if !name.starts_with("reduce") => {
-            let (function, this) = (callback.clone(), this.clone());
-            Function::Bound {
-                function,
-                this,
-                arguments: Vec::new(),
-            }
-            .into_value()
+        Some(this) if !name.starts_with("reduce") => Function::Bound {
+            function: callback.clone(),
+            this: this.clone(),
+            arguments: Vec::new(),
         }
+        .into_value(),
         _ => callback.clone(),
     });
-    let find = |accepted: bool| find(ctx, array, &by, accepted);
+    let find = |accept: Accept| find(ctx, array, &by, accept);
+
     Ok(Some(match name {
         "map" => map(ctx, array, &by)?,
         "flatMap" => {
@@ -209,34 +224,40 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
             new_array(elements)
         }
         "filter" => {
-            let accepted = filter(ctx, array, &by, true).map(|visited| Ok(visited?.value));
+            let accepted = filter(ctx, array, &by, Accept::Truthy).map(|visited| Ok(visited?.value));
             new_array(accepted.collect::<Result<_>>()?)
         }
         "forEach" | "for_each" => {
             visit(ctx, array, &by).try_for_each(|visited| visited.map(drop))?;
             Dynamic::UNIT
         }
-        "find" => find(true)?.map(|visited| visited.value).unwrap_or_default(),
-        "findIndex" | "find_index" => find(true)?.map_or_else(|| Dynamic::from_int(-1), |visited| visited.key),
-        "some" => find(true)?.is_some().into(),
-        "every" | "all" => find(false)?.is_none().into(),
+        "find" => find(Accept::Truthy)?.map(|visited| visited.value).unwrap_or_default(),
+        "findIndex" | "find_index" => {
+            find(Accept::Truthy)?.map_or_else(|| Dynamic::from_int(-1), |visited| visited.key)
+        }
+        "some" => find(Accept::Truthy)?.is_some().into(),
+        "every" | "all" => find(Accept::Falsy)?.is_none().into(),
         "findLast" | "findLastIndex" => {
             let elements = elements_of(array);
-            let mut found = None;
+            let mut last_match = None;
             for (index, element) in elements.iter().enumerate().rev() {
                 if truthy(&by.apply(ctx, element, &from_len(index), array)?) {
-                    found = Some(index);
+                    last_match = Some(index);
                     break;
                 }
             }
             match name {
-                "findLast" => found.map(|index| elements[index].clone()).unwrap_or_default(),
-                _ => from_index(found),
+                "findLast" => last_match.map(|index| elements[index].clone()).unwrap_or_default(),
+                _ => from_index(last_match),
             }
         }
         "reduce" | "reduceRight" => {
             let start = args.get(1).cloned().map(to_js);
-            let result = reduce(ctx, array, &callback, start, name == "reduceRight")?;
+            let direction = match name {
+                "reduceRight" => Direction::Backward,
+                _ => Direction::Forward,
+            };
+            let result = reduce(ctx, array, &callback, start, direction)?;
             let message = "reduce of an empty array without an initial value";
             result.ok_or_else(|| error::type_error(ctx, message))?
         }

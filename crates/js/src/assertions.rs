@@ -84,6 +84,7 @@ fn has_type(name: &Dynamic, value: &Dynamic) -> bool {
     is_strictly_equal(name, &type_of(value).into())
 }
 
+/// Formats a value that has a line of its own.
 fn shown(value: &Dynamic) -> String {
     abbreviated(&printable(value.clone()), LONG_VALUE_CHARS)
 }
@@ -156,8 +157,8 @@ fn compare(
 
     let headline = format!("{} {problem} {}", shown_briefly(&actual), shown_briefly(&expected));
     let problem = match name {
-        "equal" => with_differences(&headline, [&actual, &expected], |one, other| {
-            is_flatly_equal(ctx, one, other).unwrap_or(false)
+        "equal" => with_differences(&headline, [&actual, &expected], |a, b| {
+            is_flatly_equal(ctx, a, b).unwrap_or(false)
         }),
         "identical" => with_differences(&headline, [&actual, &expected], is_equal),
         _ => headline,
@@ -513,10 +514,10 @@ pub mod natives {
     /// js::assert_exception(|| { throw js::error("x"); });
     /// ```
     fn assert_exception(ctx: &Call, action: Optional, message: Optional) -> Result<()> {
-        match action
+        let outcome = action
             .filter(is_function)
-            .map(|action| call(ctx, &action, None, Vec::new()))
-        {
+            .map(|action| call(ctx, &action, None, Vec::new()));
+        match outcome {
             // the end of the run is no exception
             Some(Err(problem)) if !problem.unwrap_inner().is_catchable() => Err(problem),
             Some(Err(_)) => Ok(()),

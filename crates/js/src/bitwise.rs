@@ -32,7 +32,8 @@ pub mod natives {
     /// arangosh equivalent: `a | b`.
     ///
     /// ```rhai
-    /// assert(js::bit_or(-3.5, 0) == -3 && js::bit_or(4294967297, 2) == 3);
+    /// assert_eq(js::bit_or(-3.5, 0), -3);
+    /// assert_eq(js::bit_or(4294967297, 2), 3);
     /// ```
     fn bit_or(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
         combine(ctx, &a, &b, |a, b| a | b)
@@ -71,7 +72,8 @@ pub mod natives {
     /// arangosh equivalent: `a << b`.
     ///
     /// ```rhai
-    /// assert(js::shift_left(1, 31) == -2147483648 && js::shift_left(1, 33) == 2);
+    /// assert_eq(js::shift_left(1, 31), -2147483648);
+    /// assert_eq(js::shift_left(1, 33), 2);
     /// ```
     fn shift_left(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
         combine(ctx, &a, &b, |a, b| a.wrapping_shl(b.cast_unsigned()))

@@ -1,8 +1,9 @@
 //! Classes: `class`, `new`, `super`, `instanceof`.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use agencysh_macros::natives;
+use agencysh_os::lock;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::coercion::{to_string, type_of};
@@ -38,11 +39,11 @@ impl Class {
     }
 
     pub(crate) fn prototype(&self) -> JsObject {
-        self.prototype.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.prototype).clone()
     }
 
     pub(crate) fn set_prototype(&self, prototype: JsObject) {
-        *self.prototype.lock().unwrap_or_else(PoisonError::into_inner) = prototype;
+        *lock(&self.prototype) = prototype;
     }
 
     /// The class as a function with static properties.
@@ -91,8 +92,12 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
     if parent_prototype.is_none() && !parent.is_unit() && !parent.is_string() {
         return Err(error::type_error(ctx, "a class can only extend a class"));
     }
-    let (mut methods, mut statics, mut fields) = (Properties::default(), Properties::default(), Properties::default());
+
     let mut constructor = None;
+    let mut methods = Properties::default();
+    let mut statics = Properties::default();
+    let mut fields = Properties::default();
+
     let body = JsObject::of(&from_literal(ctx, body)?);
     let body = body.map(|body| body.content().properties).unwrap_or_default();
     for (key, value) in body.into_entries() {
@@ -111,6 +116,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
 
     // static properties are inherited, too
     let parent_object = JsObject::of(&parent);
+    // methods are not enumerable
     let hidden = methods.iter().map(|(name, _)| name.clone()).collect();
     let prototype = Content {
         properties: methods,
@@ -150,7 +156,21 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     }
 
     instance.with(|content| content.prototype = Some(class.prototype()));
-    for class in class.ancestors().collect::<Vec<_>>().iter().rev() {
+    initialize_fields(ctx, &class, &instance)?;
+
+    let result = run_constructor(ctx, &class, &instance.clone().into(), args)?;
+    // a constructor that returns an object replaces the new one
+    Ok(if JsObject::of(&result).is_some() {
+        result
+    } else {
+        instance.into()
+    })
+}
+
+/// Gives a new object its fields, those of the oldest ancestor first, so that subclasses override them.
+fn initialize_fields(ctx: &Call, class: &Arc<Class>, instance: &JsObject) -> Result<()> {
+    let ancestors: Vec<_> = class.ancestors().collect();
+    for class in ancestors.iter().rev() {
         for (name, value) in class.fields.iter() {
             let value = match value.read_lock::<Initializer>() {
                 Some(field) => call(ctx, &field.0, Some(&instance.clone().into()), Vec::new())?,
@@ -159,12 +179,7 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
             instance.insert(name.clone(), value);
         }
     }
-    let result = run_constructor(ctx, &class, &instance.clone().into(), args)?;
-    Ok(if JsObject::of(&result).is_some() {
-        result
-    } else {
-        instance.into()
-    })
+    Ok(())
 }
 
 /// Runs the constructor of a class, or the nearest inherited one.
@@ -274,7 +289,7 @@ pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Resul
 
     let prototype = class.prototype();
     let object = JsObject::of(value);
-    Ok(object.is_some_and(|object| object.prototype_chain().any(|one| one == prototype)))
+    Ok(object.is_some_and(|object| object.prototype_chain().any(|ancestor| ancestor == prototype)))
 }
 
 #[natives("js")]
@@ -334,18 +349,20 @@ pub mod natives {
     /// let base = js::object(#{ n: 1, twice: || this.n * 2 });
     /// let derived = js::create(base);
     /// derived.n = 5;
-    /// assert(derived.twice() == 10 && base.n == 1);
+    /// assert_eq(derived.twice(), 10);
+    /// assert_eq(base.n, 1);
     /// ```
     fn create(ctx: &Call, prototype: Dynamic) -> Result {
         let object = to_object(&prototype);
         if object.is_none() && !is_null(&prototype) {
             return Err(error::type_error(ctx, "a prototype must be an object or null"));
         }
-        Ok(JsObject::with_content(Content {
+
+        let content = Content {
             prototype: object,
             ..Content::default()
-        })
-        .into())
+        };
+        Ok(JsObject::with_content(content).into())
     }
 
     /// Makes an object inherit the properties of another one, and returns it.
@@ -375,6 +392,8 @@ pub mod natives {
         if ancestors.any(|ancestor| ancestor == object) {
             return Err(error::type_error(ctx, "an object cannot inherit from itself"));
         }
+
+        // the old prototype is returned, so that it is dropped when the object is no longer locked
         object.with(|content| std::mem::replace(&mut content.prototype, parent));
         Ok(object.into())
     }
@@ -491,7 +510,8 @@ pub mod natives {
     /// arangosh equivalent: `value instanceof Class`.
     ///
     /// ```rhai
-    /// assert(js::instance_of([], "Array") && !js::instance_of([], "Error"));
+    /// assert(js::instance_of([], "Array"));
+    /// assert(!js::instance_of([], "Error"));
     /// ```
     fn instance_of(ctx: &Call, value: Dynamic, class: Dynamic) -> Result<bool> {
         is_instance(ctx, &value, &class)

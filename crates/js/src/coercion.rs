@@ -26,13 +26,18 @@ pub(crate) fn truthy(value: &Dynamic) -> bool {
 
 /// `typeof value`
 pub(crate) fn type_of(value: &Dynamic) -> &'static str {
-    match () {
-        () if value.is_unit() => "undefined",
-        () if value.is_bool() => "boolean",
-        () if value.is_int() || value.is_float() => "number",
-        () if value.is_string() || value.is_char() => "string",
-        () if is_function(value) => "function",
-        () => "object",
+    if value.is_unit() {
+        "undefined"
+    } else if value.is_bool() {
+        "boolean"
+    } else if value.is_int() || value.is_float() {
+        "number"
+    } else if value.is_string() || value.is_char() {
+        "string"
+    } else if is_function(value) {
+        "function"
+    } else {
+        "object"
     }
 }
 
@@ -73,7 +78,9 @@ pub(crate) fn to_integer(ctx: &Call, value: &Dynamic) -> Result<INT> {
 
 /// Converts a value to a signed integer of 32 bits, as the operators for bits do.
 pub(crate) fn to_int32(ctx: &Call, value: &Dynamic) -> Result<i32> {
-    Ok((to_number(ctx, value)? % 2f64.powi(32)) as INT as i32)
+    // a cast from a float saturates; one between integers wraps around, as JavaScript does
+    let remainder = to_number(ctx, value)? % 2f64.powi(32);
+    Ok(remainder as INT as i32)
 }
 
 /// Converts a position to an index up to `length`; negative ones count from the end. `()` is `default`.
@@ -96,9 +103,9 @@ pub(crate) fn clamped_index(ctx: &Call, position: &Dynamic, length: usize, defau
     if position.is_unit() {
         return Ok(default);
     }
-    Ok(usize::try_from(to_integer(ctx, position)?)
-        .unwrap_or_default()
-        .min(length))
+
+    let index = usize::try_from(to_integer(ctx, position)?).unwrap_or_default();
+    Ok(index.min(length))
 }
 
 /// Converts an object to a number or string, as operators need it; returns other values unchanged.
@@ -126,6 +133,7 @@ pub(crate) fn to_string(ctx: &Call, value: &Dynamic) -> Result<ImmutableString> 
     to_string_within(ctx, value, &mut Vec::new())
 }
 
+/// `enclosing` has the arrays that are being joined, to detect cycles.
 fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) -> Result<ImmutableString> {
     let Some(object) = to_object(value) else {
         return Ok(primitive_to_string(value));

@@ -3,6 +3,7 @@
 use agencysh_runtime::{ErrorName, NativeError};
 use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map, Position};
 
+use crate::characters::char_count;
 use crate::coercion::{primitive_to_string, to_string, truthy, type_of};
 use crate::convert::{from_len, to_js, to_object};
 use crate::entries::{Entries, with_entries};
@@ -10,7 +11,7 @@ use crate::function::{call, get_property};
 use crate::iteratee::Iteratee;
 use crate::null::is_null;
 use crate::object::{JsObject, Kind, Properties, array_index, define, new_array, new_object};
-use crate::string_methods::{char_at, char_count};
+use crate::string_methods::char_at;
 use crate::{Call, MAX_ARRAY_LENGTH, Result, error, properties};
 
 /// The elements of an array or `Set`, or the `[key, value]` pairs of a `Map`.
@@ -45,8 +46,8 @@ pub(crate) fn iterable(ctx: &Call, value: Dynamic) -> Result {
 }
 
 fn not_iterable(ctx: &Call, value: &Dynamic) -> Box<EvalAltResult> {
-    let what = if is_null(value) { "null" } else { type_of(value) };
-    error::type_error(ctx, &format!("{what} is not iterable"))
+    let type_name = if is_null(value) { "null" } else { type_of(value) };
+    error::type_error(ctx, &format!("{type_name} is not iterable"))
 }
 
 /// `[...value]`, or the elements of an array-like object with a `length`.
@@ -83,15 +84,18 @@ fn live_elements(object: JsObject) -> impl Iterator<Item = Dynamic> {
     std::iter::from_fn(move || {
         loop {
             let Some((key, element)) = pending.next() else {
+                // look for entries that were added meanwhile
                 let elements = iterable_elements(&object).unwrap_or_default();
                 let keys = with_entries(&object, |entries| entries.keys());
                 let new = keys.into_iter().zip(elements).filter(|(key, _)| !visited.contains(key));
                 pending = new.collect::<Vec<_>>().into_iter();
-                match pending.len() {
-                    0 => return None,
-                    _ => continue,
+                if pending.as_slice().is_empty() {
+                    return None;
                 }
+                continue;
             };
+
+            // the body of the loop may have deleted it
             if with_entries(&object, |entries| entries.contains(&key)) {
                 visited.insert(key, Dynamic::UNIT);
                 return Some(element);
@@ -139,8 +143,7 @@ pub(crate) fn entries_of<'a>(
         return Box::new(std::iter::empty());
     };
     if let Some(length) = object.array_len() {
-        let entry = move |index: usize| Some(Ok((from_len(index), object.element(index)?)));
-        return Box::new((0..length).map_while(entry));
+        return Box::new((0..length).map_while(move |index| Some(Ok((from_len(index), object.element(index)?)))));
     }
 
     Box::new(object.own_keys().into_iter().map(move |key| {
@@ -179,36 +182,50 @@ pub(crate) fn map(ctx: &Call, collection: &Dynamic, by: &Iteratee) -> Result {
     results.collect::<Result<_>>().map(new_array)
 }
 
-/// The entries for which the truthiness of the result is `accepted`.
+/// Which results of an iteratee select an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Accept {
+    Truthy,
+    Falsy,
+}
+
+/// The entries whose result is accepted.
 pub(crate) fn filter(
     ctx: &Call,
     collection: &Dynamic,
     by: &Iteratee,
-    accepted: bool,
+    accept: Accept,
 ) -> impl Iterator<Item = Result<IterateeResult>> {
-    visit(ctx, collection, by).filter(move |visited| {
-        visited
-            .as_ref()
-            .map_or(true, |visited| truthy(&visited.result) == accepted)
+    visit(ctx, collection, by).filter(move |visited| match visited {
+        Ok(visited) => truthy(&visited.result) == (accept == Accept::Truthy),
+        // the caller has to see the error
+        Err(_) => true,
     })
 }
 
-/// The first entry for which the truthiness of the result is `accepted`.
-pub(crate) fn find(ctx: &Call, collection: &Dynamic, by: &Iteratee, accepted: bool) -> Result<Option<IterateeResult>> {
-    filter(ctx, collection, by, accepted).next().transpose()
+/// The first entry whose result is accepted.
+pub(crate) fn find(ctx: &Call, collection: &Dynamic, by: &Iteratee, accept: Accept) -> Result<Option<IterateeResult>> {
+    filter(ctx, collection, by, accept).next().transpose()
 }
 
-/// Combines all values into one, from the first or last on. `start` is the first value by default, if there is one.
+/// The order in which the values of a collection are visited.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Direction {
+    Forward,
+    Backward,
+}
+
+/// Combines all values into one. `start` is the first value by default, if there is one.
 pub(crate) fn reduce(
     ctx: &Call,
     collection: &Dynamic,
     combine: &Dynamic,
     start: Option<Dynamic>,
-    from_last: bool,
+    direction: Direction,
 ) -> Result<Option<Dynamic>> {
     let collection = to_js(collection.clone());
     let mut entries = entries_of(ctx, &collection);
-    if from_last {
+    if direction == Direction::Backward {
         entries = Box::new(entries.collect::<Vec<_>>().into_iter().rev());
     }
 
@@ -267,9 +284,8 @@ pub(crate) fn own_entries(ctx: &Call, value: &Dynamic) -> Result<Vec<(ImmutableS
 /// [`own_entries`] as an array of pairs.
 pub(crate) fn own_pairs(ctx: &Call, value: &Dynamic) -> Result {
     let entries = own_entries(ctx, value)?.into_iter();
-    Ok(new_array(
-        entries.map(|(key, value)| new_array(vec![key.into(), value])).collect(),
-    ))
+    let pairs = entries.map(|(key, value)| new_array(vec![key.into(), value]));
+    Ok(new_array(pairs.collect()))
 }
 
 /// The values of an object, or the elements of an array, string, `Set` or `Map`.
@@ -324,7 +340,8 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
             None => Dynamic::UNIT,
         });
     }
-    // without a conversion of all elements
+
+    // `to_object` would convert all elements of an array or map of Rhai in order to read one
     if let Some(elements) = value.read_lock::<Array>()
         && let Some(index) = properties::to_index(key)
     {

@@ -46,6 +46,7 @@ fn format(ctx: &Call, values: &[Dynamic]) -> Result<String> {
     let mut line = String::new();
     let mut letters = template.chars().peekable();
     while let Some(letter) = letters.next() {
+        // `%%` is one percent sign
         if letter != '%' || letters.next_if_eq(&'%').is_some() {
             line.push(letter);
         } else if let (Some(kind), [value, rest @ ..]) = (letters.peek(), values)
@@ -181,7 +182,6 @@ pub mod natives {
         let setting = to_string(ctx, &topic)?;
         let (topic, level) = setting.split_once('=').unwrap_or((&setting, ""));
         let is_known = run_of(ctx)?.extension::<LogLevels>().level(topic).is_ok();
-
         let topic = if is_known { topic } else { GENERAL_TOPIC };
         write_log(ctx, level.parse().unwrap_or(LogLevel::Info), topic, &values.0)
     }

@@ -6,13 +6,12 @@ use agencysh_macros::natives;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::coercion::{to_number, to_string};
-use crate::collection;
 use crate::convert::{from_len, from_literal, to_js};
 use crate::function::call;
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, Properties, new_array, new_object};
 use crate::regex::RegExp;
-use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, check_size, entries, error, properties};
+use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, check_size, collection, entries, error, properties};
 
 /// The elements of `new Array(length)`.
 pub(crate) fn array_of_length(ctx: &Call, length: &Dynamic) -> Result<Vec<Dynamic>> {
@@ -106,6 +105,7 @@ pub mod natives {
         let source = to_js(elements);
         let is_iterable = JsObject::of(&source).is_some_and(|object| matches!(object.class_name(), "Set" | "Map"))
             || !collection::member(ctx, &source, &"length".into())?.is_unit();
+        // `iterate` throws the `TypeError` for `null` and `undefined`
         let elements = if is_iterable || is_nil(&source) {
             collection::iterate(ctx, &source)?
         } else {
@@ -187,7 +187,9 @@ pub mod natives {
     ///
     /// ```rhai
     /// let set = js::set([1, 2, 1]);
-    /// assert(set.size == 2 && set.has(2) && !set.has("2"));
+    /// assert_eq(set.size, 2);
+    /// assert(set.has(2));
+    /// assert(!set.has("2"));
     /// ```
     fn set(ctx: &Call, elements: Optional) -> Result {
         entries::create(ctx, Kind::Set, &elements.unwrap_or_default()).map(Into::into)

@@ -14,12 +14,15 @@ use crate::null::null;
 use crate::object::{Accessor, Content, Inner, JsObject, Kind, Properties, define, new_array, new_object};
 use crate::{Call, Result, date, run_of};
 
-/// 2^53: beyond it, floats have no fractions and skip integers.
-pub(crate) const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_992.0;
+/// 2^53: beyond it, floats skip integers.
+const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
+
+/// JavaScript's `Number.MAX_SAFE_INTEGER`: the largest integer whose successor is exact too.
+pub(crate) const MAX_SAFE_INTEGER: f64 = MAX_EXACT_INTEGER - 1.0;
 
 /// The script value of a number: an integer if it has no fraction.
 pub(crate) fn from_number(number: f64) -> Dynamic {
-    if number.fract() == 0.0 && number.abs() <= MAX_SAFE_INTEGER {
+    if number.fract() == 0.0 && number.abs() <= MAX_EXACT_INTEGER {
         return (number as INT).into();
     }
     number.into()
@@ -46,10 +49,11 @@ pub(crate) fn to_js(value: Dynamic) -> Dynamic {
 
 /// Like [`to_js`], for data from JSON: `()` inside of arrays and maps is `null`.
 pub(crate) fn from_data(value: Dynamic) -> Dynamic {
-    convert(
-        open_tree(value),
-        |part| if part.is_unit() { null() } else { from_data(part) },
-    )
+    convert(open_tree(value), from_nested_data)
+}
+
+fn from_nested_data(part: Dynamic) -> Dynamic {
+    if part.is_unit() { null() } else { from_data(part) }
 }
 
 /// Converts the top level of a value; `part` converts its elements or members.
@@ -81,7 +85,9 @@ pub(crate) fn from_literal(ctx: &Call, argument: Dynamic) -> Result {
     Ok(in_shape(argument, shape.as_deref().unwrap_or(&Shape::Other)))
 }
 
-/// Loses nothing of a value with another shape: that happens if another script of the same name was compiled since.
+/// Converts a value and orders its members as in `shape`.
+///
+/// Nothing is lost if the value has another shape, which happens if another script of the same name was compiled since.
 fn in_shape(value: Dynamic, shape: &Shape) -> Dynamic {
     match shape {
         Shape::Array(shapes) if value.is_array() => {
@@ -90,7 +96,8 @@ fn in_shape(value: Dynamic, shape: &Shape) -> Dynamic {
             new_array(elements.map(|(element, shape)| in_shape(element, shape)).collect())
         }
         Shape::Map(members) if value.is_map() => {
-            let (mut map, mut properties) = (value.cast::<Map>(), Properties::default());
+            let mut map = value.cast::<Map>();
+            let mut properties = Properties::default();
             for (key, shape) in members {
                 if let Some(value) = map.remove(key.as_str()) {
                     define(&mut properties, key.clone(), in_shape(value, shape));
@@ -123,6 +130,11 @@ pub(crate) fn is_function(value: &Dynamic) -> bool {
     value.is_fnptr() || JsObject::of(value).is_some_and(|object| object.function().is_some())
 }
 
+/// Returns whether JSON would have a property with this value.
+fn is_data(value: &Dynamic) -> bool {
+    !(value.is_unit() || is_function(value) || value.is::<Accessor>())
+}
+
 impl SharedData for Inner {
     fn data(self: Arc<Self>) -> HandleContent {
         let object = JsObject::from(self);
@@ -133,12 +145,11 @@ impl SharedData for Inner {
             return HandleContent::Elements(elements);
         }
 
-        // as in JSON
         let Content { properties, hidden, .. } = object.content();
-        let is_data = |(key, value): &(ImmutableString, Dynamic)| {
-            !(value.is_unit() || is_function(value) || value.is::<Accessor>() || hidden.contains(key))
-        };
-        HandleContent::Members(properties.into_entries().filter(is_data).collect())
+        let members = properties
+            .into_entries()
+            .filter(|(key, value)| is_data(value) && !hidden.contains(key));
+        HandleContent::Members(members.collect())
     }
 
     fn printed(self: Arc<Self>) -> HandleContent {

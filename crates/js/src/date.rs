@@ -10,7 +10,10 @@ use crate::convert::from_number;
 use crate::locale::check_format;
 use crate::null::null;
 use crate::object::{JsObject, Kind};
+use crate::prototypes::Method;
 use crate::{Call, MethodResult, Rest, Result, arg, error, run_of};
+
+const NANOS_PER_MILLI: i128 = 1_000_000;
 
 /// The time of a date; `None` for other objects.
 pub(crate) fn time_of(object: &JsObject) -> Option<f64> {
@@ -21,12 +24,14 @@ pub(crate) fn time_of(object: &JsObject) -> Option<f64> {
 }
 
 fn to_date_time(time: f64) -> Option<OffsetDateTime> {
-    let time = Some(time as i64).filter(|_| !time.is_nan())?;
-    OffsetDateTime::from_unix_timestamp_nanos(i128::from(time) * 1_000_000).ok()
+    if time.is_nan() {
+        return None;
+    }
+    OffsetDateTime::from_unix_timestamp_nanos(i128::from(time as i64) * NANOS_PER_MILLI).ok()
 }
 
 fn from_date_time(date_time: OffsetDateTime) -> f64 {
-    date_time.unix_timestamp_nanos().div_euclid(1_000_000) as f64
+    date_time.unix_timestamp_nanos().div_euclid(NANOS_PER_MILLI) as f64
 }
 
 /// The time in whole milliseconds; NaN if it is out of range.
@@ -55,19 +60,24 @@ fn components(time: f64) -> Option<[f64; 8]> {
 
 /// Combines components in the order of [`components`]; those out of range are carried over.
 fn from_components(components: &[f64]) -> f64 {
-    let component = |index: usize, default: f64| components.get(index).map_or(default, |one| one.trunc());
+    let component = |index: usize, default: f64| components.get(index).map_or(default, |number| number.trunc());
+
     let months = component(0, 1970.0) * 12.0 + component(1, 0.0);
-    let year = (months / 12.0).floor();
-    let first_day = || {
-        let month = Month::try_from((months - year * 12.0) as u8 + 1).ok()?;
-        let date = Date::from_calendar_date(year as i32, month, 1)
-            .ok()
-            .filter(|_| !year.is_nan())?;
-        Some(from_date_time(date.midnight().assume_utc()))
-    };
     let hours = (component(2, 1.0) - 1.0) * 24.0 + component(3, 0.0);
     let seconds = (hours * 60.0 + component(4, 0.0)) * 60.0 + component(5, 0.0);
-    clip(first_day().unwrap_or(f64::NAN) + seconds * 1000.0 + component(6, 0.0))
+    clip(start_of_month(months).unwrap_or(f64::NAN) + seconds * 1000.0 + component(6, 0.0))
+}
+
+/// The time at which a month begins; `months` counts from January of the year 0.
+fn start_of_month(months: f64) -> Option<f64> {
+    let year = (months / 12.0).floor();
+    if year.is_nan() {
+        return None;
+    }
+
+    let month = Month::try_from((months - year * 12.0) as u8 + 1).ok()?;
+    let date = Date::from_calendar_date(year as i32, month, 1).ok()?;
+    Some(from_date_time(date.midnight().assume_utc()))
 }
 
 pub(crate) fn current_time(ctx: &Call) -> Result<f64> {
@@ -124,7 +134,7 @@ fn format(time: f64, method: &str) -> String {
 
     let (weekday, month) = (date_time.weekday().to_string(), date_time.month().to_string());
     let (weekday, month) = (&weekday[..3], &month[..3]);
-    let (year, number, day) = date_time.to_calendar_date();
+    let (year, month_number, day) = date_time.to_calendar_date();
     let (hour, minute, second) = date_time.to_hms();
 
     match method {
@@ -135,7 +145,7 @@ fn format(time: f64, method: &str) -> String {
         "toUTCString" | "toGMTString" => {
             format!("{weekday}, {day:02} {month} {year:04} {hour:02}:{minute:02}:{second:02} GMT")
         }
-        "toLocaleDateString" => format!("{}/{day}/{year}", u8::from(number)),
+        "toLocaleDateString" => format!("{}/{day}/{year}", u8::from(month_number)),
         "toLocaleTimeString" => {
             let half = if hour < 12 { "AM" } else { "PM" };
             format!("{}:{minute:02}:{second:02} {half}", (hour + 11) % 12 + 1)
@@ -157,18 +167,22 @@ fn component_index(method: &str) -> Option<usize> {
         "Milliseconds",
         "Day",
     ];
+    // after `get` or `set`
     let name = method.get(3..)?;
     let name = name.strip_prefix("UTC").unwrap_or(name);
     names.iter().position(|known| *known == name)
 }
 
+/// Changes a date, and returns the new time as its setters do.
+fn set_time(date: &JsObject, time: f64) -> Dynamic {
+    date.with(|content| content.kind = Kind::Date(time));
+    from_number(time)
+}
+
 /// Calls a method of dates; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     let time = time_of(date).unwrap_or(f64::NAN);
-    let set = |time: f64| {
-        date.with(|content| content.kind = Kind::Date(time));
-        from_number(time)
-    };
+
     Ok(Some(match name {
         "getTime" | "valueOf" => from_number(time),
         "getTimezoneOffset" => from_number(0.0),
@@ -176,7 +190,8 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
             .ok_or_else(|| error::range_error(ctx, "invalid time value"))?
             .into(),
         "toJSON" => to_iso_string(time).map_or_else(null, Into::into),
-        "setTime" => set(clip(to_number(ctx, arg(args, 0))?)),
+        "setTime" => set_time(date, clip(to_number(ctx, arg(args, 0))?)),
+        _ if Method::find("Date", name).is_none() => return Ok(None),
         _ if name.starts_with("to") && name.ends_with("String") => {
             if name.starts_with("toLocale") {
                 check_format(ctx, args)?;
@@ -193,15 +208,19 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
             if name.starts_with("get") {
                 return Ok(Some(from_number(components[index])));
             }
+
+            // a setter also takes the smaller units, as in `setHours(h, m, s)`; the day of the week cannot be set
             for (component, argument) in components[..7].iter_mut().skip(index).zip(args) {
                 *component = to_number(ctx, argument)?;
             }
-            set(from_components(&components[..7]))
+            set_time(date, from_components(&components[..7]))
         }
     }))
 }
 
-/// `Date.parse(text)`: parses ISO 8601, the format of HTTP headers, and dates such as `May 1, 2024 10:00`; NaN for other strings.
+/// `Date.parse(text)`: parses ISO 8601, the format of HTTP headers, and dates such as `May 1, 2024 10:00`.
+///
+/// Returns NaN for other strings.
 fn parse(text: &str) -> f64 {
     let text = text.trim();
     parse_iso(text)
@@ -211,6 +230,7 @@ fn parse(text: &str) -> f64 {
 
 /// `2024`, `2024-05`, `2024-05-01`, or a date with a time, with or without offset.
 fn parse_iso(text: &str) -> Option<OffsetDateTime> {
+    // RFC 3339 needs all parts, so those that are missing are filled in
     let (date, time) = text.split_once(['T', 't', ' ']).unwrap_or((text, "00:00"));
     let rest_of_date = "0000-01-01".get(date.len()..).filter(|_| date.len() >= 4)?;
 
@@ -228,27 +248,34 @@ fn parse_iso(text: &str) -> Option<OffsetDateTime> {
 /// Names of the months, three letters each.
 const MONTHS: &str = "janfebmaraprmayjunjulaugsepoctnovdec";
 
+/// The number, from 1, of the month that has the same first three letters as `word`.
+fn month_number(word: &str) -> Option<u32> {
+    let letters = word.get(..3)?.to_lowercase();
+    let offset = MONTHS.find(&letters).filter(|offset| offset.is_multiple_of(3))?;
+    u32::try_from(offset / 3 + 1).ok()
+}
+
 /// `May 1, 2024 10:00`, `1 May 2024`, `Wed, 01 May 2024 10:00:00 GMT`, `5/1/2024`
 fn parse_words(text: &str) -> Option<OffsetDateTime> {
-    let (mut numbers, mut month, mut time, mut offset) = (Vec::new(), None, "00:00", "");
+    let mut numbers = Vec::new();
+    let mut month = None;
+    let mut time = "00:00";
+    let mut offset = "";
+
     // the name of the time zone in parentheses repeats the offset
-    for word in text
-        .split(" (")
-        .next()?
-        .split([' ', ',', '/'])
-        .filter(|word| !word.is_empty())
-    {
+    let text = text.split(" (").next()?;
+    for word in text.split([' ', ',', '/']).filter(|word| !word.is_empty()) {
         let zone = ["GMT", "UTC", ""].iter().find_map(|zone| word.strip_prefix(zone));
         let zone = zone.filter(|zone| zone.is_empty() || zone.starts_with(['+', '-']));
-        let found = word.get(..3).and_then(|letters| MONTHS.find(&letters.to_lowercase()));
+
         if word.contains(':') {
             time = word;
         } else if let Some(zone) = zone {
             offset = zone;
         } else if let Ok(number) = word.parse::<u32>() {
             numbers.push(number);
-        } else if let Some(found) = found.filter(|found| found.is_multiple_of(3)) {
-            month = u32::try_from(found / 3 + 1).ok();
+        } else if let Some(number) = month_number(word) {
+            month = Some(number);
         } else if !numbers.is_empty() {
             // only words before the date, such as the day of the week, are ignored
             return None;

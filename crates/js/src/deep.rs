@@ -38,58 +38,73 @@ pub(crate) fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
 /// Compares two objects except for the values in them, which are added to `pending`.
 fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
     let (mut a, mut b) = (a.content(), b.content());
-    let is_equal = a.prototype == b.prototype
-        && match (a.kind, b.kind) {
-            (Kind::Array(a), Kind::Array(b)) => {
-                let has_equal_length = a.len() == b.len();
-                pending.extend(a.into_iter().zip(b));
-                // other properties, such as the index of a match, do not count
-                return has_equal_length;
-            }
-            (Kind::Set(a), Kind::Set(b)) | (Kind::Map(a), Kind::Map(b)) => has_equal_entries(&a, &b, pending),
-            (Kind::Date(a), Kind::Date(b)) => a == b || a.is_nan() && b.is_nan(),
-            (Kind::RegExp(a), Kind::RegExp(b)) => a.to_string() == b.to_string(),
-            (Kind::Function(a), Kind::Function(b)) => Arc::ptr_eq(&a, &b),
-            (Kind::Plain, Kind::Plain) => true,
-            (Kind::Error, Kind::Error) => {
-                a.properties.remove("stack");
-                b.properties.remove("stack");
-                true
-            }
-            _ => false,
-        };
-    is_equal && has_equal_keys(&a.properties, &b.properties, pending)
+    if a.prototype != b.prototype {
+        return false;
+    }
+
+    let has_equal_kind = match (a.kind, b.kind) {
+        (Kind::Array(a), Kind::Array(b)) => {
+            let has_equal_length = a.len() == b.len();
+            pending.extend(a.into_iter().zip(b));
+            // other properties, such as the index of a match, do not count
+            return has_equal_length;
+        }
+        (Kind::Set(a), Kind::Set(b)) | (Kind::Map(a), Kind::Map(b)) => has_equal_entries(&a, &b, pending),
+        (Kind::Date(a), Kind::Date(b)) => a == b || a.is_nan() && b.is_nan(),
+        (Kind::RegExp(a), Kind::RegExp(b)) => a.to_string() == b.to_string(),
+        (Kind::Function(a), Kind::Function(b)) => Arc::ptr_eq(&a, &b),
+        (Kind::Plain, Kind::Plain) => true,
+        (Kind::Error, Kind::Error) => {
+            // where an error was created does not count
+            a.properties.remove("stack");
+            b.properties.remove("stack");
+            true
+        }
+        _ => false,
+    };
+    has_equal_kind && has_equal_keys(&a.properties, &b.properties, pending)
 }
 
 fn has_equal_keys(a: &Properties, b: &Properties, pending: &mut Pending) -> bool {
-    let value = |value: &Dynamic| match value.read_lock::<Accessor>() {
+    if a.len() != b.len() {
+        return false;
+    }
+
+    for (key, value) in a.iter() {
+        let Some(counterpart) = b.get(key) else { return false };
+        pending.push((getter_or_value(value), getter_or_value(counterpart)));
+    }
+    true
+}
+
+/// Accessors are compared by their getters, which are not called.
+fn getter_or_value(property: &Dynamic) -> Dynamic {
+    match property.read_lock::<Accessor>() {
         Some(accessor) => accessor.getter.clone().unwrap_or_default(),
-        None => value.clone(),
-    };
-    a.len() == b.len()
-        && a.iter().all(|(key, one)| {
-            let other = b.get(key);
-            pending.extend(other.map(|other| (value(one), value(other))));
-            other.is_some()
-        })
+        None => property.clone(),
+    }
 }
 
 /// Compares the keys of a `Set` or `Map`. Keys that are different objects are compared in insertion order.
 fn has_equal_entries(a: &Entries, b: &Entries, pending: &mut Pending) -> bool {
-    let mut objects = b.iter().filter(|(key, _)| key.is::<DataHandle>() && !a.contains(key));
-    a.len() == b.len()
-        && a.iter().all(|(key, value)| {
-            if let Some(other) = b.get(key) {
-                pending.push((value.clone(), other));
-                return true;
-            }
-            let Some((other_key, other)) = objects.next().filter(|_| key.is::<DataHandle>()) else {
-                return false;
-            };
-            pending.push((key.clone(), other_key.clone()));
-            pending.push((value.clone(), other.clone()));
-            true
-        })
+    if a.len() != b.len() {
+        return false;
+    }
+
+    let mut unmatched = b.iter().filter(|(key, _)| key.is::<DataHandle>() && !a.contains(key));
+    for (key, value) in a.iter() {
+        if let Some(counterpart) = b.get(key) {
+            pending.push((value.clone(), counterpart));
+            continue;
+        }
+
+        let Some((other_key, other_value)) = unmatched.next().filter(|_| key.is::<DataHandle>()) else {
+            return false;
+        };
+        pending.push((key.clone(), other_key.clone()));
+        pending.push((value.clone(), other_value.clone()));
+    }
+    true
 }
 
 /// `_.clone(value)`: a copy that refers to the same objects.
@@ -137,13 +152,20 @@ pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
             is_frozen: false,
             ..source.content()
         };
-        let mut replace = |value: &mut Dynamic| *value = copies.copy_of(value);
-        content.properties.values_mut().for_each(&mut replace);
+        for value in content.properties.values_mut() {
+            *value = copies.copy_of(value);
+        }
         match &mut content.kind {
-            Kind::Array(elements) => elements.iter_mut().for_each(replace),
+            Kind::Array(elements) => {
+                for element in elements {
+                    *element = copies.copy_of(element);
+                }
+            }
             Kind::Set(entries) | Kind::Map(entries) => {
-                let copy = |(key, value)| (copies.copy_of(key), copies.copy_of(value));
-                *entries = entries.iter().map(copy).collect();
+                *entries = entries
+                    .iter()
+                    .map(|(key, value)| (copies.copy_of(key), copies.copy_of(value)))
+                    .collect();
             }
             _ => {}
         }

@@ -95,17 +95,18 @@ pub(crate) fn create(ctx: &Call, kind: fn(Entries) -> Kind, source: &Dynamic) ->
     } else {
         collection::iterate(ctx, source)?
     };
-    let entries = elements.into_iter().map(|element| {
-        if !is_map {
-            return Ok((element.clone(), element));
+
+    let mut entries = Entries::default();
+    for element in elements {
+        if is_map {
+            let pair = JsObject::of(&to_js(element));
+            let pair = pair.ok_or_else(|| error::type_error(ctx, "new Map() expects [key, value] pairs"))?;
+            entries.insert(pair.element(0).unwrap_or_default(), pair.element(1).unwrap_or_default());
+        } else {
+            entries.insert(element.clone(), element);
         }
-        let pair = JsObject::of(&to_js(element));
-        let pair = pair.ok_or_else(|| error::type_error(ctx, "new Map() expects [key, value] pairs"))?;
-        Ok((pair.element(0).unwrap_or_default(), pair.element(1).unwrap_or_default()))
-    });
-    entries
-        .collect::<Result<Entries>>()
-        .map(|entries| JsObject::new(kind(entries)))
+    }
+    Ok(JsObject::new(kind(entries)))
 }
 
 /// Changes or reads the entries.
@@ -116,19 +117,22 @@ pub(crate) fn with_entries<T: Default>(object: &JsObject, action: impl FnOnce(&m
     })
 }
 
+/// A copy of the keys and values, which can be used while the object is not locked.
+fn pairs(object: &JsObject) -> Vec<[Dynamic; 2]> {
+    with_entries(object, |entries| {
+        entries
+            .iter()
+            .map(|(key, value)| [key.clone(), value.clone()])
+            .collect()
+    })
+}
+
 /// Calls a method of `Set` or `Map`; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     let (key, value) = (to_js(arg(args, 0).clone()), to_js(arg(args, 1).clone()));
     let this = || -> Dynamic { object.clone().into() };
     let is_map = object.with(|content| matches!(content.kind, Kind::Map(_)));
-    let pairs = || {
-        with_entries(object, |entries| -> Vec<_> {
-            entries
-                .iter()
-                .map(|(key, value)| [key.clone(), value.clone()])
-                .collect()
-        })
-    };
+
     Ok(Some(match name {
         "contains" | "has" => with_entries(object, |entries| entries.contains(&key)).into(),
         "delete" | "remove" => with_entries(object, |entries| entries.remove(&key)).into(),
@@ -146,14 +150,15 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
             drop(with_entries(object, std::mem::take));
             Dynamic::UNIT
         }
-        "keys" => new_array(pairs().into_iter().map(|[key, _]| key).collect()),
-        "values" => new_array(pairs().into_iter().map(|[_, value]| value).collect()),
-        "entries" => new_array(pairs().into_iter().map(|pair| new_array(pair.into())).collect()),
+        "keys" => new_array(pairs(object).into_iter().map(|[key, _]| key).collect()),
+        "values" => new_array(pairs(object).into_iter().map(|[_, value]| value).collect()),
+        "entries" => new_array(pairs(object).into_iter().map(|pair| new_array(pair.into())).collect()),
         "forEach" => {
-            for [entry, value] in pairs() {
+            let callback = key;
+            for [key, value] in pairs(object) {
                 // entries that the callback deletes are not visited
-                if with_entries(object, |entries| entries.contains(&entry)) {
-                    drop(call_function(ctx, &key, None, vec![value, entry, this()])?);
+                if with_entries(object, |entries| entries.contains(&key)) {
+                    drop(call_function(ctx, &callback, None, vec![value, key, this()])?);
                 }
             }
             Dynamic::UNIT

@@ -11,6 +11,7 @@ use crate::{Call, Result};
 
 /// Strict equality, `a === b`: objects are equal only to themselves.
 pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
+    // floats cannot tell large integers apart
     if let (Ok(a), Ok(b)) = (a.as_int(), b.as_int()) {
         return a == b;
     }
@@ -40,25 +41,37 @@ fn is_text(value: &Dynamic) -> bool {
 
 /// SameValueZero, the equality of `includes`, `Set` and `Map`: like strict equality, but NaN is equal to itself.
 pub(crate) fn same_value_zero(a: &Dynamic, b: &Dynamic) -> bool {
-    let is_nan = |value: &Dynamic| value.as_float().is_ok_and(f64::is_nan);
     is_strictly_equal(a, b) || is_nan(a) && is_nan(b)
+}
+
+pub(crate) fn is_nan(value: &Dynamic) -> bool {
+    value.as_float().is_ok_and(f64::is_nan)
 }
 
 /// Returns whether two functions have the same code, and closures the same captured variables.
 pub(crate) fn is_same_function(a: &FnPtr, b: &FnPtr) -> bool {
-    let address = |variable: &Dynamic| {
-        variable
-            .read_lock::<Dynamic>()
-            .map(|value| std::ptr::from_ref::<Dynamic>(&value))
-    };
-    let is_same = |(a, b): (&Dynamic, &Dynamic)| {
-        if a.is_shared() && b.is_shared() {
-            address(a) == address(b)
-        } else {
-            is_strictly_equal(a, b)
-        }
-    };
-    a.fn_name() == b.fn_name() && a.curry().len() == b.curry().len() && a.iter_curry().zip(b.iter_curry()).all(is_same)
+    a.fn_name() == b.fn_name()
+        && a.curry().len() == b.curry().len()
+        && a.iter_curry().zip(b.iter_curry()).all(|(a, b)| is_same_capture(a, b))
+}
+
+/// Rhai passes captured variables as shared, curried arguments; these are compared by identity.
+fn is_same_capture(a: &Dynamic, b: &Dynamic) -> bool {
+    if a.is_shared() && b.is_shared() {
+        address(a) == address(b)
+    } else {
+        is_strictly_equal(a, b)
+    }
+}
+
+/// The address of the value of a shared variable.
+fn address(variable: &Dynamic) -> Option<*const Dynamic> {
+    let value = variable.read_lock::<Dynamic>()?;
+    Some(std::ptr::from_ref::<Dynamic>(&value))
+}
+
+fn is_object(value: &Dynamic) -> bool {
+    matches!(type_of(value), "object" | "function")
 }
 
 /// Loose equality, `a == b`, which converts values of different types.
@@ -69,7 +82,7 @@ pub(crate) fn is_loosely_equal(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<b
     if type_of(a) == type_of(b) {
         return Ok(is_strictly_equal(a, b));
     }
-    let is_object = |value: &Dynamic| matches!(type_of(value), "object" | "function");
+
     match (is_object(a), is_object(b)) {
         (true, true) => Ok(false),
         (true, false) => is_loosely_equal(ctx, &to_primitive(ctx, a)?, b),

@@ -1,9 +1,9 @@
 //! `Error` objects: created by scripts, thrown by this library, or converted from errors of Rhai.
 
+use agencysh_agency::ErrorCode;
 use agencysh_macros::natives;
-use agencysh_runtime::DataHandle;
 use agencysh_runtime::script::abort;
-use agencysh_runtime::to_plain;
+use agencysh_runtime::{DataHandle, to_plain};
 use rhai::{Dynamic, EvalAltResult, ImmutableString, Map};
 
 use crate::coercion::{self, primitive_to_string};
@@ -33,18 +33,22 @@ pub(crate) fn initialize(ctx: &Call, error: &JsObject, name: &str, message: &str
     }
 }
 
+/// `options[name]`, or `default` if that is `()`.
+fn option_or(ctx: &Call, options: &Dynamic, name: &str, default: Dynamic) -> Result {
+    let value = collection::member(ctx, options, &name.into())?;
+    Ok(if value.is_unit() { default } else { value })
+}
+
 /// Sets the properties of an `ArangoError`, from an object with `errorNum`, `errorMessage` and `code`.
 pub(crate) fn initialize_arango_error(ctx: &Call, error: &JsObject, options: &Dynamic) -> Result<()> {
-    let option = |name: &str, default: Dynamic| -> Result {
-        let value = collection::member(ctx, options, &name.into())?;
-        Ok(if value.is_unit() { default } else { value })
-    };
-    let message = coercion::to_string(ctx, &option("errorMessage", "".into())?)?;
+    let message = coercion::to_string(ctx, &option_or(ctx, options, "errorMessage", "".into())?)?;
     initialize(ctx, error, "ArangoError", &message);
     error.insert("error", true.into());
-    error.insert("errorNum", option("errorNum", Dynamic::from_int(4))?);
+
+    let internal_error = Dynamic::from_int(ErrorCode::Internal.into());
+    error.insert("errorNum", option_or(ctx, options, "errorNum", internal_error)?);
     error.insert("errorMessage", message.into());
-    error.insert("code", option("code", Dynamic::from_int(500))?);
+    error.insert("code", option_or(ctx, options, "code", Dynamic::from_int(500))?);
     Ok(())
 }
 
@@ -82,6 +86,7 @@ fn is_type_error(message: &str) -> bool {
     beginnings.iter().any(|beginning| message.starts_with(beginning)) || message.contains("for type '()'")
 }
 
+/// The string of a property that has a primitive value; no code of the script runs.
 fn text_property(error: &JsObject, name: &str) -> Option<ImmutableString> {
     let value = error.property(name)?;
     (!value.is_unit() && !value.is::<DataHandle>()).then(|| primitive_to_string(&value))
@@ -129,6 +134,14 @@ pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
     Some(map)
 }
 
+/// The string of an argument, or `default` if it is missing or `()`.
+fn text_or(ctx: &Call, argument: Optional, default: &str) -> Result<ImmutableString> {
+    match argument {
+        Some(value) if !value.is_unit() => coercion::to_string(ctx, &value),
+        _ => Ok(default.into()),
+    }
+}
+
 #[natives("js")]
 pub mod natives {
     /// Creates an error.
@@ -139,14 +152,11 @@ pub mod natives {
     /// arangosh equivalent: `new Error(message)`, `new TypeError(message)`.
     ///
     /// ```rhai
-    /// try { throw js::error("no leader"); } catch (e) { assert_eq(`${e}`, "Error: no leader"); }
+    /// let error = js::error("no leader");
+    /// assert_eq(`${error}`, "Error: no leader");
     /// ```
     fn error(ctx: &Call, message: Optional, name: Optional) -> Result {
-        let text = |value: Optional, default: &str| match value {
-            Some(value) if !value.is_unit() => coercion::to_string(ctx, &value),
-            _ => Ok(default.into()),
-        };
-        Ok(create(ctx, &text(name, "Error")?, &text(message, "")?).into())
+        Ok(create(ctx, &text_or(ctx, name, "Error")?, &text_or(ctx, message, "")?).into())
     }
 
     /// Creates an error with an ArangoDB error number.
@@ -177,11 +187,15 @@ pub mod natives {
     /// arangosh equivalent: `catch (error)`.
     ///
     /// ```rhai
-    /// try { ().name } catch (e) { assert(js::instance_of(js::caught(e), "TypeError")); }
+    /// let error = ();
+    /// try { ().name } catch (e) { error = js::caught(e); }
+    /// assert(js::instance_of(error, "TypeError"));
     /// ```
     fn caught(ctx: &Call, error: Dynamic) -> Result {
         let map = error.read_lock::<Map>().map(|map| map.clone()).unwrap_or_default();
         let text = |key: &str| map.get(key).and_then(|text| text.clone().into_string().ok());
+
+        // errors of Rhai have `error`, those of built-in functions have `kind`
         let engine_error = text("error");
         let is_converted = map.contains_key("kind") || engine_error.is_some();
         let message = text("message").filter(|_| is_converted);
@@ -194,7 +208,8 @@ pub mod natives {
         let message = innermost.unwrap_or(&message).to_owned();
         if engine_error.is_some() && !is_type_error(&message) {
             let message = format!(
-                "JavaScript has no such error, so no catch gets it: {message}\nRead members of strings and numbers with js::property"
+                "JavaScript has no such error, so no catch gets it: {message}\n\
+                 Read members of strings and numbers with js::property"
             );
             return Err(super::unsupported(ctx, &message));
         }

@@ -14,7 +14,7 @@ use crate::modules::{self, ArangoshModule};
 use crate::native::Native;
 use crate::object::{Accessor, JsObject, Kind};
 use crate::prototypes::Method;
-use crate::{Call, MethodResult, Rest, Result, arg, error, properties};
+use crate::{Call, MethodResult, Rest, Result, error, properties};
 
 /// A function that is not a function pointer of the script.
 pub(crate) enum Function {
@@ -62,27 +62,9 @@ impl Function {
 /// Calls any function: missing arguments are `()`, surplus ones are dropped.
 pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut arguments: Vec<Dynamic>) -> Result {
     if let Some(pointer) = function.read_lock::<FnPtr>().map(|pointer| pointer.clone()) {
-        if let Some(linked) = LinkedFunction::find(ctx, &pointer, arguments.len()) {
-            if let Some(fixed) = modules::parameters_before_rest(&linked)
-                && !pointer.is_anonymous()
-            {
-                collect_rest(&mut arguments, fixed);
-            }
-            // `this` is undefined in a function that is not called as a method
-            let mut this = this.cloned().unwrap_or_default();
-            return linked.call(ctx, &mut this, arguments.into_iter().map(to_js)).map(to_js);
-        }
-
-        // a built-in function, or a function in an engine of the embedding program
-        let mut this = this.cloned();
-        if let Some(count) = parameter_count(ctx, &pointer, arguments.len()) {
-            arguments.resize(count, Dynamic::UNIT);
-            this.get_or_insert(Dynamic::UNIT);
-        }
-        let arguments: Vec<Dynamic> = arguments.into_iter().map(to_js).collect();
-        let result = pointer.call_raw(ctx, this.as_mut(), arguments)?;
-        return Ok(to_js(result));
+        return call_pointer(ctx, &pointer, this, arguments);
     }
+
     match JsObject::of(function).and_then(|object| object.function()).as_deref() {
         Some(Function::Bound {
             function,
@@ -100,7 +82,7 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
         Some(Function::Method(method)) => method.call(ctx, this.unwrap_or(&Dynamic::UNIT), &arguments),
         Some(Function::BuiltInClass(name)) => call_built_in_class(ctx, name, arguments),
         Some(Function::Class(class)) => match class.function() {
-            Some(function) => call(ctx, function, this.or(Some(arg(&[], 0))), arguments),
+            Some(function) => call(ctx, function, Some(this.unwrap_or(&Dynamic::UNIT)), arguments),
             None => {
                 let message = format!("class {} cannot be called without new", class.name);
                 Err(error::type_error(ctx, &message))
@@ -111,6 +93,30 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
             &format!("{} is not a function", type_of(function)),
         )),
     }
+}
+
+/// [`call`] for a function pointer of Rhai.
+fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut arguments: Vec<Dynamic>) -> Result {
+    if let Some(linked) = LinkedFunction::find(ctx, pointer, arguments.len()) {
+        if let Some(fixed) = modules::parameters_before_rest(&linked)
+            && !pointer.is_anonymous()
+        {
+            collect_rest(&mut arguments, fixed);
+        }
+        // `this` is undefined in a function that is not called as a method
+        let mut this = this.cloned().unwrap_or_default();
+        return linked.call(ctx, &mut this, arguments.into_iter().map(to_js)).map(to_js);
+    }
+
+    // a built-in function, or a function in an engine of the embedding program
+    let mut this = this.cloned();
+    if let Some(count) = parameter_count(ctx, pointer, arguments.len()) {
+        arguments.resize(count, Dynamic::UNIT);
+        this.get_or_insert(Dynamic::UNIT);
+    }
+
+    let arguments: Vec<Dynamic> = arguments.into_iter().map(to_js).collect();
+    pointer.call_raw(ctx, this.as_mut(), arguments).map(to_js)
 }
 
 /// Replaces the arguments after the first `fixed` ones with one array of them.
@@ -128,6 +134,7 @@ const MAX_PARAMETERS: usize = 24;
 /// Of several overloads, it is the first that takes all `given` arguments, else the largest.
 fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> {
     let (name, captured) = (function.fn_name(), function.curry().len());
+    // a closure has a parameter for each variable that it captures
     let wanted = given + captured;
 
     let mut candidates = (wanted..=wanted.max(MAX_PARAMETERS)).chain((0..wanted).rev());
@@ -337,7 +344,7 @@ pub mod natives {
     fn overriding_finally(ctx: &Call, action: Dynamic, cleanup: Dynamic) -> Result {
         let result = call(ctx, &action, None, Vec::new());
         let replacement = call(ctx, &cleanup, None, Vec::new())?;
-
+        // `cleanup` must not swallow an exit, a timeout or an interrupt
         let ends_run = result.as_ref().is_err_and(|error| !error.unwrap_inner().is_catchable());
         if replacement.is_unit() || ends_run {
             result

@@ -6,7 +6,7 @@ use rhai::Dynamic;
 
 use crate::convert::{is_function, to_js};
 use crate::deep::is_equal;
-use crate::equality::compare;
+use crate::equality::{compare, is_nan};
 use crate::function::call;
 use crate::null::{is_nil, is_null};
 use crate::object::JsObject;
@@ -86,11 +86,14 @@ fn matches(ctx: &Call, value: &Dynamic, wanted: &Dynamic) -> Result<bool> {
 
 /// The position of the values that lodash sorts after all others: `null`, `undefined`, NaN. 0 for other values.
 pub(crate) fn rank(value: &Dynamic) -> u8 {
-    match () {
-        () if is_null(value) => 1,
-        () if value.is_unit() => 2,
-        () if value.as_float().is_ok_and(f64::is_nan) => 3,
-        () => 0,
+    if is_null(value) {
+        1
+    } else if value.is_unit() {
+        2
+    } else if is_nan(value) {
+        3
+    } else {
+        0
     }
 }
 

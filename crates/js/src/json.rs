@@ -52,11 +52,13 @@ const MAX_DEPTH: usize = 500;
 /// Maximum width of the indentation of one level.
 const MAX_INDENT: usize = 10;
 
+/// The state of one call of `stringify`.
 struct Writer<'a> {
     ctx: &'a Call<'a>,
     indent: String,
     /// A function that replaces values, or the names of the properties to write.
     replacer: Dynamic,
+    /// The arrays and objects that are being written, the outermost first.
     enclosing: Vec<JsObject>,
     text: String,
 }
@@ -129,14 +131,15 @@ impl Writer<'_> {
         for (index, element) in elements.iter().enumerate() {
             self.separate(index == 0);
             let element = self.replace(array, index.to_string().into(), element)?;
-            self.write(&if is_function(&element) { Dynamic::UNIT } else { element })?;
+            // an array keeps its length, so a function is written as `null`
+            let element = if is_function(&element) { Dynamic::UNIT } else { element };
+            self.write(&element)?;
         }
         Ok(elements.is_empty())
     }
 
     /// Returns whether there are none.
     fn write_properties(&mut self, this: &Dynamic, object: &JsObject) -> Result<bool> {
-        let mut is_empty = true;
         let has_data = object.with(|content| !matches!(content.kind, Kind::Set(_) | Kind::Map(_) | Kind::RegExp(_)));
         let mut keys = if has_data { object.own_keys() } else { Vec::new() };
         if JsObject::of(&self.replacer).is_some_and(|names| names.is_array()) {
@@ -144,6 +147,8 @@ impl Writer<'_> {
             keys = elements_of(&self.replacer).iter().map(primitive_to_string).collect();
             keys.retain(|key| known.insert(key.clone()));
         }
+
+        let mut is_empty = true;
         for key in keys {
             let value = get_property(self.ctx, object, &key)?;
             let replaced = self.replace(this, key.clone().into(), &value)?;
@@ -184,13 +189,12 @@ pub(crate) fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer:
     } else {
         " ".repeat(clamped_index(ctx, indent, MAX_INDENT, 0)?)
     };
-    let (enclosing, text) = (Vec::new(), String::new());
     let mut writer = Writer {
         ctx,
         indent,
         replacer: to_js(replacer),
-        enclosing,
-        text,
+        enclosing: Vec::new(),
+        text: String::new(),
     };
 
     let value = writer.replace(&holder_of(value), "".into(), value)?;

@@ -7,11 +7,14 @@
 //! * `builtins`, `prototypes`, `native`: JavaScript's names for the functions and methods, and both as values
 //! * `null`: `()` is `undefined`, and `null` is a value of its own
 //! * `object`, `ordered_map`, `object_registry`: objects, their properties, and the release of reference cycles
-//! * `convert`, `coercion`, `equality`, `deep`, `number`: conversions, comparisons, copies
+//! * `convert`, `coercion`, `equality`, `deep`, `number`, `characters`: conversions, comparisons, copies
 //! * `properties`, `methods`: what Rhai calls for `object.name` and `value.name(…)`
 //! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * all other modules: functions of the namespace
+//!
+//! Begin with `object`. The modules call each other as JavaScript's operations do: a conversion calls `toString`, which
+//! is a property, which may be a getter, which is a function, which converts its arguments.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
@@ -20,6 +23,7 @@ mod array_methods;
 pub mod assertions;
 pub mod bitwise;
 pub mod builtins;
+mod characters;
 pub mod class;
 mod coercion;
 mod collection;
@@ -63,6 +67,9 @@ use std::any::TypeId;
 use std::sync::Arc;
 
 use agencysh_runtime::{EngineResult, ErrorName, NativeContext, NativeError, dispatch};
+use rhai::plugin::ModuleManifest;
+use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
+
 pub use builtins::{Builtin, builtin};
 pub use error::thrown_to_error_map;
 pub use modules::member_name;
@@ -70,8 +77,6 @@ use native::Native;
 use object::JsObject;
 pub use object_registry::ObjectRegistry;
 pub use prototypes::is_missing_method;
-use rhai::plugin::ModuleManifest;
-use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
 
 /// Maximum length of arrays that are created at once.
 const MAX_ARRAY_LENGTH: usize = 1 << 26;
@@ -108,11 +113,15 @@ fn add_function(
     types: &[TypeId],
     function: impl Fn(Call, Vec<Dynamic>) -> Result + Send + Sync + 'static,
 ) {
-    let call = move |ctx: Option<Call>, args: &mut [&mut Dynamic]| match ctx {
-        Some(ctx) => function(ctx, args.iter().map(|argument| argument.flatten_clone()).collect()),
-        None => Ok(Dynamic::UNIT),
-    };
-    dispatch::add_function(module, registration, types, call);
+    dispatch::add_function(
+        module,
+        registration,
+        types,
+        move |ctx: Option<Call>, args: &mut [&mut Dynamic]| match ctx {
+            Some(ctx) => function(ctx, args.iter().map(|argument| argument.flatten_clone()).collect()),
+            None => Ok(Dynamic::UNIT),
+        },
+    );
 }
 
 /// Lets `engine` use objects and call JavaScript's methods.
@@ -129,6 +138,7 @@ fn arg(args: &[Dynamic], index: usize) -> &Dynamic {
     args.get(index).unwrap_or(&UNDEFINED)
 }
 
+/// The context of the run that a call belongs to.
 fn run_of(ctx: &Call) -> Result<Arc<NativeContext>> {
     NativeContext::of(ctx).map_err(|problem| problem.into_engine_error(ctx.call_position()))
 }

@@ -1,4 +1,6 @@
-//! `localeCompare` and `toLocaleString`. English is the only locale; others are an error, as are options without effect.
+//! `localeCompare` and `toLocaleString`.
+//!
+//! English is the only locale; others are an error, as are options without effect.
 
 use rhai::Dynamic;
 
@@ -72,14 +74,17 @@ impl CollationOptions {
         let letters: Vec<char> = text.chars().collect();
         let (mut weights, mut lower, mut is_upper) = CollationKey::default();
         for mut part in letters.chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit()) {
-            // a longer number is larger
-            while let (true, ['0', _, ..]) = (self.is_numeric, part) {
+            // without leading zeros, a longer number is larger
+            while self.is_numeric && matches!(part, ['0', _, ..]) {
                 part = &part[1..];
             }
-            let length = match part[0].is_ascii_digit() {
-                true if self.is_numeric => part.len(),
-                true => 0,
-                false => usize::MAX,
+            let length = if !part[0].is_ascii_digit() {
+                // letters come after all numbers
+                usize::MAX
+            } else if self.is_numeric {
+                part.len()
+            } else {
+                0
             };
 
             is_upper.extend(part.iter().map(|letter| letter.is_uppercase() && !self.ignores_case));
@@ -95,7 +100,9 @@ impl CollationOptions {
 }
 
 fn without_diacritic(letter: char) -> char {
-    let mut groups = DIACRITICS.split(' ').filter(|_| !letter.is_ascii());
-    let group = groups.find(|group| group.contains(letter));
+    if letter.is_ascii() {
+        return letter;
+    }
+    let group = DIACRITICS.split(' ').find(|group| group.contains(letter));
     group.and_then(|group| group.chars().next()).unwrap_or(letter)
 }

@@ -36,6 +36,7 @@ fn extreme(ctx: &Call, numbers: &[Dynamic], wanted: Ordering) -> Result {
 
     for number in numbers {
         let number = to_number(ctx, number)?;
+        // no number compares to NaN, so that it stays the result
         if number.is_nan() || number.partial_cmp(&best) == Some(wanted) {
             best = number;
         }
@@ -46,12 +47,13 @@ fn extreme(ctx: &Call, numbers: &[Dynamic], wanted: Ordering) -> Result {
 
 fn to_decimals(ctx: &Call, number: &Dynamic, decimals: Optional, round: fn(f64) -> f64) -> Result {
     let decimals = to_integer(ctx, &decimals.unwrap_or_default())?.clamp(-MAX_DECIMALS, MAX_DECIMALS);
-    // the point is moved in the text, since 1.005 * 100 is less than 100.5
-    let shift = |number: f64, places: INT| format!("{number}e{places}").parse().unwrap_or(number);
-    Ok(from_number(shift(
-        round(shift(to_number(ctx, number)?, decimals)),
-        -decimals,
-    )))
+    let rounded = round(shift_point(to_number(ctx, number)?, decimals));
+    Ok(from_number(shift_point(rounded, -decimals)))
+}
+
+/// Multiplies by a power of ten. The point is moved in the text, since 1.005 * 100 is less than 100.5.
+fn shift_point(number: f64, places: INT) -> f64 {
+    format!("{number}e{places}").parse().unwrap_or(number)
 }
 
 #[natives("js")]
@@ -89,7 +91,8 @@ pub mod natives {
     /// arangosh equivalent: `Math.round(number)`.
     ///
     /// ```rhai
-    /// assert(js::round(2.5) == 3 && js::round(-2.5) == -2);
+    /// assert_eq(js::round(2.5), 3);
+    /// assert_eq(js::round(-2.5), -2);
     /// ```
     fn round(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, round_half_up)
@@ -170,9 +173,11 @@ pub mod natives {
     /// arangosh equivalent: `Math.sign(number)`.
     ///
     /// ```rhai
-    /// assert(js::sign(-3) == -1 && js::sign(0) == 0);
+    /// assert_eq(js::sign(-3), -1);
+    /// assert_eq(js::sign(0), 0);
     /// ```
     fn sign(ctx: &Call, number: Dynamic) -> Result {
+        // `signum` is 1 for 0
         apply(ctx, &number, |number| if number == 0.0 { 0.0 } else { number.signum() })
     }
 

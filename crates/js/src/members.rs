@@ -52,12 +52,16 @@ fn of_primitive(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
     }
 }
 
+/// A member of a property descriptor; `None` if it is `()`.
+fn descriptor_field(ctx: &Call, descriptor: &Dynamic, name: &str) -> Result<Option<Dynamic>> {
+    let value = member(ctx, descriptor, &name.into())?;
+    Ok((!value.is_unit()).then_some(value))
+}
+
 /// `Object.defineProperty(object, name, descriptor)`
 fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dynamic) -> Result<()> {
     properties::check_not_frozen(ctx, object)?;
-    let field = |name: &str| -> Result<Option<Dynamic>> {
-        Ok(Some(member(ctx, descriptor, &name.into())?).filter(|value| !value.is_unit()))
-    };
+    let field = |name: &str| descriptor_field(ctx, descriptor, name);
 
     // what the descriptor omits stays as it is
     let known = object.own_property(&name);
@@ -81,6 +85,11 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
         object.insert(name, value);
     }
     Ok(())
+}
+
+/// Returns whether a list can grow in place: only a property and the caller refer to it, and it has only elements.
+fn is_unshared(list: &JsObject) -> bool {
+    list.is_array() && list.references() == 2 && !list.has_own_keys()
 }
 
 #[natives("js")]
@@ -112,14 +121,14 @@ pub mod natives {
     /// assert_eq(js::optional(#{ term: js::NULL }, "term", "leader"), ());
     /// ```
     fn optional(ctx: &Call, value: Dynamic, keys: Rest) -> Result {
-        let step = |value, key| {
+        let mut value = value;
+        for key in &keys.0 {
             if is_nil(&value) {
-                Ok(Dynamic::UNIT)
-            } else {
-                of_any(ctx, value, key)
+                return Ok(Dynamic::UNIT);
             }
-        };
-        keys.0.iter().try_fold(value, step)
+            value = of_any(ctx, value, key)?;
+        }
+        Ok(value)
     }
 
     /// Returns an object with the properties of a value, so that those which it lacks are `()`.
@@ -181,7 +190,8 @@ pub mod natives {
     /// js::concat_member(plan, "shards", ["s2"]);
     /// let before = plan.shards;
     /// js::concat_member(plan, "shards", "s3");
-    /// assert(before == ["s1", "s2"] && plan.shards == ["s1", "s2", "s3"]);
+    /// assert_eq(before, ["s1", "s2"]);
+    /// assert_eq(plan.shards, ["s1", "s2", "s3"]);
     /// ```
     fn concat_member(ctx: &Call, object: Dynamic, key: Dynamic, values: Rest) -> Result<()> {
         let object = target_object(ctx, &object)?;
@@ -189,8 +199,6 @@ pub mod natives {
             .own_property(&to_string(ctx, &key)?)
             .and_then(|own| JsObject::of(&own));
 
-        // one reference is the property's, the other is ours
-        let is_unshared = |list: &JsObject| list.is_array() && list.references() == 2 && !list.has_own_keys();
         match own.filter(|list| is_unshared(list) && !list.is_frozen() && !object.is_frozen()) {
             Some(list) => call_method(ctx, &list.into(), "append", &[collection::concat(values.0)]).map(drop),
             None => {
@@ -209,7 +217,9 @@ pub mod natives {
     /// arangosh equivalent: `key in object`.
     ///
     /// ```rhai
-    /// assert(js::in_object("a", #{ a: () }) && js::in_object(0, ["x"]) && !js::in_object("x", ["x"]));
+    /// assert(js::in_object("a", #{ a: () }));
+    /// assert(js::in_object(0, ["x"]));
+    /// assert(!js::in_object("x", ["x"]));
     /// ```
     fn in_object(ctx: &Call, key: Dynamic, object: Dynamic) -> Result<bool> {
         let name = to_string(ctx, &key)?;
@@ -233,7 +243,8 @@ pub mod natives {
     /// arangosh equivalent: `Object.hasOwn(value, key)`, `Object.prototype.hasOwnProperty.call(value, key)`.
     ///
     /// ```rhai
-    /// assert(js::has_own(#{ a: 1 }, "a") && !js::has_own(js::create(#{ a: 1 }), "a"));
+    /// assert(js::has_own(#{ a: 1 }, "a"));
+    /// assert(!js::has_own(js::create(#{ a: 1 }), "a"));
     /// ```
     fn has_own(ctx: &Call, value: Dynamic, key: Dynamic) -> Result<bool> {
         let value = with_properties(ctx, value)?;
@@ -413,7 +424,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let server = js::define_property(#{ port: 8529 }, "url", #{ get: || `tcp://:${this.port}` });
-    /// assert(server.url == "tcp://:8529" && js::keys(server) == ["port"]);
+    /// assert_eq(server.url, "tcp://:8529");
+    /// assert_eq(js::keys(server), ["port"]);
     /// ```
     fn define_property(ctx: &Call, object: Dynamic, key: Dynamic, descriptor: Dynamic) -> Result {
         let object = target_object(ctx, &to_js(object))?;

@@ -4,8 +4,8 @@ use std::any::TypeId;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::script::ExitRequest;
-use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use agencysh_runtime::{DataHandle, link};
 use rhai::{Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared};
 
@@ -95,6 +95,11 @@ static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
     module.into()
 });
 
+/// Returns whether a method call on an object reaches a registered function.
+fn is_registered(name: &str, arguments: usize) -> bool {
+    REGISTERED_OBJECT_METHODS.get(name).is_some_and(|max| arguments <= *max) || properties::is_implicit(name, arguments)
+}
+
 /// Lets `engine` call the methods of all values.
 pub(crate) fn register(engine: &mut Engine) {
     engine.register_global_module(Shared::clone(&MODULE));
@@ -108,17 +113,16 @@ pub(crate) fn register(engine: &mut Engine) {
         let Some((receiver, args)) = args.split_first() else {
             return Ok(None);
         };
-        // the engine also asks after the error of a registered function, which must not run again
-        let is_registered = || {
-            REGISTERED_OBJECT_METHODS
-                .get(name)
-                .is_some_and(|max| args.len() <= *max)
-                || properties::is_implicit(name, args.len())
-        };
-        // `map` of Rhai's arrays first tries to call its closure as a method of the element
-        let is_closure = name.starts_with(CLOSURE_PREFIX);
         // for `null`, the engine's own error is better than ours, which would have no position
-        if !is_method || JsObject::of(receiver).is_none() || is_closure || is_registered() {
+        if !is_method || JsObject::of(receiver).is_none() {
+            return Ok(None);
+        }
+        // `map` of Rhai's arrays first tries to call its closure as a method of the element
+        if name.starts_with(CLOSURE_PREFIX) {
+            return Ok(None);
+        }
+        // the engine also asks after the error of a registered function, which must not run again
+        if is_registered(name, args.len()) {
             return Ok(None);
         }
 
@@ -143,6 +147,7 @@ pub(crate) fn call_method(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dy
     result.ok_or_else(|| error::type_error(ctx, &format!("{name} is not a function")))
 }
 
+/// Calls the method that the script has given to the receiver, else the built-in one.
 fn find_and_call(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     if let Some(object) = JsObject::of(receiver)
         && let Some(result) = invoke(ctx, &object, name, args)?
@@ -170,8 +175,12 @@ pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[
     } else {
         None
     };
+    if result.is_some() {
+        return Ok(result);
+    }
+
+    // the methods that all values have
     match name {
-        _ if result.is_some() => Ok(result),
         // only strings have properties of their own
         "hasOwnProperty" => {
             let property = collection::member(ctx, receiver, arg(args, 0))?;
@@ -191,6 +200,7 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
         return Ok(Some(result));
     }
 
+    // the method is only chosen here: it must run without the lock, since it locks the object itself
     type Methods = fn(&Call, &JsObject, &str, &[Dynamic]) -> MethodResult;
     let methods = object.with(|content| -> Methods {
         match &content.kind {
@@ -235,10 +245,10 @@ fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic
         "toString" | "toLocaleString" => to_string(ctx, &this)?.into(),
         "valueOf" => this,
         "isPrototypeOf" => {
-            let other = JsObject::of(first);
-            other
-                .is_some_and(|other| other.prototype_chain().any(|one| one == *object))
-                .into()
+            let mut ancestors = JsObject::of(first)
+                .into_iter()
+                .flat_map(|descendant| descendant.prototype_chain());
+            ancestors.any(|ancestor| ancestor == *object).into()
         }
         _ => return Ok(None),
     }))
@@ -246,12 +256,7 @@ fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic
 
 /// The number of elements or properties.
 fn size(object: &JsObject) -> usize {
-    let elements = object.with(|content| match &content.kind {
-        Kind::Array(elements) => Some(elements.len()),
-        Kind::Set(entries) | Kind::Map(entries) => Some(entries.len()),
-        _ => None,
-    });
-    elements.unwrap_or_else(|| object.own_keys().len())
+    object.element_count().unwrap_or_else(|| object.own_keys().len())
 }
 
 fn call_on_function(ctx: &Call, function: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
@@ -260,15 +265,12 @@ fn call_on_function(ctx: &Call, function: &Dynamic, name: &str, args: &[Dynamic]
         "call" => call(ctx, function, Some(this), arguments).map(Some),
         "apply" => call(ctx, function, Some(this), elements_of(arg(args, 1))).map(Some),
         "bind" => {
-            let (function, this) = (function.clone(), this.clone());
-            Ok(Some(
-                Function::Bound {
-                    function,
-                    this,
-                    arguments,
-                }
-                .into_value(),
-            ))
+            let bound = Function::Bound {
+                function: function.clone(),
+                this: this.clone(),
+                arguments,
+            };
+            Ok(Some(bound.into_value()))
         }
         _ => Ok(None),
     }

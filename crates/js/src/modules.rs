@@ -45,6 +45,8 @@ struct Globals(OnceLock<JsObject>);
 pub(crate) struct ArangoshModule {
     /// The last part of its path.
     name: ImmutableString,
+    /// Its path as in `import`, such as `arangosh/chai/assert`.
+    path: ImmutableString,
     /// Its function `member`, which gives the properties that it does not declare.
     member: Option<Dynamic>,
     /// Its function `assigned`, which converts the values that are assigned to properties.
@@ -54,8 +56,11 @@ pub(crate) struct ArangoshModule {
 impl ArangoshModule {
     /// The module that `object` is, or is a handle of.
     pub(crate) fn of(object: &JsObject) -> Option<Arc<Self>> {
-        let marker = |object: &JsObject| object.with(|content| content.module.clone());
-        marker(object).or_else(|| object.prototype_chain().find_map(|object| marker(&object)))
+        Self::of_own(object).or_else(|| object.prototype_chain().find_map(|ancestor| Self::of_own(&ancestor)))
+    }
+
+    fn of_own(object: &JsObject) -> Option<Arc<Self>> {
+        object.with(|content| content.module.clone())
     }
 
     /// Calls a method that is not among the properties of `object`; `None` leaves it to JavaScript's own methods.
@@ -82,7 +87,10 @@ impl ArangoshModule {
         }
 
         // arangosh may well have it, so no `catch` may take this for an error of the script
-        let message = format!("{0}.{name} has no translation: the module {0} lacks it", self.name);
+        let message = format!(
+            "{0}.{name} has no translation: the module {0} lacks it; `agencysh doc {1}` lists its methods",
+            self.name, self.path
+        );
         Err(error::unsupported(ctx, &message))
     }
 }
@@ -130,11 +138,20 @@ fn arangosh_name(file: &File) -> Option<&str> {
 
 /// The name of an export in JavaScript, where Rhai's reserved words need no `_`.
 pub fn member_name(name: &str) -> &str {
-    let is_reserved = |word: &&str| {
-        let first = Engine::new_raw().lex([word]).0.next();
-        rhai::is_valid_identifier(word) && !matches!(first, Some((Token::Identifier(_), _)))
-    };
-    name.strip_suffix('_').filter(is_reserved).unwrap_or(name)
+    name.strip_suffix('_').filter(|word| is_reserved(word)).unwrap_or(name)
+}
+
+/// Returns whether a word has the form of an identifier, but Rhai's lexer does not take it for one.
+fn is_reserved(word: &str) -> bool {
+    let first = Engine::new_raw().lex([&word]).0.next();
+    rhai::is_valid_identifier(word) && !matches!(first, Some((Token::Identifier(_), _)))
+}
+
+fn exported_function(exports: &[Export], name: &str) -> Option<Dynamic> {
+    let export = exports
+        .iter()
+        .find(|export| export.is_function && export.name == name)?;
+    Some(export.value.clone())
 }
 
 /// Creates the object of a module, without its members.
@@ -143,23 +160,24 @@ fn new_exports(file: &File) -> JsObject {
         return JsObject::new(Kind::Plain);
     };
     let exports = file.declared_exports();
-    let function = |name: &str| {
-        let found = exports.iter().find(|export| export.is_function && export.name == name);
-        found.map(|export| export.value.clone())
-    };
 
-    let object = JsObject::new(function(name).map_or(Kind::Plain, |function| {
-        let bound = Function::Bound {
+    // a function with the name of the module makes the object callable
+    let kind = match exported_function(&exports, name) {
+        Some(function) => Kind::Function(Arc::new(Function::Bound {
             function,
             this: Dynamic::UNIT,
             arguments: Vec::new(),
-        };
-        Kind::Function(Arc::new(bound))
-    }));
+        })),
+        None => Kind::Plain,
+    };
+    let object = JsObject::new(kind);
+
+    let path = file.name().trim_start_matches(SOURCE_PREFIX).trim_end_matches(".rhai");
     let module = ArangoshModule {
         name: name.into(),
-        member: function("member"),
-        assigned: function("assigned"),
+        path: path.into(),
+        member: exported_function(&exports, "member"),
+        assigned: exported_function(&exports, "assigned"),
     };
     object.with(|content| content.module = Some(Arc::new(module)));
     object
@@ -198,12 +216,14 @@ fn fill_exports(file: &File) {
         let Some((name, value)) = property_of(file, export) else {
             continue;
         };
+        // a function that a script has replaced stays replaced
         let replacement = former.remove(&name).filter(|_| is_function);
         properties.insert(name, replacement.unwrap_or(value));
     }
-    former
-        .into_entries()
-        .for_each(|(name, value)| properties.insert(name, value));
+    for (name, value) in former.into_entries() {
+        properties.insert(name, value);
+    }
+
     object.with(|content| std::mem::swap(&mut content.properties, &mut properties));
 }
 

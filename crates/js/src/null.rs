@@ -46,7 +46,9 @@ pub mod natives {
     /// arangosh equivalent: `value == null`, `_.isNil(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_nil(js::NULL) && js::is_nil(()) && !js::is_nil(0));
+    /// assert(js::is_nil(js::NULL));
+    /// assert(js::is_nil(()));
+    /// assert(!js::is_nil(0));
     /// assert(js::NULL != ());
     /// ```
     fn is_nil(value: Dynamic) -> bool {
@@ -60,7 +62,8 @@ pub mod natives {
     /// arangosh equivalent: `_.isNull(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_null(js::parse("null")) && !js::is_null(()));
+    /// assert(js::is_null(js::parse("null")));
+    /// assert(!js::is_null(()));
     /// ```
     fn is_null(value: Dynamic) -> bool {
         super::is_null(&value)
@@ -73,7 +76,8 @@ pub mod natives {
     /// arangosh equivalent: `_.isUndefined(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_undefined(js::object().missing) && !js::is_undefined(js::NULL));
+    /// assert(js::is_undefined(js::object().missing));
+    /// assert(!js::is_undefined(js::NULL));
     /// ```
     fn is_undefined(value: Dynamic) -> bool {
         value.is_unit()

@@ -11,6 +11,7 @@ use crate::{Call, MethodResult, Optional, Result, arg, error};
 
 /// Returns whether `trim` and the conversion to numbers skip a character.
 pub(crate) fn is_white_space(letter: char) -> bool {
+    // unlike in Unicode, the byte order mark is white space in JavaScript, and "next line" is not
     letter.is_whitespace() && letter != '\u{85}' || letter == '\u{feff}'
 }
 
@@ -76,9 +77,9 @@ pub(crate) fn parse_float(text: &str) -> f64 {
     if text.trim_start_matches(['+', '-']).starts_with("Infinity") {
         return parse_number(&text[..text.find('y').map_or(0, |last| last + 1)]);
     }
-    let is_part = |letter: char| letter.is_ascii_digit() || "+-.eE".contains(letter);
+
     let end = text
-        .find(|letter| !is_part(letter))
+        .find(|letter: char| !letter.is_ascii_digit() && !"+-.eE".contains(letter))
         .unwrap_or(text.len())
         .min(MAX_FLOAT_LENGTH);
 
@@ -89,6 +90,9 @@ pub(crate) fn parse_float(text: &str) -> f64 {
         .unwrap_or(f64::NAN)
 }
 
+/// JavaScript writes numbers from this one on with an exponent.
+const MIN_EXPONENTIAL: f64 = 1e21;
+
 /// `String(number)`
 pub(crate) fn number_to_string(number: f64) -> String {
     if number.is_nan() {
@@ -97,7 +101,7 @@ pub(crate) fn number_to_string(number: f64) -> String {
         if number > 0.0 { "Infinity" } else { "-Infinity" }.to_owned()
     } else if number == 0.0 {
         "0".to_owned()
-    } else if (1e-6..1e21).contains(&number.abs()) {
+    } else if (1e-6..MIN_EXPONENTIAL).contains(&number.abs()) {
         // if two texts of the shortest length are equally close, JavaScript takes the even one
         let shortest = number.to_string();
         let decimals = shortest.split_once('.').map_or(0, |(_, fraction)| fraction.len());
@@ -118,25 +122,28 @@ fn with_signed_exponent(text: &str) -> String {
     }
 }
 
+/// The argument of `method` as an integer from `min` to `max`; `()` is 0.
+fn argument_in_range(ctx: &Call, method: &str, argument: &Dynamic, min: u32, max: u32) -> Result<u32> {
+    let given = if argument.is_unit() {
+        0.0
+    } else {
+        to_number(ctx, argument)?.trunc()
+    };
+    let valid = (min..=max).find(|valid| f64::from(*valid) == given);
+    valid.ok_or_else(|| error::range_error(ctx, &format!("the argument of {method}() must be from {min} to {max}")))
+}
+
 /// Calls a method of numbers; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, number: f64, name: &str, args: &[Dynamic]) -> MethodResult {
     let first = arg(args, 0);
-    let in_range = |min: u32, max: u32| -> Result<u32> {
-        let given = if first.is_unit() {
-            0.0
-        } else {
-            to_number(ctx, first)?.trunc()
-        };
-        let message = || format!("the argument of {name}() must be from {min} to {max}");
-        let valid = (min..=max).find(|valid| f64::from(*valid) == given);
-        valid.ok_or_else(|| error::range_error(ctx, &message()))
-    };
+    let in_range = |min: u32, max: u32| argument_in_range(ctx, name, first, min, max);
+
     let text = match name {
         "valueOf" => return Ok(Some(from_number(number))),
         _ if !number.is_finite() && name.starts_with("to") => number_to_string(number),
         "toString" | "toPrecision" if first.is_unit() => number_to_string(number),
         "toString" => in_radix(number, in_range(2, 36)?),
-        "toFixed" if number.abs() < 1e21 => fixed(number, in_range(0, 100)? as usize),
+        "toFixed" if number.abs() < MIN_EXPONENTIAL => fixed(number, in_range(0, 100)? as usize),
         "toFixed" => number_to_string(number),
         "toExponential" if first.is_unit() => with_signed_exponent(&format!("{number:e}")),
         "toExponential" => exponential(number, in_range(0, 100)? as usize),
@@ -159,6 +166,7 @@ fn exponential(number: f64, digits: usize) -> String {
     with_signed_exponent(&decimals::exponential(number, digits))
 }
 
+/// `number.toPrecision(digits)`: with an exponent if the digits end before the point, or the number is below 1e-6.
 fn precise(number: f64, digits: usize) -> String {
     let text = exponential(number, digits - 1);
     let exponent = text
@@ -198,8 +206,9 @@ fn in_radix(number: f64, radix: u32) -> String {
     }
 
     let base = f64::from(radix);
-    let digit = |value: f64| char::from_digit(value as u32, radix).unwrap_or('0');
     let (mut integer, mut fraction) = (number.abs().trunc(), number.abs().fract());
+
+    // half the distance to the next float: digits below it say nothing
     let mut precision = (number.abs().next_up() - number.abs()) / 2.0;
     let mut decimals = Vec::new();
     while fraction >= precision && fraction > 0.0 {
@@ -220,16 +229,19 @@ fn in_radix(number: f64, radix: u32) -> String {
 
     let mut digits = Vec::new();
     while integer >= 1.0 || digits.is_empty() {
-        digits.push(digit(integer % base));
+        digits.push(to_digit(integer % base, radix));
         integer = (integer / base).trunc();
     }
-    digits.extend((number < 0.0).then_some('-'));
-    let point = if decimals.is_empty() { "" } else { "." };
+
+    let sign = if number < 0.0 { "-" } else { "" };
     let integer: String = digits.into_iter().rev().collect();
-    format!(
-        "{integer}{point}{}",
-        decimals.into_iter().map(digit).collect::<String>()
-    )
+    let point = if decimals.is_empty() { "" } else { "." };
+    let fraction: String = decimals.into_iter().map(|value| to_digit(value, radix)).collect();
+    format!("{sign}{integer}{point}{fraction}")
+}
+
+fn to_digit(value: f64, radix: u32) -> char {
+    char::from_digit(value as u32, radix).unwrap_or('0')
 }
 
 #[natives("js")]
@@ -270,7 +282,8 @@ pub mod natives {
     /// arangosh equivalent: `isNaN(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_nan("a") && !js::is_nan("1"));
+    /// assert(js::is_nan("a"));
+    /// assert(!js::is_nan("1"));
     /// ```
     fn is_nan(ctx: &Call, value: Dynamic) -> Result<bool> {
         Ok(to_number(ctx, &value)?.is_nan())
@@ -283,7 +296,8 @@ pub mod natives {
     /// arangosh equivalent: `Number.isNaN(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_exactly_nan(js::number("a")) && !js::is_exactly_nan("a"));
+    /// assert(js::is_exactly_nan(js::number("a")));
+    /// assert(!js::is_exactly_nan("a"));
     /// ```
     fn is_exactly_nan(value: Dynamic) -> bool {
         as_number(&value).is_some_and(f64::is_nan)
@@ -296,7 +310,8 @@ pub mod natives {
     /// arangosh equivalent: `Number.isInteger(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_integer(5.0) && !js::is_integer(5.5));
+    /// assert(js::is_integer(5.0));
+    /// assert(!js::is_integer(5.5));
     /// ```
     fn is_integer(value: Dynamic) -> bool {
         as_number(&value).is_some_and(|number| number.fract() == 0.0)
@@ -322,7 +337,8 @@ pub mod natives {
     /// arangosh equivalent: `Number.isFinite(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_finite_number(1.5) && !js::is_finite_number("1"));
+    /// assert(js::is_finite_number(1.5));
+    /// assert(!js::is_finite_number("1"));
     /// ```
     fn is_finite_number(value: Dynamic) -> bool {
         as_number(&value).is_some_and(f64::is_finite)

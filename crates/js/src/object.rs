@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use agencysh_os::lock;
 use agencysh_runtime::DataHandle;
 use rhai::{Dynamic, ImmutableString};
 
@@ -99,12 +100,11 @@ pub(crate) fn define(properties: &mut Properties, key: ImmutableString, value: D
         .get(name)
         .and_then(|known| known.clone().try_cast::<Accessor>());
     let mut accessor = known.unwrap_or_default();
-    let function = if kind == "get " {
-        &mut accessor.getter
+    if kind == "get " {
+        accessor.getter = Some(value);
     } else {
-        &mut accessor.setter
-    };
-    *function = Some(value);
+        accessor.setter = Some(value);
+    }
     properties.insert(name.into(), Dynamic::from(accessor));
 }
 
@@ -134,7 +134,7 @@ impl JsObject {
 
     /// Reads or changes the content. `action` must neither call a script function nor lock another object.
     pub(crate) fn with<T>(&self, action: impl FnOnce(&mut Content) -> T) -> T {
-        action(&mut self.0.0.lock().unwrap_or_else(PoisonError::into_inner))
+        action(&mut lock(&self.0.0))
     }
 
     /// A copy of the content, which refers to the same objects.
@@ -165,6 +165,15 @@ impl JsObject {
     pub(crate) fn array_len(&self) -> Option<usize> {
         self.with(|content| match &content.kind {
             Kind::Array(elements) => Some(elements.len()),
+            _ => None,
+        })
+    }
+
+    /// The number of elements of an array, `Set` or `Map`; `None` for other objects.
+    pub(crate) fn element_count(&self) -> Option<usize> {
+        self.with(|content| match &content.kind {
+            Kind::Array(elements) => Some(elements.len()),
+            Kind::Set(entries) | Kind::Map(entries) => Some(entries.len()),
             _ => None,
         })
     }
@@ -242,6 +251,7 @@ impl JsObject {
     pub(crate) fn own_keys(&self) -> Vec<ImmutableString> {
         let mut keys: Vec<ImmutableString> = self.with(|content| content.keys().cloned().collect());
         if keys.iter().any(|key| array_index(key).is_some()) {
+            // the sort is stable, so the other keys keep their insertion order
             keys.sort_by_key(|key| array_index(key).map_or(u64::MAX, u64::from));
         }
         keys
@@ -282,17 +292,17 @@ impl Content {
 
     /// Moves all references to objects into `into`.
     fn take_objects(&mut self, into: &mut Vec<JsObject>) {
-        let mut take = |value: Dynamic| into.extend(JsObject::of(&value));
-        std::mem::take(&mut self.properties)
-            .into_entries()
-            .for_each(|(_, value)| take(value));
+        for (_, value) in std::mem::take(&mut self.properties).into_entries() {
+            into.extend(JsObject::of(&value));
+        }
+
         match &mut self.kind {
-            Kind::Array(elements) => elements.drain(..).for_each(take),
+            Kind::Array(elements) => into.extend(elements.drain(..).filter_map(|element| JsObject::of(&element))),
             Kind::Set(entries) | Kind::Map(entries) => {
-                entries.take().for_each(|(key, value)| {
-                    take(key);
-                    take(value);
-                });
+                for (key, value) in entries.take() {
+                    into.extend(JsObject::of(&key));
+                    into.extend(JsObject::of(&value));
+                }
             }
             _ => {}
         }
@@ -300,9 +310,13 @@ impl Content {
 }
 
 impl Inner {
+    fn content_mut(&mut self) -> &mut Content {
+        self.0.get_mut().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Removes all references to other objects.
     pub(crate) fn clear(&self) {
-        let mut content = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut content = lock(&self.0);
         let cleared = std::mem::take(&mut *content);
         // what is dropped now may refer to this object
         drop(content);
@@ -314,17 +328,10 @@ impl Inner {
 impl Drop for Inner {
     fn drop(&mut self) {
         let mut pending = Vec::new();
-        let take_objects = |inner: &mut Self, into: &mut Vec<JsObject>| {
-            inner
-                .0
-                .get_mut()
-                .unwrap_or_else(PoisonError::into_inner)
-                .take_objects(into);
-        };
-        take_objects(self, &mut pending);
+        self.content_mut().take_objects(&mut pending);
         while let Some(object) = pending.pop() {
             if let Some(mut inner) = Arc::into_inner(object.0) {
-                take_objects(&mut inner, &mut pending);
+                inner.content_mut().take_objects(&mut pending);
             }
         }
     }
@@ -333,5 +340,5 @@ impl Drop for Inner {
 /// Parses an array index: an integer in its shortest form.
 pub(crate) fn array_index(key: &str) -> Option<u32> {
     let is_canonical = key == "0" || !key.starts_with(['0', '+']);
-    is_canonical.then(|| key.parse().ok()).flatten()
+    if is_canonical { key.parse().ok() } else { None }
 }

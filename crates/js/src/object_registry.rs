@@ -10,7 +10,7 @@ const MIN_OBJECTS: usize = 1024;
 
 thread_local! {
     /// Objects that this thread has created in the current run.
-    static CREATED_OBJECTS: RefCell<ObjectRegistry> = const { RefCell::new(ObjectRegistry { objects: Vec::new(), limit: MIN_OBJECTS }) };
+    static CREATED_OBJECTS: RefCell<ObjectRegistry> = const { RefCell::new(ObjectRegistry::EMPTY) };
 }
 
 /// The objects of a host; dropping it clears them, so that cycles are freed.
@@ -22,14 +22,16 @@ pub struct ObjectRegistry {
 
 impl Default for ObjectRegistry {
     fn default() -> Self {
-        Self {
-            objects: Vec::new(),
-            limit: MIN_OBJECTS,
-        }
+        Self::EMPTY
     }
 }
 
 impl ObjectRegistry {
+    const EMPTY: Self = Self {
+        objects: Vec::new(),
+        limit: MIN_OBJECTS,
+    };
+
     /// Registers the objects that `run` creates on this thread. It must not panic.
     pub fn register_during<T>(self, run: impl FnOnce() -> T) -> (Self, T) {
         let outer = CREATED_OBJECTS.replace(self);
@@ -48,6 +50,7 @@ impl ObjectRegistry {
     fn register(&mut self, object: Weak<Inner>) {
         if self.objects.len() >= self.limit {
             self.objects.retain(|object| object.strong_count() > 0);
+            // doubling keeps the cost of these passes constant per object
             self.limit = MIN_OBJECTS.max(self.objects.len() * 2);
         }
         self.objects.push(object);

@@ -20,34 +20,34 @@ pub(crate) const OPERATORS: [(&str, Operator); 9] = [
     ("*", |ctx, a, b| calculate(ctx, a, b, |a, b| a * b)),
     ("/", |ctx, a, b| calculate(ctx, a, b, |a, b| a / b)),
     ("%", |ctx, a, b| calculate(ctx, a, b, |a, b| a % b)),
-    (
-        "<",
-        |ctx, a, b| Ok((compare(ctx, a, b)? == Some(Ordering::Less)).into()),
-    ),
-    (">", |ctx, a, b| {
-        Ok((compare(ctx, a, b)? == Some(Ordering::Greater)).into())
-    }),
-    ("<=", |ctx, a, b| {
-        Ok(compare(ctx, a, b)?.is_some_and(Ordering::is_le).into())
-    }),
-    (">=", |ctx, a, b| {
-        Ok(compare(ctx, a, b)?.is_some_and(Ordering::is_ge).into())
-    }),
+    ("<", |ctx, a, b| has_order(ctx, a, b, Ordering::is_lt)),
+    (">", |ctx, a, b| has_order(ctx, a, b, Ordering::is_gt)),
+    ("<=", |ctx, a, b| has_order(ctx, a, b, Ordering::is_le)),
+    (">=", |ctx, a, b| has_order(ctx, a, b, Ordering::is_ge)),
 ];
 
+/// A comparison; false if an operand is NaN.
+fn has_order(ctx: &Call, a: &Dynamic, b: &Dynamic, is_wanted: fn(Ordering) -> bool) -> Result {
+    Ok(compare(ctx, a, b)?.is_some_and(is_wanted).into())
+}
+
+/// Converts an operand of `+`. A date becomes a string here, and a number for all other operators.
+fn to_summand(ctx: &Call, value: &Dynamic) -> Result {
+    match JsObject::of(value).and_then(|date| date::time_of(&date)) {
+        Some(time) => Ok(date::to_string(time).into()),
+        None => to_primitive(ctx, value),
+    }
+}
+
+/// `a + b`
 pub(crate) fn add(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result {
     if let (Ok(a), Ok(b)) = (a.as_int(), b.as_int())
         && let Some(sum) = a.checked_add(b)
     {
         return Ok(sum.into());
     }
-    // a date becomes a string here, and a number elsewhere
-    let time_of = |value: &Dynamic| JsObject::of(value).and_then(|date| date::time_of(&date));
-    let operand = |value: &Dynamic| match time_of(value) {
-        Some(time) => Ok(date::to_string(time).into()),
-        None => to_primitive(ctx, value),
-    };
-    let (a, b) = (operand(a)?, operand(b)?);
+
+    let (a, b) = (to_summand(ctx, a)?, to_summand(ctx, b)?);
     if a.is_string() || b.is_string() {
         return Ok(format!("{}{}", to_string(ctx, &a)?, to_string(ctx, &b)?).into());
     }
@@ -77,7 +77,9 @@ pub mod natives {
     /// arangosh equivalent: `if (value)`, `!!value`.
     ///
     /// ```rhai
-    /// assert(js::truthy("a") && js::truthy([]) && !js::truthy(0));
+    /// assert(js::truthy("a"));
+    /// assert(js::truthy([]));
+    /// assert(!js::truthy(0));
     /// ```
     fn truthy(value: Dynamic) -> bool {
         coercion::truthy(&value)
@@ -277,7 +279,8 @@ pub mod natives {
     /// arangosh equivalent: `a < b`.
     ///
     /// ```rhai
-    /// assert(js::less("10", "9") && js::less("9", 10));
+    /// assert(js::less("10", "9"));
+    /// assert(js::less("9", 10));
     /// ```
     fn less(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<bool> {
         Ok(compare(ctx, &a, &b)? == Some(Ordering::Less))
@@ -291,7 +294,8 @@ pub mod natives {
     /// arangosh equivalent: `a > b`.
     ///
     /// ```rhai
-    /// assert(js::greater("10", 9) && !js::greater((), 9));
+    /// assert(js::greater("10", 9));
+    /// assert(!js::greater((), 9));
     /// ```
     fn greater(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<bool> {
         Ok(compare(ctx, &a, &b)? == Some(Ordering::Greater))
@@ -305,7 +309,8 @@ pub mod natives {
     /// arangosh equivalent: `a <= b`.
     ///
     /// ```rhai
-    /// assert(js::at_most("7", 7) && !js::at_most((), 7));
+    /// assert(js::at_most("7", 7));
+    /// assert(!js::at_most((), 7));
     /// ```
     fn at_most(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<bool> {
         Ok(compare(ctx, &a, &b)?.is_some_and(Ordering::is_le))
@@ -319,7 +324,8 @@ pub mod natives {
     /// arangosh equivalent: `a >= b`.
     ///
     /// ```rhai
-    /// assert(js::at_least("7", 7) && !js::at_least((), 7));
+    /// assert(js::at_least("7", 7));
+    /// assert(!js::at_least((), 7));
     /// ```
     fn at_least(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<bool> {
         Ok(compare(ctx, &a, &b)?.is_some_and(Ordering::is_ge))
@@ -333,7 +339,8 @@ pub mod natives {
     /// arangosh equivalent: `a === b`.
     ///
     /// ```rhai
-    /// assert(js::identical(1, 1.0) && !js::identical(0.1 + 0.2, 0.3));
+    /// assert(js::identical(1, 1.0));
+    /// assert(!js::identical(0.1 + 0.2, 0.3));
     /// ```
     fn identical(a: Dynamic, b: Dynamic) -> bool {
         is_strictly_equal(&to_js(a), &to_js(b))
@@ -346,7 +353,8 @@ pub mod natives {
     /// arangosh equivalent: `a == b`.
     ///
     /// ```rhai
-    /// assert(js::same("1", 1) && !js::same([1], [1]));
+    /// assert(js::same("1", 1));
+    /// assert(!js::same([1], [1]));
     /// ```
     fn same(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<bool> {
         is_loosely_equal(ctx, &to_js(a), &to_js(b))

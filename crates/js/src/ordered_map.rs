@@ -50,6 +50,7 @@ impl<K: Hash + Eq + Clone, V> OrderedMap<K, V> {
         K: Borrow<Q>,
     {
         let (_, removed) = self.slots[self.indexes.remove(key)?].take()?;
+        // close the gaps when they are the majority
         if self.len() < self.slots.len() / 2 {
             *self = std::mem::take(self).into_entries().collect();
         }

@@ -14,8 +14,7 @@ fn keys(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<Vec<Dynamic>> {
     }
 
     let text = to_string(ctx, path)?;
-    let is_name = || to_object(value).is_some_and(|object| object.property(&text).is_some());
-    if !text.contains(['.', '[']) || is_name() {
+    if !text.contains(['.', '[']) || to_object(value).is_some_and(|object| object.property(&text).is_some()) {
         return Ok(vec![path.clone()]);
     }
 
@@ -57,8 +56,9 @@ pub(crate) fn set(ctx: &Call, target: &JsObject, path: &Dynamic, value: Dynamic)
         object = match JsObject::of(&properties::get(ctx, &object, &key)?) {
             Some(inner) => inner,
             None => {
-                let index = array_index(&to_string(ctx, next)?);
-                let inner = JsObject::new(index.map_or(Kind::Plain, |_| Kind::Array(Vec::new())));
+                let is_index = array_index(&to_string(ctx, next)?).is_some();
+                let kind = if is_index { Kind::Array(Vec::new()) } else { Kind::Plain };
+                let inner = JsObject::new(kind);
                 properties::set(ctx, &object, &key, inner.clone().into())?;
                 inner
             }

@@ -17,7 +17,8 @@ pub mod natives {
     /// arangosh equivalent: `Array.isArray(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_list([1]) && !js::is_list("a"));
+    /// assert(js::is_list([1]));
+    /// assert(!js::is_list("a"));
     /// ```
     fn is_list(value: Dynamic) -> bool {
         class_name(&value) == "Array"
@@ -30,7 +31,8 @@ pub mod natives {
     /// arangosh equivalent: `_.isObject(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_object(#{}) && !js::is_object(js::NULL));
+    /// assert(js::is_object(#{}));
+    /// assert(!js::is_object(js::NULL));
     /// ```
     fn is_object(value: Dynamic) -> bool {
         matches!(type_of(&value), "object" | "function") && !is_null(&value)
@@ -43,7 +45,8 @@ pub mod natives {
     /// arangosh equivalent: `_.isPlainObject(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_plain_object(#{}) && !js::is_plain_object([]));
+    /// assert(js::is_plain_object(#{}));
+    /// assert(!js::is_plain_object([]));
     /// ```
     fn is_plain_object(value: Dynamic) -> bool {
         to_object(&value).is_some_and(|object| object.class_name() == "Object" && object.prototype().is_none())
@@ -69,7 +72,8 @@ pub mod natives {
     /// arangosh equivalent: `_.isString(value)`, `typeof value === "string"`.
     ///
     /// ```rhai
-    /// assert(js::is_string("a") && !js::is_string(1));
+    /// assert(js::is_string("a"));
+    /// assert(!js::is_string(1));
     /// ```
     fn is_string(value: Dynamic) -> bool {
         type_of(&value) == "string"
@@ -82,7 +86,8 @@ pub mod natives {
     /// arangosh equivalent: `_.isNumber(value)`, `typeof value === "number"`.
     ///
     /// ```rhai
-    /// assert(js::is_number(1.5) && !js::is_number("1"));
+    /// assert(js::is_number(1.5));
+    /// assert(!js::is_number("1"));
     /// ```
     fn is_number(value: Dynamic) -> bool {
         type_of(&value) == "number"
@@ -95,7 +100,8 @@ pub mod natives {
     /// arangosh equivalent: `_.isBoolean(value)`, `typeof value === "boolean"`.
     ///
     /// ```rhai
-    /// assert(js::is_boolean(false) && !js::is_boolean(0));
+    /// assert(js::is_boolean(false));
+    /// assert(!js::is_boolean(0));
     /// ```
     fn is_boolean(value: Dynamic) -> bool {
         value.is_bool()

@@ -17,7 +17,9 @@ use crate::operators::OPERATORS;
 use crate::prototypes::Method;
 use crate::{Call, MAX_ARRAY_LENGTH, Result, add_function, arg, builtins, check_size, collection, error};
 
-/// The engine's name for `object[key] = value`. Setters registered in the usual way reject constants, whose objects can be changed.
+/// The engine's name for `object[key] = value`.
+///
+/// Setters registered in the usual way reject constants, whose objects can be changed.
 const INDEX_SETTER: &str = "index$set$";
 
 /// Functions that Rhai calls implicitly: name, number of arguments, action.
@@ -288,6 +290,7 @@ fn contains(ctx: &Call, object: &JsObject, value: &Dynamic) -> Result {
     if !object.is_array() {
         return has_property(ctx, object, &to_string(ctx, &value)?).map(Into::into);
     }
-    let is_same = |element: &Dynamic| same_value_zero(element, &value);
-    Ok(object.with_elements(|elements| elements.iter().any(is_same)).into())
+
+    let is_element = object.with_elements(|elements| elements.iter().any(|element| same_value_zero(element, &value)));
+    Ok(is_element.into())
 }

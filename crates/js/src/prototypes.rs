@@ -15,7 +15,8 @@ const OBJECT: &str = "hasOwnProperty isPrototypeOf toLocaleString toString value
 
 /// Standard methods that this library lacks.
 const MISSING: &str = "anchor big blink bold compile copyWithin fixed fontcolor fontsize getYear isDisjointFrom \
-    isSubsetOf isSupersetOf isWellFormed italics normalize propertyIsEnumerable setYear symmetricDifference toWellFormed";
+    isSubsetOf isSupersetOf isWellFormed italics normalize propertyIsEnumerable setYear symmetricDifference \
+    toWellFormed";
 
 /// Returns whether JavaScript's arrays, strings, numbers, dates, regular expressions or sets have a method of this name
 /// that this library lacks. Names that scripts also give to their own methods, such as `link` or `union`, do not count.
@@ -44,8 +45,8 @@ fn own_methods(class: &str) -> &'static str {
         "RegExp" => "exec test",
         "Set" => "add clear delete entries forEach has keys values",
         "String" => {
-            "at charAt charCodeAt codePointAt concat endsWith includes indexOf lastIndexOf localeCompare match matchAll \
-             padEnd padStart repeat replace replaceAll search slice split startsWith substr substring \
+            "at charAt charCodeAt codePointAt concat endsWith includes indexOf lastIndexOf localeCompare match \
+             matchAll padEnd padStart repeat replace replaceAll search slice split startsWith substr substring \
              toLocaleLowerCase toLocaleUpperCase toLowerCase toUpperCase trim trimEnd trimLeft trimRight trimStart"
         }
         _ => "",

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::detached::run_detached;
+use agencysh_os::detached::run_detached;
 use agencysh_runtime::NativeError;
 use regress::{Flags, Regex};
 use rhai::Dynamic;
@@ -13,16 +13,75 @@ use rhai::Dynamic;
 use crate::object::{JsObject, Kind};
 use crate::{Call, Result, error, run_of};
 
-/// Longer strings are searched in a thread of their own, so that the deadline applies.
-const MAX_BYTES_WITHOUT_DEADLINE: usize = 1 << 14;
+/// A search that may try more paths runs in a thread of its own, so that the deadline applies. This allows 16 KB of
+/// text for a pattern with one `*`, and about 120 bytes for one with three.
+const MAX_PATHS_WITHOUT_DEADLINE: f64 = 3e8;
+
+/// Upper bound of the paths that a backtracking search tries: `factor * (text length + 1) ^ exponent`.
+#[derive(Debug)]
+struct SearchCost {
+    /// Product of the choices that do not depend on the text: `|`, `?` and `{n,m}`. Infinite if there is no bound.
+    factor: f64,
+    /// One for the start of the match, and one for each unbounded quantifier and backreference.
+    exponent: i32,
+}
+
+impl SearchCost {
+    const UNBOUNDED: Self = Self {
+        factor: f64::INFINITY,
+        exponent: 0,
+    };
+
+    /// Computes the bound for a valid pattern.
+    fn of(source: &str, flags: &str) -> Self {
+        // with this flag, a class can hide alternatives: `[\q{a|aa}]`
+        if flags.contains('v') {
+            return Self::UNBOUNDED;
+        }
+
+        let (mut factor, mut exponent) = (1.0, 1);
+        let mut is_in_class = false;
+        let mut previous = None;
+        let mut characters = source.chars();
+        while let Some(character) = characters.next() {
+            match character {
+                '\\' => exponent += i32::from(matches!(characters.next(), Some('1'..='9' | 'k'))),
+                '[' => is_in_class = true,
+                ']' => is_in_class = false,
+                _ if is_in_class => {}
+                // a repeated group, as in `(a+)+`, can take exponential time
+                '*' | '+' | '{' if previous == Some(')') => return Self::UNBOUNDED,
+                '*' | '+' => exponent += 1,
+                '{' => {
+                    let counts = characters.as_str().split('}').next().unwrap_or_default();
+                    let largest = counts
+                        .split(',')
+                        .filter_map(|count| count.parse().ok())
+                        .fold(0.0, f64::max);
+                    factor *= largest + 1.0;
+                    exponent += i32::from(counts.ends_with(','));
+                }
+                // the kind of a group, or a lazy quantifier
+                '?' if matches!(previous, Some('(' | '*' | '+')) => {}
+                '?' | '|' => factor *= 2.0,
+                _ => {}
+            }
+            previous = Some(character);
+        }
+        Self { factor, exponent }
+    }
+
+    fn needs_deadline(&self, text_bytes: usize) -> bool {
+        self.factor * (text_bytes as f64 + 1.0).powi(self.exponent) > MAX_PATHS_WITHOUT_DEADLINE
+    }
+}
 
 /// A compiled regular expression.
 pub(crate) struct RegExp {
     regex: Regex,
     source: String,
     flags: String,
-    /// True if a group is repeated, as in `(a+)+`: then a search can take exponential time.
-    repeats_group: bool,
+    cost: SearchCost,
 }
 
 /// A match: positions in bytes.
@@ -36,21 +95,20 @@ pub(crate) struct Match {
 impl RegExp {
     /// Compiles a regular expression; a `SyntaxError` if it is invalid.
     pub(crate) fn compile(ctx: &Call, source: &str, flags: &str) -> Result<Arc<Self>> {
-        let syntax_error = |message: String| error::thrown(ctx, "SyntaxError", &message);
         if let Some(unknown) = flags.chars().find(|flag| !"dgimsuvy".contains(*flag)) {
-            return Err(syntax_error(format!(
-                "unknown flag '{unknown}' of a regular expression"
-            )));
+            let message = format!("unknown flag '{unknown}' of a regular expression");
+            return Err(error::thrown(ctx, "SyntaxError", &message));
         }
-        let regex = Regex::with_flags(source, Flags::from(flags))
-            .map_err(|problem| syntax_error(format!("invalid regular expression /{source}/: {problem}")))?;
-        let repeats_group = [")*", ")+", "){"].iter().any(|end| source.contains(end));
-        let (source, flags) = (source.to_owned(), flags.to_owned());
+
+        let regex = Regex::with_flags(source, Flags::from(flags)).map_err(|problem| {
+            let message = format!("invalid regular expression /{source}/: {problem}");
+            error::thrown(ctx, "SyntaxError", &message)
+        })?;
         Ok(Arc::new(Self {
             regex,
-            source,
-            flags,
-            repeats_group,
+            source: source.to_owned(),
+            flags: flags.to_owned(),
+            cost: SearchCost::of(source, flags),
         }))
     }
 
@@ -63,6 +121,7 @@ impl RegExp {
     }
 
     pub(crate) fn source(&self) -> &str {
+        // as in JavaScript, where `//` would begin a comment
         if self.source.is_empty() { "(?:)" } else { &self.source }
     }
 
@@ -76,18 +135,18 @@ impl RegExp {
 
     /// Finds the first match at or after the byte `start`.
     pub(crate) fn find(self: &Arc<Self>, ctx: &Call, text: &str, start: usize) -> Result<Option<Match>> {
-        if !self.repeats_group && text.len() <= MAX_BYTES_WITHOUT_DEADLINE {
+        if !self.cost.needs_deadline(text.len()) {
             return Ok(self.search(text, start));
         }
+
+        // a search cannot be interrupted, so its thread is left behind if the deadline passes
         let run = run_of(ctx)?;
         let (regex, text) = (Arc::clone(self), text.to_owned());
         let time_left = || {
             run.deadline.check()?;
             Ok(run.deadline.remaining().unwrap_or(Duration::MAX))
         };
-        let failed =
-            |problem: std::io::Error| NativeError::internal("js.regex_failed", format!("the search failed: {problem}"));
-        let found = run_detached("regex", move || regex.search(&text, start), time_left, failed);
+        let found = run_detached("regex", move || regex.search(&text, start), time_left, search_failed);
         found.map_err(|problem: NativeError| problem.into_engine_error(ctx.call_position()))
     }
 
@@ -106,8 +165,40 @@ impl RegExp {
     }
 }
 
+fn search_failed(problem: std::io::Error) -> NativeError {
+    NativeError::internal("js.regex_failed", format!("the search failed: {problem}"))
+}
+
 impl fmt::Display for RegExp {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "/{}/{}", self.source(), self.flags)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::SearchCost;
+
+    #[test]
+    fn only_searches_that_can_take_long_need_a_deadline() {
+        let (optionals, alternatives) = ("a?".repeat(40), "(a|a)".repeat(40));
+        for (pattern, text_bytes, expected) in [
+            ("leader", 1 << 20, false),
+            (r"\s+", 1 << 14, false),
+            (r"^(\w+):\/\/(?:.*?):(\d+)$", 100, false),
+            (r"\d{4}-\d{2}-\d{2}T\d{2}:\d{2}", 1000, false),
+            (r"[*+][)*]\*\+\)+", 1000, false),
+            (r"\s+$", 1 << 20, true),
+            ("a*a*a*a*a*a*b", 100, true),
+            ("a{1,}a{1,}a{1,}a{1,}b", 100, true),
+            ("a{0,99}a{0,99}a{0,99}a{0,99}b", 400, true),
+            (r"(a*)\1b", 1 << 14, true),
+            ("(a+)+b", 1, true),
+            (optionals.as_str(), 40, true),
+            (alternatives.as_str(), 40, true),
+        ] {
+            let cost = SearchCost::of(pattern, "");
+            assert_eq!(cost.needs_deadline(text_bytes), expected, "{pattern}: {cost:?}");
+        }
     }
 }

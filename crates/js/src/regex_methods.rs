@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use rhai::{Dynamic, ImmutableString};
 
+use crate::characters::{byte_offset, char_count};
 use crate::coercion::{as_number, to_integer, to_string};
 use crate::convert::{from_index, from_len, is_function};
 use crate::function::call as call_function;
 use crate::null::null;
 use crate::object::{JsObject, Kind, new_array, new_object};
 use crate::regex::{Match, RegExp};
-use crate::string_methods::{byte_offset, char_count};
 use crate::{Call, MethodResult, Result, arg};
 
 /// A regular expression, or a new one from a string.
@@ -37,7 +37,9 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     }))
 }
 
-/// Finds the next match. With the flag `g` or `y`, the search starts at `lastIndex`, which becomes the end of the match.
+/// Finds the next match.
+///
+/// With the flag `g` or `y`, the search starts at `lastIndex`, which becomes the end of the match.
 fn execute(ctx: &Call, object: &JsObject, text: &str) -> Result<Option<Match>> {
     let Some(regex) = RegExp::of(&object.clone().into()) else {
         return Ok(None);
@@ -55,6 +57,7 @@ fn execute(ctx: &Call, object: &JsObject, text: &str) -> Result<Option<Match>> {
         .unwrap_or_default();
     let last = last as usize;
     let start = if last > char_count(text) {
+        // beyond the end, where not even an empty pattern matches
         text.len() + 1
     } else {
         byte_offset(text, last)
@@ -159,7 +162,7 @@ pub(crate) fn split(ctx: &Call, text: &str, separator: &Dynamic, limit: &Dynamic
         split_by_regex(ctx, text, &regex)?
     } else {
         match to_string(ctx, separator)? {
-            empty if empty.is_empty() => text.chars().map(|one| one.to_string().into()).collect(),
+            empty if empty.is_empty() => text.chars().map(|letter| letter.to_string().into()).collect(),
             separator => text.split(separator.as_str()).map(Into::into).collect(),
         }
     };
@@ -193,33 +196,15 @@ fn split_by_regex(ctx: &Call, text: &str, regex: &Arc<RegExp>) -> Result<Vec<Dyn
 
 /// `text.replace(pattern, replacement)`, or `replaceAll` with `all`.
 pub(crate) fn replace(ctx: &Call, text: &str, pattern: &Dynamic, replacement: &Dynamic, all: bool) -> Result {
-    let regex = RegExp::of(pattern);
-    let is_global = regex.as_ref().is_some_and(|regex| regex.has_flag('g'));
-    let max = if all || is_global { usize::MAX } else { 1 };
-    let matches = match regex {
-        Some(regex) => {
-            if is_global {
-                reset_last_index(pattern);
-            }
-            find_all(ctx, text, &regex, max)?
-        }
-        None => {
-            let wanted = to_string(ctx, pattern)?;
-            let found = text.match_indices(wanted.as_str()).take(max);
-            let found = found.map(|(start, part)| Match {
-                whole: start..start + part.len(),
-                groups: Vec::new(),
-                named_groups: Vec::new(),
-            });
-            found.collect()
-        }
-    };
+    let matches = matches_to_replace(ctx, text, pattern, all)?;
     let template = if is_function(replacement) {
         None
     } else {
         Some(to_string(ctx, replacement)?)
     };
-    let (mut replaced, mut end) = (String::new(), 0);
+
+    let mut replaced = String::new();
+    let mut end = 0;
     for found in matches {
         replaced.push_str(&text[end..found.whole.start]);
         match &template {
@@ -231,6 +216,31 @@ pub(crate) fn replace(ctx: &Call, text: &str, pattern: &Dynamic, replacement: &D
 
     replaced.push_str(&text[end..]);
     Ok(replaced.into())
+}
+
+/// Finds the first match of a regular expression or string; all of them with `all` or the flag `g`.
+fn matches_to_replace(ctx: &Call, text: &str, pattern: &Dynamic, all: bool) -> Result<Vec<Match>> {
+    let regex = RegExp::of(pattern);
+    let is_global = regex.as_ref().is_some_and(|regex| regex.has_flag('g'));
+    let max = if all || is_global { usize::MAX } else { 1 };
+
+    if let Some(regex) = regex {
+        if is_global {
+            reset_last_index(pattern);
+        }
+        return find_all(ctx, text, &regex, max);
+    }
+
+    let wanted = to_string(ctx, pattern)?;
+    let matches = text
+        .match_indices(wanted.as_str())
+        .take(max)
+        .map(|(start, part)| Match {
+            whole: start..start + part.len(),
+            groups: Vec::new(),
+            named_groups: Vec::new(),
+        });
+    Ok(matches.collect())
 }
 
 /// Calls a replacement function with the match, its groups, its index and the text.
@@ -259,11 +269,6 @@ fn expand(template: &str, text: &str, found: &Match, into: &mut String) {
 
 /// Returns the value and length of the placeholder at the start of `rest`.
 fn placeholder<'a>(rest: &'a str, text: &'a str, found: &Match) -> (&'a str, usize) {
-    let text_of = |range: &Option<Range<usize>>| range.clone().map_or("", |range| &text[range]);
-    let group = |length: usize| {
-        let number: usize = rest.get(1..length)?.parse().ok()?;
-        Some((text_of(found.groups.get(number.checked_sub(1)?)?), length))
-    };
     match rest.as_bytes().get(1) {
         Some(b'$') => ("$", 2),
         Some(b'&') => (&text[found.whole.clone()], 2),
@@ -272,11 +277,26 @@ fn placeholder<'a>(rest: &'a str, text: &'a str, found: &Match) -> (&'a str, usi
         Some(b'<') if !found.named_groups.is_empty() => match rest.find('>') {
             Some(end) => {
                 let named = found.named_groups.iter().find(|(name, _)| *name == rest[2..end]);
-                (named.map_or("", |(_, range)| text_of(range)), end + 1)
+                (named.map_or("", |(_, range)| captured(text, range.as_ref())), end + 1)
             }
             None => ("$", 1),
         },
-        Some(b'0'..=b'9') => group(3).or_else(|| group(2)).unwrap_or(("$", 1)),
+        // `$12` is group 12 if there is one, else group 1 and a digit
+        Some(b'0'..=b'9') => numbered_group(rest, 3, text, found)
+            .or_else(|| numbered_group(rest, 2, text, found))
+            .unwrap_or(("$", 1)),
         _ => ("$", 1),
     }
+}
+
+/// Like [`placeholder`], for the number of a group in the first `length` bytes of `rest`.
+fn numbered_group<'a>(rest: &str, length: usize, text: &'a str, found: &Match) -> Option<(&'a str, usize)> {
+    let number: usize = rest.get(1..length)?.parse().ok()?;
+    let group = found.groups.get(number.checked_sub(1)?)?;
+    Some((captured(text, group.as_ref()), length))
+}
+
+/// The text of a group; empty if it took no part in the match.
+fn captured<'a>(text: &'a str, group: Option<&Range<usize>>) -> &'a str {
+    group.map_or("", |range| &text[range.clone()])
 }

@@ -2,27 +2,12 @@
 
 use rhai::{Dynamic, INT, ImmutableString};
 
+use crate::characters::{byte_offset, char_count};
 use crate::coercion::{clamped_index, relative_index, to_integer, to_string};
 use crate::convert::from_index;
 use crate::locale::CollationOptions;
 use crate::number::is_white_space;
 use crate::{Call, MethodResult, Result, arg, error, regex_methods};
-
-pub(crate) fn char_count(text: &str) -> usize {
-    if text.is_ascii() {
-        text.len()
-    } else {
-        text.chars().count()
-    }
-}
-
-/// Converts a character index to a byte offset.
-pub(crate) fn byte_offset(text: &str, index: usize) -> usize {
-    if text.is_ascii() {
-        return index.min(text.len());
-    }
-    text.char_indices().nth(index).map_or(text.len(), |(offset, _)| offset)
-}
 
 /// The characters from `start` up to `end`; none if `end` comes first.
 fn slice(text: &str, start: usize, end: usize) -> &str {
@@ -31,7 +16,7 @@ fn slice(text: &str, start: usize, end: usize) -> &str {
 }
 
 pub(crate) fn char_at(text: &str, index: usize) -> Option<&str> {
-    Some(slice(text, index, index.saturating_add(1))).filter(|found| !found.is_empty())
+    Some(slice(text, index, index.saturating_add(1))).filter(|letter| !letter.is_empty())
 }
 
 /// Maximum length of strings that `repeat`, `padStart` and `padEnd` create, in bytes.
@@ -39,17 +24,17 @@ const MAX_STRING_BYTES: usize = 1 << 30;
 
 /// The characters that `padStart` and `padEnd` add.
 fn padding(ctx: &Call, text: &str, args: &[Dynamic]) -> Result<String> {
-    let (length, filler) = (clamped_index(ctx, arg(args, 0), MAX_STRING_BYTES / 4, 0)?, arg(args, 1));
+    // a character takes up to four bytes
+    let length = clamped_index(ctx, arg(args, 0), MAX_STRING_BYTES / 4, 0)?;
+    let filler = arg(args, 1);
     let filler = if filler.is_unit() {
         " ".into()
     } else {
         to_string(ctx, filler)?
     };
-    Ok(filler
-        .chars()
-        .cycle()
-        .take(length.saturating_sub(char_count(text)))
-        .collect())
+
+    let missing = length.saturating_sub(char_count(text));
+    Ok(filler.chars().cycle().take(missing).collect())
 }
 
 /// Calls a method of strings; `None` if there is none of this name.
@@ -58,30 +43,32 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
     let length = char_count(text);
     let clamped = |index: &Dynamic, default: usize| clamped_index(ctx, index, length, default);
     let relative = |index: &Dynamic, default: usize| relative_index(ctx, index, length, default);
-    let offset = |index: &Dynamic, default: usize| -> Result<usize> { Ok(byte_offset(text, clamped(index, default)?)) };
+    let offset = |index: &Dynamic, default: usize| clamped(index, default).map(|index| byte_offset(text, index));
+
     let result = match name {
         "charAt" | "at" => {
             let index = to_integer(ctx, first)?;
+            // only `at` counts from the end
             let is_inside = index >= 0 || name == "at" && index.unsigned_abs() <= length as u64;
-            let found = if is_inside {
+            let letter = if is_inside {
                 char_at(text, relative(first, 0)?)
             } else {
                 None
             };
-            match found {
+            match letter {
                 None if name == "at" => Dynamic::UNIT,
-                found => found.unwrap_or_default().into(),
+                letter => letter.unwrap_or_default().into(),
             }
         }
         "charCodeAt" | "codePointAt" => {
             let index = usize::try_from(to_integer(ctx, first)?).unwrap_or(length);
-            let found = char_at(text, index).and_then(|found| found.chars().next());
+            let letter = char_at(text, index).and_then(|letter| letter.chars().next());
             let missing = if name == "charCodeAt" {
                 f64::NAN.into()
             } else {
                 Dynamic::UNIT
             };
-            found.map_or(missing, |found| INT::from(u32::from(found)).into())
+            letter.map_or(missing, |letter| INT::from(u32::from(letter)).into())
         }
         "search" => regex_methods::search(ctx, text, first)?,
         "indexOf" | "index_of" => {
@@ -91,8 +78,8 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
         }
         "lastIndexOf" => {
             let (end, wanted) = (offset(second, length)?, to_string(ctx, first)?);
-            let is_match = |start: &usize| text.get(*start..).is_some_and(|rest| rest.starts_with(wanted.as_str()));
-            let found = (0..=end).rev().find(is_match);
+            let mut starts = (0..=end).rev().filter(|start| text.is_char_boundary(*start));
+            let found = starts.find(|&start| text[start..].starts_with(wanted.as_str()));
             from_index(found.map(|found| char_count(&text[..found])))
         }
         "includes" | "contains" => text[offset(second, 0)?..]

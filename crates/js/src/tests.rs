@@ -12,8 +12,13 @@ use crate::{builtins, error, function};
 const EXPRESSIONS: &[(&str, &str)] = &[
     // null and undefined
     (
-        r#"[js::NULL, (), 0, 0.5, js::div(0, 0), "", 'a', false, || 1, js::list(), [], #{}].map(|x| (x == js::NULL) + "" + (js::NULL != x) + (x == ()))"#,
-        r#"["truefalsefalse","falsetruetrue","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse"]"#,
+        r#"[js::NULL, (), 0, 0.5, js::div(0, 0), "", 'a', false, || 1, js::list(), [], #{}]
+            .map(|x| (x == js::NULL) + "" + (js::NULL != x) + (x == ()))"#,
+        concat!(
+            r#"["truefalsefalse","falsetruetrue","falsetruefalse","falsetruefalse","falsetruefalse","#,
+            r#""falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","#,
+            r#""falsetruefalse","falsetruefalse"]"#,
+        ),
     ),
     (
         r#"[js::typeof(js::NULL), js::text(()), `${js::NULL}`, js::add(js::NULL, 1), js::truthy(js::NULL)]"#,
@@ -32,7 +37,11 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"[["1","null","z","undefined"],",1"]"#,
     ),
     (
-        r#"[js::sort_by([(), js::NULL, 2, 1]).map(|x| js::text(x)), js::get(#{ a: js::NULL }, "a", 1), js::min_of([js::NULL, 1])]"#,
+        r#"[
+            js::sort_by([(), js::NULL, 2, 1]).map(|x| js::text(x)),
+            js::get(#{ a: js::NULL }, "a", 1),
+            js::min_of([js::NULL, 1])
+        ]"#,
         r#"[["1","2","null","undefined"],null,1]"#,
     ),
     (r#"js::regex("a").exec("b") == js::NULL"#, "true"),
@@ -51,20 +60,36 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         "[true,true]",
     ),
     (
-        r#"{ let e = js::construct(js::class("E", js::builtin("TypeError"), #{}), "m"); [e.message, js::instance_of(e, js::builtin("Error"))] }"#,
+        r#"{
+            let e = js::construct(js::class("E", js::builtin("TypeError"), #{}), "m");
+            [e.message, js::instance_of(e, js::builtin("Error"))]
+        }"#,
         r#"["m",true]"#,
     ),
     (
-        r#"[js::invoke(js::builtin("Array"), 2), js::construct("Array", 2, 3), js::builtin("errors").ERROR_ARANGO_CONFLICT.code]"#,
+        r#"[
+            js::invoke(js::builtin("Array"), 2),
+            js::construct("Array", 2, 3),
+            js::builtin("errors").ERROR_ARANGO_CONFLICT.code
+        ]"#,
         "[[null,null],[2,3],1200]",
     ),
     (
-        r#"[js::call_on("abc", js::builtin("Array.prototype.slice"), 1), js::typeof(js::list().map), js::typeof(js::property("", "trim"))]"#,
+        r#"[
+            js::call_on("abc", js::builtin("Array.prototype.slice"), 1),
+            js::typeof(js::list().map),
+            js::typeof(js::property("", "trim"))
+        ]"#,
         r#"[["b","c"],"function","function"]"#,
     ),
     // members
     (
-        r#"[js::in_object("length", []), js::in_object(1, [5]), js::in_object("toString", #{}), js::keys_in(js::NULL)]"#,
+        r#"[
+            js::in_object("length", []),
+            js::in_object(1, [5]),
+            js::in_object("toString", #{}),
+            js::keys_in(js::NULL)
+        ]"#,
         "[true,false,true,[]]",
     ),
     (
@@ -76,7 +101,15 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"[["0","name"],[7,8]]"#,
     ),
     (
-        r#"{ let o = js::object(#{ a: 1, b: 2, c: 3 }); js::delete(o, "a"); o.a = 4; js::delete(o, "b"); js::delete(o, "c"); o.b = 5; o }"#,
+        r#"{
+            let o = js::object(#{ a: 1, b: 2, c: 3 });
+            js::delete(o, "a");
+            o.a = 4;
+            js::delete(o, "b");
+            js::delete(o, "c");
+            o.b = 5;
+            o
+        }"#,
         r#"{"a":4,"b":5}"#,
     ),
     (
@@ -222,7 +255,10 @@ const EXPRESSIONS: &[(&str, &str)] = &[
     ("js::list([10, 9, 1, ()]).sort()", "[1,10,9,null]"),
     ("js::list([10, 9, 1]).sort(|a, b| a - b)", "[1,9,10]"),
     (
-        r#"{ let l = js::list([1, 2, 3, 4]); [l.splice(1, 2, "x"), l, l.push(5, 6), l.shift(), l.unshift(0), l.pop(), l.len] }"#,
+        r#"{
+            let l = js::list([1, 2, 3, 4]);
+            [l.splice(1, 2, "x"), l, l.push(5, 6), l.shift(), l.unshift(0), l.pop(), l.len]
+        }"#,
         r#"[[2,3],[0,"x",4,5],5,1,5,6,4]"#,
     ),
     (
@@ -239,7 +275,11 @@ const EXPRESSIONS: &[(&str, &str)] = &[
     ),
     (r#"js::list([1, 2, 3]).reduceRight(|a, b| a + "" + b)"#, r#""321""#),
     (
-        "[js::list([3, 4]).find(|x| x > 3), js::list([3, 4]).findIndex(|x| x > 9), js::list([3, 4]).findLast(|x| x > 1)]",
+        "[
+            js::list([3, 4]).find(|x| x > 3),
+            js::list([3, 4]).findIndex(|x| x > 9),
+            js::list([3, 4]).findLast(|x| x > 1)
+        ]",
         "[4,-1,4]",
     ),
     ("js::list_from(#{ length: 3 }, |_v, i| i * 2)", "[0,2,4]"),
@@ -268,7 +308,11 @@ const EXPRESSIONS: &[(&str, &str)] = &[
     ),
     ("js::assign(#{}, #{ a: 1, b: 1 }, (), #{ b: 2 })", r#"{"a":1,"b":2}"#),
     (
-        r#"{ let o = js::object(#{ a: 1, "get double": || this.a * 2, "set half": |x| { this.a = x * 2; } }); o.half = 5; [o.double, o] }"#,
+        r#"{
+            let o = js::object(#{ a: 1, "get double": || this.a * 2, "set half": |x| { this.a = x * 2; } });
+            o.half = 5;
+            [o.double, o]
+        }"#,
         r#"[20,{"a":10,"double":20}]"#,
     ),
     (r#"js::from_entries([["a", 1], ["get next", || this.a + 1]]).next"#, "2"),
@@ -284,11 +328,18 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"[3,true,false,true,[1,"1",2]]"#,
     ),
     (
-        r#"{ let k = js::object(); let m = js::map_of([[k, 1], ["x", 2]]); [m.get(k), m.get(js::object()), m.set("x", 3).get("x"), js::list(m.keys()).len] }"#,
+        r#"{
+            let k = js::object();
+            let m = js::map_of([[k, 1], ["x", 2]]);
+            [m.get(k), m.get(js::object()), m.set("x", 3).get("x"), js::list(m.keys()).len]
+        }"#,
         "[1,null,3,2]",
     ),
     (
-        "{ let fs = js::list([1, 2]).map(|i| || i); [js::set(fs).size, js::set([js::number(\"x\"), js::div(0, 0), 0, -0.0]).size] }",
+        "{
+            let fs = js::list([1, 2]).map(|i| || i);
+            [js::set(fs).size, js::set([js::number(\"x\"), js::div(0, 0), 0, -0.0]).size]
+        }",
         "[2,2]",
     ),
     // JSON
@@ -306,7 +357,10 @@ const EXPRESSIONS: &[(&str, &str)] = &[
     ),
     ("js::stringify([js::date(js::number(()))])", r#""[null]""#),
     (
-        r#"[js::stringify(#{ a: 1, b: [#{ a: 2, c: 3 }] }, ["a", "b"]), js::stringify([1, "x"], |k, v| if v == "x" { k } else { v })]"#,
+        r#"[
+            js::stringify(#{ a: 1, b: [#{ a: 2, c: 3 }] }, ["a", "b"]),
+            js::stringify([1, "x"], |k, v| if v == "x" { k } else { v })
+        ]"#,
         r#"["{\"a\":1,\"b\":[{\"a\":2}]}","[1,\"1\"]"]"#,
     ),
     // dates
@@ -323,7 +377,12 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#""Thu Jan 01 1970 00:00:00 GMT+0000 (Coordinated Universal Time)""#,
     ),
     (
-        r#"[js::parse_date("2024-01-01"), js::parse_date("Wed, 01 May 2024 10:00:00 GMT"), js::parse_date("May 1, 2024"), js::parse_date("no")]"#,
+        r#"[
+            js::parse_date("2024-01-01"),
+            js::parse_date("Wed, 01 May 2024 10:00:00 GMT"),
+            js::parse_date("May 1, 2024"),
+            js::parse_date("no")
+        ]"#,
         "[1704067200000,1714557600000,1714521600000,null]",
     ),
     (
@@ -331,11 +390,18 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         "[2000,true,2500]",
     ),
     (
-        "{ let d = js::date(2024, 0, 31, 23, 59); [d.toLocaleString(), d.toTimeString(), d.toUTCString(), d.setMonth(1), d.getDay()] }",
-        r#"["1/31/2024, 11:59:00 PM","23:59:00 GMT+0000 (Coordinated Universal Time)","Wed, 31 Jan 2024 23:59:00 GMT",1709423940000,6]"#,
+        "{
+            let d = js::date(2024, 0, 31, 23, 59);
+            [d.toLocaleString(), d.toTimeString(), d.toUTCString(), d.setMonth(1), d.getDay()]
+        }",
+        concat!(
+            r#"["1/31/2024, 11:59:00 PM","23:59:00 GMT+0000 (Coordinated Universal Time)","#,
+            r#""Wed, 31 Jan 2024 23:59:00 GMT",1709423940000,6]"#,
+        ),
     ),
     (
-        r#"["2024-05", "2024-05-01T10:00:00-0130", "5/1/2024", "Wed May 01 2024 10:00:00 GMT+0200 (CEST)", "2024-13-01", ""].map(|text| js::parse_date(text))"#,
+        r#"["2024-05", "2024-05-01T10:00:00-0130", "5/1/2024", "Wed May 01 2024 10:00:00 GMT+0200 (CEST)",
+            "2024-13-01", ""].map(|text| js::parse_date(text))"#,
         "[1714521600000,1714563000000,1714521600000,1714550400000,null,null]",
     ),
     // lodash
@@ -371,15 +437,29 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"[{"a":[1],"d":"1970-01-01T00:00:00.000Z"},true]"#,
     ),
     (
-        r#"[js::is_equal(js::set([1, 2]), js::set([2, 1])), js::is_equal(["a"], js::matches("a", js::regex("a"))), js::is_equal(js::error("a"), js::error("b"))]"#,
+        r#"[
+            js::is_equal(js::set([1, 2]), js::set([2, 1])),
+            js::is_equal(["a"], js::matches("a", js::regex("a"))),
+            js::is_equal(js::error("a"), js::error("b"))
+        ]"#,
         "[true,true,false]",
     ),
     (
-        r#"[js::filter([#{ a: 1 }, #{ a: 2 }], ["a", 2]), js::pick(#{ a: #{ b: 1, c: 2 } }, "a.b"), js::omit(#{ a: 1, b: 2, c: 3 }, "a", "b")]"#,
+        r#"[
+            js::filter([#{ a: 1 }, #{ a: 2 }], ["a", 2]),
+            js::pick(#{ a: #{ b: 1, c: 2 } }, "a.b"),
+            js::omit(#{ a: 1, b: 2, c: 3 }, "a", "b")
+        ]"#,
         r#"[[{"a":2}],{"a":{"b":1}},{"c":3}]"#,
     ),
     (
-        "[js::count_by([1, 2, 1]), js::sum_by([#{ n: 1 }, #{}], \"n\"), js::take([1, 2], -1), js::chunk([1, 2]), js::order_by([2, 1])]",
+        "[
+            js::count_by([1, 2, 1]),
+            js::sum_by([#{ n: 1 }, #{}], \"n\"),
+            js::take([1, 2], -1),
+            js::chunk([1, 2]),
+            js::order_by([2, 1])
+        ]",
         r#"[{"1":2,"2":1},1,[],[[1],[2]],[1,2]]"#,
     ),
     // functions and classes
@@ -393,12 +473,39 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         "[1,true,1]",
     ),
     (
-        r#"{ let A = js::class("A", #{ constructor: |n| { this.n = n; }, twice: || this.n * 2, "static of": |n| n + 1 }); let B = js::class("B", A, #{ tags: [], twice: || js::call_super(A, "twice", this) + 1 }); let b = js::construct(B, 4); [b.twice(), B.of(1), js::instance_of(b, A), js::instance_of(js::construct(A, 1), B), b.keys()] }"#,
+        r#"{
+            let A = js::class("A", #{
+                constructor: |n| { this.n = n; },
+                twice: || this.n * 2,
+                "static of": |n| n + 1
+            });
+            let B = js::class("B", A, #{ tags: [], twice: || js::call_super(A, "twice", this) + 1 });
+            let b = js::construct(B, 4);
+            [b.twice(), B.of(1), js::instance_of(b, A), js::instance_of(js::construct(A, 1), B), b.keys()]
+        }"#,
         r#"[9,2,true,false,["tags","n"]]"#,
     ),
     (
-        r#"{ let E = js::class("MyError", "Error", #{}); let e = js::construct(E, "text"); [e.message, js::instance_of(e, "Error"), js::text(e)] }"#,
+        r#"{
+            let E = js::class("MyError", "Error", #{});
+            let e = js::construct(E, "text");
+            [e.message, js::instance_of(e, "Error"), js::text(e)]
+        }"#,
         r#"["text",true,"Error: text"]"#,
+    ),
+    // counts and positions
+    ("[js::times(-3, |n| n), js::times(2.5, |n| n)]", "[[],[0,1]]"),
+    (
+        "[-3, -2, 1, 2, ()].map(|i| js::list([7, 8]).at(i))",
+        "[null,7,8,null,7]",
+    ),
+    (
+        r#"{
+            let calls = js::list();
+            let last = js::object(#{ valueOf: || { calls.push(1); -1 } });
+            [js::list([7, 8]).at(last), js::apply_method(js::list([7, 8]), "with", [last, 9]), calls.length]
+        }"#,
+        "[8,[7,9],2]",
     ),
 ];
 
@@ -429,17 +536,33 @@ fn text(script: &str) -> String {
     }
 }
 
+/// The string of the error that JavaScript would catch.
+fn caught(action: &str) -> String {
+    text(&format!(
+        "try {{ {action} }} catch (e) {{ return js::text(js::caught(e)); }}"
+    ))
+}
+
 #[test]
 fn expressions_have_the_results_of_javascript() {
     let mut wrong = Vec::new();
     for (expression, expected) in EXPRESSIONS {
-        let found = text(&format!("let result = {expression}; js::stringify([result])"));
-        if found != format!("[{expected}]") {
-            wrong.push(format!("{expression}\n  is       {found}\n  expected [{expected}]"));
+        let actual = text(&format!("let result = {expression}; js::stringify([result])"));
+        if actual != format!("[{expected}]") {
+            wrong.push(format!("{expression}\n  is       {actual}\n  expected [{expected}]"));
         }
     }
 
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn dates_have_only_the_methods_of_javascript() {
+    for name in ["toFooString", "fooHours", "setDay"] {
+        let call = format!("js::apply_method(js::date(0), `{name}`, [1])");
+        let message = text(&format!("try {{ {call}; }} catch (e) {{ return e.message; }}"));
+        assert_eq!(message, format!("{name} is not a function"));
+    }
 }
 
 #[test]
@@ -596,11 +719,6 @@ fn a_method_that_fails_is_called_once() {
 
 #[test]
 fn errors_are_those_of_javascript() {
-    let caught = |action: &str| {
-        text(&format!(
-            "try {{ {action} }} catch (e) {{ return js::text(js::caught(e)); }}"
-        ))
-    };
     assert_eq!(caught("throw js::error(\"no leader\")"), "Error: no leader");
     assert_eq!(caught("throw \"text\""), "text");
     assert!(caught("().name").starts_with("TypeError: "));

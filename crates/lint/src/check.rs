@@ -1,6 +1,7 @@
 //! Checks of a whole script. Nothing is run.
 
 use std::collections::HashSet;
+use std::path::PathBuf;
 
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
@@ -19,19 +20,19 @@ impl Linter<'_> {
         let names = Names::new(self, &source);
         let recovered = recovery::compile(&names);
 
-        let mut found = recovered.errors;
-        found.extend(self.import_errors(&names));
+        let mut diagnostics = recovered.errors;
+        diagnostics.extend(self.import_errors(&names));
         if let Some(ast) = &recovered.ast {
             let script = Script::new(&source, ast);
-            found.extend(rules::unknown_names(&script, &names));
+            diagnostics.extend(rules::unknown_names(&script, &names));
             // a statement that was left out may be the one that makes a warning wrong
             if recovered.is_complete {
-                found.extend(rules::warnings(&script, self));
+                diagnostics.extend(rules::warnings(&script, self));
             }
         }
 
-        found.sort_by_key(|diagnostic| diagnostic.range.start);
-        found
+        diagnostics.sort_by_key(|diagnostic| diagnostic.range.start);
+        diagnostics
     }
 
     /// Returns the warnings to show before a script is run; none if it has a syntax error, which the run reports.
@@ -42,25 +43,25 @@ impl Linter<'_> {
         let source = Source::new(name, text);
         let script = Script::new(&source, &ast);
 
-        let mut found = rules::warnings(&script, self);
+        let mut diagnostics = rules::warnings(&script, self);
         if is_tried {
             let names = Names::new(self, &source);
-            found.extend(script.nodes().filter_map(|call| hidden_error(call, &names)));
+            diagnostics.extend(script.nodes().filter_map(|call| hidden_error(call, &names)));
         }
 
-        found.sort_by_key(|diagnostic| diagnostic.range.start);
-        found.into_iter().map(|diagnostic| diagnostic.error).collect()
+        diagnostics.sort_by_key(|diagnostic| diagnostic.range.start);
+        diagnostics.into_iter().map(|diagnostic| diagnostic.error).collect()
     }
 
     /// Returns name and text of the files that a script imports or requires, also indirectly.
     pub fn imported_files(&self, name: &str, text: &str) -> Vec<(String, String)> {
-        let id = |name: &str| std::fs::canonicalize(name).unwrap_or_else(|_| name.into());
-        let mut seen = HashSet::from([id(name)]);
-        let mut found = vec![(name.to_owned(), text.to_owned())];
+        let mut seen = HashSet::from([file_id(name)]);
+        let mut files = vec![(name.to_owned(), text.to_owned())];
 
         let mut next = 0;
-        while let Some((importer, text)) = found.get(next).cloned() {
-            let (resolver, index) = (&self.interpreter.resolver, ScriptIndex::new(text));
+        while let Some((importer, text)) = files.get(next).cloned() {
+            let resolver = &self.interpreter.resolver;
+            let index = ScriptIndex::new(text);
             let imported = index.imports().map(|(path, _)| resolver.read_module(&importer, path));
             let required = index
                 .requires()
@@ -68,10 +69,12 @@ impl Linter<'_> {
 
             // modules of the standard library and of the host have names in angle brackets
             let modules = imported.chain(required).flatten();
-            found.extend(modules.filter(|(name, _)| !name.starts_with('<') && seen.insert(id(name))));
+            files.extend(modules.filter(|(name, _)| !name.starts_with('<') && seen.insert(file_id(name))));
             next += 1;
         }
-        found.split_off(1)
+
+        // the first file is the script itself
+        files.split_off(1)
     }
 
     /// Reports modules that are missing, have a syntax error, or import each other.
@@ -87,25 +90,26 @@ impl Linter<'_> {
             });
             (module, offset)
         });
-        // these may form cycles
+
+        // unlike imports, modules of `js::require` may form cycles
         let required = source.index.requires();
         let required = required.map(|(path, offset)| (resolver.read_required(&source.name, path), offset));
 
-        let mut found = Vec::new();
+        let mut diagnostics = Vec::new();
         for (module, offset) in imported.chain(required) {
             match module {
                 Ok((name, text)) => {
                     let error = self.syntax_error(&name, &text);
-                    found.extend(error.map(|error| Diagnostic {
+                    diagnostics.extend(error.map(|error| Diagnostic {
                         error,
                         range: source.range_at(offset),
                         fix: None,
                     }));
                 }
-                Err(error) => found.push(hints::explain(&error.into_engine_error(Position::NONE), offset, names)),
+                Err(error) => diagnostics.push(hints::explain(&error.into_engine_error(Position::NONE), offset, names)),
             }
         }
-        found
+        diagnostics
     }
 
     fn syntax_error(&self, name: &str, text: &str) -> Option<ScriptError> {
@@ -119,6 +123,11 @@ impl Linter<'_> {
     }
 }
 
+/// Identifies a file, by whichever path it is imported.
+fn file_id(name: &str) -> PathBuf {
+    std::fs::canonicalize(name).unwrap_or_else(|_| name.into())
+}
+
 /// Returns the imports that are loaded with a module; those in its functions cannot form a cycle.
 fn top_level_imports(text: &str) -> Vec<String> {
     let index = ScriptIndex::new(text.to_owned());
@@ -126,6 +135,7 @@ fn top_level_imports(text: &str) -> Vec<String> {
     imports.map(|(path, _)| path.to_owned()).collect()
 }
 
+/// Warns of a call of an unknown function in a `try`, or in a function, which may be called from one.
 fn hidden_error(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let mut diagnostic = rules::unknown_function::check(call, names)?;
     call.ancestors()

@@ -1,8 +1,7 @@
 //! Converts errors of the engine to script errors with location, stack trace and hint.
 
 use agencysh_runtime::EngineError;
-use agencysh_runtime::link::written_name;
-use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
+use agencysh_runtime::link::{CLOSURE_PREFIX, written_name};
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use agencysh_runtime::script::{Frame, Location, ScriptError};
 use rhai::{EvalAltResult, Position};
@@ -117,29 +116,30 @@ impl Linter<'_> {
         let ast = self.parse(&source.index.text).ok()?;
         let script = Script::new(source, &ast);
 
-        let calls = script
+        script
             .nodes()
-            .filter(|call| data_race::locked_variable(*call).is_some());
-        let is_in_function = |offset: &usize| {
-            let mut functions = source.index.functions();
-            functions
-                .find(|around| around.full_range.contains(offset))
-                .map(|around| around.name.as_str())
-                == function
-        };
-        calls
+            .filter(|call| data_race::locked_variable(*call).is_some())
             .map(|call| call.offset())
-            .min_by_key(|offset| (!is_in_function(offset), *offset))
+            .min_by_key(|offset| (function_at(source, *offset) != function, *offset))
     }
+}
+
+/// Returns the name of the function that contains an offset.
+fn function_at(source: &Source, offset: usize) -> Option<&str> {
+    let function = source
+        .index
+        .functions()
+        .find(|function| function.full_range.contains(&offset))?;
+    Some(&function.name)
 }
 
 /// Returns the innermost location outside the standard library, or the innermost one.
 fn user_location(innermost: Option<Location>, trace: &[Frame]) -> Option<Location> {
-    let locations = || {
-        innermost
-            .iter()
-            .chain(trace.iter().rev().filter_map(|frame| frame.location.as_ref()))
-    };
-    let is_user = |location: &&Location| !location.source.starts_with(SOURCE_PREFIX);
-    locations().find(is_user).or_else(|| locations().next()).cloned()
+    let callers = trace.iter().rev().filter_map(|frame| frame.location.as_ref());
+    let locations: Vec<&Location> = innermost.iter().chain(callers).collect();
+
+    let of_user = locations
+        .iter()
+        .find(|location| !location.source.starts_with(SOURCE_PREFIX));
+    of_user.or(locations.first()).copied().cloned()
 }

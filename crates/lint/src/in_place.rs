@@ -1,6 +1,6 @@
 //! Methods of Rhai that change their receiver.
 
-/// Those that return `()`: name, numbers of arguments, and the method that returns a changed copy instead.
+/// Methods that return `()`: name, numbers of arguments, and the method that returns a changed copy instead.
 ///
 /// `set` is missing, because agencies have a method of this name with as many arguments.
 const WITHOUT_RESULT: &[(&str, &[usize], Option<&str>)] = &[
@@ -26,7 +26,7 @@ const WITHOUT_RESULT: &[(&str, &[usize], Option<&str>)] = &[
     ("truncate", &[1], None),
 ];
 
-/// Those that return what they remove, with their numbers of arguments.
+/// Methods that return what they remove, with their numbers of arguments.
 const REMOVING: &[(&str, usize)] = &[("drain", 1), ("pop", 0), ("remove", 1), ("retain", 1), ("shift", 0)];
 
 pub(crate) fn returns_unit(method: &str, arguments: usize) -> bool {

@@ -24,9 +24,11 @@ mod testing;
 use std::sync::OnceLock;
 
 use agencysh_runtime::script::interpreter::Interpreter;
+use rhai::{AST, ParseError, Scope};
+
 pub use diagnostic::{Diagnostic, Edit, Fix};
 pub use hints::stop_error;
-use rhai::{AST, ParseError, Scope};
+pub use hints::thrown::hint_for;
 
 /// Checks scripts for an interpreter, and explains its errors.
 pub struct Linter<'a> {

@@ -31,32 +31,38 @@ const KEYWORD_FUNCTIONS: &[&str] = &[
 pub(crate) type HostFunctions = BTreeMap<String, BTreeSet<usize>>;
 
 fn host_functions(engine: &Engine) -> HostFunctions {
-    let describe = |info: FuncInfo<'_>| {
-        let metadata = info.metadata;
-        // objects of the library `js` have any method; trees reject changes with any number of arguments
-        let others = [
-            TypeId::of::<DataHandle>(),
-            TypeId::of::<MapTree>(),
-            TypeId::of::<ArrayTree>(),
-        ];
-        let has_receiver = metadata.param_types.first().is_some_and(|first| others.contains(first));
-        if has_receiver && !["to_array", "to_map"].contains(&metadata.name.as_str()) {
-            return None;
-        }
-
-        let name = &metadata.name;
-        let is_global = info.namespace.is_empty() || metadata.namespace == FnNamespace::Global;
-        let qualified = (!info.namespace.is_empty()).then(|| format!("{}::{name}", info.namespace));
-        Some(([is_global.then(|| name.to_string()), qualified], metadata.num_params))
-    };
-
     let mut functions = HostFunctions::new();
-    for (names, parameters) in engine.collect_fn_metadata(None, describe, true) {
+    for (names, parameters) in engine.collect_fn_metadata(None, names_and_arity, true) {
         for name in names.into_iter().flatten() {
             functions.entry(name).or_default().insert(parameters);
         }
     }
     functions
+}
+
+/// Returns the global and the qualified name of a function, as far as it has them, and its number of parameters.
+fn names_and_arity(info: FuncInfo<'_>) -> Option<([Option<String>; 2], usize)> {
+    let metadata = info.metadata;
+    let name = &metadata.name;
+
+    // objects of the library `js` have any method; trees reject changes with any number of arguments
+    let ignored_receivers = [
+        TypeId::of::<DataHandle>(),
+        TypeId::of::<MapTree>(),
+        TypeId::of::<ArrayTree>(),
+    ];
+    let is_ignored = metadata
+        .param_types
+        .first()
+        .is_some_and(|first| ignored_receivers.contains(first));
+    if is_ignored && !["to_array", "to_map"].contains(&name.as_str()) {
+        return None;
+    }
+
+    let is_global = info.namespace.is_empty() || metadata.namespace == FnNamespace::Global;
+    let global = is_global.then(|| name.to_string());
+    let qualified = (!info.namespace.is_empty()).then(|| format!("{}::{name}", info.namespace));
+    Some(([global, qualified], metadata.num_params))
 }
 
 impl Linter<'_> {
@@ -93,20 +99,18 @@ impl<'a> Names<'a> {
         for declaration in &source.index.declarations {
             self.add_function("", declaration);
 
-            if let DeclarationKind::Import { path } = &declaration.kind
-                && stdlib::is_assert(path)
-            {
+            let DeclarationKind::Import { path } = &declaration.kind else {
+                continue;
+            };
+            if stdlib::is_assert(path) {
                 self.add_assertions(&declaration.name);
             }
-            if let DeclarationKind::Import { path } = &declaration.kind
-                && let Ok((name, text)) = self.linter.interpreter.resolver.read_module(&source.name, path)
-            {
+            if let Ok((name, text)) = self.linter.interpreter.resolver.read_module(&source.name, path) {
                 let module = Source::new(name, text);
                 let prefix = format!("{}::", declaration.name);
-                module
-                    .index
-                    .exports()
-                    .for_each(|export| self.add_function(&prefix, export));
+                for export in module.index.exports() {
+                    self.add_function(&prefix, export);
+                }
                 self.modules.push((declaration.name.clone(), module));
             }
         }
@@ -115,11 +119,8 @@ impl<'a> Names<'a> {
     /// Adds the functions of the namespace `assert`, which a script has imported under this alias.
     fn add_assertions(&mut self, alias: &str) {
         for doc in reference().iter().filter(|doc| doc.namespace == stdlib::ASSERT) {
-            let list = doc.signature.split(['(', ')']).nth(1).unwrap_or_default();
-            let names = list
-                .split(", ")
-                .filter_map(|parameter| parameter.split([':', '?']).next());
-            let names: Vec<String> = names.map(str::to_owned).collect();
+            let parameters = doc.signature.parameters.iter();
+            let names: Vec<String> = parameters.map(|parameter| parameter.name.clone()).collect();
 
             let counts = self.host_functions().get(&doc.full_name()).into_iter().flatten();
             let overloads = counts.map(|count| names.iter().take(*count).cloned().collect());
@@ -147,7 +148,12 @@ impl<'a> Names<'a> {
     /// Returns the numbers of parameters of a built-in function, unless an import has the name of its namespace.
     pub(crate) fn host_function(&self, name: &str) -> Option<&'a BTreeSet<usize>> {
         let namespace = name.split_once("::").map(|(namespace, _)| namespace);
-        let mut imports = self.source.index.declarations.iter().filter(|one| one.is_import());
+        let mut imports = self
+            .source
+            .index
+            .declarations
+            .iter()
+            .filter(|declaration| declaration.is_import());
         let is_hidden = imports.any(|import| import.is_global && namespace == Some(&import.name));
         self.host_functions().get(name).filter(|_| !is_hidden)
     }
@@ -205,12 +211,9 @@ impl<'a> Names<'a> {
         if imported.peek().is_none() {
             return constants(module);
         }
-        Some(
-            imported
-                .flat_map(|(_, source)| source.index.exported_variables())
-                .map(str::to_owned)
-                .collect(),
-        )
+
+        let variables = imported.flat_map(|(_, source)| source.index.exported_variables());
+        Some(variables.map(str::to_owned).collect())
     }
 
     /// Returns whether a module has a key or a function of this name, which may be a method of the script's values.

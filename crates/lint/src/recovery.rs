@@ -70,6 +70,7 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
         if !is_before_omitted && !doubtful.contains(&offset) {
             errors.push(diagnostic);
         }
+        // leaving out this statement has not helped, so further attempts would find the same error
         if omitted.contains(&statement) {
             break;
         }
@@ -85,15 +86,12 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
 
 /// Replaces parts of a text with blanks; lines and columns stay.
 fn with_blanks(text: &str, parts: &[Range<usize>]) -> String {
-    let is_omitted = |offset: usize| parts.iter().any(|part| part.contains(&offset));
-    let blanked = |(offset, letter)| {
-        if letter != '\n' && is_omitted(offset) {
-            ' '
-        } else {
-            letter
-        }
-    };
-    text.char_indices().map(blanked).collect()
+    let mut blanked = String::with_capacity(text.len());
+    for (offset, letter) in text.char_indices() {
+        let is_omitted = letter != '\n' && parts.iter().any(|part| part.contains(&offset));
+        blanked.push(if is_omitted { ' ' } else { letter });
+    }
+    blanked
 }
 
 /// Returns whether a statement with a syntax error may declare a variable, as `var x` and `let [x, y]` do.
@@ -110,7 +108,7 @@ mod tests {
     fn lines(text: &str) -> Vec<usize> {
         check(text)
             .into_iter()
-            .map(|found| found.error.location.unwrap().line)
+            .map(|diagnostic| diagnostic.error.location.unwrap().line)
             .collect()
     }
 

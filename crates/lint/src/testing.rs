@@ -40,21 +40,24 @@ pub(crate) fn error_of(text: &str) -> ScriptError {
 }
 
 fn kinds(text: &str) -> Vec<String> {
-    check(text).into_iter().map(|found| found.error.kind).collect()
+    check(text)
+        .into_iter()
+        .map(|diagnostic| diagnostic.error.kind)
+        .collect()
 }
 
 #[track_caller]
 pub(crate) fn assert_silent(scripts: &[&str]) {
-    let found = scripts.iter().map(|text| (text, kinds(text)));
-    let wrong: Vec<_> = found.filter(|(_, kinds)| !kinds.is_empty()).collect();
+    let results = scripts.iter().map(|text| (text, kinds(text)));
+    let wrong: Vec<_> = results.filter(|(_, kinds)| !kinds.is_empty()).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 /// Asserts that each script has one finding, of this kind.
 #[track_caller]
 pub(crate) fn assert_reported(kind: &str, scripts: &[&str]) {
-    let found = scripts.iter().map(|text| (text, kinds(text)));
-    let wrong: Vec<_> = found.filter(|(_, kinds)| kinds != &[kind]).collect();
+    let results = scripts.iter().map(|text| (text, kinds(text)));
+    let wrong: Vec<_> = results.filter(|(_, kinds)| kinds != &[kind]).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
@@ -74,9 +77,9 @@ pub(crate) fn assert_fixed(kind: &str, text: &str, expected: &str) {
 /// Asserts that each script fails with a hint that contains a text.
 #[track_caller]
 pub(crate) fn assert_hints(cases: &[(&str, &str)]) {
-    let found = cases
+    let results = cases
         .iter()
         .map(|(text, part)| (text, part, error_of(text).hint.unwrap_or_default()));
-    let wrong: Vec<_> = found.filter(|(_, part, hint)| !hint.contains(**part)).collect();
+    let wrong: Vec<_> = results.filter(|(_, part, hint)| !hint.contains(**part)).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }

@@ -3,44 +3,57 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use agencysh_natives::reference::{NativeDoc, constants};
+use agencysh_natives::reference::{NativeDoc, Signature, constants};
 use agencysh_runtime::script::stdlib;
 use agencysh_syntax::cursor::{self, CursorContext, Receiver};
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex, Target};
 use agencysh_syntax::tokens::KEYWORDS;
-use serde_json::{Value, json};
+use lsp_types::{CompletionItem, CompletionItemKind, InsertTextFormat, Range, TextEdit};
 
-use crate::protocol::{Positions, TextEdit, markdown};
-use crate::reference::{REFERENCE, function_doc, parameters};
+use crate::protocol::{Positions, markdown};
+use crate::reference::{REFERENCE, function_doc};
 use crate::types::{declared_keys, type_before};
 use crate::workspace::{Document, Workspace};
 
-/// Values of the protocol's `CompletionItemKind`.
-#[derive(Clone, Copy)]
-enum CompletionItemKind {
-    Method = 2,
-    Function = 3,
-    Field = 5,
-    Variable = 6,
-    Module = 9,
-    Keyword = 14,
-    Constant = 21,
-}
-
-/// The protocol's `InsertTextFormat` for text with tab stops.
-const SNIPPET_FORMAT: u8 = 2;
-
-struct CompletionItem {
+/// A name that can be inserted.
+struct Candidate {
     label: String,
     kind: CompletionItemKind,
     /// Signature and documentation of a function.
-    function: Option<(String, String)>,
+    function: Option<(Signature, String)>,
     sort_text: Option<String>,
+}
+
+impl Candidate {
+    /// Returns the item that replaces `range`. A function is inserted as a call, unless a parenthesis follows.
+    fn into_item(self, range: Range, has_parenthesis: bool, has_snippets: bool) -> CompletionItem {
+        let mut new_text = self.label.clone();
+        let mut item = CompletionItem {
+            label: self.label,
+            kind: Some(self.kind),
+            sort_text: self.sort_text,
+            ..CompletionItem::default()
+        };
+
+        if let Some((signature, documentation)) = self.function {
+            if !has_parenthesis && has_snippets && !signature.parameters.is_empty() {
+                item.insert_text_format = Some(InsertTextFormat::Snippet);
+                new_text += "($0)";
+            } else if !has_parenthesis {
+                new_text += "()";
+            }
+            item.detail = Some(signature.to_string());
+            item.documentation = Some(markdown(documentation).into());
+        }
+
+        item.text_edit = Some(TextEdit { range, new_text }.into());
+        item
+    }
 }
 
 impl Workspace {
     /// Candidates at an offset. `has_snippets` is set if the editor can put the cursor between parentheses.
-    pub(crate) fn completion(&self, document: &Document, offset: usize, has_snippets: bool) -> Vec<Value> {
+    pub(crate) fn completion(&self, document: &Document, offset: usize, has_snippets: bool) -> Vec<CompletionItem> {
         let index = &document.index;
         let Some((context, start)) = cursor::context(&index.text[..offset]) else {
             return Vec::new();
@@ -59,43 +72,24 @@ impl Workspace {
 
         let range = index.lsp_range(&(start..offset));
         let has_parenthesis = index.text[offset..].starts_with('(');
-        let to_json = |CompletionItem {
-                           label,
-                           kind,
-                           function,
-                           sort_text,
-                       }| {
-            let mut item = json!({ "label": label, "kind": kind as u8 });
-            let mut new_text = label;
-            if let Some((signature, documentation)) = function {
-                if !has_parenthesis && has_snippets && !parameters(&signature).is_empty() {
-                    item["insertTextFormat"] = SNIPPET_FORMAT.into();
-                    new_text += "($0)";
-                } else if !has_parenthesis {
-                    new_text += "()";
-                }
-                item["detail"] = signature.into();
-                item["documentation"] = markdown(&documentation);
-            }
-            if let Some(sort_text) = sort_text {
-                item["sortText"] = sort_text.into();
-            }
-            item["textEdit"] = json!(TextEdit { range, new_text });
-            item
-        };
-        items.into_iter().map(to_json).collect()
+        items
+            .into_iter()
+            .map(|item| item.into_item(range, has_parenthesis, has_snippets))
+            .collect()
     }
 
     /// Functions and constants of a module or namespace.
-    fn module_items(&self, document: &Document, module: &str) -> Vec<CompletionItem> {
+    fn module_items(&self, document: &Document, module: &str) -> Vec<Candidate> {
         if let Some(imported) = self.imported(document, module) {
             let exports = imported.index.exports();
-            return exports.map(|one| declared(one, module)).collect();
+            return exports.map(|export| declared(export, module)).collect();
         }
         if module == "global" {
-            let is_constant = |one: &&Declaration| one.is_global && one.kind == DeclarationKind::Constant;
-            let constants = document.index.declarations.iter().filter(is_constant);
-            return constants.map(|one| declared(one, "")).collect();
+            let declarations = document.index.declarations.iter();
+            return declarations
+                .filter(|declaration| declaration.is_global && declaration.kind == DeclarationKind::Constant)
+                .map(|constant| declared(constant, ""))
+                .collect();
         }
 
         let functions = REFERENCE
@@ -108,8 +102,8 @@ impl Workspace {
     }
 }
 
-fn plain(label: impl Into<String>, kind: CompletionItemKind) -> CompletionItem {
-    CompletionItem {
+fn plain(label: impl Into<String>, kind: CompletionItemKind) -> Candidate {
+    Candidate {
         label: label.into(),
         kind,
         function: None,
@@ -117,15 +111,15 @@ fn plain(label: impl Into<String>, kind: CompletionItemKind) -> CompletionItem {
     }
 }
 
-fn native(doc: &NativeDoc, kind: CompletionItemKind) -> CompletionItem {
-    CompletionItem {
+fn native(doc: &NativeDoc, kind: CompletionItemKind) -> Candidate {
+    Candidate {
         function: Some((doc.signature.clone(), doc.to_markdown())),
         ..plain(&doc.name, kind)
     }
 }
 
 /// A declaration of a script or of a module.
-fn declared(declaration: &Declaration, module: &str) -> CompletionItem {
+fn declared(declaration: &Declaration, module: &str) -> Candidate {
     let kind = match &declaration.kind {
         DeclarationKind::Function { .. } => {
             return native(&function_doc(declaration, module), CompletionItemKind::Function);
@@ -138,18 +132,22 @@ fn declared(declaration: &Declaration, module: &str) -> CompletionItem {
 }
 
 /// Methods and keys of the value before the dot.
-fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<CompletionItem> {
+fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Candidate> {
     // the tokens before the dot
     let end = index.code.partition_point(|token| token.end <= start).saturating_sub(1);
-    let of = type_before(index, end);
+    let receiver_type = type_before(index, end);
     let variable = match receiver {
-        Receiver::Variable { name, keys } if keys.is_empty() => index.visible_at(start).find(|one| one.name == *name),
+        Receiver::Variable { name, keys } if keys.is_empty() => {
+            index.visible_at(start).find(|variable| variable.name == *name)
+        }
         _ => None,
     };
 
     let mut keys: BTreeSet<&str> = BTreeSet::new();
-    if of.as_deref().is_none_or(|of| of == "map") {
-        let own = variable.map(|one| declared_keys(index, one)).unwrap_or_default();
+    if receiver_type.as_deref().is_none_or(|name| name == "map") {
+        let own = variable
+            .map(|variable| declared_keys(index, variable))
+            .unwrap_or_default();
         // other maps may have the keys that the script uses
         let used = index.names.iter().filter_map(|name| match &name.target {
             Target::Key(key) if name.range.end != start && !name.range.contains(&start) => Some(key.as_str()),
@@ -160,21 +158,23 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Co
             keys.extend(used);
         }
     }
-    let keys = keys.into_iter().map(|key| CompletionItem {
+
+    // editors order by `sort_text`: keys come first, the functions of the script last
+    let keys = keys.into_iter().map(|key| Candidate {
         sort_text: Some(format!("0{key}")),
         ..plain(key, CompletionItemKind::Field)
     });
-    let methods = REFERENCE.methods(of.as_deref()).into_iter();
+    let methods = REFERENCE.methods(receiver_type.as_deref()).into_iter();
     let methods = methods.map(|doc| native(doc, CompletionItemKind::Method));
-    let own = index.functions().map(|one| CompletionItem {
-        sort_text: Some(format!("~{}", one.name)),
-        ..declared(one, "")
+    let own = index.functions().map(|function| Candidate {
+        sort_text: Some(format!("~{}", function.name)),
+        ..declared(function, "")
     });
     keys.chain(methods).chain(own).collect()
 }
 
 /// Modules of the standard library, and scripts beside the document.
-fn modules(document: &Path) -> Vec<CompletionItem> {
+fn modules(document: &Path) -> Vec<Candidate> {
     let folder = document.parent().and_then(|folder| std::fs::read_dir(folder).ok());
     let files = folder.into_iter().flatten().flatten().map(|entry| entry.path());
     let files = files.filter(|path| path != document);
@@ -184,9 +184,9 @@ fn modules(document: &Path) -> Vec<CompletionItem> {
 }
 
 /// Variables, functions, modules and keywords.
-fn names(index: &ScriptIndex, offset: usize) -> Vec<CompletionItem> {
-    let variables = index.visible_at(offset).map(|one| declared(one, ""));
-    let functions = index.functions().map(|one| declared(one, ""));
+fn names(index: &ScriptIndex, offset: usize) -> Vec<Candidate> {
+    let variables = index.visible_at(offset).map(|variable| declared(variable, ""));
+    let functions = index.functions().map(|function| declared(function, ""));
     let native_functions = REFERENCE
         .global_functions()
         .map(|doc| native(doc, CompletionItemKind::Function));

@@ -6,26 +6,22 @@ use std::path::Path;
 use agencysh_lint::Diagnostic;
 use agencysh_runtime::script::{Location, strip_bom_and_shebang};
 use agencysh_syntax::index::ScriptIndex;
-use serde_json::{Value, json};
+use lsp_types::{CodeAction, CodeActionKind, DiagnosticRelatedInformation, DiagnosticSeverity, Position, TextEdit};
 
 use crate::ScriptHost;
-use crate::protocol::{Position, Positions, TextEdit, TextRange, workspace_edit};
+use crate::protocol::{Positions, workspace_edit};
 use crate::workspace::{Document, uri_of};
 
-/// Values of the protocol's `DiagnosticSeverity`.
-const ERROR: u8 = 1;
-const WARNING: u8 = 2;
-
 /// Checks a script.
-pub(crate) fn diagnostics(host: &dyn ScriptHost, path: &Path, index: &ScriptIndex) -> Vec<Value> {
+pub(crate) fn diagnostics(host: &dyn ScriptHost, path: &Path, index: &ScriptIndex) -> Vec<lsp_types::Diagnostic> {
     check(host, path, index)
         .iter()
-        .map(|diagnostic| to_json(path, index, diagnostic))
+        .map(|diagnostic| lsp_diagnostic(path, index, diagnostic))
         .collect()
 }
 
 /// Quick fixes for the diagnostics in a range of a document.
-pub(crate) fn quick_fixes(host: &dyn ScriptHost, document: &Document, wanted: TextRange) -> Vec<Value> {
+pub(crate) fn quick_fixes(host: &dyn ScriptHost, document: &Document, wanted: lsp_types::Range) -> Vec<CodeAction> {
     let Document { uri, path, index, .. } = document;
     let (start, end) = (index.offset(wanted.start), index.offset(wanted.end));
 
@@ -40,13 +36,14 @@ pub(crate) fn quick_fixes(host: &dyn ScriptHost, document: &Document, wanted: Te
             range: index.lsp_range(&edit.range),
             new_text: edit.text.clone(),
         });
-        actions.push(json!({
-            "title": fix.title,
-            "kind": "quickfix",
-            "diagnostics": [to_json(path, index, &diagnostic)],
-            "edit": workspace_edit(vec![(uri.clone(), edits.collect())]),
-            "isPreferred": true,
-        }));
+        actions.push(CodeAction {
+            title: fix.title.clone(),
+            kind: Some(CodeActionKind::QuickFix),
+            diagnostics: Some(vec![lsp_diagnostic(path, index, &diagnostic)]),
+            edit: Some(workspace_edit(vec![(uri.clone(), edits.collect())])),
+            is_preferred: Some(true),
+            ..CodeAction::default()
+        });
     }
     actions
 }
@@ -68,30 +65,44 @@ fn check(host: &dyn ScriptHost, path: &Path, index: &ScriptIndex) -> Vec<Diagnos
     diagnostics
 }
 
-fn to_json(path: &Path, index: &ScriptIndex, diagnostic: &Diagnostic) -> Value {
+fn lsp_diagnostic(path: &Path, index: &ScriptIndex, diagnostic: &Diagnostic) -> lsp_types::Diagnostic {
     let error = &diagnostic.error;
     let mut message = error.message.clone();
-    error.causes().for_each(|cause| message.push_str(&format!(": {cause}")));
+    for cause in error.causes() {
+        message.push_str(&format!(": {cause}"));
+    }
     if let Some(hint) = &error.hint {
         message.push_str(&format!("\nhint: {hint}"));
     }
 
-    let mut value = json!({
-        "range": index.lsp_range(&diagnostic.range),
-        "severity": if error.is_warning() { WARNING } else { ERROR },
-        "code": error.kind,
-        "source": "agencysh",
-        "message": message,
-    });
+    let severity = if error.is_warning() {
+        DiagnosticSeverity::Warning
+    } else {
+        DiagnosticSeverity::Error
+    };
+    let in_module = error
+        .location
+        .as_ref()
+        .filter(|location| Path::new(&location.source) != path);
+    let related = in_module
+        .and_then(lsp_location)
+        .map(|location| DiagnosticRelatedInformation {
+            location,
+            message: "the error is here".to_owned(),
+        });
 
-    let in_module = error.location.as_ref().filter(|at| Path::new(&at.source) != path);
-    if let Some(location) = in_module.and_then(location_json) {
-        value["relatedInformation"] = json!([{ "location": location, "message": "the error is here" }]);
+    lsp_types::Diagnostic {
+        range: index.lsp_range(&diagnostic.range),
+        severity: Some(severity),
+        code: Some(error.kind.clone().into()),
+        source: Some("agencysh".to_owned()),
+        message: message.into(),
+        related_information: related.map(|related| vec![related]),
+        ..lsp_types::Diagnostic::default()
     }
-    value
 }
 
-fn location_json(location: &Location) -> Option<Value> {
+fn lsp_location(location: &Location) -> Option<lsp_types::Location> {
     let before = location
         .text
         .as_ref()?
@@ -101,6 +112,9 @@ fn location_json(location: &Location) -> Option<Value> {
         line: location.line.saturating_sub(1) as u32,
         character: before.map(char::len_utf16).sum::<usize>() as u32,
     };
-    let uri = uri_of(Path::new(&location.source))?;
-    Some(json!({ "uri": uri, "range": TextRange { start, end: start } }))
+
+    Some(lsp_types::Location {
+        uri: uri_of(Path::new(&location.source))?.into(),
+        range: lsp_types::Range { start, end: start },
+    })
 }

@@ -2,36 +2,48 @@
 
 use agencysh_natives::reference::{NativeDoc, constants};
 use agencysh_syntax::index::{Declaration, DeclarationKind, NameUse, Target};
-use serde_json::{Value, json};
+use lsp_types::{ActiveParameter, Hover, ParameterInformation, SignatureHelp, SignatureInformation};
 
 use crate::protocol::{Positions, markdown};
-use crate::reference::{REFERENCE, function_doc, parameters};
+use crate::reference::{REFERENCE, function_doc};
 use crate::types::{declared_type, type_before};
 use crate::workspace::{Document, Workspace};
 
 impl Workspace {
-    pub(crate) fn hover(&self, document: &Document, offset: usize) -> Option<Value> {
+    pub(crate) fn hover(&self, document: &Document, offset: usize) -> Option<Hover> {
         let index = &document.index;
         let name = index.name_at(offset)?;
         let docs = self.documentation(document, name);
         let documented = docs.iter().find(|doc| !doc.summary.is_empty()).or(docs.first());
-        let text = match &name.target {
-            _ if let Some(doc) = documented => doc.to_markdown(),
-            Target::Local(declaration) => self.variable(document, &index.declarations[*declaration]),
-            Target::ModuleItem { module, name } if index.import_path(module).is_none() => constants(module)?
-                .contains(name)
-                .then(|| format!("`{module}::{name}`"))?,
+        let text = match documented {
+            Some(doc) => doc.to_markdown(),
+            None => self.describe(document, &name.target)?,
+        };
+
+        Some(Hover {
+            contents: markdown(text).into(),
+            range: Some(index.lsp_range(&name.range)),
+        })
+    }
+
+    /// Describes a name that is no function.
+    fn describe(&self, document: &Document, target: &Target) -> Option<String> {
+        let index = &document.index;
+        match target {
+            Target::Local(declaration) => Some(self.variable(document, &index.declarations[*declaration])),
+            Target::ModuleItem { module, name } if index.import_path(module).is_none() => {
+                constants(module)?.contains(name).then(|| format!("`{module}::{name}`"))
+            }
             Target::Namespace(namespace) => {
                 let names: Vec<String> = REFERENCE
                     .namespace(namespace)
                     .map(|doc| format!("`{}`", doc.name))
                     .collect();
-                (!names.is_empty()).then(|| format!("`{namespace}`: {}", names.join(" ")))?
+                (!names.is_empty()).then(|| format!("`{namespace}`: {}", names.join(" ")))
             }
-            Target::ModulePath(path) => self.module_header(document, path)?,
-            _ => return None,
-        };
-        Some(json!({ "contents": markdown(&text), "range": index.lsp_range(&name.range) }))
+            Target::ModulePath(path) => self.module_header(document, path),
+            _ => None,
+        }
     }
 
     /// The functions that a name may refer to.
@@ -40,12 +52,12 @@ impl Workspace {
         match &name.target {
             Target::Function(function) => index
                 .functions_named(function)
-                .map(|one| function_doc(one, ""))
+                .map(|overload| function_doc(overload, ""))
                 .collect(),
             Target::ModuleItem { module, name } => match self.imported(document, module) {
                 Some(imported) => {
-                    let same = imported.index.functions_named(name);
-                    same.map(|one| function_doc(one, module)).collect()
+                    let overloads = imported.index.functions_named(name);
+                    overloads.map(|overload| function_doc(overload, module)).collect()
                 }
                 None => REFERENCE
                     .namespace(module)
@@ -84,7 +96,7 @@ impl Workspace {
         };
 
         match declared_type(&document.index, declaration) {
-            Some(of) => format!("`{keyword}{name}: {of}`"),
+            Some(type_name) => format!("`{keyword}{name}: {type_name}`"),
             None => format!("`{keyword}{name}`"),
         }
     }
@@ -98,24 +110,32 @@ impl Workspace {
     }
 
     /// Signatures of the call around an offset.
-    pub(crate) fn signature_help(&self, document: &Document, at: usize) -> Option<Value> {
-        let (function, given) = document.index.unfinished_call(at)?;
+    pub(crate) fn signature_help(&self, document: &Document, offset: usize) -> Option<SignatureHelp> {
+        let (function, given) = document.index.unfinished_call(offset)?;
         let docs = self.documentation(document, function);
-        let count = |doc: &NativeDoc| parameters(&doc.signature).len();
-        let active = docs.iter().position(|doc| count(doc) > given).unwrap_or_default();
-        let signatures: Value = docs.iter().map(signature).collect();
-        (!docs.is_empty())
-            .then(|| json!({ "signatures": signatures, "activeSignature": active, "activeParameter": given }))
+        if docs.is_empty() {
+            return None;
+        }
+
+        let active = docs.iter().position(|doc| doc.signature.parameters.len() > given);
+        Some(SignatureHelp {
+            signatures: docs.iter().map(signature).collect(),
+            active_signature: Some(active.unwrap_or_default() as u32),
+            active_parameter: Some(ActiveParameter::Int(given as u32)),
+        })
     }
 }
 
-fn signature(doc: &NativeDoc) -> Value {
-    let parameters = parameters(&doc.signature)
-        .into_iter()
-        .map(|text| json!({ "label": text }));
-    let mut signature = json!({ "label": doc.signature, "parameters": parameters.collect::<Value>() });
-    if !doc.summary.is_empty() {
-        signature["documentation"] = markdown(&doc.summary);
+fn signature(doc: &NativeDoc) -> SignatureInformation {
+    let parameters = doc.signature.parameters.iter().map(|parameter| ParameterInformation {
+        label: parameter.label.as_str().into(),
+        documentation: None,
+    });
+
+    SignatureInformation {
+        label: doc.signature.to_string(),
+        documentation: (!doc.summary.is_empty()).then(|| markdown(doc.summary.clone()).into()),
+        parameters: Some(parameters.collect()),
+        active_parameter: None,
     }
-    signature
 }

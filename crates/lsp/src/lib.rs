@@ -2,12 +2,14 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `server`, `protocol`, `transport` | requests of the protocol, its structures and its transport |
+//! | `server`, `protocol`, `transport` | requests of the protocol, conversions to its structures, its transport |
+//! | `capabilities` | what the server offers |
 //! | `workspace` | open documents and their modules |
 //! | `types` | evident types, also in unfinished scripts |
 //! | `diagnostics`, `completion`, `hover`, `navigation` | results of requests |
 //! | `reference` | documentation of all functions |
 
+mod capabilities;
 mod completion;
 mod diagnostics;
 mod hover;
@@ -22,6 +24,7 @@ mod workspace;
 use std::path::Path;
 
 use agencysh_lint::Diagnostic;
+
 pub use server::serve;
 
 /// Checks scripts and finds their modules for the server.

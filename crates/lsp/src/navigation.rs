@@ -6,16 +6,22 @@ use std::sync::Arc;
 
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex, Target};
 use agencysh_syntax::tokens::KEYWORDS;
-use serde_json::{Value, json};
+use lsp_types::{DocumentSymbol, FoldingRange, FoldingRangeKind, Location, SymbolKind, TextEdit, WorkspaceEdit};
 
-use crate::protocol::{Location, Positions, TextEdit, TextRange, workspace_edit};
-use crate::workspace::{Document, Module, ScriptRanges, Workspace, location};
+use crate::protocol::{Positions, workspace_edit};
+use crate::workspace::{Document, ScriptRanges, Workspace, location};
 
-/// Values of the protocol's `SymbolKind`.
-enum SymbolKind {
-    Function = 12,
-    Variable = 13,
-    Constant = 14,
+/// Why a name cannot be renamed.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RenameError {
+    #[error("there is no name here")]
+    NoName,
+    #[error("'{0}' is not declared by your scripts, so it cannot be renamed")]
+    NotDeclared(String),
+    #[error("'{0}' is not a valid name")]
+    InvalidName(String),
+    #[error("'{name}' has another meaning in line {line}")]
+    Conflict { name: String, line: usize },
 }
 
 impl Workspace {
@@ -24,30 +30,22 @@ impl Workspace {
         let Some(name) = index.name_at(offset) else {
             return Vec::new();
         };
-        let module_file = |module: Option<Module>| {
-            let uri = module.and_then(|module| self.module_uri(&module));
-            uri.map(|uri| Location {
-                uri,
-                range: TextRange::default(),
-            })
-            .into_iter()
-            .collect()
-        };
+
         match &name.target {
             Target::Local(declaration) => match &index.declarations[*declaration] {
                 Declaration {
                     kind: DeclarationKind::Import { path },
                     range,
                     ..
-                } if *range != name.range => module_file(self.module(&document.path, path)),
+                } if *range != name.range => self.module_location(document, path).into_iter().collect(),
                 declared => vec![location(&document.uri, index, &declared.range)],
             },
             Target::Function(function) => {
-                let same = index.functions_named(function).collect();
-                let called = called(same, index.argument_count(&name.range));
+                let overloads = index.functions_named(function).collect();
+                let called = called(overloads, index.argument_count(&name.range));
                 called
                     .into_iter()
-                    .map(|one| location(&document.uri, index, &one.range))
+                    .map(|overload| location(&document.uri, index, &overload.range))
                     .collect()
             }
             Target::ModuleItem { module, name: item } => {
@@ -57,27 +55,34 @@ impl Workspace {
                 let Some(uri) = self.module_uri(&imported) else {
                     return Vec::new();
                 };
-                let same = imported.index.exports().filter(|one| one.name == *item).collect();
-                let called = called(same, index.argument_count(&name.range));
+                let overloads = imported.index.exports().filter(|export| export.name == *item).collect();
+                let called = called(overloads, index.argument_count(&name.range));
                 called
                     .into_iter()
-                    .map(|one| location(&uri, &imported.index, &one.range))
+                    .map(|overload| location(&uri, &imported.index, &overload.range))
                     .collect()
             }
-            Target::ModulePath(path) => module_file(self.module(&document.path, path)),
+            Target::ModulePath(path) => self.module_location(document, path).into_iter().collect(),
             Target::Namespace(_) | Target::Unknown(_) | Target::Key(_) => Vec::new(),
         }
     }
 
+    /// The beginning of the module that a document imports as `path`.
+    fn module_location(&self, document: &Document, path: &str) -> Option<Location> {
+        let module = self.module(&document.path, path)?;
+        let uri = self.module_uri(&module)?;
+        Some(Location {
+            uri: uri.into(),
+            range: lsp_types::Range::default(),
+        })
+    }
+
     pub(crate) fn references(&self, document: &Document, offset: usize) -> Vec<Location> {
-        let found = self.script_references(document, offset).into_iter();
-        let locations = |(uri, index, ranges): ScriptRanges| {
-            ranges
-                .iter()
-                .map(|range| location(&uri, &index, range))
-                .collect::<Vec<_>>()
-        };
-        found.flat_map(locations).collect()
+        let mut locations = Vec::new();
+        for (uri, index, ranges) in self.script_references(document, offset) {
+            locations.extend(ranges.iter().map(|range| location(&uri, &index, range)));
+        }
+        locations
     }
 
     /// All uses of the name at an offset, with its declaration.
@@ -86,42 +91,41 @@ impl Workspace {
         let Some(name) = index.name_at(offset) else {
             return Vec::new();
         };
-        let mut found = Vec::new();
+
+        let mut uses = Vec::new();
         let (module, item) = match &name.target {
             Target::ModuleItem { module, name: item } if let Some(imported) = self.imported(document, module) => {
-                let declared = imported.index.exports().find(|one| one.name == *item);
-                let declared = declared.and_then(|one| imported.index.name_at(one.range.start));
+                let declared = imported.index.exports().find(|export| export.name == *item);
+                let declared = declared.and_then(|export| imported.index.name_at(export.range.start));
                 if let (Some(declared), Some(uri)) = (declared, self.module_uri(&imported)) {
                     let own = imported.index.references(&declared.target).collect();
-                    found.push((uri, Arc::clone(&imported.index), own));
+                    uses.push((uri, Arc::clone(&imported.index), own));
                 }
                 (imported.name, item.as_str())
             }
             target => {
                 let own = index.references(target).collect();
-                found.push((document.uri.clone(), Arc::clone(index), own));
-                let declares = |one: &&Declaration| match target {
-                    Target::Local(declaration) => index.declarations[*declaration].range == one.range,
-                    Target::Function(function) => one.name == *function,
-                    _ => false,
-                };
-                let Some(exported) = index.exports().find(declares) else {
-                    return found;
+                uses.push((document.uri.clone(), Arc::clone(index), own));
+
+                // only an exported name can have uses in other scripts
+                let Some(exported) = index.exports().find(|export| declares(index, export, target)) else {
+                    return uses;
                 };
                 (document.path.to_string_lossy().into_owned(), exported.name.as_str())
             }
         };
-        found.extend(self.references_to(&module, item));
-        found
+
+        uses.extend(self.references_to(&module, item));
+        uses
     }
 
     /// Range of the name at an offset if it can be renamed.
     ///
     /// # Errors
     /// It is not declared by a script of the user.
-    pub(crate) fn prepare_rename(&self, document: &Document, offset: usize) -> Result<Range<usize>, String> {
+    pub(crate) fn prepare_rename(&self, document: &Document, offset: usize) -> Result<Range<usize>, RenameError> {
         let index = &document.index;
-        let name = index.name_at(offset).ok_or("there is no name here")?;
+        let name = index.name_at(offset).ok_or(RenameError::NoName)?;
         let text = &index.text[name.range.clone()];
         let is_declared = match &name.target {
             Target::Local(_) | Target::Function(_) => true,
@@ -130,51 +134,71 @@ impl Workspace {
                 .is_some_and(|module| !module.is_library()),
             _ => false,
         };
-        if is_declared {
-            Ok(name.range.clone())
-        } else {
-            Err(format!(
-                "'{text}' is not declared by your scripts, so it cannot be renamed"
-            ))
+        if !is_declared {
+            return Err(RenameError::NotDeclared(text.to_owned()));
         }
+        Ok(name.range.clone())
     }
 
+    /// Renames the name at an offset in all scripts that use it.
+    ///
     /// # Errors
     /// The name cannot be changed, or would have another meaning somewhere.
-    pub(crate) fn rename(&self, document: &Document, offset: usize, new_name: &str) -> Result<Value, String> {
+    pub(crate) fn rename(
+        &self,
+        document: &Document,
+        offset: usize,
+        new_name: &str,
+    ) -> Result<WorkspaceEdit, RenameError> {
         self.prepare_rename(document, offset)?;
-        let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
-        let begins = new_name
-            .trim_start_matches('_')
-            .starts_with(|first: char| first.is_ascii_alphabetic());
-        if !begins || !new_name.chars().all(is_part) || KEYWORDS.contains(&new_name) {
-            return Err(format!("'{new_name}' is not a valid name"));
+        if !is_valid_name(new_name) {
+            return Err(RenameError::InvalidName(new_name.to_owned()));
         }
 
         let mut edits = Vec::new();
         for (uri, index, ranges) in self.script_references(document, offset) {
             if let Some(line) = conflict(&index, &ranges, new_name) {
-                return Err(format!("'{new_name}' has another meaning in line {line}"));
+                let name = new_name.to_owned();
+                return Err(RenameError::Conflict { name, line });
             }
-            let edit = |one: &Range<usize>| TextEdit {
-                range: index.lsp_range(one),
+
+            let replacements = ranges.iter().map(|range| TextEdit {
+                range: index.lsp_range(range),
                 new_text: new_name.into(),
-            };
-            edits.push((uri, ranges.iter().map(edit).collect()));
+            });
+            edits.push((uri, replacements.collect()));
         }
 
         Ok(workspace_edit(edits))
     }
 }
 
+fn declares(index: &ScriptIndex, declaration: &Declaration, target: &Target) -> bool {
+    match target {
+        Target::Local(local) => index.declarations[*local].range == declaration.range,
+        Target::Function(function) => declaration.name == *function,
+        _ => false,
+    }
+}
+
+fn is_valid_name(name: &str) -> bool {
+    let begins_with_letter = name
+        .trim_start_matches('_')
+        .starts_with(|first: char| first.is_ascii_alphabetic());
+    let is_word = name
+        .chars()
+        .all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
+    begins_with_letter && is_word && !KEYWORDS.contains(&name)
+}
+
 /// The functions that take this number of arguments, or all if none does.
-fn called(same: Vec<&Declaration>, arguments: Option<usize>) -> Vec<&Declaration> {
-    let takes = |one: &&&Declaration| match &one.kind {
+fn called(overloads: Vec<&Declaration>, arguments: Option<usize>) -> Vec<&Declaration> {
+    let mut matching = overloads.clone();
+    matching.retain(|overload| match &overload.kind {
         DeclarationKind::Function { parameters, .. } => arguments.is_none_or(|given| given == parameters.len()),
         _ => true,
-    };
-    let matching: Vec<&Declaration> = same.iter().filter(takes).copied().collect();
-    if matching.is_empty() { same } else { matching }
+    });
+    if matching.is_empty() { overloads } else { matching }
 }
 
 /// Renames the names in these ranges, and returns a line where one would refer to something else.
@@ -198,76 +222,110 @@ fn conflict(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Opt
             targets.push(target);
         }
     }
+
+    // any use of these targets that was not renamed is a name that existed before
     let mut uses = targets.into_iter().flat_map(|target| renamed.references(target));
-    let other = uses.find(|range| !starts.contains(&range.start))?;
-    Some(renamed.position(other.start).line as usize + 1)
+    let collision = uses.find(|range| !starts.contains(&range.start))?;
+    Some(renamed.position(collision.start).line as usize + 1)
 }
 
 /// Functions, and variables and constants of the file.
-pub(crate) fn symbols(index: &ScriptIndex) -> Vec<Value> {
+pub(crate) fn symbols(index: &ScriptIndex) -> Vec<DocumentSymbol> {
     let mut declarations: Vec<&Declaration> = index.declarations.iter().collect();
-    declarations.sort_by_key(|one| one.full_range.start);
-    let symbols = declarations.into_iter().filter_map(|one| {
-        let kind = match &one.kind {
-            DeclarationKind::Function { .. } => SymbolKind::Function,
-            DeclarationKind::Constant if one.is_global => SymbolKind::Constant,
-            DeclarationKind::Variable if one.is_global => SymbolKind::Variable,
-            _ => return None,
-        };
-        let mut symbol = json!({
-            "name": one.name,
-            "kind": kind as u8,
-            "range": index.lsp_range(&one.full_range),
-            "selectionRange": index.lsp_range(&one.range),
-        });
-        if let DeclarationKind::Function { parameters, .. } = &one.kind {
-            symbol["detail"] = format!("({})", parameters.join(", ")).into();
+    declarations.sort_by_key(|declaration| declaration.full_range.start);
+    declarations
+        .into_iter()
+        .filter_map(|declaration| symbol(index, declaration))
+        .collect()
+}
+
+fn symbol(index: &ScriptIndex, declaration: &Declaration) -> Option<DocumentSymbol> {
+    let (kind, detail) = match &declaration.kind {
+        DeclarationKind::Function { parameters, .. } => {
+            (SymbolKind::Function, Some(format!("({})", parameters.join(", "))))
         }
-        Some(symbol)
-    });
-    symbols.collect()
+        DeclarationKind::Constant if declaration.is_global => (SymbolKind::Constant, None),
+        DeclarationKind::Variable if declaration.is_global => (SymbolKind::Variable, None),
+        _ => return None,
+    };
+
+    #[expect(deprecated, reason = "the structure has no default, so each field needs a value")]
+    Some(DocumentSymbol {
+        name: declaration.name.clone(),
+        detail,
+        kind,
+        range: index.lsp_range(&declaration.full_range),
+        selection_range: index.lsp_range(&declaration.range),
+        tags: None,
+        deprecated: None,
+        children: None,
+    })
 }
 
 /// Blocks, comments and imports of several lines.
-pub(crate) fn folding_ranges(index: &ScriptIndex) -> Vec<Value> {
-    let line = |offset: usize| index.position(offset).line;
-    // one for each line: the outermost bracket
-    let mut blocks: HashMap<u32, u32> = HashMap::new();
-    for (open, close) in &index.brackets {
-        // the closing line stays visible
-        let end = line(index.code[*close].start).saturating_sub(1);
-        let known = blocks.entry(line(index.code[*open].start)).or_insert(end);
-        *known = end.max(*known);
-    }
-    let mut found: Vec<_> = blocks.into_iter().map(|(start, end)| (start, end, None)).collect();
-    let comments = index.comments.iter().filter(|one| {
-        let (start, _) = index.line(line(one.start) as usize);
-        index.text[start..one.start].trim().is_empty()
-    });
-    let comments: Vec<Range<usize>> = comments.map(|one| one.start..one.end).collect();
-    let imports = index.declarations.iter().filter(|one| one.is_import());
-    let imports = imports.map(|one| one.full_range.clone()).collect();
-    for (ranges, kind) in [(comments, "comment"), (imports, "imports")] {
-        let lines = ranges.iter().map(|range| (line(range.start), line(range.end)));
-        found.extend(joined(lines).map(|(start, end)| (start, end, Some(kind))));
-    }
-    found.retain(|(start, end, _)| start < end);
-    found.sort_by_key(|(start, ..)| *start);
-    let to_json = |(start, end, kind): (u32, u32, Option<&str>)| match kind {
-        Some(kind) => json!({ "startLine": start, "endLine": end, "kind": kind }),
-        None => json!({ "startLine": start, "endLine": end }),
-    };
-    found.into_iter().map(to_json).collect()
+pub(crate) fn folding_ranges(index: &ScriptIndex) -> Vec<FoldingRange> {
+    let mut folds = block_folds(index);
+    folds.extend(joined_folds(
+        index,
+        &comments_on_own_lines(index),
+        &FoldingRangeKind::Comment,
+    ));
+
+    let imports = index.declarations.iter().filter(|declaration| declaration.is_import());
+    let imports: Vec<Range<usize>> = imports.map(|import| import.full_range.clone()).collect();
+    folds.extend(joined_folds(index, &imports, &FoldingRangeKind::Imports));
+
+    folds.retain(|fold| fold.start_line < fold.end_line);
+    folds.sort_by_key(|fold| fold.start_line);
+    folds
 }
 
-/// Joins ranges of lines without a gap between them.
-fn joined(lines: impl Iterator<Item = (u32, u32)>) -> impl Iterator<Item = (u32, u32)> {
-    let mut joined: Vec<(u32, u32)> = Vec::new();
-    for (start, end) in lines {
-        match joined.last_mut() {
-            Some(last) if start <= last.1 + 1 => last.1 = last.1.max(end),
-            _ => joined.push((start, end)),
+/// A fold for the outermost bracket of each line.
+fn block_folds(index: &ScriptIndex) -> Vec<FoldingRange> {
+    let mut blocks: HashMap<u32, u32> = HashMap::new();
+    for (open, close) in &index.brackets {
+        let start = index.position(index.code[*open].start).line;
+        // the closing line stays visible
+        let end = index.position(index.code[*close].start).line.saturating_sub(1);
+
+        let known = blocks.entry(start).or_insert(end);
+        *known = end.max(*known);
+    }
+
+    blocks
+        .into_iter()
+        .map(|(start_line, end_line)| FoldingRange {
+            start_line,
+            end_line,
+            ..FoldingRange::default()
+        })
+        .collect()
+}
+
+fn comments_on_own_lines(index: &ScriptIndex) -> Vec<Range<usize>> {
+    let comments = index.comments.iter().filter(|comment| {
+        let (line_start, _) = index.line(index.position(comment.start).line as usize);
+        index.text[line_start..comment.start].trim().is_empty()
+    });
+    comments.map(|comment| comment.start..comment.end).collect()
+}
+
+/// A fold for each run of ranges without a line between them.
+fn joined_folds(index: &ScriptIndex, ranges: &[Range<usize>], kind: &FoldingRangeKind) -> Vec<FoldingRange> {
+    let mut folds: Vec<FoldingRange> = Vec::new();
+    for range in ranges {
+        let start_line = index.position(range.start).line;
+        let end_line = index.position(range.end).line;
+
+        match folds.last_mut() {
+            Some(last) if start_line <= last.end_line + 1 => last.end_line = last.end_line.max(end_line),
+            _ => folds.push(FoldingRange {
+                start_line,
+                end_line,
+                kind: Some(kind.clone()),
+                ..FoldingRange::default()
+            }),
         }
     }
-    joined.into_iter()
+    folds
 }

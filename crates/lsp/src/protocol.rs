@@ -1,36 +1,19 @@
-//! The structures of the Language Server Protocol that several requests use; other results are written as JSON.
-//!
-//! The crate `lsp-types` has the whole protocol, and takes longer to build than this crate and the translator together.
+//! Conversions to the structures of the Language Server Protocol.
 
 use std::ops::Range;
 
 use agencysh_syntax::index::ScriptIndex;
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use lsp_types::{MarkupContent, MarkupKind, Position, TextEdit, WorkspaceEdit};
 
-/// A line and a column in UTF-16 code units, both from 0.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Position {
-    pub(crate) line: u32,
-    pub(crate) character: u32,
-}
-
-/// A range of a document, without its end.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
-pub(crate) struct TextRange {
-    pub(crate) start: Position,
-    pub(crate) end: Position,
-}
-
-/// Converts between offsets in a script and positions of the protocol.
+/// Converts between offsets in a script and positions of the protocol, whose columns are UTF-16 code units.
 pub(crate) trait Positions {
     fn position(&self, offset: usize) -> Position;
 
     /// Returns the end of the line or text for a position behind it.
     fn offset(&self, position: Position) -> usize;
 
-    fn lsp_range(&self, range: &Range<usize>) -> TextRange {
-        TextRange {
+    fn lsp_range(&self, range: &Range<usize>) -> lsp_types::Range {
+        lsp_types::Range {
             start: self.position(range.start),
             end: self.position(range.end),
         }
@@ -60,28 +43,20 @@ impl Positions for ScriptIndex {
     }
 }
 
-#[derive(Debug, Serialize)]
-pub(crate) struct Location {
-    pub(crate) uri: String,
-    pub(crate) range: TextRange,
+/// Combines the edits of documents, which are given by their URIs.
+pub(crate) fn workspace_edit(edits: Vec<(String, Vec<TextEdit>)>) -> WorkspaceEdit {
+    let changes = edits.into_iter().map(|(uri, edits)| (uri.into(), edits));
+    WorkspaceEdit {
+        changes: Some(changes.collect()),
+        ..WorkspaceEdit::default()
+    }
 }
 
-#[derive(Debug, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct TextEdit {
-    pub(crate) range: TextRange,
-    pub(crate) new_text: String,
-}
-
-/// A `WorkspaceEdit`: changes by the URI of their document.
-pub(crate) fn workspace_edit(edits: Vec<(String, Vec<TextEdit>)>) -> Value {
-    let changes: Value = edits.into_iter().map(|(uri, edits)| (uri, json!(edits))).collect();
-    json!({ "changes": changes })
-}
-
-/// A `MarkupContent` in Markdown.
-pub(crate) fn markdown(text: &str) -> Value {
-    json!({ "kind": "markdown", "value": text })
+pub(crate) fn markdown(text: String) -> MarkupContent {
+    MarkupContent {
+        kind: MarkupKind::Markdown,
+        value: text,
+    }
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use agencysh_natives::NAMESPACES;
 use agencysh_natives::language_reference::{language_reference, methods_by_type};
-use agencysh_natives::reference::{NativeDoc, reference};
+use agencysh_natives::reference::{NativeDoc, Signature, reference};
 use agencysh_syntax::index::{Declaration, DeclarationKind};
 
 pub(crate) static REFERENCE: LazyLock<Reference> = LazyLock::new(|| Reference {
@@ -48,7 +48,7 @@ impl Reference {
 
     /// Rhai's own functions that are called by their name.
     pub(crate) fn global_functions(&self) -> impl Iterator<Item = &NativeDoc> {
-        self.language.iter().filter(|doc| receiver(doc).is_none())
+        self.language.iter().filter(|doc| doc.signature.receiver().is_none())
     }
 
     /// Rhai's own functions with this name.
@@ -57,19 +57,22 @@ impl Reference {
     }
 
     /// Methods of a value, one for each name; all methods if its type is unknown.
-    pub(crate) fn methods(&self, of: Option<&str>) -> Vec<&NativeDoc> {
-        let names = of.and_then(|of| self.methods.get(of));
-        let is_native = of.is_some() && names.is_none();
+    pub(crate) fn methods(&self, value_type: Option<&str>) -> Vec<&NativeDoc> {
+        let names = value_type.and_then(|value_type| self.methods.get(value_type));
+        let is_native = value_type.is_some() && names.is_none();
         let of_language = self
             .language
             .iter()
-            .filter(|doc| receiver(doc).is_some() && !is_native && names.is_none_or(|names| names.contains(&doc.name)));
-        let of_natives = self.functions.iter().filter(|doc| {
-            doc.is_method && of.is_none_or(|of| receiver(doc).is_some_and(|one| one.eq_ignore_ascii_case(of)))
-        });
+            .filter(|doc| doc.signature.receiver().is_some())
+            .filter(|doc| !is_native && names.is_none_or(|names| names.contains(&doc.name)));
+        let of_natives = self
+            .functions
+            .iter()
+            .filter(|doc| doc.is_method && value_type.is_none_or(|value_type| has_receiver(doc, value_type)));
+
+        // of several methods with one name, the one for this very type sorts first and is kept
         let mut methods: Vec<&NativeDoc> = of_language.chain(of_natives).collect();
-        let is_other = |doc: &NativeDoc| receiver(doc) != of;
-        methods.sort_by_key(|doc| (&doc.name, is_other(doc)));
+        methods.sort_by_key(|doc| (&doc.name, doc.signature.receiver() != value_type));
         methods.dedup_by(|later, kept| later.name == kept.name);
         methods
     }
@@ -86,28 +89,19 @@ pub(crate) fn function_doc(function: &Declaration, module: &str) -> NativeDoc {
         } else {
             format!("{module}::")
         };
-        doc.signature = format!("{prefix}{}({})", function.name, parameters.join(", "));
+        doc.signature = Signature::of_script_function(&format!("{prefix}{}", function.name), parameters);
     }
 
     doc
 }
 
-/// The value before the dot in the signature of a method.
-fn receiver(doc: &NativeDoc) -> Option<&str> {
-    let (callee, _) = doc.signature.split_once('(')?;
-    Some(callee.split_once('.')?.0)
-}
-
-/// The parameters in a signature.
-pub(crate) fn parameters(signature: &str) -> Vec<&str> {
-    let list = signature.split_once('(').map_or("", |(_, rest)| rest);
-    let list = list.rsplit_once(')').map_or(list, |(list, _)| list);
-    list.split(", ").filter(|one| !one.is_empty()).collect()
+fn has_receiver(doc: &NativeDoc, value_type: &str) -> bool {
+    let receiver = doc.signature.receiver();
+    receiver.is_some_and(|receiver| receiver.eq_ignore_ascii_case(value_type))
 }
 
 /// The type of the result in a signature: the first one of several, `None` if it can be any.
-pub(crate) fn result_type(signature: &str) -> Option<&str> {
-    let (_, result) = signature.rsplit_once("-> ")?;
-    let first = result.split(" | ").next()?;
+pub(crate) fn result_type(signature: &Signature) -> Option<&str> {
+    let first = signature.result.as_ref()?.split(" | ").next()?;
     (!["any", "()", "never"].contains(&first)).then_some(first)
 }

@@ -8,13 +8,18 @@ use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use agencysh_syntax::format;
 use lsp_server::{ErrorCode, Message, Notification, Request, RequestId, Response};
+use lsp_types::{
+    DocumentHighlight, InitializeResult, LogMessageParams, MessageType, PublishDiagnosticsParams, ServerInfo, TextEdit,
+};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::ScriptHost;
+use crate::capabilities::server_capabilities;
 use crate::diagnostics::{diagnostics, quick_fixes};
 use crate::navigation::{folding_ranges, symbols};
-use crate::protocol::{Positions, TextEdit};
+use crate::protocol::Positions;
 use crate::reference::REFERENCE;
 use crate::transport::next_message;
 use crate::workspace::{Document, Workspace, path_of};
@@ -22,38 +27,25 @@ use crate::workspace::{Document, Workspace, path_of};
 /// The result of a request, or the error with its message.
 type RequestResult<T = Value> = Result<T, (ErrorCode, String)>;
 
-/// The protocol's `MessageType` for errors.
-const ERROR_MESSAGE: u8 = 1;
-
 /// Serves an editor until it sends `exit` or closes the input.
 /// Returns whether it has requested the shutdown before, as the protocol demands.
 pub fn serve(
     host: Arc<dyn ScriptHost>,
-    mut input: impl BufRead + Send + 'static,
+    input: impl BufRead + Send + 'static,
     output: impl Write + Send + 'static,
 ) -> bool {
     let output = Output(Arc::new(Mutex::new(Box::new(output))));
+
+    // reading ahead lets a cancellation overtake the request that it cancels
     let (sender, messages) = mpsc::channel();
-    let problems = output.clone();
-    std::thread::spawn(move || {
-        while let Some(message) = next_message(&mut input) {
-            match message {
-                Ok(message) => {
-                    // the server has ended
-                    if sender.send(message).is_err() {
-                        return;
-                    }
-                }
-                Err(message) => {
-                    let params = json!({ "type": ERROR_MESSAGE, "message": message });
-                    problems.notify("window/logMessage", params);
-                }
-            }
-        }
-    });
+    let reader_output = output.clone();
+    std::thread::spawn(move || read_messages(input, &sender, &reader_output));
+
     let (checks, jobs) = mpsc::channel();
-    let (checker, published) = (Arc::clone(&host), output.clone());
-    std::thread::spawn(move || check_documents(&*checker, &jobs, &published));
+    let checker_host = Arc::clone(&host);
+    let checker_output = output.clone();
+    std::thread::spawn(move || check_documents(&*checker_host, &jobs, &checker_output));
+
     // reading the reference takes longer than the first request may
     std::thread::spawn(|| LazyLock::force(&REFERENCE));
 
@@ -68,19 +60,11 @@ pub fn serve(
     let mut queue = VecDeque::new();
     while let Some(message) = next(&messages, &mut queue, &server.output) {
         match message {
-            Message::Request(request) => {
-                let Request { id, method, params } = request;
-                let result = catch_unwind(AssertUnwindSafe(|| server.request(&method, &params)));
-                let internal_error = |_| Err((ErrorCode::InternalError, "internal error".to_owned()));
-                server.output.send(match result.unwrap_or_else(internal_error) {
-                    Ok(result) => Response::new_ok(id, result),
-                    Err((code, message)) => Response::new_err(id, code as i32, message),
-                });
-            }
-            Message::Notification(one) if one.method == "exit" => break,
-            Message::Notification(one) => {
+            Message::Request(request) => server.respond(request),
+            Message::Notification(notification) if notification.method == "exit" => break,
+            Message::Notification(notification) => {
                 // notifications have no response; a panic has been reported to stderr
-                let _ = catch_unwind(AssertUnwindSafe(|| server.notification(&one)));
+                let _ = catch_unwind(AssertUnwindSafe(|| server.notification(&notification)));
             }
             // the server sends no requests
             Message::Response(_) => {}
@@ -90,6 +74,27 @@ pub fn serve(
     server.phase == Phase::ShutDown
 }
 
+/// Passes on the messages of the input, and reports invalid ones to the editor's log.
+fn read_messages(mut input: impl BufRead, sender: &Sender<Message>, output: &Output) {
+    while let Some(message) = next_message(&mut input) {
+        match message {
+            Ok(message) => {
+                // the server has ended
+                if sender.send(message).is_err() {
+                    return;
+                }
+            }
+            Err(error) => {
+                let params = LogMessageParams {
+                    kind: MessageType::Error,
+                    message: error.to_string(),
+                };
+                output.notify("window/logMessage", params);
+            }
+        }
+    }
+}
+
 /// The next message; `None` at the end of the input. Cancelled requests get their response at once.
 fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &Output) -> Option<Message> {
     if queue.is_empty() {
@@ -97,9 +102,9 @@ fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &Ou
     }
 
     for message in messages.try_iter() {
-        if let Message::Notification(one) = &message
-            && one.method == "$/cancelRequest"
-            && let Ok(id) = serde_json::from_value::<RequestId>(one.params["id"].clone())
+        if let Message::Notification(notification) = &message
+            && notification.method == "$/cancelRequest"
+            && let Ok(id) = serde_json::from_value::<RequestId>(notification.params["id"].clone())
             && let Some(index) = queue
                 .iter()
                 .position(|waiting| matches!(waiting, Message::Request(request) if request.id == id))
@@ -130,11 +135,8 @@ impl Output {
         let _ = message.into().write(&mut *output);
     }
 
-    fn notify(&self, method: &str, params: Value) {
-        self.send(Notification {
-            method: method.to_owned(),
-            params,
-        });
+    fn notify(&self, method: &str, params: impl Serialize) {
+        self.send(Notification::new(method.to_owned(), params));
     }
 }
 
@@ -153,15 +155,18 @@ fn check_documents(host: &dyn ScriptHost, jobs: &Receiver<CheckJob>, output: &Ou
             .collect();
 
         for CheckJob { uri, document } in newest.into_values() {
-            let check = || match &document {
+            // a panic in one check must not end the checks of later versions
+            let checked = catch_unwind(AssertUnwindSafe(|| match &document {
                 Some(document) => diagnostics(host, &document.path, &document.index),
                 None => Vec::new(),
-            };
-            if let Ok(diagnostics) = catch_unwind(AssertUnwindSafe(check)) {
-                let mut params = json!({ "uri": uri, "diagnostics": diagnostics });
-                if let Some(document) = &document {
-                    params["version"] = document.version.into();
-                }
+            }));
+
+            if let Ok(diagnostics) = checked {
+                let params = PublishDiagnosticsParams {
+                    uri: uri.into(),
+                    version: document.map(|document| document.version),
+                    diagnostics,
+                };
                 output.notify("textDocument/publishDiagnostics", params);
             }
         }
@@ -185,6 +190,18 @@ struct Server {
 }
 
 impl Server {
+    /// Sends the response to a request, also if its handler panics.
+    fn respond(&mut self, Request { id, method, params }: Request) {
+        let result = catch_unwind(AssertUnwindSafe(|| self.request(&method, &params)))
+            .unwrap_or_else(|_| Err((ErrorCode::InternalError, "internal error".to_owned())));
+
+        let response = match result {
+            Ok(result) => Response::new_ok(id, result),
+            Err((code, message)) => Response::new_err(id, code as i32, message),
+        };
+        self.output.send(response);
+    }
+
     fn request(&mut self, method: &str, params: &Value) -> RequestResult {
         match (self.phase, method) {
             (Phase::Started, "initialize") => self.initialize(params),
@@ -209,15 +226,15 @@ impl Server {
         Ok(match method {
             "textDocument/completion" => {
                 let (document, offset) = self.at(params)?;
-                workspace.completion(document, offset, self.has_snippets).into()
+                json!(workspace.completion(document, offset, self.has_snippets))
             }
             "textDocument/hover" => {
                 let (document, offset) = self.at(params)?;
-                workspace.hover(document, offset).into()
+                json!(workspace.hover(document, offset))
             }
             "textDocument/signatureHelp" => {
                 let (document, offset) = self.at(params)?;
-                workspace.signature_help(document, offset).into()
+                json!(workspace.signature_help(document, offset))
             }
             "textDocument/definition" => {
                 let (document, offset) = self.at(params)?;
@@ -232,7 +249,7 @@ impl Server {
                 let name = index.name_at(offset);
                 let ranges = name.into_iter().flat_map(|name| index.references(&name.target));
                 ranges
-                    .map(|range| json!({ "range": index.lsp_range(&range) }))
+                    .map(|range| json!(DocumentHighlight::new(index.lsp_range(&range), None)))
                     .collect()
             }
             "textDocument/prepareRename" => {
@@ -243,10 +260,10 @@ impl Server {
             "textDocument/rename" => {
                 let (document, offset) = self.at(params)?;
                 let new_name: String = parameter(params, "/newName")?;
-                workspace.rename(document, offset, &new_name).map_err(failed)?
+                json!(workspace.rename(document, offset, &new_name).map_err(failed)?)
             }
-            "textDocument/documentSymbol" => symbols(&self.document(params)?.index).into(),
-            "textDocument/foldingRange" => folding_ranges(&self.document(params)?.index).into(),
+            "textDocument/documentSymbol" => json!(symbols(&self.document(params)?.index)),
+            "textDocument/foldingRange" => json!(folding_ranges(&self.document(params)?.index)),
             "textDocument/formatting" => {
                 let index = &self.document(params)?.index;
                 let new_text = format(&index.text).map_err(|error| failed(error.to_string()))?;
@@ -263,7 +280,7 @@ impl Server {
                 if parameter::<Vec<Value>>(params, "/context/diagnostics")?.is_empty() {
                     return Ok(Value::Null);
                 }
-                quick_fixes(&*workspace.host, document, range).into()
+                json!(quick_fixes(&*workspace.host, document, range))
             }
             _ => return Err((ErrorCode::MethodNotFound, format!("unknown method '{method}'"))),
         })
@@ -299,7 +316,9 @@ impl Server {
     }
 
     fn update(&mut self, params: &Value, text: String) -> RequestResult<()> {
-        let (uri, version) = (document_uri(params)?, parameter(params, "/textDocument/version")?);
+        let uri = document_uri(params)?;
+        let version = parameter(params, "/textDocument/version")?;
+
         let document = self.workspace.update(uri.clone(), version, text).clone();
         self.check(CheckJob {
             uri,
@@ -315,8 +334,9 @@ impl Server {
 
     fn document(&self, params: &Value) -> RequestResult<&Document> {
         let uri = document_uri(params)?;
-        let missing = || (ErrorCode::InvalidParams, format!("the document '{uri}' is not open"));
-        self.workspace.document(&uri).ok_or_else(missing)
+        self.workspace
+            .document(&uri)
+            .ok_or_else(|| (ErrorCode::InvalidParams, format!("the document '{uri}' is not open")))
     }
 
     /// The document of a request, and the offset of its position.
@@ -340,32 +360,23 @@ impl Server {
 
         self.has_snippets = capabilities["textDocument"]["completion"]["completionItem"]["snippetSupport"] == true;
         self.phase = Phase::Initialized;
-        Ok(json!({
-            "serverInfo": { "name": "agencysh", "version": env!("CARGO_PKG_VERSION") },
-            "capabilities": {
-                // 1: full texts, no incremental changes
-                "textDocumentSync": { "openClose": true, "change": 1, "save": {} },
-                "completionProvider": { "triggerCharacters": [".", ":", "\""] },
-                "signatureHelpProvider": { "triggerCharacters": ["(", ","] },
-                "hoverProvider": true,
-                "definitionProvider": true,
-                "referencesProvider": true,
-                "documentHighlightProvider": true,
-                "documentSymbolProvider": true,
-                "foldingRangeProvider": true,
-                "documentFormattingProvider": true,
-                "renameProvider": { "prepareProvider": true },
-                "codeActionProvider": { "codeActionKinds": ["quickfix"] },
-            },
+
+        Ok(json!(InitializeResult {
+            capabilities: server_capabilities(),
+            server_info: Some(ServerInfo {
+                name: "agencysh".to_owned(),
+                version: Some(env!("CARGO_PKG_VERSION").to_owned()),
+            }),
         }))
     }
 }
 
-fn failed(message: String) -> (ErrorCode, String) {
-    (ErrorCode::RequestFailed, message)
+fn failed(error: impl std::fmt::Display) -> (ErrorCode, String) {
+    (ErrorCode::RequestFailed, error.to_string())
 }
 
-/// Reads the parameter at a JSON pointer.
+/// Reads the parameter at a JSON pointer. Unlike the structures of `lsp_types`, this accepts a message that lacks a
+/// required member for which the server has no use.
 fn parameter<T: DeserializeOwned>(params: &Value, pointer: &str) -> RequestResult<T> {
     let invalid = |problem| (ErrorCode::InvalidParams, format!("parameter '{pointer}': {problem}"));
     let value = params.pointer(pointer).ok_or_else(|| invalid("missing".to_owned()))?;

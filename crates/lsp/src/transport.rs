@@ -13,8 +13,17 @@ const MAX_HEADER_BYTES: u64 = 64 << 10;
 /// In lower case.
 const LENGTH_HEADER: &str = "content-length: ";
 
+/// Input that is no message.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum InvalidMessage {
+    #[error("the header has no valid Content-Length")]
+    NoLength,
+    #[error(transparent)]
+    Body(serde_json::Error),
+}
+
 /// Returns the next message or, for an invalid one, its problem; `None` at the end of the input.
-pub(crate) fn next_message(input: &mut impl BufRead) -> Option<Result<Message, String>> {
+pub(crate) fn next_message(input: &mut impl BufRead) -> Option<Result<Message, InvalidMessage>> {
     let mut length = None;
     loop {
         let mut line = Vec::new();
@@ -38,24 +47,25 @@ pub(crate) fn next_message(input: &mut impl BufRead) -> Option<Result<Message, S
     }
 
     let Some(length) = length.filter(|length| *length <= MAX_MESSAGE_BYTES) else {
-        return Some(Err("the header has no valid Content-Length".to_owned()));
+        return Some(Err(InvalidMessage::NoLength));
     };
 
     let mut body = vec![0; length];
     input.read_exact(&mut body).ok()?;
-    Some(serde_json::from_slice(&body).map_err(|error| error.to_string()))
+    Some(serde_json::from_slice(&body).map_err(InvalidMessage::Body))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn valid(id: i32) -> String {
+        let text = format!("{{\"id\":{id},\"method\":\"m\"}}");
+        format!("Content-Length: {}\r\n\r\n{text}", text.len())
+    }
+
     #[test]
     fn valid_messages_are_read_between_invalid_ones() {
-        let valid = |id: i32| {
-            let text = format!("{{\"id\":{id},\"method\":\"m\"}}");
-            format!("Content-Length: {}\r\n\r\n{text}", text.len())
-        };
         let input = [
             valid(1),
             "Content-Length: 3\r\n\r\n{x}".to_owned(),

@@ -25,9 +25,7 @@ fn operand_start(index: &ScriptIndex, last: usize) -> usize {
         if let Some(open) = index.open_index(at) {
             at = open;
             // a call or an index belongs to the operand before it
-            let is_postfix = at > 0
-                && ["(", "[", "?["].contains(&index.token(at))
-                && (index.code[at - 1].kind == TokenKind::Word || index.open_index(at - 1).is_some());
+            let is_postfix = at > 0 && ["(", "[", "?["].contains(&index.token(at)) && ends_operand(index, at - 1);
             if is_postfix {
                 at -= 1;
                 continue;
@@ -41,19 +39,28 @@ fn operand_start(index: &ScriptIndex, last: usize) -> usize {
     }
 }
 
+/// Returns whether a token is a word or a closing bracket.
+fn ends_operand(index: &ScriptIndex, at: usize) -> bool {
+    index.code[at].kind == TokenKind::Word || index.open_index(at).is_some()
+}
+
 fn value_type(index: &ScriptIndex, declaration: &Declaration, steps: usize) -> Option<String> {
     let value = declaration.value.clone();
     let last = value.end.checked_sub(1).filter(|last| *last >= value.start)?;
 
     // an operator may change the type
-    (operand_start(index, last) == value.start).then(|| operand_type(index, last, steps))?
+    if operand_start(index, last) != value.start {
+        return None;
+    }
+    operand_type(index, last, steps)
 }
 
 fn operand_type(index: &ScriptIndex, last: usize, steps: usize) -> Option<String> {
     let steps = steps.checked_sub(1)?;
     let token = index.code.get(last)?;
     let text = index.token(last);
-    let of = match token.kind {
+
+    let type_name = match token.kind {
         TokenKind::String if text.starts_with('\'') => "char",
         TokenKind::String => "string",
         TokenKind::Number if text.contains('.') => "float",
@@ -67,17 +74,16 @@ fn operand_type(index: &ScriptIndex, last: usize, steps: usize) -> Option<String
         },
         TokenKind::Close => {
             let open = index.open_index(last)?;
-            let is_operand = |at: usize| index.code[at].kind == TokenKind::Word || index.open_index(at).is_some();
             match index.token(open) {
                 "#{" => "map",
-                "[" if open == 0 || !is_operand(open - 1) => "array",
+                "[" if open == 0 || !ends_operand(index, open - 1) => "array",
                 "(" => return call_type(index, open, steps),
                 _ => return None,
             }
         }
         _ => return None,
     };
-    Some(of.to_owned())
+    Some(type_name.to_owned())
 }
 
 /// Type of the result of the call with this opening parenthesis.
@@ -95,8 +101,8 @@ fn call_type(index: &ScriptIndex, open: usize, steps: usize) -> Option<String> {
             doc?.signature.clone()
         }
         Target::Unknown(function) if callee > 1 && [".", "?."].contains(&index.token(callee - 1)) => {
-            let of = operand_type(index, callee - 2, steps);
-            let methods = REFERENCE.methods(of.as_deref());
+            let receiver_type = operand_type(index, callee - 2, steps);
+            let methods = REFERENCE.methods(receiver_type.as_deref());
             methods.iter().find(|doc| doc.name == *function)?.signature.clone()
         }
         Target::Unknown(function) => REFERENCE.language_functions(function).next()?.signature.clone(),

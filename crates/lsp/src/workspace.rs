@@ -7,11 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use agencysh_runtime::script::{read_script_bytes, stdlib};
-use agencysh_syntax::index::{DeclarationKind, NameUse, ScriptIndex, Target};
+use agencysh_syntax::index::{DeclarationKind, ScriptIndex, Target};
+use lsp_types::Location;
 use url::Url;
 
 use crate::ScriptHost;
-use crate::protocol::{Location, Positions};
+use crate::protocol::Positions;
 
 /// Maximum number of scripts in which references are searched.
 const MAX_SCRIPTS: usize = 2000;
@@ -137,52 +138,68 @@ impl Workspace {
 
     /// References to a function or constant of a module in the scripts that import it.
     pub(crate) fn references_to(&self, module: &str, item: &str) -> Vec<ScriptRanges> {
-        let mut found = Vec::new();
+        let mut references = Vec::new();
         for document in self.scripts_with(&format!("::{item}")) {
-            let imports = document.index.declarations.iter().filter_map(|one| match &one.kind {
-                DeclarationKind::Import { path } => Some((&one.name, path)),
-                _ => None,
-            });
-            let aliases: Vec<&String> = imports
-                .filter(|(_, path)| self.module(&document.path, path).is_some_and(|one| one.name == module))
-                .map(|(alias, _)| alias)
-                .collect();
-            let is_use = |name: &&NameUse| match &name.target {
-                Target::ModuleItem { module, name } => name == item && aliases.contains(&module),
+            let aliases = self.aliases_of(&document, module);
+            let uses = document.index.names.iter().filter(|name| match &name.target {
+                Target::ModuleItem { module, name } => name == item && aliases.contains(module),
                 _ => false,
-            };
-            let uses = document.index.names.iter().filter(is_use);
+            });
+
             let ranges: Vec<Range<usize>> = uses.map(|name| name.range.clone()).collect();
             if !ranges.is_empty() {
-                found.push((document.uri, document.index, ranges));
+                references.push((document.uri, document.index, ranges));
             }
         }
-        found
+
+        references
+    }
+
+    /// The aliases under which a document imports a module.
+    fn aliases_of(&self, document: &Document, module: &str) -> Vec<String> {
+        let mut aliases = Vec::new();
+        for declaration in &document.index.declarations {
+            if let DeclarationKind::Import { path } = &declaration.kind
+                && self
+                    .module(&document.path, path)
+                    .is_some_and(|imported| imported.name == module)
+            {
+                aliases.push(declaration.name.clone());
+            }
+        }
+        aliases
     }
 
     /// Open documents and files of the workspace that contain a text.
     fn scripts_with(&self, text: &str) -> Vec<Document> {
         let mut files = Vec::new();
-        self.folders
-            .iter()
-            .for_each(|folder| collect_scripts(folder, &mut files));
-        let is_closed = |path: &PathBuf| self.documents().all(|document| document.path != *path);
-        let closed = files.into_iter().filter(is_closed).filter_map(|path| {
-            let content = String::from_utf8(read_script_bytes(&path).ok()?).ok()?;
-            let uri = uri_of(&path).filter(|_| content.contains(text))?;
-            Some(Document {
-                uri,
-                path,
-                version: 0,
-                index: Arc::new(ScriptIndex::new(content)),
-            })
-        });
+        for folder in &self.folders {
+            collect_scripts(folder, &mut files);
+        }
+
+        let closed = files
+            .into_iter()
+            .filter(|path| self.documents().all(|document| document.path != *path))
+            .filter_map(|path| read_if_contains(path, text));
+
         let open = self
             .documents()
             .filter(|document| document.index.text.contains(text))
             .cloned();
         open.chain(closed).collect()
     }
+}
+
+/// Reads a script that is not open; it is indexed only if it contains a text.
+fn read_if_contains(path: PathBuf, text: &str) -> Option<Document> {
+    let content = String::from_utf8(read_script_bytes(&path).ok()?).ok()?;
+    let uri = uri_of(&path).filter(|_| content.contains(text))?;
+    Some(Document {
+        uri,
+        path,
+        version: 0,
+        index: Arc::new(ScriptIndex::new(content)),
+    })
 }
 
 /// Adds the scripts below a folder, without hidden folders and build results. Devices and pipes, which never end, are
@@ -198,7 +215,7 @@ fn collect_scripts(folder: &Path, files: &mut Vec<PathBuf>) {
 
         let path = entry.path();
         // links to folders may form a cycle
-        if entry.file_type().is_ok_and(|of| of.is_dir()) {
+        if entry.file_type().is_ok_and(|file_type| file_type.is_dir()) {
             collect_scripts(&path, files);
         } else if path.extension().is_some_and(|extension| extension == "rhai") && path.is_file() {
             files.push(canonical(&path));
@@ -228,7 +245,7 @@ pub(crate) fn uri_of(path: &Path) -> Option<String> {
 /// The location of a range in a script.
 pub(crate) fn location(uri: &str, index: &ScriptIndex, range: &Range<usize>) -> Location {
     Location {
-        uri: uri.to_owned(),
+        uri: uri.into(),
         range: index.lsp_range(range),
     }
 }

@@ -1,11 +1,17 @@
 //! `#[natives("namespace")]`: exports the functions of a module to scripts.
+//!
+//! This file expands the attribute; `options` reads `#[options(…)]` on its functions. Any file of `agencysh-natives`
+//! shows its use.
 
 mod options;
 
-use options::Options;
 use proc_macro::TokenStream;
 use quote::{format_ident, quote};
-use syn::{FnArg, Item, ItemFn, ItemMod, LitStr, Pat, PathSegment, ReturnType, Type, parse_macro_input, parse_quote};
+use syn::{
+    Expr, FnArg, Item, ItemFn, ItemMod, LitStr, Pat, PathSegment, ReturnType, Type, parse_macro_input, parse_quote,
+};
+
+use options::Options;
 
 /// Exports the functions and constants of a module to scripts, in a namespace.
 ///
@@ -38,7 +44,9 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
         content,
         ..
     } = parse_macro_input!(module as ItemMod);
-    let (mut items, mut exports) = (Vec::new(), Vec::new());
+
+    let mut items = Vec::new();
+    let mut exports = Vec::new();
     let mut declarations = Vec::new();
     for item in content.into_iter().flat_map(|(_, items)| items) {
         match item {
@@ -97,6 +105,54 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
     .into()
 }
 
+/// The parameters of an exported function.
+#[derive(Default)]
+struct ExportedParameters {
+    /// The parameters that scripts pass.
+    parameters: Vec<FnArg>,
+    /// The arguments with which the original function is called.
+    arguments: Vec<Expr>,
+    is_method: bool,
+}
+
+impl ExportedParameters {
+    fn of(function: &ItemFn, options: Option<&Options>) -> Self {
+        let mut exported = Self::default();
+        for (index, parameter) in function.sig.inputs.iter().enumerate() {
+            let FnArg::Typed(parameter) = parameter else { continue };
+            let name = match &*parameter.pat {
+                Pat::Ident(pattern) => pattern.ident.clone(),
+                _ => format_ident!("argument{index}"),
+            };
+
+            let argument = match &*parameter.ty {
+                Type::Reference(reference) if is_named(&reference.elem, "Call") => parse_quote!(&call_context),
+                Type::Reference(reference) if is_named(&reference.elem, "Run") => parse_quote!(run),
+                ty if let Some(Options { map_type, declaration }) = options
+                    && is_named(ty, "CallOptions") =>
+                {
+                    exported.parameters.push(parse_quote!(#name: #map_type));
+                    parse_quote!(::agencysh_runtime::CallOptions::new(#name, &#declaration.keys())?)
+                }
+                ty if *ty == parse_quote!(Option<&str>) => {
+                    exported
+                        .parameters
+                        .push(parse_quote!(#name: Option<::rhai::ImmutableString>));
+                    parse_quote!(#name.as_deref())
+                }
+                ty => {
+                    let is_mutable = matches!(ty, Type::Reference(reference) if reference.mutability.is_some());
+                    exported.is_method |= exported.parameters.is_empty() && is_mutable;
+                    exported.parameters.push(parse_quote!(#name: #ty));
+                    parse_quote!(#name)
+                }
+            };
+            exported.arguments.push(argument);
+        }
+        exported
+    }
+}
+
 /// Returns the function that the engine calls; `None` for one that is exported unchanged.
 fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Option<ItemFn> {
     if function
@@ -108,36 +164,12 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
     }
 
     let name = &function.sig.ident;
-    let (mut parameters, mut arguments) = (Vec::<FnArg>::new(), Vec::new());
-    let mut is_method = false;
-    for (index, parameter) in function.sig.inputs.iter().enumerate() {
-        let FnArg::Typed(parameter) = parameter else { continue };
-        let (name, of) = match &*parameter.pat {
-            Pat::Ident(pattern) => (pattern.ident.clone(), &*parameter.ty),
-            _ => (format_ident!("argument{index}"), &*parameter.ty),
-        };
-        match of {
-            Type::Reference(to) if is_named(&to.elem, "Call") => {
-                arguments.push(quote!(&call_context));
-            }
-            Type::Reference(to) if is_named(&to.elem, "Run") => arguments.push(quote!(run)),
-            of if let Some(Options { map_type, declaration }) = options
-                && is_named(of, "CallOptions") =>
-            {
-                parameters.push(parse_quote!(#name: #map_type));
-                arguments.push(quote!(::agencysh_runtime::CallOptions::new(#name, &#declaration.keys())?));
-            }
-            of if *of == parse_quote!(Option<&str>) => {
-                parameters.push(parse_quote!(#name: Option<::rhai::ImmutableString>));
-                arguments.push(quote!(#name.as_deref()));
-            }
-            of => {
-                is_method |= parameters.is_empty() && matches!(of, Type::Reference(to) if to.mutability.is_some());
-                parameters.push(parse_quote!(#name: #of));
-                arguments.push(quote!(#name));
-            }
-        }
-    }
+    let ExportedParameters {
+        parameters,
+        arguments,
+        is_method,
+    } = ExportedParameters::of(function, options);
+
     // the generated code has variables with the names of some functions
     let exported_name = format_ident!("exported_{name}");
     let script_name = name.to_string();
@@ -177,12 +209,12 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
     Some(export)
 }
 
-fn is_named(of: &Type, name: &str) -> bool {
-    last_segment(of).is_some_and(|segment| segment.ident == name)
+fn is_named(ty: &Type, name: &str) -> bool {
+    last_segment(ty).is_some_and(|segment| segment.ident == name)
 }
 
-fn last_segment(of: &Type) -> Option<&PathSegment> {
-    match of {
+fn last_segment(ty: &Type) -> Option<&PathSegment> {
+    match ty {
         Type::Path(path) => path.path.segments.last(),
         _ => None,
     }

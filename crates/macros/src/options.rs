@@ -17,9 +17,12 @@ pub(crate) struct Options {
 impl Options {
     /// Removes the attribute from `function`; `None` if it has no options.
     pub(crate) fn take(function: &mut ItemFn, namespace: &str) -> syn::Result<Option<Self>> {
-        let is_required = |attribute: &Attribute| attribute.path().is_ident("required_options");
-        let declares = |attribute: &mut Attribute| attribute.path().is_ident("options") || is_required(attribute);
-        let attribute = function.attrs.extract_if(.., declares).next();
+        let attribute = function
+            .attrs
+            .extract_if(.., |attribute| {
+                attribute.path().is_ident("options") || is_required(attribute)
+            })
+            .next();
 
         let name = &function.sig.ident;
         let (attribute, argument) = match (attribute, options_position(function)) {
@@ -52,18 +55,22 @@ impl Options {
     }
 }
 
+fn is_required(attribute: &Attribute) -> bool {
+    attribute.path().is_ident("required_options")
+}
+
 /// Position of the parameter `CallOptions` among those that a script writes between the parentheses.
 fn options_position(function: &ItemFn) -> Option<usize> {
     let types = function.sig.inputs.iter().filter_map(|parameter| match parameter {
         FnArg::Typed(parameter) => Some(&*parameter.ty),
         FnArg::Receiver(_) => None,
     });
-    let is_context_or_receiver = |of: &Type| {
-        matches!(of, Type::Reference(to)
-            if to.mutability.is_some() || is_named(&to.elem, "Call") || is_named(&to.elem, "Run"))
-    };
-
     types
-        .filter(|of| !is_context_or_receiver(of))
-        .position(|of| is_named(of, "CallOptions"))
+        .filter(|ty| !is_context_or_receiver(ty))
+        .position(|ty| is_named(ty, "CallOptions"))
+}
+
+fn is_context_or_receiver(ty: &Type) -> bool {
+    let Type::Reference(reference) = ty else { return false };
+    reference.mutability.is_some() || is_named(&reference.elem, "Call") || is_named(&reference.elem, "Run")
 }

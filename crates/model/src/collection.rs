@@ -87,11 +87,12 @@ impl CollectionEntry {
 /// Distributes replicas round-robin, so that each server gets about the same number of shards and leaderships. Returns
 /// the servers of each shard, the leader first.
 pub fn distribute(servers: &[ServerId], shards: usize, replicas: usize) -> Vec<Vec<ServerId>> {
-    let of_shard = |shard: usize| {
-        let from = servers.iter().cycle().skip(shard % servers.len().max(1));
-        from.take(replicas.min(servers.len())).cloned().collect()
-    };
-    (0..shards).map(of_shard).collect()
+    (0..shards)
+        .map(|shard| {
+            let from_leader = servers.iter().cycle().skip(shard % servers.len().max(1));
+            from_leader.take(replicas.min(servers.len())).cloned().collect()
+        })
+        .collect()
 }
 
 /// Returns the indexes of a collection, or of a shard in Current.
@@ -238,16 +239,18 @@ mod tests {
 
     #[test]
     fn c6_5_smart_edges_are_virtual_and_their_children_are_not() {
-        let of = |rest: Json| {
+        let is_virtual = |rest: Json| {
             let mut json = json!({"id": "1", "name": "e", "type": 3});
             json.as_object_mut().unwrap().extend(rest.as_object().unwrap().clone());
             collection(json).is_virtual()
         };
-        assert!(of(json!({"isSmart": true, "shadowCollections": [2, 3, 4]})));
-        assert!(!of(json!({"isSmart": true, "isSmartChild": true})));
-        assert!(!of(json!({"isSmart": true, "shadowCollections": []})));
-        assert!(!of(json!({"isSmart": true, "type": 2, "shadowCollections": [2]})));
-        assert!(!of(json!({})));
+        assert!(is_virtual(json!({"isSmart": true, "shadowCollections": [2, 3, 4]})));
+        assert!(!is_virtual(json!({"isSmart": true, "isSmartChild": true})));
+        assert!(!is_virtual(json!({"isSmart": true, "shadowCollections": []})));
+        assert!(!is_virtual(
+            json!({"isSmart": true, "type": 2, "shadowCollections": [2]})
+        ));
+        assert!(!is_virtual(json!({})));
     }
 
     #[test]

@@ -1,9 +1,10 @@
 //! Jobs: `Target/ToDo`, `Target/Pending`, `Target/Finished` and `Target/Failed`.
 
+use std::fmt;
 use std::time::SystemTime;
 
-use agencysh_agency::{Value, from_value};
-use serde::Deserialize;
+use agencysh_agency::{DeserializeError, Value, from_value};
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value as Json, json};
 
 use super::collection::is_true;
@@ -32,7 +33,82 @@ impl JobState {
 
     /// Path of all jobs in this state.
     pub fn path(self) -> String {
-        format!("/arango/Target/{self}")
+        paths::jobs(self)
+    }
+}
+
+/// The `type` of a job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum JobKind {
+    /// Moves a replica of a shard, or its leadership, to another server.
+    MoveShard,
+    /// Moves all shards off a DB-server.
+    CleanOutServer,
+    /// Gives the leaderships of a DB-server to followers.
+    ResignLeadership,
+    /// Creates the failovers for the shards of a failed DB-server.
+    FailedServer,
+    /// Replaces the failed leader of a shard.
+    FailedLeader,
+    /// Replaces a failed follower of a shard.
+    FailedFollower,
+    /// Adds a follower to a shard.
+    AddFollower,
+    /// Removes a follower from a shard.
+    RemoveFollower,
+    /// Changes the participants or the leader of a replicated log.
+    ReconfigureReplicatedLog,
+}
+
+impl JobKind {
+    const ALL: [Self; 9] = [
+        Self::MoveShard,
+        Self::CleanOutServer,
+        Self::ResignLeadership,
+        Self::FailedServer,
+        Self::FailedLeader,
+        Self::FailedFollower,
+        Self::AddFollower,
+        Self::RemoveFollower,
+        Self::ReconfigureReplicatedLog,
+    ];
+
+    /// Reads the type of a job's entry; `None` if it has none, or an unknown one, as a newer ArangoDB may write.
+    pub fn of(entry: &Value) -> Option<Self> {
+        let name = child_str(entry, "type")?;
+        Self::ALL.into_iter().find(|kind| kind.name() == name)
+    }
+
+    /// The name in the agency.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::MoveShard => "moveShard",
+            Self::CleanOutServer => "cleanOutServer",
+            Self::ResignLeadership => "resignLeadership",
+            Self::FailedServer => "failedServer",
+            Self::FailedLeader => "failedLeader",
+            Self::FailedFollower => "failedFollower",
+            Self::AddFollower => "addFollower",
+            Self::RemoveFollower => "removeFollower",
+            Self::ReconfigureReplicatedLog => "reconfigureReplicatedLog",
+        }
+    }
+
+    /// Returns whether a client may request the abort of such a job.
+    pub fn is_cancellable(self) -> bool {
+        matches!(self, Self::MoveShard | Self::CleanOutServer)
+    }
+}
+
+impl fmt::Display for JobKind {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.pad(self.name())
+    }
+}
+
+impl Serialize for JobKind {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
     }
 }
 
@@ -105,7 +181,7 @@ impl Job {
     /// # Errors
     /// One is missing or invalid.
     pub fn check(&self) -> Result<(), &'static str> {
-        if self.kind().is_empty() {
+        if self.type_name().is_empty() {
             Err("the job has no type")
         } else if self.string("jobId") != Some(&self.id) {
             Err("the jobId is not the key of the job")
@@ -114,8 +190,13 @@ impl Job {
         }
     }
 
-    /// The type; empty if the job is invalid.
-    pub fn kind(&self) -> &str {
+    /// The type; `None` if it is missing or unknown.
+    pub fn kind(&self) -> Option<JobKind> {
+        JobKind::of(&self.attributes)
+    }
+
+    /// The type as it is written, for messages; empty if the job is invalid.
+    pub fn type_name(&self) -> &str {
         self.string("type").unwrap_or_default()
     }
 
@@ -123,8 +204,8 @@ impl Job {
     ///
     /// # Errors
     /// A required parameter is missing or invalid; the message names it.
-    pub fn parameters<'de, T: Deserialize<'de>>(&'de self) -> Result<T, String> {
-        from_value(&self.attributes).map_err(|error| format!("unreadable: {error}"))
+    pub fn parameters<'de, T: Deserialize<'de>>(&'de self) -> Result<T, DeserializeError> {
+        from_value(&self.attributes)
     }
 
     /// Returns a string attribute.
@@ -185,9 +266,12 @@ impl Transaction {
         job["jobId"] = json!(id);
         job["creator"] = json!("supervision");
         job["timeCreated"] = json!(timestamp(now));
-        ["ToDo", "Pending", "Finished", "Failed"]
+
+        JobState::ALL
             .into_iter()
-            .fold(self, |transaction, key| transaction.when_missing(paths::job(key, &id)))
+            .fold(self, |transaction, state| {
+                transaction.when_missing(paths::job(state, &id))
+            })
             .set(paths::job(state, &id), job)
     }
 }
@@ -206,6 +290,17 @@ mod tests {
         assert_eq!(read(json!({"type": "x", "jobId": "8"})), ID_MISMATCH);
         assert_eq!(read(json!({"type": "x", "jobId": 7})), ID_MISMATCH);
         assert_eq!(read(json!([1])), Err("the job has no type"));
+    }
+
+    #[test]
+    fn an_unknown_type_keeps_its_name() {
+        let read = |entry: Json| Job::read(JobState::ToDo, "7", &entry.into());
+        for kind in JobKind::ALL {
+            assert_eq!(read(json!({"type": kind})).kind(), Some(kind));
+        }
+
+        let unknown = read(json!({"type": "splitShard"}));
+        assert_eq!((unknown.kind(), unknown.type_name()), (None, "splitShard"));
     }
 
     #[test]

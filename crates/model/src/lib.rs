@@ -35,7 +35,7 @@ use std::sync::Arc;
 
 pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
 pub use history::{Gap, Revision};
-pub use job::{Job, JobState};
+pub use job::{Job, JobKind, JobState};
 pub use lock::Lock;
 pub use log::{
     CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogImplementation, LogName, LogPlan, LogPlanConfig,
@@ -47,11 +47,13 @@ pub use node::Node;
 pub use parts::SECTIONS;
 pub use paths::{LATEST_ID, MAINTENANCE};
 pub use replicated_log::{Log, required_votes};
-pub use server::{HealthStatus, Role, Server, is_creator_running};
+pub use server::{
+    BOOTSTRAP_DONE_SUFFIX, HealthStatus, Role, STATUS_SERVING, STATUS_SHUTDOWN, Server, is_creator_running,
+};
 pub use shard::{Collection, Shard, ShardGroup, server_id};
 pub use snapshot::{AgentState, Agents, Snapshot};
 pub use transaction::Transaction;
-pub use tree::{Read, Reads, Tree, child_str, is_valid_key};
+pub use tree::{Read, Reads, Tree, UnreadableValue, child_str, is_valid_key};
 
 /// The id of a server, such as `PRMR-` and a UUID.
 pub type ServerId = Arc<str>;

@@ -4,9 +4,7 @@ use agencysh_agency::Value;
 use serde_json::json;
 
 use super::{Node, Transaction, Tree};
-
-const SERVER_LOCKS: &str = "/arango/Supervision/DBServers";
-const SHARD_LOCKS: &str = "/arango/Supervision/Shards";
+use crate::paths::{SERVER_LOCKS, SHARD_LOCKS};
 
 /// The jobs that hold a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +25,7 @@ impl<'a> Lock<'a> {
             Some(Value::String(job)) => Self::Exclusive(job),
             Some(Value::Array(jobs)) => Self::Shared(jobs.iter().filter_map(Value::as_str).collect()),
             Some(Value::Object(object)) if object.is_empty() => Self::Free,
-            // An invalid entry blocks all jobs.
+            // an invalid entry blocks all jobs
             Some(_) => Self::Exclusive(""),
         }
     }
@@ -51,6 +49,7 @@ impl Transaction {
         });
         locks.fold(self, |transaction, (path, holders)| match holders {
             Value::String(holder) if **holder == *job => transaction.delete(path),
+            // other jobs may hold the lock, too
             Value::Array(holders) if holders.iter().any(|holder| holder.as_str() == Some(job)) => {
                 transaction.operation(path, json!({ "op": "read-unlock", "by": job }))
             }

@@ -171,6 +171,16 @@ pub struct LogImplementation {
     pub parameters: Option<Value>,
 }
 
+impl LogImplementation {
+    /// The type that discards its entries.
+    pub const BLACK_HOLE: &'static str = "black-hole";
+
+    /// Returns whether clients may insert and release entries; other state machines write their logs themselves.
+    pub fn accepts_client_entries(&self) -> bool {
+        self.kind == Self::BLACK_HOLE
+    }
+}
+
 /// Settings of the supervision for one log.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -334,7 +344,7 @@ pub struct CurrentLeader {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct CurrentSupervision {
     /// Lower bound of the write concern with which all committed entries were written.
-    #[serde(default = "one")]
+    #[serde(default = "default_write_concern")]
     pub assumed_write_concern: u64,
     /// True if all committed entries were written with waitForSync.
     #[serde(default)]
@@ -350,7 +360,7 @@ pub struct CurrentSupervision {
     pub status_report: Option<Vec<StatusReportEntry>>,
 }
 
-fn one() -> u64 {
+fn default_write_concern() -> u64 {
     1
 }
 

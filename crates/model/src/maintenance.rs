@@ -48,14 +48,13 @@ impl Tree {
         let Some(value) = self.get(paths::MAINTENANCE) else {
             return Lease::Absent;
         };
-        match value
-            .as_str()
-            .filter(|end| end.len() >= MIN_TIMESTAMP_LENGTH)
-            .map(parse_timestamp)
-        {
-            None => Lease::Active { until: None },
-            Some(None) => Lease::Expired { since: None },
-            Some(end) => Lease::until(end, now),
+        let Some(end) = value.as_str().filter(|end| end.len() >= MIN_TIMESTAMP_LENGTH) else {
+            return Lease::Active { until: None };
+        };
+
+        match parse_timestamp(end) {
+            Some(end) => Lease::until(Some(end), now),
+            None => Lease::Expired { since: None },
         }
     }
 

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 use agencysh_agency::{Object, Value, absolute_path, from_value, segments};
 
 use crate::timestamp::parse_timestamp;
-use crate::{Read, Tree, is_valid_key};
+use crate::{Read, Tree, is_valid_key, paths};
 
 /// A position in a [`Tree`]; it need not exist.
 ///
@@ -31,9 +31,8 @@ struct Trail<'a> {
 impl<'a> Node<'a> {
     /// The node at a path, which is relative to `/arango` unless it begins with a slash.
     pub(crate) fn new(tree: &'a Tree, path: Cow<'a, str>) -> Self {
-        let root = Some(tree.root());
         let start = if path.starts_with('/') {
-            root
+            Some(tree.root())
         } else {
             tree.root().get("arango")
         };
@@ -78,7 +77,7 @@ impl<'a> Node<'a> {
     pub fn child(&self, key: impl Into<Cow<'a, str>>) -> Self {
         let key = key.into();
         if !is_valid_key(&key) {
-            // Otherwise a write to this node would go to its parent, or to a sibling's descendant.
+            // otherwise a write to this node would go to its parent, or to a sibling's descendant
             return self.step(format!("%{}", key.replace('/', "%2F")).into(), None);
         }
 
@@ -96,8 +95,7 @@ impl<'a> Node<'a> {
 
     /// The path as users write it: without `/arango/`.
     pub fn short_path(&self) -> String {
-        let path = self.path();
-        path.strip_prefix("/arango/").unwrap_or(&path).to_owned()
+        paths::short(&self.path()).to_owned()
     }
 
     /// The same node for reads that no decision depends on, such as a name for a message.
@@ -112,6 +110,7 @@ impl<'a> Node<'a> {
     /// as `Plan/Version`, is recorded.
     pub fn searched(&self) -> Self {
         if self.is_recorded && self.tree.is_recording() {
+            // these reads are made only to be recorded
             self.exists();
             let path = self.short_path();
             self.tree
@@ -122,6 +121,7 @@ impl<'a> Node<'a> {
         self.unrecorded()
     }
 
+    /// The value; records the read if that is wanted.
     fn read(&self, read: Read) -> Option<&'a Value> {
         if self.is_recorded && self.tree.is_recording() {
             self.tree.record(self.path(), read, self.value.is_some());
@@ -135,14 +135,26 @@ impl<'a> Node<'a> {
     }
 
     /// Returns whether the node exists, and is not `null`.
+    ///
+    /// A `null` is recorded by value. Of any other value only the presence is recorded, as it may be a large subtree:
+    /// a precondition does not notice that it has become `null`.
     pub fn is_set(&self) -> bool {
-        self.read(Read::Presence).is_some_and(|value| *value != Value::Null)
+        self.satisfies(|value| *value != Value::Null)
     }
 
     /// Returns whether the node is an object.
+    ///
+    /// A value of another type is recorded by value. Of an object only the presence is recorded, as it may be a large
+    /// subtree: a precondition does not notice that a value of another type has replaced it.
     pub fn is_object(&self) -> bool {
-        self.read(Read::Presence)
-            .is_some_and(|value| value.as_object().is_some())
+        self.satisfies(|value| value.as_object().is_some())
+    }
+
+    /// Returns whether there is a value that passes `test`. Records a value that fails it, otherwise only presence.
+    fn satisfies(&self, test: impl FnOnce(&Value) -> bool) -> bool {
+        let fails = self.value.is_some_and(|value| !test(value));
+        let read = if fails { Read::Value } else { Read::Presence };
+        self.read(read).is_some() && !fails
     }
 
     /// The value, with all that is below it.
@@ -244,6 +256,16 @@ mod tests {
             let child = parent.child(key);
             assert!(!child.exists() && !tree.has(&child.path()), "{key}");
         }
+    }
+
+    #[test]
+    fn a_value_that_fails_a_type_test_is_recorded() {
+        let tree = Tree::from(json!({"arango": {"A": null, "B": 1, "C": {"x": 1}}})).recording();
+        assert!(!tree.node("A").is_set() && !tree.node("B").is_object());
+        assert!(tree.node("C").is_set() && tree.node("C").is_object());
+
+        let reads: Vec<_> = tree.take_reads().paths.into_values().collect();
+        assert_eq!(reads, [Read::Value, Read::Value, Read::Presence]);
     }
 
     #[test]

@@ -62,7 +62,7 @@ impl MissingParts {
                     let missing = keys.iter().filter(|key| section.get(key).is_none());
                     paths.extend(missing.map(|key| format!("{name}/{key}")));
                 }
-                // After a whole read, a missing key is a fault of the cluster.
+                // after a whole read, a missing key is a fault of the cluster
                 Some(_) => {}
             }
         }
@@ -82,17 +82,18 @@ impl MissingParts {
         if SECTIONS.iter().all(|(name, _)| name != section) {
             return !self.lacks_top_level;
         }
-        if self
+
+        let is_section_complete = self
             .paths
             .iter()
-            .all(|missing| segments(missing).next() != Some(section))
-        {
+            .all(|missing| segments(missing).next() != Some(section));
+        if is_section_complete {
             return true;
         }
 
         // People read as little as one server, database or collection. What is below one of these is complete.
         let depth = if below.first() == Some(&"Collections") { 5 } else { 4 };
-        keys.len() > depth && keys[..depth].iter().try_fold(root, |at, key| at.get(key)).is_some()
+        keys.len() > depth && keys[..depth].iter().try_fold(root, |node, key| node.get(key)).is_some()
     }
 }
 

@@ -1,6 +1,12 @@
-//! Paths in the agency's tree.
+//! Absolute paths in the agency's tree: a constant for a fixed path, a function for one with keys.
+//!
+//! Paths that are also shown to users, such as those in the findings of `doctor`, are written in place in their
+//! [`short`] form.
 
 use std::fmt::Display;
+
+/// The root of all that belongs to a cluster.
+pub const ROOT: &str = "/arango";
 
 /// Version of the Plan.
 pub const PLAN_VERSION: &str = "/arango/Plan/Version";
@@ -22,6 +28,82 @@ pub const HOT_BACKUP_LOCK: &str = "/arango/Target/HotBackup/Create";
 
 /// State of the replication between data centres, which arangosync keeps outside of `/arango`.
 pub const REPLICATION_STATE: &str = "/arangodb/arangosync/synchronizationState";
+
+/// Defines constants that are documented by their path.
+macro_rules! constants {
+    ($($(#[$doc:meta])* $name:ident = $path:literal;)*) => {
+        $(
+            #[doc = concat!("`", $path, "`.")]
+            $(#[$doc])*
+            pub const $name: &str = $path;
+        )*
+    };
+}
+
+constants! {
+    /// The id of the cluster.
+    CLUSTER_ID = "/arango/Cluster";
+    BOOTSTRAP = "/arango/Bootstrap";
+    SYSTEM_COLLECTIONS_CREATED = "/arango/SystemCollectionsCreated";
+    UPGRADE_VERSION = "/arango/ClusterUpgradeVersion";
+    READ_ONLY = "/arango/Readonly";
+
+    TARGET_COLLECTIONS = "/arango/Target/Collections";
+    TARGET_NAMES = "/arango/Target/CollectionNames";
+    TARGET_GROUPS = "/arango/Target/CollectionGroups";
+    TARGET_LOGS = "/arango/Target/ReplicatedLogs";
+    TARGET_SERVER_MAINTENANCE = "/arango/Target/MaintenanceDBServers";
+    TODO_JOBS = "/arango/Target/ToDo";
+    PENDING_JOBS = "/arango/Target/Pending";
+    FINISHED_JOBS = "/arango/Target/Finished";
+    FAILED_JOBS = "/arango/Target/Failed";
+    FAILED_SERVERS = "/arango/Target/FailedServers";
+    /// Servers without data.
+    CLEANED_SERVERS = "/arango/Target/CleanedServers";
+    /// Servers with a running `cleanOutServer` or `resignLeadership` job.
+    TO_BE_CLEANED_SERVERS = "/arango/Target/ToBeCleanedServers";
+    NUMBER_OF_DB_SERVERS = "/arango/Target/NumberOfDBServers";
+    NUMBER_OF_COORDINATORS = "/arango/Target/NumberOfCoordinators";
+    /// Entries by log id or shard name.
+    RETURN_LEADERSHIP = "/arango/Target/ReturnLeadership";
+    SHORT_IDS = "/arango/Target/MapUniqueToShortID";
+
+    PLAN = "/arango/Plan";
+    PLAN_DATABASES = "/arango/Plan/Databases";
+    PLAN_COLLECTIONS = "/arango/Plan/Collections";
+    PLAN_SYSTEM_COLLECTIONS = "/arango/Plan/Collections/_system";
+    PLAN_GROUPS = "/arango/Plan/CollectionGroups";
+    PLAN_LOGS = "/arango/Plan/ReplicatedLogs";
+    PLAN_VIEWS = "/arango/Plan/Views";
+    PLAN_ANALYZERS = "/arango/Plan/Analyzers";
+    PLAN_DB_SERVERS = "/arango/Plan/DBServers";
+    PLAN_COORDINATORS = "/arango/Plan/Coordinators";
+
+    CURRENT = "/arango/Current";
+    CURRENT_DATABASES = "/arango/Current/Databases";
+    CURRENT_COLLECTIONS = "/arango/Current/Collections";
+    CURRENT_GROUPS = "/arango/Current/CollectionGroups";
+    CURRENT_LOGS = "/arango/Current/ReplicatedLogs";
+    CURRENT_DB_SERVERS = "/arango/Current/DBServers";
+    CURRENT_COORDINATORS = "/arango/Current/Coordinators";
+    CURRENT_SERVER_MAINTENANCE = "/arango/Current/MaintenanceDBServers";
+    REGISTERED_SERVERS = "/arango/Current/ServersRegistered";
+    KNOWN_SERVERS = "/arango/Current/ServersKnown";
+
+    SUPERVISION = "/arango/Supervision";
+    SUPERVISION_STATE = "/arango/Supervision/State";
+    SUPERVISION_MODE = "/arango/Supervision/State/Mode";
+    HEALTH = "/arango/Supervision/Health";
+    SERVER_LOCKS = "/arango/Supervision/DBServers";
+    SHARD_LOCKS = "/arango/Supervision/Shards";
+
+    /// In the transient tree.
+    HEARTBEATS = "/arango/Sync/ServerStates";
+    HEARTBEAT_INTERVAL = "/arango/Sync/HeartbeatIntervalMs";
+
+    /// What the test runner records about tests.
+    TEST_MARKERS = "/arango/Testing";
+}
 
 /// Defines functions that return a path with their arguments.
 macro_rules! paths {
@@ -60,4 +142,35 @@ paths! {
     reboot_id(server) = "/arango/Current/ServersKnown/{server}/rebootId";
     /// A job in the state `ToDo`, `Pending`, `Finished` or `Failed`.
     job(state, id) = "/arango/Target/{state}/{id}";
+    jobs(state) = "/arango/Target/{state}";
+    plan_collections(database) = "/arango/Plan/Collections/{database}";
+    plan_logs(database) = "/arango/Plan/ReplicatedLogs/{database}";
+    /// Its children are the reports of DB-servers.
+    current_database(database) = "/arango/Current/Databases/{database}";
+    database_report(database, server) = "/arango/Current/Databases/{database}/{server}";
+    /// `list` is `DBServers` or `Coordinators`.
+    plan_servers(list) = "/arango/Plan/{list}";
+    plan_server(list, server) = "/arango/Plan/{list}/{server}";
+    current_server(list, server) = "/arango/Current/{list}/{server}";
+    known_server(server) = "/arango/Current/ServersKnown/{server}";
+    endpoint(server) = "/arango/Current/ServersRegistered/{server}/endpoint";
+    short_name(server) = "/arango/Target/MapUniqueToShortID/{server}/ShortName";
+    /// Counts the short ids of a role, which is `DBServer` or `Coordinator`.
+    latest_short_id(role) = "/arango/Target/Latest{role}Id";
+    removed_server(server) = "/arango/Target/RemovedServers/{server}";
+    target_server_maintenance(server) = "/arango/Target/MaintenanceDBServers/{server}";
+    server_lock(server) = "/arango/Supervision/DBServers/{server}";
+    /// In the transient tree.
+    heartbeat(server) = "/arango/Sync/ServerStates/{server}";
+    replication_version(database) = "/arango/Plan/Databases/{database}/replicationVersion";
+    plan_group_members(database, id) = "/arango/Plan/CollectionGroups/{database}/{id}/collections";
+    /// For code that reads the same path in several sections, such as `Target` and `Plan`.
+    in_section(section, path) = "/arango/{section}/{path}";
+    /// The begin and end of a test.
+    test_marker(key) = "/arango/Testing/{key}";
+}
+
+/// A path as users write it: without `/arango/`.
+pub fn short(path: &str) -> &str {
+    path.strip_prefix("/arango/").unwrap_or(path)
 }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::{Node, ParticipantFlags, Tree};
+use crate::{Node, ParticipantFlags, Tree, paths};
 
 /// The votes that the election of a leader needs, so that each quorum of a commit has a voter.
 pub fn required_votes(participants: u64, assumed_write_concern: u64) -> u64 {
@@ -27,12 +27,8 @@ pub struct Log<'a> {
 impl Tree {
     /// Finds a replicated log.
     pub fn log<'a>(&'a self, database: &'a str, id: Cow<'a, str>) -> Option<Log<'a>> {
-        let [target, plan, current] = ["Target", "Plan", "Current"].map(|section| {
-            self.node(section)
-                .at("ReplicatedLogs")
-                .child(database)
-                .child(id.clone())
-        });
+        let [target, plan, current] =
+            ["Target", "Plan", "Current"].map(|section| self.log_entry(section, database, id.clone()));
         plan.is_object().then_some(Log {
             database,
             id,
@@ -44,24 +40,21 @@ impl Tree {
 
     /// All replicated logs, as a [search](Node::searched).
     pub fn logs(&self) -> impl Iterator<Item = Log<'_>> + use<'_> {
-        self.node("Plan/ReplicatedLogs")
-            .searched()
-            .children()
-            .flat_map(move |(database, logs)| {
-                logs.children()
-                    .filter(|(_, plan)| plan.is_object())
-                    .map(move |(id, plan)| {
-                        let [target, current] = ["Target", "Current"]
-                            .map(|section| self.node(section).at("ReplicatedLogs").child(database).child(id));
-                        Log {
-                            database,
-                            id: id.into(),
-                            target,
-                            plan,
-                            current,
-                        }
-                    })
+        let databases = self.node(paths::PLAN_LOGS).searched().children();
+        databases.flat_map(move |(database, logs)| {
+            let plans = logs.children().filter(|(_, plan)| plan.is_object());
+            plans.map(move |(id, plan)| Log {
+                database,
+                id: id.into(),
+                target: self.log_entry("Target", database, id.into()),
+                plan,
+                current: self.log_entry("Current", database, id.into()),
             })
+        })
+    }
+
+    fn log_entry<'a>(&'a self, section: &'static str, database: &'a str, id: Cow<'a, str>) -> Node<'a> {
+        self.node(section).at("ReplicatedLogs").child(database).child(id)
     }
 }
 

@@ -5,7 +5,15 @@ use std::time::SystemTime;
 use agencysh_agency::{Value, from_value};
 use serde::{Deserialize, Serialize};
 
-use crate::{Lock, Node, Tree, child_str};
+use crate::{Lock, Node, Tree, child_str, paths};
+
+/// Status in the heartbeats of a running server; the supervision copies it to `SyncStatus`.
+pub const STATUS_SERVING: &str = "SERVING";
+/// Status in the last heartbeat of a server.
+pub const STATUS_SHUTDOWN: &str = "SHUTDOWN";
+
+/// Follows the id of the coordinator in [`paths::BOOTSTRAP`] once it has finished the bootstrap.
+pub const BOOTSTRAP_DONE_SUFFIX: &str = ": done";
 
 /// Health status, by the time since the last heartbeat.
 #[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq, Deserialize, Serialize)]
@@ -81,7 +89,7 @@ impl Tree {
     pub fn known_servers(&self) -> Vec<Server<'_>> {
         let mut servers = Vec::new();
         for role in Role::ALL {
-            let mut ids = self.node("Supervision/Health").unrecorded().keys();
+            let mut ids = self.node(paths::HEALTH).unrecorded().keys();
             ids.retain(|id| Role::of_id(id) == Some(role));
             for section in ["Plan", "Current"] {
                 ids.extend(self.node(section).at(role.key()).unrecorded().keys());
@@ -101,11 +109,12 @@ impl Tree {
             return Some(*server);
         }
 
-        // A name that two servers have, as after a replacement, names neither.
+        // a name that two servers have, as after a replacement, names neither
         let mut matching = known
             .into_iter()
             .filter(|server| server.name().eq_ignore_ascii_case(name) || server.endpoint() == Some(name));
-        matching.next().filter(|_| matching.next().is_none())
+        let server = matching.next()?;
+        matching.next().is_none().then_some(server)
     }
 }
 
@@ -117,13 +126,13 @@ impl<'a> Server<'a> {
 
     /// Its health record.
     pub fn health(&self) -> Node<'a> {
-        self.entry("Supervision/Health")
+        self.entry(paths::HEALTH)
     }
 
     /// Its short name, such as `DBServer0001`.
     pub fn short_name(&self) -> Option<&'a str> {
         let name = |entry: Node<'a>| entry.at("ShortName").unrecorded().string();
-        name(self.entry("Target/MapUniqueToShortID")).or_else(|| name(self.health()))
+        name(self.entry(paths::SHORT_IDS)).or_else(|| name(self.health()))
     }
 
     /// Its short name, or else its id.
@@ -133,7 +142,7 @@ impl<'a> Server<'a> {
 
     /// The endpoint that it has registered, or else that of its health record.
     pub fn endpoint(&self) -> Option<&'a str> {
-        let registered = self.entry("Current/ServersRegistered").at("endpoint").unrecorded();
+        let registered = self.entry(paths::REGISTERED_SERVERS).at("endpoint").unrecorded();
         registered
             .string()
             .or_else(|| self.health().at("Endpoint").unrecorded().string())
@@ -141,8 +150,10 @@ impl<'a> Server<'a> {
 
     /// Its role: according to the Plan, or else to its id.
     pub fn role(&self) -> Option<Role> {
-        let is_planned = |role: &Role| self.plan_entry(*role).unrecorded().exists();
-        Role::ALL.into_iter().find(is_planned).or_else(|| Role::of_id(self.id))
+        let planned = Role::ALL
+            .into_iter()
+            .find(|role| self.plan_entry(*role).unrecorded().exists());
+        planned.or_else(|| Role::of_id(self.id))
     }
 
     /// Its entry in `Plan/DBServers` or `Plan/Coordinators`.
@@ -182,26 +193,28 @@ impl<'a> Server<'a> {
                 .health()
                 .at("SyncStatus")
                 .string()
-                .is_none_or(|state| state == "SERVING")
+                .is_none_or(|state| state == STATUS_SERVING)
     }
 
     /// Grows with each of its restarts.
     pub fn reboot_id(&self) -> Option<u64> {
-        self.entry("Current/ServersKnown").at("rebootId").number()
+        self.entry(paths::KNOWN_SERVERS).at("rebootId").number()
     }
 
     /// Returns whether it is a DB-server in the Plan.
     pub fn is_planned(&self) -> bool {
-        self.entry("Plan/DBServers").exists()
+        self.entry(paths::PLAN_DB_SERVERS).exists()
     }
 
     /// Returns whether it has left the cluster: it is not planned, and not registered or `FAILED`.
     pub fn is_removed(&self, role: Role) -> bool {
-        let is_registered = || {
-            self.entry("Current/ServersRegistered").exists()
-                && (self.is_alive() || self.tree.node("Current").at(role.key()).child(self.id).exists())
-        };
-        !self.plan_entry(role).exists() && (!is_registered() || self.is_failed())
+        !self.plan_entry(role).exists() && (!self.is_registered(role) || self.is_failed())
+    }
+
+    /// Returns whether it has registered, and is alive or still listed in Current.
+    fn is_registered(&self, role: Role) -> bool {
+        self.entry(paths::REGISTERED_SERVERS).exists()
+            && (self.is_alive() || self.tree.node("Current").at(role.key()).child(self.id).exists())
     }
 
     /// Returns whether the shards of this DB-server are out of reach: it is `FAILED`, or has left the cluster.
@@ -211,35 +224,41 @@ impl<'a> Server<'a> {
 
     /// Returns whether it is in `Target/FailedServers`, so that its failover has begun.
     pub fn is_listed_as_failed(&self) -> bool {
-        self.entry("Target/FailedServers").exists()
+        self.entry(paths::FAILED_SERVERS).exists()
     }
 
     /// Returns whether a `cleanOutServer` job has moved all its shards away.
     pub fn is_cleaned(&self) -> bool {
-        self.tree.node("Target/CleanedServers").strings().contains(&self.id)
+        self.tree.node(paths::CLEANED_SERVERS).strings().contains(&self.id)
     }
 
     /// Returns whether a `cleanOutServer` or `resignLeadership` job is running for it.
     pub fn is_to_be_cleaned(&self) -> bool {
-        self.tree.node("Target/ToBeCleanedServers").strings().contains(&self.id)
+        self.tree
+            .node(paths::TO_BE_CLEANED_SERVERS)
+            .strings()
+            .contains(&self.id)
     }
 
     /// Returns whether the supervision has put it into maintenance.
     pub fn is_in_maintenance(&self) -> bool {
-        self.entry("Current/MaintenanceDBServers").exists()
+        self.entry(paths::CURRENT_SERVER_MAINTENANCE).exists()
     }
 
     /// Returns whether it is in maintenance, or will be as soon as the supervision sees the request. Without the
     /// present time, no request counts as expired.
     pub fn has_maintenance(&self, now: Option<SystemTime>) -> bool {
-        let request = self.entry("Target/MaintenanceDBServers");
-        let has_expired = || request.at("Until").time().zip(now).is_some_and(|(end, now)| end < now);
-        self.is_in_maintenance() || request.exists() && !has_expired()
+        if self.is_in_maintenance() {
+            return true;
+        }
+
+        let request = self.entry(paths::TARGET_SERVER_MAINTENANCE);
+        request.exists() && request.at("Until").time().zip(now).is_none_or(|(end, now)| end >= now)
     }
 
     /// Its lock, which jobs hold.
     pub fn lock(&self) -> Lock<'a> {
-        Lock::read(&self.entry("Supervision/DBServers"))
+        Lock::read(&self.entry(paths::SERVER_LOCKS))
     }
 
     /// Returns whether it may replace another server: it is `GOOD`, not locked exclusively and not in maintenance.

@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use crate::{Lock, Log, Node, Role, Server, Transaction, Tree, is_valid_key, paths};
+use crate::{Lock, Log, Node, Role, Transaction, Tree, is_valid_key, paths};
 
 /// Strips the `_` that marks a leader that should resign, or has resigned.
 pub fn server_id(entry: &str) -> &str {
@@ -24,6 +24,15 @@ fn server_list<'a>(node: &Node<'a>) -> Option<Vec<&'a str>> {
     entries
         .map(|entry| entry.as_str().filter(|id| is_valid_key(id)))
         .collect()
+}
+
+fn child_nodes<'a>(node: &Node<'a>) -> impl Iterator<Item = Node<'a>> + use<'a> {
+    node.children().map(|(_, child)| child)
+}
+
+/// Returns whether the first server of a list has the `_` of a resigning leader.
+fn has_resign_mark(servers: &[&str]) -> bool {
+    servers.first().is_some_and(|id| id.starts_with('_'))
 }
 
 /// A collection in the Plan.
@@ -61,8 +70,8 @@ pub struct ShardGroup<'a> {
 impl Tree {
     /// Finds a collection.
     pub fn collection<'a>(&'a self, database: &'a str, id: &'a str) -> Option<Collection<'a>> {
-        let entry = |section: &'static str| self.node(section).child(database).child(id);
-        let (plan, current) = (entry("Plan/Collections"), entry("Current/Collections"));
+        let plan = self.node(paths::PLAN_COLLECTIONS).child(database).child(id);
+        let current = self.node(paths::CURRENT_COLLECTIONS).child(database).child(id);
         plan.is_object().then_some(Collection {
             database,
             id,
@@ -73,8 +82,8 @@ impl Tree {
 
     /// The collections of a database, as a [search](Node::searched).
     pub fn collections_of<'a>(&'a self, database: &'a str) -> impl Iterator<Item = Collection<'a>> + use<'a> {
-        let plans = self.node("Plan/Collections").searched().child(database);
-        let reports = self.node("Current/Collections").child(database);
+        let plans = self.node(paths::PLAN_COLLECTIONS).searched().child(database);
+        let reports = self.node(paths::CURRENT_COLLECTIONS).child(database);
         let plans = plans.children().filter(|(_, plan)| plan.is_object());
         plans.map(move |(id, plan)| Collection {
             database,
@@ -86,7 +95,7 @@ impl Tree {
 
     /// All collections, as a [search](Node::searched).
     pub fn collections(&self) -> impl Iterator<Item = Collection<'_>> + use<'_> {
-        let databases = self.node("Plan/Collections").searched().keys();
+        let databases = self.node(paths::PLAN_COLLECTIONS).searched().keys();
         databases.into_iter().flat_map(|database| self.collections_of(database))
     }
 
@@ -98,28 +107,34 @@ impl Tree {
     /// The path of an entry that is missing or invalid, so that [`Self::shards`] may lack some; as a
     /// [search](Node::searched).
     pub fn unreadable_shards(&self) -> Option<String> {
-        let all = self.node("Plan/Collections").searched();
-        let databases = || all.children().map(|(_, database)| database);
-        let collections = || databases().flat_map(|database| database.children().map(|(_, plan)| plan));
-        let lists = || collections().map(|plan| plan.at("shards"));
+        let all = self.node(paths::PLAN_COLLECTIONS).searched();
+        let databases: Vec<_> = child_nodes(&all).collect();
+        let collections: Vec<_> = databases.iter().flat_map(child_nodes).collect();
+        let lists: Vec<_> = collections.iter().map(|plan| plan.at("shards")).collect();
 
-        let mut objects = std::iter::once(all.clone())
-            .chain(databases())
-            .chain(collections())
-            .chain(lists());
-        let mut shards = lists().flat_map(|shards| shards.children().map(|(_, shard)| shard));
-        let invalid = objects.find(|node| !node.is_object());
-        invalid
-            .or_else(|| shards.find(|shard| server_list(shard).is_none()))
-            .map(|node| node.short_path())
+        let mut objects = std::iter::once(&all)
+            .chain(&databases)
+            .chain(&collections)
+            .chain(&lists);
+        if let Some(invalid) = objects.find(|node| !node.is_object()) {
+            return Some(invalid.short_path());
+        }
+
+        let invalid = lists
+            .iter()
+            .flat_map(child_nodes)
+            .find(|shard| server_list(shard).is_none())?;
+        Some(invalid.short_path())
     }
 
     /// Finds a shard by its name alone.
     pub fn find_shard<'a>(&'a self, name: &'a str) -> Option<Shard<'a>> {
-        let found = self
+        let searched = self
             .collections()
-            .find(|one| one.plan.at("shards").child(name).exists())?;
-        self.collection(found.database, found.id)?.shard(name)
+            .find(|collection| collection.plan.at("shards").child(name).exists())?;
+
+        // looked up again, because reads from the result of a search are not recorded
+        self.collection(searched.database, searched.id)?.shard(name)
     }
 }
 
@@ -153,7 +168,7 @@ impl<'a> Collection<'a> {
     /// The entry of its collection group in the Plan.
     pub fn collection_group(&self) -> Option<Node<'a>> {
         let id = self.plan.at("groupId").number()?.to_string();
-        Some(self.tree().node("Plan/CollectionGroups").child(self.database).child(id))
+        Some(self.tree().node(paths::PLAN_GROUPS).child(self.database).child(id))
     }
 
     /// The id of the collection whose shard distribution this one copies.
@@ -185,11 +200,10 @@ impl<'a> Collection<'a> {
 
     /// The number of replicas that must be in sync for a shard to accept writes.
     pub fn write_concern(&self) -> u64 {
-        let former = || self.plan.at("minReplicationFactor").number();
-        self.attributes()
-            .at("writeConcern")
-            .number()
-            .or_else(former)
+        let write_concern = self.attributes().at("writeConcern").number();
+        // `minReplicationFactor` is the older name
+        write_concern
+            .or_else(|| self.plan.at("minReplicationFactor").number())
             .unwrap_or(1)
     }
 
@@ -225,8 +239,12 @@ impl<'a> Collection<'a> {
     /// The shard at a position in [`Self::shard_names`].
     fn shard_at(&self, position: usize) -> Option<Shard<'a>> {
         let mut names = self.plan.at("shards").unrecorded().keys();
-        names.get(position)?;
-        self.shard(names.select_nth_unstable_by_key(position, |name| by_number(name)).1)
+        if position >= names.len() {
+            return None;
+        }
+
+        let (_, name, _) = names.select_nth_unstable_by_key(position, |name| by_number(name));
+        self.shard(name)
     }
 }
 
@@ -286,8 +304,7 @@ impl<'a> Shard<'a> {
 
     /// Returns whether the leader should resign, or has resigned. The shard serves no requests meanwhile.
     pub fn is_resigned(&self) -> bool {
-        let is_marked = |servers: &[&str]| servers.first().is_some_and(|id| id.starts_with('_'));
-        is_marked(&self.servers) || is_marked(&self.reported())
+        has_resign_mark(&self.servers) || has_resign_mark(&self.reported())
     }
 
     /// Returns whether the planned leader has taken over, and has not resigned; it need not be running.
@@ -297,7 +314,7 @@ impl<'a> Shard<'a> {
 
     /// Its lock, which jobs hold.
     pub fn lock(&self) -> Lock<'a> {
-        Lock::read(&self.tree().node("Supervision/Shards").child(self.name))
+        Lock::read(&self.tree().node(paths::SHARD_LOCKS).child(self.name))
     }
 
     /// Its replicated log, with replication version 2.
@@ -310,12 +327,19 @@ impl<'a> Shard<'a> {
 
     /// The corresponding shard of the collection in `distributeShardsLike`; this shard if there is none.
     pub fn prototype(&self) -> Self {
-        let find = || {
-            let id = self.collection.distribute_shards_like()?;
-            let prototype = self.tree().collection(self.collection.database, id)?;
-            prototype.shard_at(self.position())
-        };
-        find().unwrap_or_else(|| self.clone())
+        self.find_prototype().unwrap_or_else(|| self.clone())
+    }
+
+    fn find_prototype(&self) -> Option<Self> {
+        let id = self.collection.distribute_shards_like()?;
+        let prototype = self.tree().collection(self.collection.database, id)?;
+        prototype.shard_at(self.position())
+    }
+
+    /// Returns whether other collections are distributed like its collection.
+    fn has_clones(&self) -> bool {
+        let Collection { database, id, .. } = self.collection;
+        !self.tree().collections_distributed_like(database, id).is_empty()
     }
 
     /// Its position in [`Collection::shard_names`].
@@ -329,25 +353,31 @@ impl<'a> Shard<'a> {
 
     /// The id of a running job that changes this shard, such as a move. Jobs name the shard of the prototype.
     pub fn running_job(&self) -> Option<&'a str> {
-        let job = |shard: &str| self.tree().running_job_of_shard(shard);
-        job(self.name).or_else(|| job(self.prototype().name))
+        let tree = self.tree();
+        tree.running_job_of_shard(self.name)
+            .or_else(|| tree.running_job_of_shard(self.prototype().name))
     }
 
     /// All shards that must have the same servers as this one.
     pub fn group(&self) -> ShardGroup<'a> {
-        let (tree, prototype) = (self.tree(), self.prototype());
+        let tree = self.tree();
+        let prototype = self.prototype();
         let Collection { database, id, .. } = prototype.collection;
         let clones = tree.collections_distributed_like(database, id);
-        let position = clones.first().map(|_| prototype.position());
-
-        let corresponding = |clone: &'a String| {
-            let clone = tree.collection(database, clone).filter(|clone| clone.id != id)?;
-            clone.shard_at(position?)
-        };
-        let others: Vec<_> = clones.iter().filter_map(corresponding).collect();
-        ShardGroup {
-            shards: std::iter::once(prototype).chain(others).collect(),
+        if clones.is_empty() {
+            return ShardGroup {
+                shards: vec![prototype],
+            };
         }
+
+        let position = prototype.position();
+        let mut shards = vec![prototype];
+        for clone in clones {
+            // a damaged Plan may have a collection that is distributed like itself
+            let clone = tree.collection(database, clone).filter(|clone| clone.id != id);
+            shards.extend(clone.and_then(|clone| clone.shard_at(position)));
+        }
+        ShardGroup { shards }
     }
 }
 
@@ -390,18 +420,20 @@ impl<'a> ShardGroup<'a> {
 
     /// The servers that may get a new replica: they accept shards, and are neither planned nor still listed in Current.
     pub fn new_followers(&self) -> impl Iterator<Item = &'a str> {
-        let (tree, planned) = (self.prototype().tree(), self.prototype().planned());
-        let is_free = move |server: &Server<'_>| {
-            !planned.contains(&server.id) && !self.is_reported(server.id) && server.accepts_shards()
-        };
-        tree.planned_servers(Role::DbServer)
-            .filter(is_free)
+        let planned = self.prototype().planned();
+        let servers = self.prototype().tree().planned_servers(Role::DbServer);
+        servers
+            .filter(move |server| {
+                !planned.contains(&server.id) && !self.is_reported(server.id) && server.accepts_shards()
+            })
             .map(|server| server.id)
     }
 
     /// The followers that may become the leader without a loss of data.
     pub fn successors(&self) -> Vec<&'a str> {
-        let (tree, leader) = (self.prototype().tree(), self.prototype().leader());
+        let tree = self.prototype().tree();
+        let leader = self.prototype().leader();
+
         let mut servers = self.complete_copies();
         servers.retain(|id| Some(*id) != leader && tree.server(id).can_take_over());
         servers
@@ -409,18 +441,13 @@ impl<'a> ShardGroup<'a> {
 
     /// Returns whether further shards should have the same servers, as a prototype has a prototype itself.
     pub fn is_chained(&self) -> bool {
-        let has_clones = |shard: &Shard<'_>| {
-            !shard
-                .tree()
-                .collections_distributed_like(shard.collection.database, shard.collection.id)
-                .is_empty()
-        };
-        self.prototype().prototype().name != self.prototype().name || self.shards[1..].iter().any(has_clones)
+        self.prototype().prototype().name != self.prototype().name || self.shards[1..].iter().any(Shard::has_clones)
     }
 
     /// Returns whether the supervision replaces a failed leader of these shards, given a successor.
     pub fn has_failover(&self) -> bool {
         let collection = &self.prototype().collection;
+        // 0 stands for satellite collections
         collection.distribute_shards_like().is_none() && matches!(collection.replication_factor(), Some(0 | 2..))
     }
 
@@ -491,8 +518,11 @@ mod tests {
     #[test]
     fn c6_2_a_collection_has_logs_by_its_database_or_its_group() {
         let tree = tree(json!({}));
-        let found: Vec<_> = tree.collections().map(|one| (one.id, one.has_logs())).collect();
-        assert_eq!(found, [("20", true), ("7", false), ("8", false), ("17", true)]);
+        let has_logs: Vec<_> = tree
+            .collections()
+            .map(|collection| (collection.id, collection.has_logs()))
+            .collect();
+        assert_eq!(has_logs, [("20", true), ("7", false), ("8", false), ("17", true)]);
     }
 
     #[test]

@@ -5,17 +5,17 @@ use std::time::{Duration, SystemTime};
 use agencysh_agency::Value;
 use serde::Serialize;
 
-use crate::{Gap, Tree};
+use crate::{Gap, Tree, paths};
 
 /// Timestamps of events, by the parent of the entries that have them. Others, such as the end of a lock, lie ahead.
 const PAST_TIMESTAMPS: [(&str, &[&str]); 7] = [
-    ("Supervision", &["Timestamp"]),
-    ("Supervision/Health", &["Timestamp", "LastAckedTime"]),
-    ("Current/ServersRegistered", &["timestamp"]),
-    ("Target/ToDo", &["timeCreated"]),
-    ("Target/Pending", &["timeCreated", "timeStarted"]),
-    ("Target/Finished", &["timeFinished"]),
-    ("Target/Failed", &["timeFinished"]),
+    (paths::SUPERVISION, &["Timestamp"]),
+    (paths::HEALTH, &["Timestamp", "LastAckedTime"]),
+    (paths::REGISTERED_SERVERS, &["timestamp"]),
+    (paths::TODO_JOBS, &["timeCreated"]),
+    (paths::PENDING_JOBS, &["timeCreated", "timeStarted"]),
+    (paths::FINISHED_JOBS, &["timeFinished"]),
+    (paths::FAILED_JOBS, &["timeFinished"]),
 ];
 
 /// A live cluster or a dump, as it was read.
@@ -112,9 +112,12 @@ impl AgentState {
 impl Agents {
     /// Finds the leader among agents.
     pub fn new(agents: Vec<AgentState>) -> Self {
-        let named = || agents.iter().filter_map(|agent| agent.leader_id.as_ref());
-        let has_majority = |id: &&String| named().filter(|vote| vote == id).count() * 2 > agents.len();
-        let leader_id = named().find(has_majority).cloned();
+        let votes: Vec<&String> = agents.iter().filter_map(|agent| agent.leader_id.as_ref()).collect();
+        let winner = votes
+            .iter()
+            .find(|id| votes.iter().filter(|vote| vote == id).count() * 2 > agents.len());
+        let leader_id = winner.map(|id| id.to_string());
+
         Self {
             is_indirect: false,
             ..Self::indirect(agents, leader_id)
@@ -140,8 +143,8 @@ impl Agents {
 
     /// Returns whether the leader was started without a supervision.
     pub fn is_supervision_disabled(&self) -> bool {
-        let setting = |leader: &AgentState| leader.config.node("/configuration/supervision").boolean();
-        self.leader().and_then(setting) == Some(false)
+        self.leader()
+            .is_some_and(|leader| leader.config.node("/configuration/supervision").boolean() == Some(false))
     }
 }
 

@@ -9,12 +9,15 @@ use time::macros::format_description;
 /// Timestamp of the Unix epoch, written for unknown times.
 pub const EPOCH: &str = "1970-01-01T00:00:00Z";
 
+/// From the Unix epoch to `9999-12-31T23:59:59Z`.
+const MAX_SINCE_EPOCH: Duration = Duration::from_secs(253_402_300_799);
+
 /// Formats a time.
 pub fn timestamp(time: SystemTime) -> String {
     let format = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second]Z");
 
-    // A damaged log can have any time, and the conversion panics after the year 9999.
-    let time = time.min(SystemTime::UNIX_EPOCH + Duration::from_secs(253_402_300_799));
+    // a damaged log can have any time, and the conversion panics after the year 9999
+    let time = time.min(SystemTime::UNIX_EPOCH + MAX_SINCE_EPOCH);
     OffsetDateTime::from(time)
         .format(format)
         .unwrap_or_else(|_| EPOCH.to_owned())

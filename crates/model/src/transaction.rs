@@ -4,7 +4,7 @@ use agencysh_agency::Value;
 use serde::Serialize;
 use serde_json::{Map, Value as Json, json};
 
-use super::paths::PLAN_VERSION;
+use crate::paths;
 
 /// Operations that are applied together if all preconditions hold; paths are absolute.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -12,12 +12,28 @@ use super::paths::PLAN_VERSION;
 pub struct Transaction {
     operations: Map<String, Json>,
     preconditions: Map<String, Json>,
+    client_id: Option<String>,
 }
 
 impl Transaction {
     /// An empty transaction.
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// A transaction from operations and preconditions by path, in the agency's JSON format.
+    pub fn from_parts(operations: Map<String, Json>, preconditions: Map<String, Json>) -> Self {
+        Self {
+            operations,
+            preconditions,
+            client_id: None,
+        }
+    }
+
+    /// Sets the id by which the outcome can be inquired. Without one, the client generates it.
+    pub fn with_client_id(mut self, id: impl Into<String>) -> Self {
+        self.client_id = Some(id.into());
+        self
     }
 
     /// Returns whether there are no operations.
@@ -42,48 +58,54 @@ impl Transaction {
     }
 
     /// Writes the members of an object that differ between `before` and `after`.
-    pub fn update(self, path: &str, before: impl Serialize, after: impl Serialize) -> Self {
-        let members = |object: Json| object.as_object().cloned().unwrap_or_default();
-        let (before, after) = (members(json!(before)), members(json!(after)));
-        let removed = before.keys().filter(|key| !after.contains_key(*key));
-        let changed = after.iter().filter(|(key, value)| before.get(*key) != Some(value));
-        let update = removed.fold(self, |it, key| it.delete(format!("{path}/{key}")));
-        changed.fold(update, |it, (key, value)| it.set(format!("{path}/{key}"), value))
+    pub fn update(mut self, path: &str, before: impl Serialize, after: impl Serialize) -> Self {
+        let before = json!(before).as_object().cloned().unwrap_or_default();
+        let after = json!(after).as_object().cloned().unwrap_or_default();
+
+        for removed in before.keys().filter(|key| !after.contains_key(*key)) {
+            self = self.delete(format!("{path}/{removed}"));
+        }
+        for (key, value) in &after {
+            if before.get(key) != Some(value) {
+                self = self.set(format!("{path}/{key}"), value);
+            }
+        }
+        self
     }
 
     /// Deletes everything about a database in Plan and Target.
     pub fn delete_database(self, name: &str) -> Self {
         let parts = [
-            "Plan/Databases",
-            "Plan/Collections",
-            "Plan/CollectionGroups",
-            "Plan/ReplicatedLogs",
-            "Plan/Views",
-            "Plan/Analyzers",
-            "Target/Collections",
-            "Target/CollectionNames",
-            "Target/CollectionGroups",
-            "Target/ReplicatedLogs",
+            paths::PLAN_DATABASES,
+            paths::PLAN_COLLECTIONS,
+            paths::PLAN_GROUPS,
+            paths::PLAN_LOGS,
+            paths::PLAN_VIEWS,
+            paths::PLAN_ANALYZERS,
+            paths::TARGET_COLLECTIONS,
+            paths::TARGET_NAMES,
+            paths::TARGET_GROUPS,
+            paths::TARGET_LOGS,
         ];
-        let deleted = parts.iter().map(|part| format!("/arango/{part}/{name}"));
-        deleted.fold(self, Self::delete).increment(PLAN_VERSION)
+        let deleted = parts.iter().map(|part| format!("{part}/{name}"));
+        deleted.fold(self, Self::delete).increment(paths::PLAN_VERSION)
     }
 
     /// Deletes the entries of a server in Plan, Current, Target and Supervision.
     pub fn delete_server(self, id: &str) -> Self {
         let entries = [
-            "Plan/Coordinators",
-            "Plan/DBServers",
-            "Current/ServersRegistered",
-            "Current/DBServers",
-            "Current/Coordinators",
-            "Current/ServersKnown",
-            "Supervision/Health",
-            "Target/MapUniqueToShortID",
+            paths::PLAN_COORDINATORS,
+            paths::PLAN_DB_SERVERS,
+            paths::REGISTERED_SERVERS,
+            paths::CURRENT_DB_SERVERS,
+            paths::CURRENT_COORDINATORS,
+            paths::KNOWN_SERVERS,
+            paths::HEALTH,
+            paths::SHORT_IDS,
         ];
         entries
             .iter()
-            .fold(self, |it, key| it.delete(format!("/arango/{key}/{id}")))
+            .fold(self, |transaction, key| transaction.delete(format!("{key}/{id}")))
     }
 
     /// Adds 1 to a number.
@@ -139,6 +161,11 @@ impl Transaction {
     /// The preconditions by path.
     pub fn preconditions(&self) -> &Map<String, Json> {
         &self.preconditions
+    }
+
+    /// The id of [`Self::with_client_id`].
+    pub fn client_id(&self) -> Option<&str> {
+        self.client_id.as_deref()
     }
 
     /// The transaction as an element of a request's body, without a client id.

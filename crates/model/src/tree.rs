@@ -13,6 +13,9 @@ use crate::parts::MissingParts;
 use crate::{Node, ServerId, Transaction, paths};
 
 /// Snapshot of the whole tree, in which `arango` is a child of the root. Clones share the data.
+///
+/// Methods that take a path start at the root, even without a leading slash: `/arango/Plan`. The exception is
+/// [`Tree::node`], for which `Plan` means the same.
 #[derive(Clone, Debug, Default)]
 pub struct Tree {
     root: Value,
@@ -24,11 +27,14 @@ pub struct Tree {
 /// Look-ups that would otherwise take a search for each shard; each is built on first use.
 #[derive(Debug, Default)]
 struct TreeIndex {
-    /// By database and id of a collection, the ids of those that are distributed like it.
-    clones: OnceLock<HashMap<String, HashMap<String, Vec<String>>>>,
+    /// By the name of a database.
+    clones: OnceLock<HashMap<String, ClonesByPrototype>>,
     /// By the name of a shard, the id of a job in `Target/Pending`.
     running_jobs: OnceLock<HashMap<String, String>>,
 }
+
+/// By the id of a collection, the ids of those that are distributed like it.
+type ClonesByPrototype = HashMap<String, Vec<String>>;
 
 /// How much of a node a reader has looked at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -112,9 +118,10 @@ impl Tree {
 
     /// Returns what was read since the last call.
     pub fn take_reads(&self) -> Reads {
-        let take =
-            |reads: &Arc<Mutex<Reads>>| std::mem::take(&mut *reads.lock().unwrap_or_else(PoisonError::into_inner));
-        self.reads.as_ref().map(take).unwrap_or_default()
+        let Some(reads) = &self.reads else {
+            return Reads::default();
+        };
+        std::mem::take(&mut *reads.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     pub(crate) fn is_recording(&self) -> bool {
@@ -137,14 +144,8 @@ impl Tree {
         let operations = Value::from(Json::Object(transaction.operations().clone()));
         store.apply(&operations.as_object().cloned().unwrap_or_default())?;
 
-        // Repairs of many shards would otherwise build the index once for each.
-        let keeps_index = transaction.operations().keys().all(|path| {
-            let keys: Vec<&str> = segments(path).collect();
-            matches!(
-                keys[..],
-                ["arango", "Current", ..] | ["arango", "Plan", "Collections", _, _, "shards", _]
-            )
-        });
+        // repairs of many shards would otherwise build the index once for each
+        let keeps_index = transaction.operations().keys().all(|path| is_outside_index(path));
         let index = if keeps_index {
             Arc::clone(&self.index)
         } else {
@@ -179,23 +180,10 @@ impl Tree {
 
     /// The ids of the collections that have `distributeShardsLike` on a collection.
     pub(crate) fn collections_distributed_like(&self, database: &str, id: &str) -> &[String] {
-        let databases = self.node("Plan/Collections").searched();
-        let clones = self.index.clones.get_or_init(|| {
-            let mut clones: HashMap<String, HashMap<String, Vec<String>>> = HashMap::new();
-            for (database, collections) in databases.children() {
-                let by_prototype = clones.entry(database.to_owned()).or_default();
-                for (id, plan) in collections.children() {
-                    let Some(prototype) = plan.at("distributeShardsLike").string() else {
-                        continue;
-                    };
-                    by_prototype
-                        .entry(prototype.to_owned())
-                        .or_default()
-                        .push(id.to_owned());
-                }
-            }
-            clones
-        });
+        // recorded as a search even if the index exists already
+        let databases = self.node(paths::PLAN_COLLECTIONS).searched();
+        let clones = self.index.clones.get_or_init(|| find_clones(&databases));
+
         clones
             .get(database)
             .and_then(|clones| clones.get(id))
@@ -204,8 +192,9 @@ impl Tree {
 
     /// The id of a job in `Target/Pending` that names a shard.
     pub(crate) fn running_job_of_shard(&self, shard: &str) -> Option<&str> {
-        let pending = self.node("Target/Pending");
-        // An excerpt without jobs still shows the state of its shards.
+        let pending = self.node(paths::PENDING_JOBS);
+        // The index depends on all of `Pending`, so that read is recorded. It is not if the key is missing: an excerpt
+        // without jobs still shows the state of its shards.
         if pending.unrecorded().exists() {
             pending.value();
         }
@@ -218,7 +207,7 @@ impl Tree {
         jobs.get(shard).map(String::as_str)
     }
 
-    /// Returns the children of an object, except one with an empty key, which no path can name.
+    /// Returns the children of the object at an absolute path, except one with an empty key, which no path can name.
     pub fn children(&self, path: &str) -> impl Iterator<Item = (&str, &Value)> + use<'_> {
         self.get(path).into_iter().flat_map(members)
     }
@@ -229,41 +218,44 @@ impl Tree {
         databases.flat_map(|(database, entries)| members(entries).map(move |(id, entry)| (database, id, entry)))
     }
 
-    /// Returns the string at a path.
+    /// Returns the string at an absolute path.
     pub fn string(&self, path: &str) -> Option<&str> {
         self.get(path).and_then(Value::as_str)
     }
 
-    /// Returns the strings in the array at a path; none if there is no array.
+    /// Returns the strings in the array at an absolute path; none if there is no array.
     pub fn strings(&self, path: &str) -> impl Iterator<Item = &str> + use<'_> {
-        let elements = self.get(path).and_then(Value::as_array).unwrap_or_default();
-        elements.iter().filter_map(Value::as_str)
+        self.elements(path).iter().filter_map(Value::as_str)
     }
 
-    /// Returns the unsigned integer at a path.
+    fn elements(&self, path: &str) -> &[Value] {
+        self.get(path).and_then(Value::as_array).unwrap_or_default()
+    }
+
+    /// Returns the unsigned integer at an absolute path.
     pub fn number(&self, path: &str) -> Option<u64> {
         from_value(self.get(path)?).ok()
     }
 
-    /// Returns whether a path exists.
+    /// Returns whether an absolute path exists.
     pub fn has(&self, path: &str) -> bool {
         self.look_up(path, Read::Presence).is_some()
     }
 
     /// The registered endpoint of a server.
     pub fn endpoint(&self, server: &str) -> Option<&str> {
-        self.string(&format!("/arango/Current/ServersRegistered/{server}/endpoint"))
+        self.string(&paths::endpoint(server))
     }
 
     /// Returns whether the cluster is read-only.
     pub fn is_read_only(&self) -> bool {
-        self.read::<bool>("/arango/Readonly")
+        self.read::<bool>(paths::READ_ONLY)
             .is_ok_and(|value| value == Some(true))
     }
 
     /// Returns whether shards of a database are replicated by logs (replication version 2).
     pub fn uses_replication2(&self, database: &str) -> bool {
-        self.string(&format!("/arango/Plan/Databases/{database}/replicationVersion")) == Some("2")
+        self.string(&paths::replication_version(database)) == Some("2")
     }
 
     /// Returns the shards of a collection with the ids of their logs; none with replication version 1.
@@ -276,15 +268,17 @@ impl Tree {
         let Some(group) = self.number(&format!("{planned}/groupId")) else {
             // versions without groups: the log has the number of the shard
             let shards = self.children(&format!("{planned}/shards"));
-            let log = |shard: &str| shard.strip_prefix('s')?.parse().ok();
-            return shards.filter_map(|(shard, _)| Some((shard, log(shard)?))).collect();
+            return shards
+                .filter_map(|(shard, _)| Some((shard, shard.strip_prefix('s')?.parse().ok()?)))
+                .collect();
         };
-        let array = |path: String| self.get(&path).and_then(Value::as_array).unwrap_or_default();
-        let sheaves = array(format!("{}/shardSheaves", paths::plan_group(database, group)));
-        let shards = array(format!("{planned}/shardsR2")).iter().zip(sheaves);
-        let log = |sheaf: &Value| from_value(sheaf.get("replicatedLog")?).ok();
+
+        let sheaves = self.elements(&format!("{}/shardSheaves", paths::plan_group(database, group)));
+        let shards = self.elements(&format!("{planned}/shardsR2"));
         shards
-            .filter_map(|(shard, sheaf)| Some((shard.as_str()?, log(sheaf)?)))
+            .iter()
+            .zip(sheaves)
+            .filter_map(|(shard, sheaf)| Some((shard.as_str()?, from_value(sheaf.get("replicatedLog")?).ok()?)))
             .collect()
     }
 
@@ -302,10 +296,13 @@ impl Tree {
     /// Deserializes the value at a path; `None` if it does not exist.
     ///
     /// # Errors
-    /// The value is invalid; the message names the path.
-    pub fn read<'de, T: Deserialize<'de>>(&'de self, path: &str) -> Result<Option<T>, String> {
+    /// The value does not match the type.
+    pub fn read<'de, T: Deserialize<'de>>(&'de self, path: &str) -> Result<Option<T>, UnreadableValue> {
         let value = self.get(path).map(from_value).transpose();
-        value.map_err(|error| format!("{path} is unreadable: {error}"))
+        value.map_err(|reason| UnreadableValue {
+            path: path.to_owned(),
+            reason,
+        })
     }
 
     /// Returns whether nothing was written at or below these paths between two snapshots. Does not compare the values.
@@ -317,10 +314,45 @@ impl Tree {
     }
 }
 
+/// A value in the tree that does not match the type that it is read as.
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
+#[error("{path} is unreadable: {reason}")]
+pub struct UnreadableValue {
+    path: String,
+    reason: agencysh_agency::DeserializeError,
+}
+
 impl From<serde_json::Value> for Tree {
     fn from(json: serde_json::Value) -> Self {
         Self::new(json.into())
     }
+}
+
+/// Returns whether a write to this path leaves the [`TreeIndex`] valid.
+fn is_outside_index(path: &str) -> bool {
+    let keys: Vec<&str> = segments(path).collect();
+    matches!(
+        keys[..],
+        ["arango", "Current", ..] | ["arango", "Plan", "Collections", _, _, "shards", _]
+    )
+}
+
+/// Builds [`TreeIndex::clones`] from `Plan/Collections`.
+fn find_clones(databases: &Node<'_>) -> HashMap<String, ClonesByPrototype> {
+    let mut clones = HashMap::new();
+    for (database, collections) in databases.children() {
+        let mut by_prototype = ClonesByPrototype::new();
+        for (id, plan) in collections.children() {
+            if let Some(prototype) = plan.at("distributeShardsLike").string() {
+                by_prototype
+                    .entry(prototype.to_owned())
+                    .or_default()
+                    .push(id.to_owned());
+            }
+        }
+        clones.insert(database.to_owned(), by_prototype);
+    }
+    clones
 }
 
 fn members(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
@@ -365,7 +397,7 @@ pub fn changed_database_entries(before: &Tree, after: &Tree, path: &str) -> Vec<
 
 /// The reboot ids of all servers.
 pub fn reboot_ids(tree: &Tree) -> BTreeMap<ServerId, u64> {
-    let servers = tree.children("/arango/Current/ServersKnown").map(|(id, _)| id);
+    let servers = tree.children(paths::KNOWN_SERVERS).map(|(id, _)| id);
     servers
         .filter_map(|id| Some((id.into(), tree.number(&paths::reboot_id(id))?)))
         .collect()

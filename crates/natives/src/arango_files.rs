@@ -16,8 +16,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `arango.SEND_FILE`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/body", "[[\"/arango/Plan\"]]");
-    /// assert_eq(arango::send_file("/_api/agency/read", fixture_dir + "/body").len, 1);
+    /// let path = fs::temp_dir() + "/collection.json";
+    /// fs::write(path, `{"name": "orders"}`);
+    /// assert_eq(arango::send_file("/_api/collection", path).name, "orders");
     /// ```
     fn send_file(run: &Run, path: &str, file: &str, headers: Option<Map>) -> Result<Dynamic> {
         run.deadline.check()?;

@@ -2,7 +2,7 @@
 
 use UnmappedName::{Alternative, NotProvided};
 
-use super::reference::NativeDoc;
+use super::native_doc::NativeDoc;
 
 /// The reason why no built-in function replaces a name of arangosh.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -131,7 +131,8 @@ pub fn find_unmapped_name(name: &str) -> Option<UnmappedName> {
 /// else those that mention it.
 pub fn replacements<'a>(docs: &'a [NativeDoc], name: &str) -> Vec<&'a NativeDoc> {
     let name = name.trim();
-    let mentions = docs.iter().filter(|doc| mentioned(&doc.arangosh_equivalent, name));
+    let mentions = docs.iter().filter(|doc| is_mentioned(&doc.arangosh_equivalent, name));
+
     let main = MAIN_REPLACEMENTS
         .iter()
         .find(|(legacy, _)| legacy.eq_ignore_ascii_case(name));
@@ -140,11 +141,16 @@ pub fn replacements<'a>(docs: &'a [NativeDoc], name: &str) -> Vec<&'a NativeDoc>
     {
         return vec![doc];
     }
-    let whole: Vec<&NativeDoc> = mentions
+
+    let unrestricted: Vec<&NativeDoc> = mentions
         .clone()
-        .filter(|doc| replaced(&doc.arangosh_equivalent, name))
+        .filter(|doc| is_fully_replaced(&doc.arangosh_equivalent, name))
         .collect();
-    if whole.is_empty() { mentions.collect() } else { whole }
+    if unrestricted.is_empty() {
+        mentions.collect()
+    } else {
+        unrestricted
+    }
 }
 
 /// Returns the names of arangosh that a function replaces.
@@ -153,16 +159,18 @@ pub fn replaced_names(doc: &NativeDoc) -> Vec<&str> {
     quoted.map(|code| code.split('(').next().unwrap_or(code)).collect()
 }
 
-fn mentioned(legacy: &str, name: &str) -> bool {
-    let words = legacy.split(|c: char| !(c.is_alphanumeric() || "_.".contains(c)));
+/// Returns whether the text after `arangosh equivalent:` has a name as a word, in code or not.
+fn is_mentioned(equivalent: &str, name: &str) -> bool {
+    let words = equivalent.split(|c: char| !(c.is_alphanumeric() || "_.".contains(c)));
     words
         .map(|word| word.trim_end_matches('.'))
         .any(|word| word.eq_ignore_ascii_case(name))
 }
 
 /// Returns whether a function replaces a name without restriction, which would follow the name as text.
-fn replaced(legacy: &str, name: &str) -> bool {
-    let parts: Vec<&str> = legacy.split('`').collect();
+fn is_fully_replaced(equivalent: &str, name: &str) -> bool {
+    let parts: Vec<&str> = equivalent.split('`').collect();
+    // each pair is a piece of code and the text after it
     parts.windows(2).skip(1).step_by(2).any(|pair| {
         let word = pair[0].split('(').next().unwrap_or_default();
         word.eq_ignore_ascii_case(name) && !pair[1].starts_with(" ")

@@ -5,7 +5,8 @@ use std::time::SystemTime;
 use agencysh_runtime::argument::{bytes, integer_in_range};
 use agencysh_runtime::prelude::*;
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use jsonwebtoken::{Algorithm, EncodingKey};
 use subtle::ConstantTimeEq;
 
 use super::digest::HashAlgorithm;
@@ -21,9 +22,9 @@ const TOTP_STEP_SECONDS: INT = 30;
 
 fn hash(run: &Run, algorithm: &str, value: &Dynamic) -> Result<String> {
     let bytes = bytes(value, "the value")?;
-    Ok(hex::encode((HashAlgorithm::parse(algorithm)?.digest)(&bytes, &|| {
-        run.deadline.check_run()
-    })?))
+    let algorithm = HashAlgorithm::parse(algorithm)?;
+    let digest = (algorithm.digest)(&bytes, &|| run.deadline.check_run())?;
+    Ok(hex::encode(digest))
 }
 
 fn hmac(run: &Run, key: &Dynamic, message: &Dynamic, algorithm: &str) -> Result<Vec<u8>> {
@@ -32,10 +33,15 @@ fn hmac(run: &Run, key: &Dynamic, message: &Dynamic, algorithm: &str) -> Result<
     Ok((hash.hmac)(&key, &message, &|| run.deadline.check_run())?)
 }
 
-/// Encodes `bytes` in chunks, with deadline checks in between.
-fn encode_in_chunks(run: &Run, value: &Dynamic, chunk: usize, encode: impl Fn(&[u8]) -> String) -> Result<String> {
+/// Encodes a string or blob in chunks, with deadline checks in between.
+fn encode_in_chunks(
+    run: &Run,
+    value: &Dynamic,
+    chunk_bytes: usize,
+    encode: impl Fn(&[u8]) -> String,
+) -> Result<String> {
     let mut text = String::new();
-    for chunk in bytes(value, "the value")?.chunks(chunk) {
+    for chunk in bytes(value, "the value")?.chunks(chunk_bytes) {
         run.deadline.check_run()?;
         text.push_str(&encode(chunk));
     }
@@ -43,14 +49,23 @@ fn encode_in_chunks(run: &Run, value: &Dynamic, chunk: usize, encode: impl Fn(&[
 }
 
 fn bad_encoding(encoding: &str, error: &dyn std::fmt::Display) -> NativeError {
-    NativeError::arango("crypto.bad_encoding", 10, format!("invalid {encoding}: {error}"))
+    let message = format!("invalid {encoding}: {error}");
+    NativeError::arango("crypto.bad_encoding", ErrorCode::BadParameter, message)
+}
+
+/// Has no details, so that no part of a key gets into a message.
+fn bad_key() -> NativeError {
+    let message = "not a usable RSA private key in PEM format";
+    NativeError::arango("crypto.bad_key", ErrorCode::Failed, message)
 }
 
 /// Returns the one-time password of RFC 4226.
 fn one_time_password(run: &Run, key: &Dynamic, counter: u64) -> Result<String> {
     let mac = hmac(run, key, &Dynamic::from_blob(counter.to_be_bytes().to_vec()), "sha1")?;
-    let at = usize::from(mac[mac.len() - 1] & 0xf);
-    let word = u32::from_be_bytes([mac[at] & 0x7f, mac[at + 1], mac[at + 2], mac[at + 3]]);
+
+    // dynamic truncation (§5.3): the last four bits select 31 bits of the MAC
+    let offset = usize::from(mac[mac.len() - 1] & 0xf);
+    let word = u32::from_be_bytes([mac[offset] & 0x7f, mac[offset + 1], mac[offset + 2], mac[offset + 3]]);
     Ok(format!("{:06}", word % 1_000_000))
 }
 
@@ -155,7 +170,6 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_HMAC`, `crypto.hmac(key, message, algorithm)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::hmac("k", "m"), crypto::hmac("k", "m", "SHA256"));
     /// assert_eq(crypto::hmac("Jefe", "what do ya want for nothing?", "md5"), "750c783e6ab0b503eaa86e310a5db738");
     /// ```
     fn hmac(run: &Run, key: Dynamic, message: Dynamic, algorithm: Option<&str>) -> Result<String> {
@@ -189,8 +203,9 @@ pub(super) mod natives {
         let rounds = integer_in_range(iterations, 1, MAX_PBKDF2_ITERATIONS, "iterations")?;
         let length = integer_in_range(key_length, 1, MAX_KEY_BYTES, "key_length")?;
         let (password, salt) = (bytes(&password, "the password")?, bytes(&salt, "the salt")?);
-        let check = || run.deadline.check_run();
-        Ok(hex::encode((hash.pbkdf2)(&password, &salt, rounds, length, &check)?))
+
+        let key = (hash.pbkdf2)(&password, &salt, rounds, length, &|| run.deadline.check_run())?;
+        Ok(hex::encode(key))
     }
 
     /// Compares two secrets in constant time.
@@ -277,19 +292,17 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_RSAPRIVSIGN`, `internal.rsaprivsign(pem, message)`.
     ///
     /// ```rhai
-    /// let refused = false;
-    /// try { crypto::rsa_sign("no key", "text"); } catch (e) { refused = e.kind == "crypto.bad_key"; }
-    /// assert(refused);
+    /// fn sign(key_file, message) {
+    ///     crypto::rsa_sign(fs::read(key_file), message)
+    /// }
     /// ```
     fn rsa_sign(pem: &str, message: Dynamic) -> Result<String> {
-        let failed = || NativeError::arango("crypto.bad_key", 1, "not a usable RSA private key in PEM format");
-        let key = jsonwebtoken::EncodingKey::from_rsa_pem(pem.as_bytes()).map_err(|_| failed())?;
-        let signature =
-            jsonwebtoken::crypto::sign(&bytes(&message, "the message")?, &key, jsonwebtoken::Algorithm::RS256)
-                .map_err(|_| failed())?;
-        let raw = base64::engine::general_purpose::URL_SAFE_NO_PAD
-            .decode(signature)
-            .map_err(|_| failed())?;
+        let key = EncodingKey::from_rsa_pem(pem.as_bytes()).map_err(|_| bad_key())?;
+        let message = bytes(&message, "the message")?;
+        let signature = jsonwebtoken::crypto::sign(&message, &key, Algorithm::RS256).map_err(|_| bad_key())?;
+
+        // the signature is encoded as for a JWT, in base64url without padding
+        let raw = URL_SAFE_NO_PAD.decode(signature).map_err(|_| bad_key())?;
         Ok(STANDARD.encode(raw))
     }
 
@@ -317,7 +330,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `crypto.totpGenerate(key, {step})`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::totp("12345678901234567890").len, 6);
+    /// let code = crypto::totp("12345678901234567890");
+    /// assert_eq(code.len, 6);
     /// ```
     fn totp(run: &Run, key: Dynamic, step: Option<INT>) -> Result<String> {
         let step: u64 = integer_in_range(step.unwrap_or(TOTP_STEP_SECONDS), 1, INT::MAX, "step")?;

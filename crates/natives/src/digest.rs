@@ -88,17 +88,19 @@ fn hmac<D: Digest + EagerHash>(key: &[u8], message: &[u8], check: Check<'_>) -> 
     Ok(mac.finalize().into_bytes().to_vec())
 }
 
+/// PBKDF2 as in RFC 8018 §5.2, with deadline checks between the rounds.
 fn pbkdf2<D: EagerHash>(password: &[u8], salt: &[u8], rounds: u32, length: usize, check: Check<'_>) -> DigestResult {
     let keyed = new_hmac::<D>(password);
     let mut derived = Vec::with_capacity(length);
-    let mut number = 0_u32;
+    let mut block_index = 0_u32;
+
     while derived.len() < length {
-        number += 1;
-        let first = keyed.clone().chain_update(salt).chain_update(number.to_be_bytes());
+        block_index += 1;
+        let first = keyed.clone().chain_update(salt).chain_update(block_index.to_be_bytes());
         let mut round = first.finalize().into_bytes();
         let mut block = round.clone();
-        for at in 1..rounds {
-            if at.is_multiple_of(ROUNDS_BETWEEN_CHECKS) {
+        for iteration in 1..rounds {
+            if iteration.is_multiple_of(ROUNDS_BETWEEN_CHECKS) {
                 check()?;
             }
             round = keyed.clone().chain_update(&round).finalize().into_bytes();

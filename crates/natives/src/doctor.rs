@@ -1,28 +1,37 @@
 //! `doctor`: the findings of `agencysh doctor` and the events of `agencysh events`, for scripts.
 
 use agencysh_client::AgencyClient;
-use agencysh_client::dump::Dump;
-use agencysh_client::source::Source;
 use agencysh_doctor::{EventRecorder, diagnose, finding_ids};
+use agencysh_dump::Dump;
+use agencysh_dump::source::Source;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::{argument, nearest};
+use agencysh_runtime::{argument, did_you_mean};
 use serde_json::json;
 
 use crate::model::Model;
 
+/// An id that no finding has.
+#[derive(Debug, thiserror::Error)]
+#[error("unknown finding '{id}'; {}", .suggestion.as_deref().unwrap_or("`agencysh doc findings` lists all"))]
+pub struct UnknownFinding {
+    id: String,
+    suggestion: Option<String>,
+}
+
 /// Requires that a finding has this id.
 ///
 /// # Errors
-/// The message, with the nearest id.
-pub fn check_finding_id(id: &str) -> Result<(), String> {
-    let known: Vec<String> = finding_ids().into_iter().map(str::to_owned).collect();
-    if known.iter().any(|known| known == id) {
+/// There is no such finding.
+pub fn check_finding_id(id: &str) -> Result<(), UnknownFinding> {
+    let known = finding_ids();
+    if known.contains(&id) {
         return Ok(());
     }
-    let hint = nearest(id, &known).map_or("`agencysh doc findings` lists all".to_owned(), |near| {
-        format!("did you mean '{near}'?")
-    });
-    Err(format!("unknown finding '{id}'; {hint}"))
+
+    Err(UnknownFinding {
+        id: id.to_owned(),
+        suggestion: did_you_mean(id, known),
+    })
 }
 
 #[natives("doctor")]
@@ -52,9 +61,10 @@ pub mod natives {
             .map(|id| argument::string(&id, "an id"));
         let ids = ids.collect::<Result<Vec<_>>>()?;
         let ids: Vec<&str> = ids.iter().map(ImmutableString::as_str).collect();
-        ids.iter()
-            .try_for_each(|id| check_finding_id(id))
-            .map_err(NativeError::bad_parameter)?;
+        for id in &ids {
+            check_finding_id(id).map_err(|error| NativeError::bad_parameter(error.to_string()))?;
+        }
+
         Ok(from_json(json!(diagnose(&model.0, &ids))))
     }
 

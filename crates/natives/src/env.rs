@@ -33,21 +33,38 @@ impl Environment {
     /// Returns all variables with invalid UTF-8 replaced.
     pub fn variables(&self) -> BTreeMap<String, String> {
         let variables = self.for_child_processes().into_iter();
-        let lossy = |text: OsString| text.to_string_lossy().into_owned();
-        variables.map(|(name, value)| (lossy(name), lossy(value))).collect()
+        variables.map(|(name, value)| (lossy(&name), lossy(&value))).collect()
     }
 
     /// Returns all variables for child processes.
     pub fn for_child_processes(&self) -> BTreeMap<OsString, OsString> {
-        let mut all: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
+        let mut variables: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
         for (name, change) in lock(&self.changes).iter() {
             match change {
-                Some(value) => all.insert(name.into(), value.into()),
-                None => all.remove(OsStr::new(name)),
+                Some(value) => variables.insert(name.into(), value.into()),
+                None => variables.remove(OsStr::new(name)),
             };
         }
-        all
+        variables
     }
+}
+
+fn lossy(text: &OsStr) -> String {
+    text.to_string_lossy().into_owned()
+}
+
+/// The environment of the run. Variables that the script may not read are removed, as a program could pass them on to
+/// it.
+pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
+    let mut environment = run.extension::<Environment>().for_child_processes();
+    environment.retain(|name, _| run.can_read_variable(&name.to_string_lossy()));
+    environment
+}
+
+fn is_secret(option: &str) -> bool {
+    ["passwd", "password", "secret"]
+        .iter()
+        .any(|word| option.contains(word))
 }
 
 /// Options of the host, for `env::options`.
@@ -65,13 +82,15 @@ pub(super) mod natives {
     /// arangosh equivalent: `ENV`, `process.env.NAME`.
     ///
     /// ```rhai
-    /// assert_eq(env::get("NO_SUCH_NAME"), ());
-    /// assert_eq(env::get("NO_SUCH_NAME", "x"), "x");
+    /// env::set("RETRIES", "5");
+    /// assert_eq(env::get("RETRIES"), "5");
+    /// assert_eq(env::get("SHOP_REGION"), ());
+    /// assert_eq(env::get("SHOP_REGION", "north"), "north");
     /// ```
     fn get(run: &Run, name: &str, default: Option<Dynamic>) -> Result<Dynamic> {
         run.check_env_variable(name)?;
-        let found = run.extension::<Environment>().get(name);
-        Ok(found.map_or_else(|| default.unwrap_or_default(), Into::into))
+        let value = run.extension::<Environment>().get(name);
+        Ok(value.map_or_else(|| default.unwrap_or_default(), Into::into))
     }
 
     /// Sets an environment variable for this run and the programs that it starts.
@@ -122,9 +141,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `delete process.env.NAME`.
     ///
     /// ```rhai
-    /// env::set("GONE", "x");
-    /// env::remove("GONE");
-    /// assert_eq(env::get("GONE"), ());
+    /// env::set("RETRIES", "5");
+    /// env::remove("RETRIES");
+    /// assert_eq(env::get("RETRIES"), ());
     /// ```
     fn remove(run: &Run, name: &str) -> Result<()> {
         set(run, name, Dynamic::UNIT)
@@ -138,7 +157,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `process.env.hasOwnProperty(name)`.
     ///
     /// ```rhai
-    /// assert_eq(env::has("NO_SUCH_NAME"), false);
+    /// let timeout = if env::has("CI") { 600 } else { 60 };
     /// ```
     fn has(run: &Run, name: &str) -> Result<bool> {
         Ok(!get(run, name, None)?.is_unit())
@@ -171,7 +190,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `ARGUMENTS`.
     ///
     /// ```rhai
-    /// assert_eq(env::args().len, 0);
+    /// for path in env::args() {
+    ///     print(agency::current().get(path));
+    /// }
     /// ```
     fn args(run: &Run) -> Result<Array> {
         Ok(run.invocation().arguments.into_iter().map(Dynamic::from).collect())
@@ -185,15 +206,11 @@ pub(super) mod natives {
     /// arangosh equivalent: `__filename`.
     ///
     /// ```rhai
-    /// assert_eq(env::script(), "");
+    /// print(`usage: ${env::script()} PATH`);
     /// ```
     fn script(run: &Run) -> Result<String> {
-        Ok(run
-            .invocation()
-            .script
-            .unwrap_or_default()
-            .to_string_lossy()
-            .into_owned())
+        let script = run.invocation().script.unwrap_or_default();
+        Ok(script.to_string_lossy().into_owned())
     }
 
     /// Returns the directory of the running script.
@@ -204,7 +221,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `__dirname`.
     ///
     /// ```rhai
-    /// assert_eq(env::script_dir(), "");
+    /// let settings_file = fs::join(env::script_dir(), "settings.json");
     /// ```
     fn script_dir(run: &Run) -> Result<String> {
         let script = run.invocation().script.unwrap_or_default();
@@ -223,10 +240,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_OPTIONS`, `internal.options()`.
     ///
     /// ```rhai
-    /// assert_eq(env::options().len(), 0);
+    /// let agents = env::options().agencySize ?? 3;
     /// ```
     fn options(run: &Run) -> Result<Map> {
-        let is_secret = |name: &str| ["passwd", "password", "secret"].iter().any(|word| name.contains(word));
         let options = run.extension::<HostOptions>();
         let shown = options.0.iter().filter(|(name, _)| !is_secret(name));
         Ok(shown
@@ -241,7 +257,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `VERSION`, `internal.version`.
     ///
     /// ```rhai
-    /// assert_eq(env::host_version().split(".").len, 3);
+    /// print(`agencysh ${env::host_version()}`);
     /// ```
     fn host_version() -> Result<String> {
         Ok(env!("CARGO_PKG_VERSION").to_owned())
@@ -254,14 +270,14 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_PLATFORM`, `internal.platform`.
     ///
     /// ```rhai
-    /// assert(env::platform().len > 0);
+    /// print(`running on ${env::platform()}`);
     /// ```
     fn platform() -> Result<String> {
-        Ok(match std::env::consts::OS {
+        let name = match std::env::consts::OS {
             "macos" => "darwin",
             other => other,
-        }
-        .to_owned())
+        };
+        Ok(name.to_owned())
     }
 
     /// Returns the processor architecture: `x86_64`, `aarch64` …
@@ -271,7 +287,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `ARANGODB_CLIENT_VERSION`, `versionHas("arm")`.
     ///
     /// ```rhai
-    /// assert(env::arch().len > 0);
+    /// print(`built for ${env::arch()}`);
     /// ```
     fn arch() -> Result<String> {
         Ok(std::env::consts::ARCH.to_owned())

@@ -1,6 +1,5 @@
 //! `errors`: error maps and ArangoDB's error numbers.
 
-use agencysh_agency::error_codes::{ErrorCode, error_code, error_code_named, error_codes};
 use agencysh_runtime::error::{format_error, is_error_map};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::sources::Sources;
@@ -10,15 +9,12 @@ use rhai::Module;
 
 /// Defines a constant for each error, such as `errors::FAILED`.
 pub(super) fn define_constants(module: &mut Module) {
-    for error in error_codes() {
-        module.set_var(error.name, INT::from(error.number));
+    for &error in ErrorCode::ALL {
+        module.set_var(error.name(), INT::from(error));
     }
 }
 
-fn find(number: INT) -> Option<&'static ErrorCode> {
-    u32::try_from(number).ok().and_then(error_code)
-}
-
+/// An error without an ArangoDB error number.
 fn plain(kind: &str, message: impl Into<String>) -> NativeError {
     NativeError::without_number(kind, ErrorName::Error, message)
 }
@@ -40,7 +36,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `e instanceof ArangoError` and its like.
     ///
     /// ```rhai
-    /// try { throw "oops"; } catch (e) { assert_eq(errors::normalize(e).message, "oops"); }
+    /// let error = errors::normalize("the shop is closed");
+    /// assert_eq(error.message, "the shop is closed");
     /// ```
     fn normalize(error: Dynamic) -> Map {
         let error = expand_trees(error);
@@ -58,6 +55,7 @@ pub(super) mod natives {
         }
 
         let message = map.get("message").and_then(|text| text.clone().into_string().ok());
+        // the map that `catch` makes of an error of Rhai itself
         if map.contains_key("error") && map.contains_key("message") {
             let message = EngineError::from_caught(&error).map(|error| error.message).or(message);
             return plain("script.engine", message.unwrap_or_default())
@@ -82,7 +80,12 @@ pub(super) mod natives {
     /// arangosh equivalent: `e instanceof ArangoError && e.errorNum === number`.
     ///
     /// ```rhai
-    /// try { fs::read("/no/such/file"); } catch (e) { assert(errors::is_error(e, 14)); }
+    /// let settings = #{};
+    /// try {
+    ///     settings = json::read("/etc/shop/settings.json");
+    /// } catch (error) {
+    ///     if !errors::is_error(error, errors::number_of("FILE_NOT_FOUND")) { throw error; }
+    /// }
     /// ```
     fn is_error(error: Dynamic, number: Option<INT>) -> Result<bool> {
         let Some(map) = error.read_lock::<Map>() else {
@@ -90,9 +93,9 @@ pub(super) mod natives {
         };
 
         let name = map.get("name").and_then(|name| name.clone().into_string().ok());
-        let own = map.get("error_num").and_then(|number| number.as_int().ok());
-        let is_arango_error = name.as_deref() == Some("ArangoError") && own.is_some();
-        Ok(is_arango_error && (number.is_none() || own == number))
+        let error_num = map.get("error_num").and_then(|number| number.as_int().ok());
+        let is_arango_error = name.as_deref() == Some("ArangoError") && error_num.is_some();
+        Ok(is_arango_error && (number.is_none() || error_num == number))
     }
 
     /// Creates an error with an ArangoDB error number, to throw or to return.
@@ -103,10 +106,11 @@ pub(super) mod natives {
     /// arangosh equivalent: `new ArangoError({errorNum, errorMessage})`.
     ///
     /// ```rhai
-    /// try { throw errors::make(10, "no"); } catch (e) { assert_eq(e.error_num, 10); }
+    /// let error = errors::make(10, "the port must be a number");
+    /// assert_eq(error.error_num, 10);
     /// ```
     fn make(number: INT, message: &str, context: Option<Map>) -> Result<Map> {
-        let kind = find(number).map_or("error", |error| error.name);
+        let kind = ErrorCode::from_number(number).map_or("error", |error| error.name());
         let kind = format!("script.{}", kind.to_lowercase());
         Ok(with_context(&NativeError::arango(kind, number, message), context))
     }
@@ -118,8 +122,9 @@ pub(super) mod natives {
     /// `kind` is a stable dotted name such as `wait.timeout`, `message` one phrase; `context` holds further details.
     ///
     /// ```rhai
-    /// try { throw errors::of_kind("shop.closed", "the shop is closed", #{ opens_at: 9 }); }
-    /// catch (e) { assert_eq(e.kind, "shop.closed"); assert_eq(e.context.opens_at, 9); }
+    /// let error = errors::of_kind("shop.closed", "the shop is closed", #{ opens_at: 9 });
+    /// assert_eq(error.kind, "shop.closed");
+    /// assert_eq(error.context.opens_at, 9);
     /// ```
     fn of_kind(kind: &str, message: &str, context: Option<Map>) -> Result<Map> {
         Ok(with_context(&plain(kind, message), context))
@@ -133,9 +138,10 @@ pub(super) mod natives {
     /// Errors: `argument.invalid` (number 10), which names the unknown key and the nearest known one.
     ///
     /// ```rhai
-    /// errors::check_options(#{ timeout: 5 }, ["timeout", "label"]);
-    /// try { errors::check_options(#{ timout: 5 }, ["timeout", "label"]); throw "accepted"; }
-    /// catch (e) { assert("did you mean 'timeout'?" in e.message); }
+    /// let known = ["timeout", "label"];
+    /// errors::check_options(#{ timeout: 5 }, known);
+    /// let error = assert::throws(|| errors::check_options(#{ timout: 5 }, known));
+    /// assert("did you mean 'timeout'?" in error.message);
     /// ```
     fn check_options(options: Map, known: Array) -> Result<()> {
         let known: Vec<String> = known.iter().map(ToString::to_string).collect();
@@ -151,7 +157,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `String(error)`.
     ///
     /// ```rhai
-    /// assert_eq(errors::text(errors::make(10, "no")), "ArangoError 10: no");
+    /// assert_eq(errors::text(errors::make(10, "bad port")), "ArangoError 10: bad port");
     /// ```
     fn text(run: &Run, error: Dynamic) -> Result<String> {
         let location = EngineError::from_caught(&error).and_then(|error| {
@@ -161,7 +167,10 @@ pub(super) mod natives {
         });
 
         let text = format_error(&normalize(error));
-        Ok(location.map_or_else(|| text.clone(), |location| format!("{text} ({location})")))
+        Ok(match location {
+            Some(location) => format!("{text} ({location})"),
+            None => text,
+        })
     }
 
     /// Returns the standard message of an ArangoDB error number.
@@ -175,7 +184,7 @@ pub(super) mod natives {
     /// assert_eq(errors::message_of(36), "disabled");
     /// ```
     fn message_of(number: INT) -> Result<Dynamic> {
-        Ok(find(number).map_or(Dynamic::UNIT, |error| error.message.into()))
+        Ok(ErrorCode::from_number(number).map_or(Dynamic::UNIT, |error| error.message().into()))
     }
 
     /// Returns the number of an ArangoDB error name.
@@ -189,7 +198,7 @@ pub(super) mod natives {
     /// assert_eq(errors::number_of("HTTP_PRECONDITION_FAILED"), 412);
     /// ```
     fn number_of(name: &str) -> Result<Dynamic> {
-        Ok(error_code_named(name).map_or(Dynamic::UNIT, |error| INT::from(error.number).into()))
+        Ok(ErrorCode::from_name(name).map_or(Dynamic::UNIT, |error| INT::from(error).into()))
     }
 }
 
@@ -201,10 +210,10 @@ mod tests {
     fn every_error_is_a_constant() {
         let mut module = Module::new();
         define_constants(&mut module);
-        for error in error_codes() {
-            let value = module.get_var_value::<INT>(error.name);
-            assert_eq!(value, Some(INT::from(error.number)), "{}", error.name);
+        for &error in ErrorCode::ALL {
+            let value = module.get_var_value::<INT>(error.name());
+            assert_eq!(value, Some(INT::from(error)), "{}", error.name());
         }
-        assert_eq!(module.iter_var().count(), error_codes().len());
+        assert_eq!(module.iter_var().count(), ErrorCode::ALL.len());
     }
 }

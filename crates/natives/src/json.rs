@@ -2,75 +2,58 @@
 
 use std::cell::RefCell;
 
-use agencysh_agency::LenientParseError;
-use agencysh_agency::json::{parse_lenient, utf16_to_utf8};
-use agencysh_runtime::JsonParser;
+use agencysh_agency::json::utf16_to_utf8;
 use agencysh_runtime::convert::AsJson;
 use agencysh_runtime::json_path::{path_segments, value_at};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::tree::{open_tree, round_large_integer, to_tree};
-use agencysh_runtime::{cancel_check, stop_error};
+use agencysh_runtime::stop_error;
+use agencysh_runtime::tree::{open_tree, round_large_integer};
 use serde::Serialize;
 
 use super::fs;
-
-/// Maximum nesting depth of JSON strings.
-const MAX_DEPTH: usize = 200;
+use super::json_parsing::{parse_text, parse_tree};
 
 /// Maximum path length of `json::set`, which is recursive.
 const MAX_PATH_LENGTH: usize = 256;
 
-/// Parses JSON with an optional byte order mark.
-fn parse_text(run: &Run, text: &[u8]) -> Result<Dynamic> {
-    let text = text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text);
-    JsonParser::new(&run.deadline, MAX_DEPTH)
-        .parse(text)
-        .map_err(|error| match run.deadline.check_run() {
-            Err(stop) => stop.into(),
-            Ok(()) => NativeError::arango("json.malformed", 37, error.to_string()),
-        })
-}
+/// Maximum number of spaces for each level of `json::stringify`.
+const MAX_INDENT: INT = 16;
 
-fn parse_tree(run: &Run, text: &[u8]) -> Result<Dynamic> {
-    match parse_lenient(text, &cancel_check(&run.deadline)) {
-        Ok(value) => Ok(to_tree(&value)),
-        Err(LenientParseError::Cancelled) => Err(stop_error(run)),
-        Err(error) => Err(NativeError::arango("json.malformed", 37, error.to_string())),
-    }
+fn not_written(error: impl ToString) -> NativeError {
+    NativeError::internal("json.not_written", error.to_string())
 }
 
 /// Serializes a value as YAML.
 pub fn to_yaml(value: &Dynamic) -> Result<String> {
-    serde_saphyr::to_string(&to_json(value)?)
-        .map_err(|error| NativeError::internal("json.not_written", error.to_string()))
+    serde_saphyr::to_string(&to_json(value)?).map_err(not_written)
 }
 
-fn serialize(run: &Run, value: &impl Serialize, blanks: &str) -> Result<String> {
-    let mut text = CheckedWriter {
+fn serialize(run: &Run, value: &impl Serialize, indent: &str) -> Result<String> {
+    let mut writer = CheckedWriter {
         run,
         text: Vec::new(),
         checked: 0,
     };
-    let written = if blanks.is_empty() {
-        serde_json::to_writer(&mut text, value)
+    let written = if indent.is_empty() {
+        serde_json::to_writer(&mut writer, value)
     } else {
-        let format = serde_json::ser::PrettyFormatter::with_indent(blanks.as_bytes());
-        value.serialize(&mut serde_json::Serializer::with_formatter(&mut text, format))
+        let format = serde_json::ser::PrettyFormatter::with_indent(indent.as_bytes());
+        value.serialize(&mut serde_json::Serializer::with_formatter(&mut writer, format))
     };
-    written.map_err(|error| {
-        if error.is_io() {
-            stop_error(run)
-        } else {
-            NativeError::internal("json.not_written", error.to_string())
-        }
-    })?;
-    String::from_utf8(text.text).map_err(|error| NativeError::internal("json.not_written", error.to_string()))
+
+    match written {
+        Ok(()) => String::from_utf8(writer.text).map_err(not_written),
+        // the writer fails only after the deadline
+        Err(error) if error.is_io() => Err(stop_error(run)),
+        Err(error) => Err(not_written(error)),
+    }
 }
 
 /// A buffer that fails to grow after the run's deadline.
 struct CheckedWriter<'a> {
     run: &'a Run,
     text: Vec<u8>,
+    /// Length of `text` at the last deadline check.
     checked: usize,
 }
 
@@ -92,6 +75,7 @@ impl std::io::Write for CheckedWriter<'_> {
     }
 }
 
+/// Returns `value` with `part` at a path. Anything on the way that is neither an array nor a map becomes a map.
 fn replace_part(value: Dynamic, segments: &[ImmutableString], part: Dynamic) -> Result<Dynamic> {
     let Some((segment, rest)) = segments.split_first() else {
         return Ok(part);
@@ -166,8 +150,9 @@ pub(super) mod natives {
     /// Errors: those of `json::tree` and `fs::read`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/tree.json", `{"a": [1, 2]}`);
-    /// assert_eq(json::read_tree(fixture_dir + "/tree.json").a[-1], 2);
+    /// let path = fs::temp_dir() + "/tree.json";
+    /// fs::write(path, `{"a": [1, 2]}`);
+    /// assert_eq(json::read_tree(path).a[-1], 2);
     /// ```
     fn read_tree(run: &Run, path: &str) -> Result<Dynamic> {
         parse_tree(run, &utf16_to_utf8(fs::read_blob(run, path)?))
@@ -182,8 +167,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `JSON.parse(fs.read(path))`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.json", `{"a": 1}`);
-    /// assert_eq(json::read(fixture_dir + "/a.json").a, 1);
+    /// let path = fs::temp_dir() + "/a.json";
+    /// fs::write(path, `{"a": 1}`);
+    /// assert_eq(json::read(path).a, 1);
     /// ```
     fn read(run: &Run, path: &str) -> Result<Dynamic> {
         parse_text(run, &utf16_to_utf8(fs::read_blob(run, path)?))
@@ -219,7 +205,9 @@ pub(super) mod natives {
     /// assert_eq(json::stringify([1], 2), "[\n  1\n]");
     /// ```
     fn stringify(run: &Run, value: Dynamic, indent: Option<INT>) -> Result<String> {
-        let indent = integer_in_range(indent.unwrap_or_default(), 0, 16, "indent")?;
+        let indent = integer_in_range(indent.unwrap_or_default(), 0, MAX_INDENT, "indent")?;
+
+        // serde passes on only a message, so the error for a value without a JSON form is kept here
         let not_json = RefCell::new(None);
         let text = serialize(run, &AsJson::new(&value, &not_json), &" ".repeat(indent));
         not_json.into_inner().map_or(text, Err)

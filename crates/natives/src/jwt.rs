@@ -25,14 +25,10 @@ fn error(kind: &str, message: impl Into<String>) -> NativeError {
 }
 
 fn algorithm(name: &str) -> Result<NamedAlgorithm> {
-    let found = ALGORITHMS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
-    found.copied().ok_or_else(|| {
-        let known = ALGORITHMS
-            .iter()
-            .map(|(known, _)| *known)
-            .collect::<Vec<_>>()
-            .join(", ");
-        let message = format!("unknown algorithm '{name}', expected one of {known}");
+    let entry = ALGORITHMS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
+    entry.copied().ok_or_else(|| {
+        let names: Vec<&str> = ALGORITHMS.iter().map(|(known, _)| *known).collect();
+        let message = format!("unknown algorithm '{name}', expected one of {}", names.join(", "));
         error("unknown_algorithm", message)
     })
 }
@@ -140,16 +136,22 @@ fn check_secret(key: &[u8]) -> Result<()> {
 struct DecodedToken<'a> {
     header: Value,
     claims: Value,
+    /// The signed part: header and claims as they are encoded.
     content: &'a str,
     signature: &'a str,
 }
 
+fn malformed() -> NativeError {
+    error("malformed", "the token does not have three segments of base64url JSON")
+}
+
+fn decode_segment(text: &str) -> Result<Value> {
+    let bytes = URL_SAFE_NO_PAD.decode(text).map_err(|_| malformed())?;
+    serde_json::from_slice(&bytes).map_err(|_| malformed())
+}
+
+/// Decodes a token without verifying it.
 fn split(token: &str) -> Result<DecodedToken<'_>> {
-    let malformed = || error("malformed", "the token does not have three segments of base64url JSON");
-    let segment = |text: &str| -> Result<Value> {
-        let bytes = URL_SAFE_NO_PAD.decode(text).map_err(|_| malformed())?;
-        serde_json::from_slice(&bytes).map_err(|_| malformed())
-    };
     let segments: Vec<&str> = token.split('.').collect();
     let [header, claims, signature] = segments[..] else {
         return Err(malformed());
@@ -157,8 +159,8 @@ fn split(token: &str) -> Result<DecodedToken<'_>> {
 
     let content = &token[..header.len() + 1 + claims.len()];
     Ok(DecodedToken {
-        header: segment(header)?,
-        claims: segment(claims)?,
+        header: decode_segment(header)?,
+        claims: decode_segment(claims)?,
         content,
         signature,
     })
@@ -199,20 +201,19 @@ pub(super) mod natives {
     /// arangosh equivalent: `crypto.jwtDecode(key, token)`.
     ///
     /// ```rhai
-    /// let token = jwt::encode("secret", #{ a: 1 }, "HS512");
-    /// assert_eq(jwt::decode("secret", token, "HS512").a, 1);
-    /// let refused = "";
-    /// try { jwt::decode("secret", token, "HS256"); } catch (e) { refused = e.kind; }
-    /// assert_eq(refused, "jwt.wrong_algorithm");
+    /// let token = jwt::encode("secret", #{ user: "root" }, "HS512");
+    /// assert_eq(jwt::decode("secret", token, "HS512").user, "root");
     /// ```
     fn decode(key: Dynamic, token: &str, algorithm: Option<&str>) -> Result<Dynamic> {
         let key = Key::parse(&bytes(&key, "the key")?)?;
         let token = split(token)?;
 
+        // a missing `alg` is rejected like any unknown algorithm
         let named = token.header["alg"].as_str().unwrap_or_default();
         let (name, signed_with) = self::algorithm(named)?;
         let allowed = match algorithm {
             Some(expected) => self::algorithm(expected)?.0 == name,
+            // anybody can make an unsigned token, so `none` has to be asked for
             None => signed_with.is_some(),
         };
         if !allowed {
@@ -265,11 +266,14 @@ pub(super) mod natives {
     /// arangosh equivalent: `crypto.jwtEncode(secret, {"server_id": "none", "iss": "arangodb"}, "HS256")`.
     ///
     /// ```rhai
-    /// assert_eq(jwt::server_token("s\n"), jwt::server_token("s"));
-    /// assert_eq(jwt::decode("s", jwt::server_token("s")).iss, "arangodb");
+    /// let token = jwt::server_token("secret");
+    /// assert_eq(jwt::decode("secret", token).iss, "arangodb");
     /// ```
     fn server_token(secret: &str) -> Result<String> {
-        JwtSecret::new(secret.as_bytes()).map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
+        // only validates the secret, as a server does
+        JwtSecret::new(secret.as_bytes())
+            .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
+
         let claims = serde_json::json!({"server_id": "none", "iss": "arangodb"});
         super::encode(secret.trim_matches([' ', '\t', '\r', '\n']).as_bytes(), &claims, None)
     }

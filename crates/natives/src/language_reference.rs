@@ -5,12 +5,16 @@ use std::sync::LazyLock;
 
 use agencysh_runtime::standard_functions;
 use rhai::packages::{Package, StandardPackage};
-use rhai::{Engine, FnNamespace};
+use rhai::{Engine, FnNamespace, FuncInfo};
 
-use super::reference::NativeDoc;
+use super::native_doc::NativeDoc;
+use super::signature::Signature;
 
 /// Namespace of these functions in the reference; calls need none.
 pub const LANGUAGE_NAMESPACE: &str = "language";
+
+/// Rhai has overloads for these types, but the numbers of scripts are `i64` and `f64`.
+const UNUSED_NUMBER_TYPES: &[&str] = &["f32", "i8", "i16", "i32", "i128", "u8", "u16", "u32", "u64", "u128"];
 
 /// Functions with special treatment in the engine, which its metadata lacks: signature and summary.
 const FUNCTIONS_WITHOUT_METADATA: &[(&str, &str)] = &[
@@ -52,7 +56,8 @@ const FUNCTIONS_WITHOUT_METADATA: &[(&str, &str)] = &[
     ("sleep(seconds: integer | float) -> ()", "Waits."),
     (
         "type_of(value: any) -> string",
-        "Returns the type: \"i64\", \"f64\", \"bool\", \"string\", \"char\", \"array\", \"map\", \"Fn\", \"()\" and others.",
+        "Returns the type: \"i64\", \"f64\", \"bool\", \"string\", \"char\", \"array\", \"map\", \"Fn\", \"()\" \
+         and others.",
     ),
 ];
 
@@ -62,96 +67,107 @@ pub fn language_reference() -> &'static [NativeDoc] {
     &DOCS
 }
 
-fn read_language_reference() -> Vec<NativeDoc> {
+/// An engine with Rhai's own functions, and none of the namespaces.
+fn standard_engine() -> Engine {
     let mut engine = Engine::new_raw();
     engine.register_global_module(StandardPackage::new().as_shared_module());
     engine.register_global_module(standard_functions::module().into());
-    let read = |info: rhai::FuncInfo| {
-        let metadata = &info.metadata;
-        let is_name = metadata.name.starts_with(|first: char| first.is_alphabetic());
-        if !is_name
-            || metadata.name.contains('$')
-            || metadata.namespace != FnNamespace::Internal && metadata.comments.is_empty()
-        {
-            return None;
-        }
-        let parameters: Vec<String> = metadata.params_info.iter().map(|one| parameter(one)).collect();
-        let comment = metadata.comments.join("\n");
-        let mut doc = NativeDoc::parse(LANGUAGE_NAMESPACE, &metadata.name, &comment);
-        doc.is_method = false;
-        let receiver = parameters.first().map(|first| match first.split_once(": ") {
-            Some(("_" | "", of)) => of.to_owned(),
-            Some((name, _)) => name.to_owned(),
-            None => first.clone(),
-        });
-        let others = parameters.get(1..).unwrap_or_default().join(", ");
-        let result = script_type(&metadata.return_type);
-        let dot = if receiver.is_some() { "." } else { "" };
-        doc.signature = format!(
-            "{}{dot}{}({others}) -> {result}",
-            receiver.unwrap_or_default(),
-            metadata.name
-        );
-        // the numbers of scripts are i64 and f64
-        let is_usable = !doc.description.contains("Deprecated API")
-            && !doc
-                .signature
-                .split(|c: char| !c.is_alphanumeric())
-                .any(|word| ["f32", "i8", "i16", "i32", "i128", "u8", "u16", "u32", "u64", "u128"].contains(&word));
-        (is_usable && !doc.summary.is_empty()).then_some(doc)
+    engine
+}
+
+/// Returns false for operators, and for properties and indexers, which Rhai registers as `get$len` and the like.
+fn is_function_name(name: &str) -> bool {
+    name.starts_with(char::is_alphabetic) && !name.contains('$')
+}
+
+/// The documentation of a function; `None` if it has none, or is of no use to scripts.
+fn function_doc(info: FuncInfo) -> Option<NativeDoc> {
+    let metadata = &info.metadata;
+    if !is_function_name(&metadata.name) || metadata.namespace != FnNamespace::Internal && metadata.comments.is_empty()
+    {
+        return None;
+    }
+
+    let mut doc = NativeDoc::parse(LANGUAGE_NAMESPACE, &metadata.name, &metadata.comments.join("\n"));
+    let parameters: Vec<String> = metadata.params_info.iter().map(|text| parameter(text)).collect();
+    let text = signature(&metadata.name, &parameters, &script_type(&metadata.return_type));
+    doc.signature = Signature::parse(&text);
+    doc.is_method = false;
+
+    let mut words = text.split(|c: char| !c.is_alphanumeric());
+    let has_unused_type = words.any(|word| UNUSED_NUMBER_TYPES.contains(&word));
+    let is_usable = !has_unused_type && !doc.description.contains("Deprecated API");
+    (is_usable && !doc.summary.is_empty()).then_some(doc)
+}
+
+/// Formats a function as a method of its first parameter, if it has one.
+fn signature(name: &str, parameters: &[String], result: &str) -> String {
+    let Some((first, others)) = parameters.split_first() else {
+        return format!("{name}() -> {result}");
     };
-    let mut docs = engine.collect_fn_metadata(None, read, true);
+
+    let receiver = match first.split_once(": ") {
+        Some(("_" | "", type_name)) => type_name,
+        Some((parameter_name, _)) => parameter_name,
+        None => first,
+    };
+    format!("{receiver}.{name}({}) -> {result}", others.join(", "))
+}
+
+fn read_language_reference() -> Vec<NativeDoc> {
+    let mut docs = standard_engine().collect_fn_metadata(None, function_doc, true);
     docs.extend(FUNCTIONS_WITHOUT_METADATA.iter().map(|(signature, summary)| {
-        let name = signature.split('(').next().unwrap_or_default();
-        let name = name.rsplit('.').next().unwrap_or_default();
+        let signature = Signature::parse(signature);
+        let name = signature.callee.rsplit('.').next().unwrap_or_default();
         let doc = NativeDoc::parse(LANGUAGE_NAMESPACE, name, summary);
         NativeDoc {
-            signature: (*signature).to_owned(),
+            signature,
             is_method: false,
             ..doc
         }
     }));
-    docs.sort_by(|a, b| (&a.name, &a.summary, &a.signature).cmp(&(&b.name, &b.summary, &b.signature)));
+
+    docs.sort_by(|a, b| (&a.name, &a.summary, a.signature.as_str()).cmp(&(&b.name, &b.summary, b.signature.as_str())));
     docs.dedup_by(|later, kept| later.name == kept.name && later.summary == kept.summary);
     docs
 }
 
 /// Returns the names of the functions that can be called as methods of a value, by the type of the value in signatures.
 pub fn methods_by_type() -> BTreeMap<String, BTreeSet<String>> {
-    let mut engine = Engine::new_raw();
-    engine.register_global_module(StandardPackage::new().as_shared_module());
-    engine.register_global_module(standard_functions::module().into());
     let mut methods: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let read = |info: rhai::FuncInfo| {
-        let first = info.metadata.params_info.first()?;
-        let name = info.metadata.name.to_string();
-        let is_name = name.starts_with(char::is_alphabetic) && !name.contains('$');
-        is_name.then(|| (script_type(first.rsplit(": ").next().unwrap_or(first)), name))
-    };
-    for (of, name) in engine.collect_fn_metadata(None, read, true) {
-        methods.entry(of).or_default().insert(name);
+    for (receiver, name) in standard_engine().collect_fn_metadata(None, receiver_and_name, true) {
+        methods.entry(receiver).or_default().insert(name);
     }
     methods
+}
+
+/// The type of a function's first parameter, and its name; `None` if it cannot be called as a method.
+fn receiver_and_name(info: FuncInfo) -> Option<(String, String)> {
+    let first = info.metadata.params_info.first()?;
+    let rust_type = first.rsplit(": ").next().unwrap_or(first);
+    let name = &info.metadata.name;
+    is_function_name(name).then(|| (script_type(rust_type), name.to_string()))
 }
 
 /// Converts a parameter such as `array: &mut Array`.
 fn parameter(text: &str) -> String {
     match text.split_once(": ") {
-        Some((name, of)) => format!("{name}: {}", script_type(of)),
+        Some((name, rust_type)) => format!("{name}: {}", script_type(rust_type)),
         None => script_type(text),
     }
 }
 
 /// Returns the name of a Rust type in signatures of the reference.
-fn script_type(of: &str) -> String {
-    let of = of.trim().trim_start_matches("&mut ").trim_end_matches('>');
-    // `EngineResult<String>`
-    let of = of
+fn script_type(rust_type: &str) -> String {
+    let rust_type = rust_type.trim().trim_start_matches("&mut ").trim_end_matches('>');
+    // of a result such as `EngineResult<String>`, only the value counts
+    let rust_type = rust_type
         .rsplit("Result<")
         .next()
-        .unwrap_or(of)
+        .unwrap_or(rust_type)
         .trim_start_matches("RhaiResultOf<");
-    let name = of.rsplit("::").next().unwrap_or(of).trim();
+    let name = rust_type.rsplit("::").next().unwrap_or(rust_type).trim();
+
     match name {
         "" | "()" => "()",
         "ImmutableString" | "&str" | "String" | "string" => "string",
@@ -190,12 +206,12 @@ mod tests {
                 .iter()
                 .find(|doc| doc.name == name)
                 .unwrap_or_else(|| panic!("{name}"));
-            assert!(doc.signature.contains(&format!("{name}(")), "{doc:?}");
+            assert!(doc.signature.as_str().contains(&format!("{name}(")), "{doc:?}");
             assert!(!doc.summary.is_empty() && !doc.summary.contains("```"), "{doc:?}");
         }
 
         // signatures must not contain Rust types
-        let unusual = docs.iter().find(|doc| doc.signature.contains("Result"));
+        let unusual = docs.iter().find(|doc| doc.signature.as_str().contains("Result"));
         assert!(unusual.is_none(), "{unusual:?}");
     }
 }

@@ -2,8 +2,9 @@
 
 use agencysh_runtime::argument::string;
 use agencysh_runtime::log::{GENERAL_TOPIC, log, topic_levels};
-pub use agencysh_runtime::log::{LogFunction, LogLevel, LogLevelError, LogLevels, LogRecord, LogSink};
 use agencysh_runtime::prelude::*;
+
+pub use agencysh_runtime::log::{LogFunction, LogLevel, LogLevelError, LogLevels, LogRecord, LogSink};
 
 /// Parses the level of a message; `default` is only valid for topics.
 fn severity(name: &str) -> Result<LogLevel> {
@@ -33,8 +34,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_LOG`, `console.fatal(message)`.
     ///
     /// ```rhai
-    /// log::fatal("text");
-    /// log::fatal("agency", ["one", 2]);
+    /// log::fatal("no agent is reachable");
+    /// log::fatal("agency", ["agents left:", 0]);
     /// ```
     fn fatal(run: &Run, topic: Dynamic, message: Option<Dynamic>) -> Result<()> {
         write_log(run, LogLevel::Fatal, topic, message)
@@ -49,8 +50,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_LOG`, `console.error(message)`.
     ///
     /// ```rhai
-    /// log::error("text");
-    /// log::error("agency", ["one", 2]);
+    /// log::error("the backup has failed");
+    /// log::error("agency", ["failed jobs:", 2]);
     /// ```
     fn error(run: &Run, topic: Dynamic, message: Option<Dynamic>) -> Result<()> {
         write_log(run, LogLevel::Error, topic, message)
@@ -65,8 +66,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_LOG`, `console.warn(message)`.
     ///
     /// ```rhai
-    /// log::warn("text");
-    /// log::warn("agency", ["one", 2]);
+    /// log::warn("the backup is slow");
+    /// log::warn("agency", ["pending jobs:", 12]);
     /// ```
     fn warn(run: &Run, topic: Dynamic, message: Option<Dynamic>) -> Result<()> {
         write_log(run, LogLevel::Warning, topic, message)
@@ -81,8 +82,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_LOG`, `console.info(message)`.
     ///
     /// ```rhai
-    /// log::info("text");
-    /// log::info("agency", ["one", 2]);
+    /// log::info("the backup has started");
+    /// log::info("agency", ["finished jobs:", 7]);
     /// ```
     fn info(run: &Run, topic: Dynamic, message: Option<Dynamic>) -> Result<()> {
         write_log(run, LogLevel::Info, topic, message)
@@ -97,8 +98,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_LOG`, `console.trace(message)`.
     ///
     /// ```rhai
-    /// log::trace("text");
-    /// log::trace("agency", ["one", 2]);
+    /// log::trace("reading the plan");
+    /// log::trace("agency", ["commit index:", 4711]);
     /// ```
     fn trace(run: &Run, topic: Dynamic, message: Option<Dynamic>) -> Result<()> {
         write_log(run, LogLevel::Trace, topic, message)
@@ -113,7 +114,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_LOG`, `console.topic("topic=level", message)`.
     ///
     /// ```rhai
-    /// log::at("debug", "agency", "text");
+    /// log::at("debug", "agency", "reading the plan");
     /// ```
     fn at(run: &Run, level: &str, topic: Dynamic, message: Option<Dynamic>) -> Result<()> {
         write_log(run, severity(level)?, topic, message)
@@ -147,8 +148,10 @@ pub(super) mod natives {
     /// ```
     fn levels(run: &Run) -> Result<Map> {
         let topics = topic_levels(&run.extension::<LogLevels>());
-        let level = |topic| topics.level_of(topic).to_string().into();
-        Ok(topics.iter().map(|(topic, _)| (topic.into(), level(topic))).collect())
+        let levels = topics
+            .iter()
+            .map(|(topic, _)| (topic.into(), topics.level_of(topic).to_string().into()));
+        Ok(levels.collect())
     }
 
     /// Sets log levels.

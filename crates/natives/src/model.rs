@@ -2,20 +2,19 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::SystemTime;
 
 use agencysh_agency::absolute_path;
 use agencysh_client::AgencyClient;
-use agencysh_client::dump::Dump;
-use agencysh_client::source::{Moment, Source};
-use agencysh_model::{Agents, Server, Snapshot, Tree};
+use agencysh_dump::Dump;
+use agencysh_dump::source::{Moment, Source, SourceError};
+use agencysh_model::{Agents, Server, Snapshot, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
 use serde_json::{Value as Json, json};
 
 use crate::agency::current_client;
-use crate::dump::{open_dump, read_part};
+use crate::dump::{open_dump_with, read_part};
 
 /// A cluster at one moment.
 #[derive(Clone, Debug)]
@@ -31,14 +30,19 @@ pub fn is_dump_name(argument: &str) -> bool {
 
 /// Removes a dump from the paths on a command line, where it is the first or the last argument.
 fn take_dump(run: &Run, arguments: &mut Vec<String>) -> Option<String> {
-    // Without a dot, a path of the agency such as `/` would be taken for a file.
-    let is_dump = |argument: &String| {
-        is_dump_name(argument) || argument.contains('.') && resolve(run, argument).is_ok_and(|path| path.is_file())
-    };
-    if is_dump(arguments.first()?) {
+    if is_dump_argument(run, arguments.first()?) {
         return Some(arguments.remove(0));
     }
-    arguments.pop_if(|last| is_dump(last))
+    arguments.pop_if(|last| is_dump_argument(run, last))
+}
+
+fn is_dump_argument(run: &Run, argument: &str) -> bool {
+    // without a dot, a path of the agency such as `/` would be taken for a file
+    is_dump_name(argument) || argument.contains('.') && resolve(run, argument).is_ok_and(|path| path.is_file())
+}
+
+fn usage_error(kind: &str, message: impl Into<String>) -> NativeError {
+    NativeError::without_number(kind, ErrorName::Error, message)
 }
 
 /// Opens what a command reads: the dump at a path, optionally at a moment of its log, or else the agency of the run.
@@ -46,20 +50,15 @@ fn take_dump(run: &Run, arguments: &mut Vec<String>) -> Option<String> {
 /// # Errors
 /// `usage.dump`, `usage.at`, `permission.files`, `agency.no_target`.
 pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Result<Source> {
-    let usage_error = |kind, message| NativeError::without_number(kind, ErrorName::Error, message);
     let Some(path) = dump else {
         if at.is_some() {
-            let message = "--at needs a dump; `agencysh dump` takes one";
-            return Err(usage_error("usage.at", message.to_owned()));
+            return Err(usage_error("usage.at", "--at needs a dump; `agencysh dump` takes one"));
         }
         return Ok(Source::Live(current_client(run)?));
     };
 
-    match open_dump(run, path) {
-        Ok(dump) => Ok(Source::of_dump(dump, at, run.deadline.clone())),
-        Err(error) if error.kind().starts_with("dump.") => Err(usage_error("usage.dump", error.message().to_string())),
-        Err(error) => Err(error),
-    }
+    let dump = open_dump_with(run, path, |error| SourceError::Dump(error).into())?;
+    Ok(Source::of_dump(dump, at, run.deadline.clone()))
 }
 
 /// Reads the snapshot of a dump.
@@ -70,14 +69,27 @@ pub fn snapshot_of_dump(run: &Run, dump: &Dump) -> Result<Snapshot> {
     read_part(run, |cancel| dump.snapshot(cancel))
 }
 
-/// By the id of a server, the numbers of shards or logs that it leads and follows.
-type Replicas<'a> = HashMap<&'a str, [u64; 2]>;
+/// The numbers of shards or logs that a server leads and follows.
+#[derive(Clone, Copy, Default, serde::Serialize)]
+struct ReplicaCounts {
+    led: u64,
+    followed: u64,
+}
 
-fn count_replicas<'a>(all: impl Iterator<Item = (Option<&'a str>, Vec<&'a str>)>) -> Replicas<'a> {
+/// The counts by the id of a server.
+type Replicas<'a> = HashMap<&'a str, ReplicaCounts>;
+
+/// Counts the replicas of shards or logs, each given as its leader and all its servers.
+fn count_replicas<'a>(placements: impl Iterator<Item = (Option<&'a str>, Vec<&'a str>)>) -> Replicas<'a> {
     let mut counts = Replicas::new();
-    for (leader, servers) in all {
+    for (leader, servers) in placements {
         for id in servers {
-            counts.entry(id).or_default()[usize::from(leader != Some(id))] += 1;
+            let count = counts.entry(id).or_default();
+            if leader == Some(id) {
+                count.led += 1;
+            } else {
+                count.followed += 1;
+            }
         }
     }
     counts
@@ -86,50 +98,68 @@ fn count_replicas<'a>(all: impl Iterator<Item = (Option<&'a str>, Vec<&'a str>)>
 fn server_rows(tree: &Tree) -> Json {
     let shards = count_replicas(tree.shards().map(|shard| (shard.leader(), shard.planned())));
     let logs = count_replicas(tree.logs().map(|log| (log.leader(), log.participants())));
-    let row = |server: Server<'_>| {
-        let counts = |all: &Replicas<'_>| {
-            let [led, followed] = all.get(server.id).copied().unwrap_or_default();
-            json!({ "led": led, "followed": followed })
-        };
-        let is_registered = server
-            .role()
-            .is_some_and(|role| tree.node("Current").at(role.key()).child(server.id).exists());
-        json!({
-            "id": server.id, "short_name": server.short_name(), "role": server.role(), "status": server.status(),
-            "endpoint": server.endpoint(), "reboot_id": server.reboot_id(), "registered": is_registered,
-            "maintenance": server.entry("Target/MaintenanceDBServers").at("Until").string(),
-            "accepts_shards": server.accepts_shards(), "shards": counts(&shards), "logs": counts(&logs),
-        })
-    };
-    tree.known_servers().into_iter().map(row).collect()
+
+    let servers = tree.known_servers().into_iter();
+    servers
+        .map(|server| server_row(tree, &server, &shards, &logs))
+        .collect()
+}
+
+fn server_row(tree: &Tree, server: &Server<'_>, shards: &Replicas<'_>, logs: &Replicas<'_>) -> Json {
+    let is_registered = server
+        .role()
+        .is_some_and(|role| tree.node("Current").at(role.key()).child(server.id).exists());
+
+    json!({
+        "id": server.id,
+        "short_name": server.short_name(),
+        "role": server.role(),
+        "status": server.status(),
+        "endpoint": server.endpoint(),
+        "reboot_id": server.reboot_id(),
+        "registered": is_registered,
+        "maintenance": server.entry(paths::TARGET_SERVER_MAINTENANCE).at("Until").string(),
+        "accepts_shards": server.accepts_shards(),
+        "shards": shards.get(server.id).copied().unwrap_or_default(),
+        "logs": logs.get(server.id).copied().unwrap_or_default(),
+    })
 }
 
 fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
-    // A group may have thousands of shards, so that its answers are computed once.
+    // a group may have thousands of shards, so its successors and its lock are computed once
     let mut groups: HashMap<&str, (Vec<&str>, bool)> = HashMap::new();
     let mut rows = Array::new();
     for shard in tree.shards() {
         run.deadline.check()?;
-        let (collection, prototype) = (&shard.collection, shard.prototype().name);
+        let collection = &shard.collection;
+        let prototype = shard.prototype().name;
         let (successors, is_locked) = groups.entry(prototype).or_insert_with(|| {
             let group = shard.group();
             let successors = match shard.log() {
                 Some(log) => log.voters().into_iter().filter(|id| log.leader() != Some(id)).collect(),
                 None => group.successors(),
             };
-            (
-                successors,
-                group.shards().iter().any(|member| !member.lock().holders().is_empty()),
-            )
+            let is_locked = group.shards().iter().any(|member| !member.lock().holders().is_empty());
+            (successors, is_locked)
         });
 
         rows.push(from_json(json!({
-            "name": shard.name, "database": collection.database, "collection": collection.name(),
-            "collection_id": collection.id, "prototype": prototype, "log": shard.log().map(|log| log.id),
-            "leader": shard.leader(), "planned": shard.planned(), "in_sync": shard.in_sync(),
-            "complete_copies": shard.complete_copies(), "successors": successors,
-            "write_concern": collection.write_concern(), "job": shard.running_job(), "locked": is_locked,
-            "building": collection.is_building(), "resigned": shard.is_resigned(),
+            "name": shard.name,
+            "database": collection.database,
+            "collection": collection.name(),
+            "collection_id": collection.id,
+            "prototype": prototype,
+            "log": shard.log().map(|log| log.id),
+            "leader": shard.leader(),
+            "planned": shard.planned(),
+            "in_sync": shard.in_sync(),
+            "complete_copies": shard.complete_copies(),
+            "successors": successors,
+            "write_concern": collection.write_concern(),
+            "job": shard.running_job(),
+            "locked": is_locked,
+            "building": collection.is_building(),
+            "resigned": shard.is_resigned(),
         })));
     }
 
@@ -190,8 +220,7 @@ pub mod natives {
     fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
         let run = &NativeContext::of(ctx)?;
         let at = options.string("at")?.map(|text| text.parse::<Moment>()).transpose();
-        let at = at
-            .map_err(|problem| NativeError::without_number("usage.at", ErrorName::Error, format!("--at: {problem}")))?;
+        let at = at.map_err(|problem| usage_error("usage.at", format!("--at: {problem}")))?;
 
         let paths = arguments
             .iter()
@@ -222,43 +251,6 @@ pub mod natives {
     /// ```
     fn get(model: &mut Model, path: &str) -> Dynamic {
         model.0.tree.get(&absolute_path(path)).map(to_tree).unwrap_or_default()
-    }
-
-    /// Returns the time of the model in Unix seconds; `()` for a dump that gives no hint.
-    ///
-    /// `model.timestamp() -> float | ()`
-    ///
-    /// For a dump it is the time at which it was taken, or else that of its latest event.
-    ///
-    /// ```rhai
-    /// let state = #{ Timestamp: "1970-01-01T00:01:00Z" };
-    /// assert_eq(model::read(#{ arango: #{ Supervision: #{ State: state } } }).timestamp(), 60.0);
-    /// ```
-    fn timestamp(model: &mut Model) -> Dynamic {
-        let since_epoch = model
-            .0
-            .now
-            .and_then(|now| now.duration_since(SystemTime::UNIX_EPOCH).ok());
-        since_epoch.map_or(Dynamic::UNIT, |time| time.as_secs_f64().into())
-    }
-
-    /// Returns the parts of the tree that the model was not given, such as `Current` or `Plan/Databases`.
-    ///
-    /// `model.missing_parts() -> array`
-    ///
-    /// ```rhai
-    /// assert("Current" in model::read(agency::current(), ["Plan"]).missing_parts());
-    /// assert_eq(model::read(agency::current()).missing_parts(), []);
-    /// ```
-    fn missing_parts(model: &mut Model) -> Array {
-        model
-            .0
-            .tree
-            .missing_parts()
-            .iter()
-            .cloned()
-            .map(Dynamic::from)
-            .collect()
     }
 
     /// Returns the state of the agents.
@@ -332,9 +324,15 @@ pub mod natives {
     fn logs(model: &mut Model) -> Array {
         let rows = model.0.tree.logs().map(|log| {
             from_json(json!({
-                "database": log.database, "id": log.id, "term": log.term(), "leader": log.leader(),
-                "established": log.is_established(), "participants": log.participants(),
-                "write_concern": log.write_concern(), "voters": log.voters(), "required_votes": log.required_votes(),
+                "database": log.database,
+                "id": log.id,
+                "term": log.term(),
+                "leader": log.leader(),
+                "established": log.is_established(),
+                "participants": log.participants(),
+                "write_concern": log.write_concern(),
+                "voters": log.voters(),
+                "required_votes": log.required_votes(),
             }))
         });
         rows.collect()

@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs,
 use std::os::unix::net::UnixListener;
 use std::time::{Duration, Instant};
 
-use agencysh_client::detached::run_detached;
+use agencysh_os::detached::run_detached;
 use agencysh_runtime::argument::{as_integer, integer_in_range, seconds, string, wrong_type};
 use agencysh_runtime::prelude::*;
 
@@ -16,28 +16,29 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Number of ports that `find_free_port` tries.
 const MAX_PORT_ATTEMPTS: usize = 20;
+const MAX_PORT: INT = u16::MAX as INT;
+
+fn bad_address(message: String) -> NativeError {
+    NativeError::arango("net.bad_address", ErrorCode::BadParameter, message)
+}
 
 /// Returns the `host:port` of an address argument.
 fn host_and_port(address: &Dynamic) -> Result<String> {
     if let Some(port) = as_integer(address) {
-        return Ok(format!(
-            "0.0.0.0:{}",
-            integer_in_range::<u16>(port, 1, 65_535, "the port")?
-        ));
+        let port: u16 = integer_in_range(port, 1, MAX_PORT, "the port")?;
+        return Ok(format!("0.0.0.0:{port}"));
     }
 
     let address = string(address, "address")?;
-    let bad = || {
-        let message = format!("invalid address '{address}': expected host:port");
-        NativeError::arango("net.bad_address", 10, message)
-    };
     let rest = address
         .split_once("://")
         .map_or(address.as_str(), |(_, rest)| rest)
         .trim_end_matches('/');
-    let (host, port) = rest.rsplit_once(':').ok_or_else(bad)?;
-    if host.is_empty() || port.parse::<u16>().is_err() || host.contains('/') {
-        return Err(bad());
+    let is_valid = rest
+        .rsplit_once(':')
+        .is_some_and(|(host, port)| !host.is_empty() && !host.contains('/') && port.parse::<u16>().is_ok());
+    if !is_valid {
+        return Err(bad_address(format!("invalid address '{address}': expected host:port")));
     }
     Ok(rest.to_owned())
 }
@@ -74,11 +75,14 @@ fn resolve(run: &Run, address: &Dynamic) -> Result<SocketAddr> {
     if !host.eq_ignore_ascii_case("localhost") {
         run.check_connect(host, port.parse().unwrap_or_default())?;
     }
-    let unknown = NativeError::arango("net.bad_address", 10, format!("unknown host '{name}'"));
-    let resolve = move || name.to_socket_addrs().ok().and_then(|mut found| found.next());
-    let found = run_with_timeout(run, run.deadline.clamp(RESOLVE_TIMEOUT), resolve)?;
+
+    let unknown_host = bad_address(format!("unknown host '{name}'"));
+    let resolved = run_with_timeout(run, run.deadline.clamp(RESOLVE_TIMEOUT), move || {
+        name.to_socket_addrs().ok()?.next()
+    })?;
+    // a lookup that the deadline has ended does not mean that the host is unknown
     run.deadline.check()?;
-    found.flatten().ok_or(unknown)
+    resolved.flatten().ok_or(unknown_host)
 }
 
 /// Binds without `SO_REUSEADDR`, as arangod does.
@@ -89,6 +93,20 @@ fn can_bind(address: SocketAddr) -> bool {
         tokio::net::TcpSocket::new_v6()
     };
     socket.and_then(|socket| socket.bind(address)).is_ok()
+}
+
+/// Tries a TCP connection; an unspecified address such as `0.0.0.0` stands for this machine.
+fn accepts_connection(address: SocketAddr, timeout: Duration) -> bool {
+    let address = match address.ip() {
+        IpAddr::V4(ip) if ip.is_unspecified() => (Ipv4Addr::LOCALHOST, address.port()).into(),
+        IpAddr::V6(ip) if ip.is_unspecified() => (Ipv6Addr::LOCALHOST, address.port()).into(),
+        _ => address,
+    };
+    TcpStream::connect_timeout(&address, timeout).is_ok()
+}
+
+fn excluded_port(port: &Dynamic) -> Result<INT> {
+    as_integer(port).ok_or_else(|| wrong_type("each excluded port", "an integer", port))
 }
 
 #[natives("net")]
@@ -130,7 +148,9 @@ pub(super) mod natives {
     /// `permission.network`; `deadline.script` (36) during a DNS lookup.
     ///
     /// ```rhai
-    /// assert(net::udp_port_free("127.0.0.1:0"));
+    /// if !net::udp_port_free("127.0.0.1:8125") {
+    ///     print("port 8125 is in use");
+    /// }
     /// ```
     fn udp_port_free(run: &Run, address: Dynamic) -> Result<bool> {
         run.require(Permission::Ports)?;
@@ -148,17 +168,20 @@ pub(super) mod natives {
     /// arangosh equivalent: the port manager of the test suite.
     ///
     /// ```rhai
-    /// let port = net::find_free_port(20000, 60000, [20001]);
-    /// assert(port >= 20000 && port <= 60000);
+    /// let port = net::find_free_port(20000, 60000);
+    /// let endpoint = `tcp://127.0.0.1:${port}`;
     /// ```
     fn find_free_port(run: &Run, min: INT, max: INT, exclude: Option<Array>) -> Result<INT> {
         run.require(Permission::Ports)?;
         run.require_real_time("the ports of the system")?;
-        integer_in_range::<u16>(min, 1, 65_535, "min")?;
-        integer_in_range::<u16>(max, min, 65_535, "max")?;
-        let port =
-            |port: &Dynamic| as_integer(port).ok_or_else(|| wrong_type("each excluded port", "an integer", port));
-        let excluded = exclude.iter().flatten().map(port).collect::<Result<Vec<INT>>>()?;
+        integer_in_range::<u16>(min, 1, MAX_PORT, "min")?;
+        integer_in_range::<u16>(max, min, MAX_PORT, "max")?;
+        let excluded = exclude
+            .iter()
+            .flatten()
+            .map(excluded_port)
+            .collect::<Result<Vec<INT>>>()?;
+
         for _ in 0..MAX_PORT_ATTEMPTS {
             let port = random::natives::range(run, min, max)?;
             let address = (Ipv4Addr::UNSPECIFIED, u16::try_from(port).unwrap_or_default());
@@ -180,8 +203,9 @@ pub(super) mod natives {
     /// Errors: `net.bad_address` and `argument.invalid` (number 10); `deadline.script` (36); `permission.network` (11).
     ///
     /// ```rhai
-    /// let host = fixture_url.sub_string(7);
-    /// assert(net::can_connect(host));
+    /// if !net::can_connect("127.0.0.1:8531") {
+    ///     print("no agent listens on port 8531");
+    /// }
     /// ```
     fn can_connect(run: &Run, address: Dynamic, timeout: Option<Dynamic>) -> Result<bool> {
         let timeout = timeout.map(|timeout| seconds(&timeout, "timeout")).transpose()?;
@@ -197,16 +221,10 @@ pub(super) mod natives {
         if timeout.is_zero() {
             return Ok(false);
         }
-        let connects = move |to: SocketAddr| {
-            let to = match to.ip() {
-                IpAddr::V4(ip) if ip.is_unspecified() => (Ipv4Addr::LOCALHOST, to.port()).into(),
-                IpAddr::V6(ip) if ip.is_unspecified() => (Ipv6Addr::LOCALHOST, to.port()).into(),
-                _ => to,
-            };
-            TcpStream::connect_timeout(&to, timeout).is_ok()
-        };
+
         let connected = run_with_timeout(run, timeout, move || {
-            name.to_socket_addrs().is_ok_and(|mut found| found.any(connects))
+            name.to_socket_addrs()
+                .is_ok_and(|mut addresses| addresses.any(|address| accepts_connection(address, timeout)))
         })?;
         Ok(connected.unwrap_or(false))
     }

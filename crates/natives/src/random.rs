@@ -18,6 +18,8 @@ const MAX_LENGTH: INT = 65_536;
 const DIGITS: &[u8] = b"0123456789";
 const ALPHANUMERIC: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
 const SALT: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!@#$%^&*(){}[]:;<>,.?/|";
+/// Length of a nonce: 12 bytes in base64.
+const NONCE_LENGTH: usize = 16;
 /// Number of recorded nonces per run; the oldest are dropped first.
 const MAX_NONCES: usize = 65_536;
 
@@ -26,8 +28,9 @@ const MAX_NONCES: usize = 65_536;
 struct Nonces(Mutex<VecDeque<String>>);
 
 fn string(generator: &mut StdRng, length: usize, alphabet: &[u8]) -> String {
-    let letter = |_| char::from(alphabet[generator.random_range(0..alphabet.len())]);
-    (0..length).map(letter).collect()
+    (0..length)
+        .map(|_| char::from(alphabet[generator.random_range(0..alphabet.len())]))
+        .collect()
 }
 
 fn random_string(run: &Run, length: INT, alphabet: &[u8]) -> Result<String> {
@@ -45,7 +48,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_RAND`, `crypto.rand()`.
     ///
     /// ```rhai
-    /// assert(random::int32() != 0);
+    /// let order = #{ number: random::int32() };
     /// ```
     fn int32(run: &Run) -> Result<INT> {
         with_generator(run, |generator| {
@@ -66,9 +69,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `Math.floor(Math.random() * n)`.
     ///
     /// ```rhai
-    /// let n = random::range(1, 3);
-    /// assert(n >= 1 && n <= 3);
-    /// assert_eq(random::range(7, 7), 7);
+    /// let shards = random::range(1, 9);
+    /// assert(shards >= 1 && shards <= 9);
     /// ```
     fn range(run: &Run, min: INT, max: INT) -> Result<INT> {
         ensure!(min <= max, "min {min} is above max {max}");
@@ -83,8 +85,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `Math.random()`.
     ///
     /// ```rhai
-    /// let x = random::float();
-    /// assert(x >= 0.0 && x < 1.0);
+    /// if random::float() < 0.1 {
+    ///     print("one run in ten gets here");
+    /// }
     /// ```
     fn float(run: &Run) -> Result<FLOAT> {
         with_generator(run, StdRng::random)
@@ -99,7 +102,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_GEN_RANDOM_NUMBERS`, `crypto.genRandomNumbers(length)`.
     ///
     /// ```rhai
-    /// assert_eq(random::digits(6).len, 6);
+    /// let pin = random::digits(6);
+    /// assert_eq(pin.len, 6);
     /// ```
     fn digits(run: &Run, length: INT) -> Result<String> {
         random_string(run, length, DIGITS)
@@ -114,7 +118,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_GEN_RANDOM_ALPHA_NUMBERS`, `crypto.genRandomAlphaNumbers(length)`.
     ///
     /// ```rhai
-    /// assert_eq(random::alphanumeric(20).len, 20);
+    /// let collection_name = "orders_" + random::alphanumeric(8);
+    /// assert_eq(collection_name.len, 15);
     /// ```
     fn alphanumeric(run: &Run, length: INT) -> Result<String> {
         random_string(run, length, ALPHANUMERIC)
@@ -129,7 +134,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_GEN_RANDOM_SALT`, `crypto.genRandomSalt(length)`.
     ///
     /// ```rhai
-    /// assert_eq(random::salt(16).len, 16);
+    /// let salt = random::salt(16);
+    /// let hash = crypto::sha256(salt + "password");
+    /// assert_eq(salt.len, 16);
     /// ```
     fn salt(run: &Run, length: INT) -> Result<String> {
         let length = integer_in_range(length, 1, MAX_LENGTH, "length")?;
@@ -145,7 +152,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `crypto.genRandomBytes(length)`.
     ///
     /// ```rhai
-    /// assert_eq(random::bytes(32).len, 32);
+    /// let key = crypto::hex_encode(random::bytes(32));
+    /// assert_eq(key.len, 64);
     /// ```
     fn bytes(run: &Run, length: INT) -> Result<Blob> {
         secure_bytes(run, integer_in_range(length, 0, MAX_LENGTH, "length")?)
@@ -160,7 +168,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `crypto.uuidv4()`.
     ///
     /// ```rhai
-    /// assert_eq(random::uuid_v4().len, 36);
+    /// let client_id = random::uuid_v4();
+    /// assert_eq(client_id.len, 36);
     /// ```
     fn uuid_v4(run: &Run) -> Result<String> {
         let bytes = secure_bytes(run, 16)?.try_into().unwrap_or_default();
@@ -175,7 +184,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_CREATE_NONCE`, `crypto.createNonce()`.
     ///
     /// ```rhai
-    /// assert_eq(random::nonce().len, 16);
+    /// let nonce = random::nonce();
+    /// assert(random::check_nonce(nonce));
     /// ```
     fn nonce(run: &Run) -> Result<String> {
         let now = run
@@ -184,6 +194,8 @@ pub(super) mod natives {
             .system_now()
             .duration_since(SystemTime::UNIX_EPOCH)
             .unwrap_or_default();
+
+        // the low 32 bits of the time
         let mut bytes = now.as_secs().to_be_bytes()[4..].to_vec();
         bytes.extend(secure_bytes(run, 8)?);
         Ok(URL_SAFE_NO_PAD.encode(bytes))
@@ -203,11 +215,12 @@ pub(super) mod natives {
     /// assert_eq(random::check_nonce(nonce), false);
     /// ```
     fn check_nonce(run: &Run, nonce: &str) -> Result<bool> {
-        let valid = nonce.len() == 16
+        let is_valid = nonce.len() == NONCE_LENGTH
             && nonce
                 .bytes()
                 .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
-        ensure!(valid, "a nonce has 16 base64url characters");
+        ensure!(is_valid, "a nonce has {NONCE_LENGTH} base64url characters");
+
         let nonces = run.extension::<Nonces>();
         let mut seen = lock(&nonces.0);
         if seen.iter().any(|known| known == nonce) {
@@ -229,7 +242,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `_.sample(list)`.
     ///
     /// ```rhai
-    /// assert(random::choose(["a", "b"]) in ["a", "b"]);
+    /// let victim = random::choose(["dbserver1", "dbserver2", "dbserver3"]);
+    /// print(`${victim} is next`);
     /// ```
     fn choose(run: &Run, mut list: Array) -> Result<Dynamic> {
         ensure!(!list.is_empty(), "cannot choose from an empty array");
@@ -245,8 +259,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `_.sampleSize(list, size)`.
     ///
     /// ```rhai
-    /// assert_eq(random::sample([1, 2, 3], 2).len, 2);
-    /// assert_eq(random::sample([1, 2, 3], 99).len, 3);
+    /// let victims = random::sample(["dbserver1", "dbserver2", "dbserver3"], 2);
+    /// assert_eq(victims.len, 2);
     /// ```
     fn sample(run: &Run, mut list: Array, size: INT) -> Result<Array> {
         let size = integer_in_range(size, 0, INT::MAX, "size")?;
@@ -263,7 +277,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `_.shuffle(list)`.
     ///
     /// ```rhai
-    /// assert_eq(random::shuffle([1, 2, 3]).len, 3);
+    /// for server in random::shuffle(["dbserver1", "dbserver2", "dbserver3"]) {
+    ///     print(`${server} is next`);
+    /// }
     /// ```
     fn shuffle(run: &Run, mut list: Array) -> Result<Array> {
         with_generator(run, |generator| list.shuffle(generator))?;

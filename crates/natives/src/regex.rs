@@ -16,7 +16,7 @@ const MAX_CACHED: usize = 100;
 #[derive(Default)]
 struct CompiledPatterns(Mutex<HashMap<String, Arc<Regex>>>);
 
-/// Compiles a pattern.
+/// Compiles a pattern, or returns it from the cache.
 fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
     let cache = run.extension::<CompiledPatterns>();
     let mut compiled = lock(&cache.0);
@@ -48,6 +48,7 @@ fn with_ascii_classes(pattern: &str) -> Result<String, ast::Error> {
     let Ok(classes) = ast::visit(&tree, AsciiClasses::default());
 
     let mut ascii = pattern.to_owned();
+    // from the end, so that the offsets of the earlier classes stay valid
     for (span, class) in classes.into_iter().rev() {
         ascii.replace_range(span.start.offset..span.end.offset, class);
     }
@@ -100,20 +101,35 @@ impl ast::Visitor for AsciiClasses {
     }
 }
 
+/// The text of a group; `()` if it did not take part in the match.
+fn group_text(group: Option<regex::Match<'_>>) -> Dynamic {
+    group.map_or(Dynamic::UNIT, |group| group.as_str().into())
+}
+
 /// Converts a match; `index` is its position in characters.
 fn to_map(regex: &Regex, captures: &Captures<'_>, index: usize) -> Map {
-    let text =
-        |group: Option<regex::Match<'_>>| -> Dynamic { group.map_or(Dynamic::UNIT, |group| group.as_str().into()) };
     let names = regex.capture_names().zip(captures.iter());
     let mut named = Map::new();
-    named.extend(names.filter_map(|(name, group)| Some((name?.into(), text(group)))));
-    let groups: Array = captures.iter().map(text).collect();
+    named.extend(names.filter_map(|(name, group)| Some((name?.into(), group_text(group)))));
+    let groups: Array = captures.iter().map(group_text).collect();
+
     map_of([
         ("text", groups[0].clone()),
         ("index", INT::try_from(index).unwrap_or(INT::MAX).into()),
         ("groups", Dynamic::from_array(groups)),
         ("named", Dynamic::from_map(named)),
     ])
+}
+
+/// The number of leading digits that name one of `groups`: `$12` is group 1 and a 2 if there is no group 12.
+fn group_digits(text: &str, groups: usize) -> usize {
+    for digits in [2, 1] {
+        let number = text.get(..digits).and_then(|number| number.parse::<usize>().ok());
+        if number.is_some_and(|number| number < groups) {
+            return digits;
+        }
+    }
+    0
 }
 
 /// Converts a replacement with JavaScript's references to groups: the crate takes `$1x` for a group called `1x`.
@@ -125,14 +141,8 @@ fn to_template(replacement: &str, regex: &Regex) -> String {
     let mut rest = replacement;
     while let Some((before, after)) = rest.split_once('$') {
         template.push_str(before);
-        // `$12` is group 1 with a following 2 if there is no group 12
-        let is_group = |digits: &usize| {
-            after
-                .get(..*digits)
-                .and_then(|one| one.parse().ok())
-                .is_some_and(|one: usize| one < groups)
-        };
-        let digits = [2, 1].into_iter().find(is_group).unwrap_or_default();
+
+        let digits = group_digits(after, groups);
         let name = after.strip_prefix('<').filter(|_| has_names);
         let name = name.and_then(|after| after.split_once('>'));
         rest = if let Some((name, after)) = name {
@@ -157,28 +167,27 @@ fn to_template(replacement: &str, regex: &Regex) -> String {
     template + rest
 }
 
-/// Calls `take` with each match, its map, and the end of the previous match.
+/// Calls `visit` with each match, its map, and the text since the previous match. Returns the end of the last match.
 fn for_each_match(
     run: &Run,
     text: &str,
     pattern: &str,
-    mut take: impl FnMut(&Captures<'_>, Map, &str) -> Result<()>,
+    mut visit: impl FnMut(&Captures<'_>, Map, &str) -> Result<()>,
 ) -> Result<usize> {
     let regex = cached_regex(run, pattern)?;
 
     let (mut end, mut counted, mut characters) = (0, 0, 0);
     for captures in regex.captures_iter(text) {
         run.deadline.check_run()?;
-        let Some(found) = captures.get(0) else { break };
+        let Some(whole) = captures.get(0) else { break };
+
         // matches are in order: each character is counted once
-        characters += text[counted..found.start()].chars().count();
-        counted = found.start();
-        take(
-            &captures,
-            to_map(&regex, &captures, characters),
-            &text[end..found.start()],
-        )?;
-        end = found.end();
+        characters += text[counted..whole.start()].chars().count();
+        counted = whole.start();
+
+        let map = to_map(&regex, &captures, characters);
+        visit(&captures, map, &text[end..whole.start()])?;
+        end = whole.end();
     }
 
     Ok(end)
@@ -198,7 +207,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// assert(regex::is_match("DBServer0001", `^DBServer\d+$`));
-    /// assert(!regex::is_match("ü٣", `[\w\d]`) && regex::is_match("ü", `^\W$`) && !regex::is_match("aü", `a\B`));
+    /// assert_eq(regex::is_match("Coordinator0001", `^DBServer\d+$`), false);
     /// ```
     fn is_match(run: &Run, text: &str, pattern: &str) -> Result<bool> {
         Ok(cached_regex(run, pattern)?.is_match(text))
@@ -216,20 +225,18 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let found = regex::find("term 7, index 42", `index (?<number>\d+)`);
-    /// assert_eq([found.groups[1], found.named.number, found.index], ["42", "42", 8]);
-    /// assert_eq(regex::find("abc", "x"), ());
+    /// assert_eq(found.text, "index 42");
+    /// assert_eq(found.named.number, "42");
+    /// assert_eq(regex::find("term 7", `index \d+`), ());
     /// ```
     fn find(run: &Run, text: &str, pattern: &str) -> Result<Dynamic> {
         let regex = cached_regex(run, pattern)?;
         let Some(captures) = regex.captures(text) else {
             return Ok(Dynamic::UNIT);
         };
-        let start = captures.get_match().start();
-        Ok(Dynamic::from_map(to_map(
-            &regex,
-            &captures,
-            text[..start].chars().count(),
-        )))
+
+        let index = text[..captures.get_match().start()].chars().count();
+        Ok(Dynamic::from_map(to_map(&regex, &captures, index)))
     }
 
     /// Returns all matches of a regular expression.
@@ -241,16 +248,16 @@ pub(super) mod natives {
     /// arangosh equivalent: `[...text.matchAll(/pattern/g)]`.
     ///
     /// ```rhai
-    /// let found = regex::find_all("a=1 b=2", `(\w)=(\d)`);
-    /// assert_eq(found.map(|one| one.groups[2]), ["1", "2"]);
+    /// let pairs = regex::find_all("a=1 b=2", `(\w)=(\d)`);
+    /// assert_eq(pairs.map(|pair| pair.groups[2]), ["1", "2"]);
     /// ```
     fn find_all(run: &Run, text: &str, pattern: &str) -> Result<Array> {
-        let mut all = Array::new();
-        for_each_match(run, text, pattern, |_, found, _| {
-            all.push(Dynamic::from_map(found));
+        let mut matches = Array::new();
+        for_each_match(run, text, pattern, |_, map, _| {
+            matches.push(Dynamic::from_map(map));
             Ok(())
         })?;
-        Ok(all)
+        Ok(matches)
     }
 
     /// Returns a string with all matches of a regular expression replaced.
@@ -264,8 +271,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// assert_eq(regex::replace("2026-12-20", `(\d+)-(\d+)-(\d+)`, "$3.$2.$1"), "20.12.2026");
-    /// assert_eq(regex::replace("cost 5", `(?<n>\d)`, "$1x$<n>[$&]$$"), "cost 5x5[5]$");
-    /// assert_eq(regex::replace("a1b2", `\d`, |found| found.text.parse_int() + 1), "a2b3");
+    /// assert_eq(regex::replace("term 7", `\d+`, |found| found.text.parse_int() + 1), "term 8");
     /// ```
     fn replace(ctx: &Call, run: &Run, text: &str, pattern: &str, replacement: Dynamic) -> Result<String> {
         let regex = cached_regex(run, pattern)?;
@@ -275,12 +281,12 @@ pub(super) mod natives {
         let max_bytes = ctx.engine().max_string_size();
 
         let mut replaced = String::new();
-        let end = for_each_match(run, text, pattern, |captures, found, before| {
+        let end = for_each_match(run, text, pattern, |captures, map, before| {
             replaced.push_str(before);
             match (&template, &function) {
                 (Some(template), _) => captures.expand(template, &mut replaced),
                 (_, Some(function)) => {
-                    let value: Dynamic = function.call_within_context(ctx, (found,))?;
+                    let value: Dynamic = function.call_within_context(ctx, (map,))?;
                     replaced.push_str(&value.to_string());
                 }
                 _ => {
@@ -288,6 +294,8 @@ pub(super) mod natives {
                     return Err(NativeError::wrong_type(message));
                 }
             }
+
+            // the engine checks sizes only after the call; 0 means no limit
             if max_bytes > 0 && replaced.len() > max_bytes {
                 let size = "Length of string".to_owned();
                 let error = EvalAltResult::ErrorDataTooLarge(size, ctx.call_position());
@@ -323,8 +331,9 @@ pub(super) mod natives {
     /// `regex::escape(text: string) -> string`
     ///
     /// ```rhai
-    /// assert(regex::is_match("a.b", "^" + regex::escape("a.b") + "$"));
-    /// assert(!regex::is_match("axb", "^" + regex::escape("a.b") + "$"));
+    /// let pattern = "^" + regex::escape("3.12");
+    /// assert(regex::is_match("3.12.4", pattern));
+    /// assert_eq(regex::is_match("3012", pattern), false);
     /// ```
     fn escape(text: &str) -> Result<String> {
         let mut escaped = String::with_capacity(text.len());

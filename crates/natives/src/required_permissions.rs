@@ -127,13 +127,15 @@ const NATIVE_PERMISSIONS: &[Row] = &[
 /// Returns the permissions that a built-in function such as `fs::read` needs; `None` outside the built-in namespaces.
 pub fn required_permissions(function: &str) -> Option<RequiredPermissions> {
     let (namespace, name) = function.split_once("::")?;
-    NAMESPACES.iter().find(|(known, _)| *known == namespace)?;
+    if !NAMESPACES.iter().any(|(known, _)| *known == namespace) {
+        return None;
+    }
+
     let row = NATIVE_PERMISSIONS.iter().find(|(known, _, _, functions)| {
         *known == namespace && functions.split_whitespace().any(|function| function == name)
     });
-    Some(
-        row.map_or_else(RequiredPermissions::default, |(_, always, sometimes, _)| {
-            RequiredPermissions { always, sometimes }
-        }),
-    )
+    Some(match row {
+        Some((_, always, sometimes, _)) => RequiredPermissions { always, sometimes },
+        None => RequiredPermissions::default(),
+    })
 }

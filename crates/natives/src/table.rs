@@ -25,14 +25,13 @@ pub fn table(rows: &Array, columns: Option<Vec<String>>) -> Result<String> {
     table
         .load_preset(presets::NOTHING)
         .set_content_arrangement(ContentArrangement::Disabled);
-    let title = |key: &String| escape_control_characters(&key.to_uppercase().replace('_', " "));
-    table.set_header(columns.iter().map(title));
+    table.set_header(columns.iter().map(|key| title(key)));
+
     for row in &maps {
-        table.add_row(
-            columns
-                .iter()
-                .map(|key| row.get(key.as_str()).map_or_else(String::new, cell)),
-        );
+        let cells = columns
+            .iter()
+            .map(|key| row.get(key.as_str()).map_or_else(String::new, cell));
+        table.add_row(cells);
     }
 
     for (index, key) in columns.iter().enumerate() {
@@ -48,6 +47,11 @@ pub fn table(rows: &Array, columns: Option<Vec<String>>) -> Result<String> {
     }
 
     Ok(table.trim_fmt())
+}
+
+/// Formats the header of a column: `reboot_id` becomes `REBOOT ID`.
+fn title(key: &str) -> String {
+    escape_control_characters(&key.to_uppercase().replace('_', " "))
 }
 
 /// Formats a cell: strings unquoted with control characters escaped, `()` empty.

@@ -5,7 +5,7 @@ use std::os::fd::AsFd;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::deadline::POLL_INTERVAL;
+use agencysh_os::POLL_INTERVAL;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::printing::{OutputStyle, escape_control_characters, escape_within_lines, format_value};
 use nix::errno::Errno;
@@ -14,13 +14,21 @@ use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
 
 use super::poll_files;
 
+/// In the order of their ANSI codes, from [`FIRST_COLOR_CODE`] on.
 const COLORS: &[&str] = &["black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"];
+const FIRST_COLOR_CODE: usize = 30;
 
 /// Maximum size of the result of `poll_input`.
 const MAX_POLLED_BYTES: usize = 1023;
 
 fn unreadable(errno: Errno) -> NativeError {
-    NativeError::arango("term.unreadable", 2, format!("cannot read the standard input: {errno}"))
+    let message = format!("cannot read the standard input: {errno}");
+    NativeError::arango("term.unreadable", ErrorCode::SysError, message)
+}
+
+fn color_code(name: &str) -> Option<usize> {
+    let index = COLORS.iter().position(|known| *known == name)?;
+    Some(FIRST_COLOR_CODE + index)
 }
 
 /// Returns whether input or end of file is available within `timeout`.
@@ -41,6 +49,8 @@ pub fn next_line(run: &Run) -> Result<Option<String>> {
         if !is_ready(&input, POLL_INTERVAL)? {
             continue;
         }
+
+        // unbuffered and byte by byte, so that the input after the line is left for the next reader
         let mut byte = [0];
         match nix::unistd::read(&input, &mut byte) {
             Ok(0) if bytes.is_empty() => return Ok(None),
@@ -94,7 +104,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_OUTPUT`, `internal.output(text)`.
     ///
     /// ```rhai
-    /// assert_eq(term::capture(|| term::write("x")), "x");
+    /// term::write("waiting for a leader ... ");
+    /// agency::current().leader();
+    /// term::write("done\n");
     /// ```
     fn write(run: &Run, text: &str) -> Result<()> {
         run.write(text);
@@ -108,7 +120,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `internal.printErr(text)`, `console.error(text)`.
     ///
     /// ```rhai
-    /// assert_eq(term::capture(|| term::note("nothing there")), "");
+    /// term::note("no jobs are pending");
     /// ```
     fn note(run: &Run, text: &str) -> Result<()> {
         run.note(text);
@@ -142,8 +154,8 @@ pub(super) mod natives {
     /// Errors: `argument.type` (number 10) when a row is not a map.
     ///
     /// ```rhai
-    /// let rows = [#{ id: "a", size: 5 }, #{ id: "bcd", size: 12 }];
-    /// assert_eq(term::table(rows, ["id", "size"]), "ID   SIZE\na       5\nbcd    12");
+    /// let rows = [#{ name: "orders", shards: 3 }, #{ name: "invoices", shards: 12 }];
+    /// print(term::table(rows, ["name", "shards"]));
     /// ```
     fn table(rows: Array, columns: Option<Array>) -> Result<String> {
         let columns = columns.map(|columns| columns.iter().map(ToString::to_string).collect());
@@ -186,17 +198,14 @@ pub(super) mod natives {
     /// arangosh equivalent: `COLORS`, `internal.COLORS.COLOR_RED`.
     ///
     /// ```rhai
-    /// assert_eq(term::color("red"), "");
-    /// term::set_color(true);
-    /// assert_eq(term::color("red"), "\x1b[31m");
+    /// print(term::color("red") + "FAILED" + term::color("reset"));
     /// ```
     fn color(run: &Run, name: &str) -> Result<String> {
-        let number = |name: &str| COLORS.iter().position(|known| *known == name).map(|number| number + 30);
         let code = match name {
             "reset" => "0".to_owned(),
             "bright" => "1".to_owned(),
             "blink" => "5".to_owned(),
-            name => match (name.strip_prefix("bold_").and_then(number), number(name)) {
+            name => match (name.strip_prefix("bold_").and_then(color_code), color_code(name)) {
                 (Some(number), _) => format!("1;{number}"),
                 (_, Some(number)) => number.to_string(),
                 _ => bail!("unknown colour '{name}'"),
@@ -218,7 +227,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_IS_A_TTY`, `internal.isATTy()`.
     ///
     /// ```rhai
-    /// assert(term::is_tty() in [true, false]);
+    /// term::set_color(term::is_tty());
     /// ```
     fn is_tty() -> Result<bool> {
         Ok(std::io::stdout().is_terminal())
@@ -232,7 +241,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_TERMINAL_SIZE`, `internal.terminalSize()`.
     ///
     /// ```rhai
-    /// assert_eq(term::size().len, 2);
+    /// let columns = term::size()[1];
+    /// print(`the terminal has ${columns} columns`);
     /// ```
     fn size() -> Result<Array> {
         let size = terminal_size::terminal_size();
@@ -249,8 +259,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_GETLINE`, `console.getline()`.
     ///
     /// ```rhai
-    /// // waits for a line unless the input has ended
-    /// if false { term::read_line("name: "); }
+    /// fn confirm(question) {
+    ///     term::read_line(`${question} [y/N] `) == "y"
+    /// }
     /// ```
     fn read_line(run: &Run, prompt: Option<&str>) -> Result<Dynamic> {
         run.require(Permission::Files)?;
@@ -266,14 +277,16 @@ pub(super) mod natives {
     /// Errors: `deadline.script` (number 36); `term.unreadable` (number 2); `permission.files` (number 11).
     ///
     /// ```rhai
-    /// // waits for a line unless the input has ended
-    /// if false { term::read_password("password: "); }
+    /// fn log_in(endpoint, user) {
+    ///     arango::reconnect(endpoint, #{ username: user, password: term::read_password("password: ") })
+    /// }
     /// ```
     fn read_password(run: &Run, prompt: &str) -> Result<String> {
         run.require(Permission::Files)?;
         run.write(prompt);
         let _echo_off = EchoOff::begin();
         let password = next_line(run)?.unwrap_or_default();
+        // the newline that the user typed was not echoed
         run.write("\n");
         Ok(password)
     }
@@ -287,8 +300,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_POLLSTDIN`, `internal.pollStdin()`, which returned 0 without input.
     ///
     /// ```rhai
-    /// // reads the terminal
-    /// if false { term::poll_input(); }
+    /// fn wants_to_quit() {
+    ///     "q" in term::poll_input()
+    /// }
     /// ```
     fn poll_input(run: &Run) -> Result<String> {
         run.require(Permission::Files)?;

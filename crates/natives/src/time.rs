@@ -20,6 +20,7 @@ fn parse_timestamp(text: &str) -> std::result::Result<OffsetDateTime, ::time::er
     let (date, time) = text.split_once(['T', 't', ' ']).unwrap_or((text, "00:00Z"));
     let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));
 
+    // RFC 3339 requires the seconds, and a zone of the form `+hh:mm`
     let seconds = if time.len() == "hh:mm".len() { ":00" } else { "" };
     let zone = match zone.split_at_checked("+hh".len()) {
         Some((hours, "")) => format!("{hours}:00"),
@@ -40,18 +41,30 @@ fn date_time(run: &Run, timestamp: Option<Dynamic>) -> Result<OffsetDateTime> {
     };
 
     let seconds = number(&timestamp, "timestamp")?;
-    let outside = || {
-        NativeError::bad_parameter(format!(
-            "timestamp {seconds} is outside the years -9999 to 9999; timestamps are in seconds"
-        ))
-    };
     if !seconds.is_finite() {
-        return Err(outside());
+        return Err(out_of_range(seconds));
     }
 
     // whole microseconds: the precision of a float for current timestamps
     let micros = (seconds * 1e6).round() as i128;
-    OffsetDateTime::from_unix_timestamp_nanos(micros.saturating_mul(1000)).map_err(|_| outside())
+    OffsetDateTime::from_unix_timestamp_nanos(micros.saturating_mul(1000)).map_err(|_| out_of_range(seconds))
+}
+
+fn out_of_range(seconds: FLOAT) -> NativeError {
+    NativeError::bad_parameter(format!(
+        "timestamp {seconds} is outside the years -9999 to 9999; timestamps are in seconds"
+    ))
+}
+
+/// Calls a function of the script; fails if a deadline has passed when it returns.
+fn call_within_deadline(ctx: &Call, run: &Run, action: &FnPtr) -> EngineResult<Dynamic> {
+    let value = action.call_within_context(ctx, ())?;
+
+    // a pause ends at the deadline without an error
+    run.deadline
+        .check()
+        .map_err(|stop| NativeError::from(stop).into_engine_error(ctx.call_position()))?;
+    Ok(value)
 }
 
 fn map_format_error(text: Result<String, ::time::error::Format>) -> Result<String> {
@@ -67,14 +80,13 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_TIME`, `internal.time()`.
     ///
     /// ```rhai
-    /// assert(time::now() > 1700000000.0);
+    /// let expires = time::now() + 3600;
+    /// print(`valid until ${time::iso8601(expires)}`);
     /// ```
     fn now(run: &Run) -> Result<FLOAT> {
         let now = run.deadline.environment().system_now();
-        Ok(now
-            .duration_since(SystemTime::UNIX_EPOCH)
-            .unwrap_or_default()
-            .as_secs_f64())
+        let since_epoch = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        Ok(since_epoch.as_secs_f64())
     }
 
     /// Returns the seconds on a clock that never goes back.
@@ -85,7 +97,8 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let start = time::monotonic();
-    /// assert(time::monotonic() >= start);
+    /// agency::current().get("Plan");
+    /// print(`the read took ${time::monotonic() - start} s`);
     /// ```
     fn monotonic(run: &Run) -> Result<FLOAT> {
         let now = run.deadline.environment().now();
@@ -104,9 +117,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_SLEEP`, `SYS_WAIT`, `internal.sleep(seconds)`, `internal.wait(seconds)`.
     ///
     /// ```rhai
-    /// let start = time::monotonic();
+    /// // 20 milliseconds
     /// time::sleep(0.02);
-    /// assert(time::monotonic() - start >= 0.02);
     /// ```
     fn sleep(run: &Run, seconds: Dynamic) -> Result<()> {
         Ok(run.deadline.sleep(in_seconds(&seconds, "seconds")?)?)
@@ -146,11 +158,8 @@ pub(super) mod natives {
     fn parse_iso8601(text: &str) -> Result<FLOAT> {
         let text = text.trim();
         let moment = parse_timestamp(text).map_err(|error| {
-            NativeError::without_number(
-                "time.malformed",
-                ErrorName::SyntaxError,
-                format!("invalid ISO 8601 timestamp '{text}': {error}"),
-            )
+            let message = format!("invalid ISO 8601 timestamp '{text}': {error}");
+            NativeError::without_number("time.malformed", ErrorName::SyntaxError, message)
         })?;
 
         #[allow(
@@ -170,12 +179,13 @@ pub(super) mod natives {
     /// arangosh equivalent: `Date()`.
     ///
     /// ```rhai
-    /// assert("GMT" in time::local());
+    /// print(`started on ${time::local()}`);
     /// ```
     fn local(run: &Run, timestamp: Option<Dynamic>) -> Result<String> {
         let moment = date_time(run, timestamp)?;
         let format = format_description!(
-            "[weekday repr:short] [month repr:short] [day] [year] [hour]:[minute]:[second] GMT[offset_hour sign:mandatory][offset_minute]"
+            "[weekday repr:short] [month repr:short] [day] [year] [hour]:[minute]:[second] \
+             GMT[offset_hour sign:mandatory][offset_minute]"
         );
 
         let offset = UtcOffset::local_offset_at(moment).unwrap_or(UtcOffset::UTC);
@@ -193,15 +203,14 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_COMMUNICATE_SLEEP_DEADLINE`, `internal.SetGlobalExecutionDeadlineTo(seconds)`.
     ///
     /// ```rhai
-    /// assert_eq(time::set_deadline(60), false);
-    /// assert(time::deadline_remaining() > 50.0);
+    /// time::set_deadline(60);
+    /// agency::current().get("Plan");
     /// time::clear_deadline();
     /// ```
     fn set_deadline(run: &Run, seconds: Dynamic) -> Result<bool> {
         let seconds = number(&seconds, "seconds")?;
-        Ok(run
-            .deadline
-            .set_script_timeout((seconds > 0.0).then(|| duration(seconds))))
+        let timeout = (seconds > 0.0).then(|| duration(seconds));
+        Ok(run.deadline.set_script_timeout(timeout))
     }
 
     /// Clears the script's deadline.
@@ -229,22 +238,16 @@ pub(super) mod natives {
     /// arangosh equivalent: `internal.SetGlobalExecutionDeadlineTo(seconds)` before and after the call.
     ///
     /// ```rhai
-    /// time::set_deadline(60);
-    /// assert(time::with_deadline(5, || time::deadline_remaining()) <= 5.0);
-    /// assert(time::deadline_remaining() > 50.0);
+    /// let plan = time::with_deadline(5, || agency::current().get("Plan"));
+    /// assert_eq(plan.Databases.keys(), ["_system"]);
     /// ```
     fn with_deadline(ctx: &Call, run: &Run, seconds: Dynamic, action: FnPtr) -> Result<Dynamic> {
         let seconds = number(&seconds, "seconds")?;
         ensure!(seconds > 0.0, "seconds must be more than 0");
-        let action = || -> EngineResult<Dynamic> {
-            let value = action.call_within_context(ctx, ())?;
-            // a pause ends at the deadline without an error
-            let checked = run.deadline.check().map_err(NativeError::from);
-            checked
-                .map_err(|error| error.into_engine_error(ctx.call_position()))
-                .map(|()| value)
-        };
-        let result = run.deadline.with_script_timeout(duration(seconds), action);
+
+        let result = run
+            .deadline
+            .with_script_timeout(duration(seconds), || call_within_deadline(ctx, run, &action));
         result.map_err(|error| match &*error {
             // a loop without variables ends with an error that `try` would not catch
             EvalAltResult::ErrorTerminated(token, _) => match token.clone().try_cast::<Stop>() {
@@ -263,12 +266,12 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// assert_eq(time::deadline_remaining(), ());
+    /// time::set_deadline(60);
+    /// print(`${time::deadline_remaining()} s are left`);
     /// ```
     fn deadline_remaining(run: &Run) -> Result<Dynamic> {
-        Ok(run
-            .deadline
-            .remaining()
-            .map_or(Dynamic::UNIT, |left| left.as_secs_f64().into()))
+        let remaining = run.deadline.remaining();
+        Ok(remaining.map_or(Dynamic::UNIT, |remaining| remaining.as_secs_f64().into()))
     }
 
     /// Returns whether a deadline has passed.
@@ -276,10 +279,11 @@ pub(super) mod natives {
     /// `time::deadline_reached() -> boolean`
     ///
     /// ```rhai
+    /// time::set_deadline(60);
     /// assert_eq(time::deadline_reached(), false);
     /// ```
     fn deadline_reached(run: &Run) -> Result<bool> {
-        Ok(run.deadline.remaining().is_some_and(|left| left.is_zero()))
+        Ok(run.deadline.remaining().is_some_and(|remaining| remaining.is_zero()))
     }
 
     /// Returns the reason for the deadline, as errors report it.
@@ -290,7 +294,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_GET_DEADLINE_STRING`, `internal.getDeadlineReasonString()`.
     ///
     /// ```rhai
-    /// assert_eq(time::deadline_reason(), "execution deadline reached");
+    /// if time::deadline_reached() {
+    ///     print(`giving up: ${time::deadline_reason()}`);
+    /// }
     /// ```
     fn deadline_reason(run: &Run) -> Result<String> {
         Ok(run.deadline.reason())

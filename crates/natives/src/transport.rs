@@ -8,8 +8,8 @@ use agencysh_runtime::prelude::*;
 pub struct TransportError {
     /// HTTP status, 500 or 504.
     pub code: INT,
-    /// ArangoDB's error number.
-    pub error_num: INT,
+    /// ArangoDB's error code.
+    pub error_num: ErrorCode,
     /// The `transport_error` member of the response.
     pub kind: &'static str,
     /// Message in the format of arangosh.
@@ -24,76 +24,60 @@ impl TransportError {
     pub fn from_http(error: HttpError, url: &str) -> Result<Self> {
         let kind = error.kind();
         let raise = |error: NativeError| Err(error.with_context("url", url.to_owned()));
-        let connect = |endpoint: &str, detail: &str| format!("Could not connect to '{endpoint}' '{detail}'");
-        let unexpected = |detail: &str| format!("Got unexpected response from remote{detail}");
         let code = if matches!(error, HttpError::NoTimeLeft { .. }) {
             504
         } else {
             500
         };
-        let (error_num, kind, message) = match error {
+        let error_num = error_code(&error);
+
+        let (kind, message) = match error {
             HttpError::Stopped(stop) => return Err(stop.into()),
             HttpError::HostNotAllowed { .. } => return Err(ClientError::Http(error).into()),
             HttpError::OutsideSimulation { .. } => {
-                return raise(NativeError::arango(kind, 9, error.to_string()));
+                return raise(NativeError::arango(kind, ErrorCode::NotImplemented, error.to_string()));
             }
             HttpError::BadUrl { .. } => {
-                return raise(NativeError::without_number(
-                    kind,
-                    ErrorName::SyntaxError,
-                    error.to_string(),
-                ));
+                let error = NativeError::without_number(kind, ErrorName::SyntaxError, error.to_string());
+                return raise(error);
             }
             HttpError::BadRequest { .. } => {
-                return raise(NativeError::arango(kind, 10, error.to_string()));
+                return raise(NativeError::arango(kind, ErrorCode::BadParameter, error.to_string()));
             }
             HttpError::TooManyRedirects { .. } | HttpError::BadRedirect { .. } => {
                 return raise(NativeError::internal(kind, error.to_string()));
             }
-            HttpError::NoTimeLeft { .. } => (408, "timeout", "Request timeout reached".to_owned()),
+            HttpError::NoTimeLeft { .. } => ("timeout", "Request timeout reached".to_owned()),
             HttpError::Resolve { endpoint, source } => {
-                (2001, "resolve", connect(&endpoint, &format!("getaddrinfo: {source}")))
+                ("resolve", connect_message(&endpoint, &format!("getaddrinfo: {source}")))
             }
             HttpError::Unreachable { endpoint, source } => {
                 let number = source
                     .raw_os_error()
                     .map_or_else(String::new, |number| format!("#{number}"));
-                (
-                    2001,
-                    "connect",
-                    connect(&endpoint, &format!("failed with {number} - {source}")),
-                )
+                let detail = format!("failed with {number} - {source}");
+                ("connect", connect_message(&endpoint, &detail))
             }
-            HttpError::Tls { endpoint, reason } => (2001, "tls", connect(&endpoint, &format!("SSL: {reason}"))),
-            HttpError::PlaintextAuth { .. } => (2001, "tls", format!("{error}; the redirect must lead to https://")),
-            HttpError::NoTls { endpoint } => (2001, "tls", connect(&endpoint, "SSL: the server does not speak TLS")),
+            HttpError::Tls { endpoint, reason } => ("tls", connect_message(&endpoint, &format!("SSL: {reason}"))),
+            HttpError::PlaintextAuth { .. } => ("tls", format!("{error}; the redirect must lead to https://")),
+            HttpError::NoTls { endpoint } => ("tls", connect_message(&endpoint, "SSL: the server does not speak TLS")),
             HttpError::Timeout {
                 endpoint,
                 phase: HttpPhase::Connect,
                 ..
-            } => (408, "timeout", connect(&endpoint, "timeout during connect")),
+            } => ("timeout", connect_message(&endpoint, "timeout during connect")),
             HttpError::Timeout { endpoint, .. } => (
-                408,
                 "timeout",
                 format!("Error reading from: '{endpoint}' 'timeout during read'"),
             ),
-            HttpError::Closed { .. } => (2001, "closed", "Connection closed by remote".to_owned()),
-            HttpError::Broken {
-                endpoint,
-                source,
-                phase,
-            } => {
-                let error_num = if phase == HttpPhase::Write { 2002 } else { 2003 };
-                (
-                    error_num,
-                    "read",
-                    format!("Error reading from: '{endpoint}' '{source}'"),
-                )
+            HttpError::Closed { .. } => ("closed", "Connection closed by remote".to_owned()),
+            HttpError::Broken { endpoint, source, .. } => {
+                ("read", format!("Error reading from: '{endpoint}' '{source}'"))
             }
-            HttpError::Truncated { .. } => (2003, "closed", unexpected("")),
-            HttpError::TooLarge { .. } => (2000, "too_large", unexpected(": max packet size exceeded")),
-            HttpError::TooManyValues { .. } => (2000, "too_large", unexpected(&format!(": {error}"))),
-            other => (2000, "protocol", unexpected(&format!(": {other}"))),
+            HttpError::Truncated { .. } => ("closed", unexpected_response("")),
+            HttpError::TooLarge { .. } => ("too_large", unexpected_response(": max packet size exceeded")),
+            HttpError::TooManyValues { .. } => ("too_large", unexpected_response(&format!(": {error}"))),
+            other => ("protocol", unexpected_response(&format!(": {other}"))),
         };
 
         Ok(Self {
@@ -102,5 +86,29 @@ impl TransportError {
             kind,
             message,
         })
+    }
+}
+
+fn connect_message(endpoint: &str, detail: &str) -> String {
+    format!("Could not connect to '{endpoint}' '{detail}'")
+}
+
+fn unexpected_response(detail: &str) -> String {
+    format!("Got unexpected response from remote{detail}")
+}
+
+/// The error code that arangosh has for a transport error.
+fn error_code(error: &HttpError) -> ErrorCode {
+    match error {
+        HttpError::NoTimeLeft { .. } | HttpError::Timeout { .. } => ErrorCode::HttpRequestTimeout,
+        HttpError::Resolve { .. }
+        | HttpError::Unreachable { .. }
+        | HttpError::Tls { .. }
+        | HttpError::PlaintextAuth { .. }
+        | HttpError::NoTls { .. }
+        | HttpError::Closed { .. } => ErrorCode::SimpleClientCouldNotConnect,
+        HttpError::Broken { phase, .. } if *phase == HttpPhase::Write => ErrorCode::SimpleClientCouldNotWrite,
+        HttpError::Broken { .. } | HttpError::Truncated { .. } => ErrorCode::SimpleClientCouldNotRead,
+        _ => ErrorCode::SimpleClientUnknownError,
     }
 }

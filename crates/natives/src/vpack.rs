@@ -36,14 +36,12 @@ pub(super) mod natives {
     /// arangosh equivalent: `VPACK_TO_V8(buffer)`.
     ///
     /// ```rhai
-    /// let found = vpack::decode(vpack::encode(#{ a: 1, b: 1.0 }));
-    /// assert_eq(type_of(found.a), "i64");
-    /// assert_eq(type_of(found.b), "f64");
+    /// let bytes = vpack::encode(#{ name: "orders", shards: 3 });
+    /// assert_eq(vpack::decode(bytes).shards, 3);
     /// ```
     fn decode(bytes: Blob) -> Result<Dynamic> {
-        match vpack::decode(&bytes) {
-            Ok(value) => Ok(from_json(value.into())),
-            Err(error) => Err(NativeError::arango(error.kind(), 10, error.to_string())),
-        }
+        let value = vpack::decode(&bytes)
+            .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
+        Ok(from_json(value.into()))
     }
 }

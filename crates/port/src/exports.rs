@@ -33,7 +33,7 @@ impl Exports {
         declared
             .into_iter()
             .flatten()
-            .filter(move |(_, other)| other == local)
+            .filter(move |(_, declared)| declared == local)
             .map(|(name, _)| name.as_str())
     }
 
@@ -63,26 +63,25 @@ pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports),
     let (edits, exports) = match rewriter.declare_all(&source.program.body, cycle) {
         Some(()) => (rewriter.edits, Exports::Declared(rewriter.names)),
         None => {
-            // the first use of `module` tells `js::require` to ignore the functions of the file
-            let is_needed = scopes.globals.contains_key("exports") || cycle != Cycle::None;
-            let name = if scopes.bindings_named("exports").any(|binding| binding.function == FILE) {
-                ""
-            } else {
-                "var exports = "
-            };
-            let first = source.program.body.first().filter(|_| is_needed);
-            let declaration = first.map(|first| (at(first.span.start), format!("{name}module.exports; ")));
-            (declaration.into_iter().collect(), Exports::Object)
+            let edit = object_declaration(&source, &scopes, cycle);
+            (edit.into_iter().collect(), Exports::Object)
         }
     };
-    Ok((
-        if edits.is_empty() {
-            source
-        } else {
-            source.edited(edits)?
-        },
-        exports,
-    ))
+
+    if edits.is_empty() {
+        return Ok((source, exports));
+    }
+    Ok((source.edited(edits)?, exports))
+}
+
+/// A first use of `module`, which tells `js::require` to ignore the functions of the file.
+fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle) -> Option<Edit> {
+    let is_needed = scopes.globals.contains_key("exports") || cycle != Cycle::None;
+    let first = source.program.body.first().filter(|_| is_needed)?;
+
+    let is_declared = scopes.bindings_named("exports").any(|binding| binding.function == FILE);
+    let declaration = if is_declared { "" } else { "var exports = " };
+    Some((at(first.span.start), format!("{declaration}module.exports; ")))
 }
 
 /// Makes a file the body of its [`LOAD_FUNCTION`], which returns the value of the last statement.
@@ -95,12 +94,8 @@ pub(crate) fn as_function(text: &str) -> Result<Source, TranslateError> {
 
     let start = body.first().map_or(source.text.len(), |first| first.span.start);
     let mut edits = vec![(at(start), format!("exports.{LOAD_FUNCTION} = function () {{ "))];
-    if let Some(
-        last @ Stmt {
-            kind: StmtKind::Expr(_),
-            ..
-        },
-    ) = body.iter().rfind(|stmt| !stmt.is_empty())
+    if let Some(last) = body.iter().rfind(|stmt| !stmt.is_empty())
+        && matches!(last.kind, StmtKind::Expr(_))
     {
         edits.push((at(last.span.start), "return ".to_owned()));
     }
@@ -108,6 +103,7 @@ pub(crate) fn as_function(text: &str) -> Result<Source, TranslateError> {
     source.edited(edits)
 }
 
+/// The empty span for an insertion at an offset.
 fn at(offset: usize) -> Span {
     Span {
         start: offset,
@@ -115,6 +111,7 @@ fn at(offset: usize) -> Span {
     }
 }
 
+/// Collects the edits that turn assignments to `exports` into declarations.
 struct Rewriter<'a> {
     scopes: &'a Scopes<'a>,
     names: Vec<(String, String)>,
@@ -204,13 +201,12 @@ impl<'a> Rewriter<'a> {
             }
             self.names.push(((*name).to_owned(), local));
         }
-        self.edits.push((
-            Span {
-                start: end,
-                end: stmt.span.end,
-            },
-            format!("{separator};"),
-        ));
+
+        let rest = Span {
+            start: end,
+            end: stmt.span.end,
+        };
+        self.edits.push((rest, format!("{separator};")));
         Some(())
     }
 

@@ -13,18 +13,21 @@ use crate::walk::{self, Visitor};
 /// Changes a program whose source is `text`.
 pub(crate) fn keep(program: &mut Program, text: &str) {
     let scopes = Scopes::of(program);
-    let (named, tasks) = (named_functions(&scopes), registered_tasks(&scopes));
-
     let mut replacer = Replacer {
         text,
-        named,
-        tasks,
+        named: named_functions(&scopes),
+        tasks: registered_tasks(&scopes),
         literals: Vec::new(),
     };
     walk::all(&mut program.body, &mut replacer);
 
-    let is_in_text = |offset| replacer.literals.iter().any(|literal| literal.contains(offset));
-    program.comments.retain(|comment| !is_in_text(comment.span.start));
+    // the comments of a replaced function are part of its text
+    program.comments.retain(|comment| {
+        !replacer
+            .literals
+            .iter()
+            .any(|literal| literal.contains(comment.span.start))
+    });
 }
 
 /// The source of the function for each use of a name that always is that function, by the offset of the use.
@@ -52,11 +55,10 @@ fn registered_tasks(scopes: &Scopes<'_>) -> HashSet<Span> {
         };
 
         tasks.insert(task.span);
-        for source in scopes
-            .binding_of(task)
-            .iter()
-            .flat_map(|id| &scopes.bindings[*id].sources)
-        {
+        let Some(variable) = scopes.binding_of(task) else {
+            continue;
+        };
+        for source in &scopes.bindings[variable].sources {
             if let Source::Value(value) = source {
                 tasks.insert(value.span);
             }

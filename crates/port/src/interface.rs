@@ -75,16 +75,7 @@ impl PartialEq for Module {
 impl Module {
     /// A module of the standard library, by its name below `arangosh/`.
     pub(crate) fn library(name: &str) -> Option<Self> {
-        static INTERFACES: LazyLock<BTreeMap<String, Arc<Interface>>> = LazyLock::new(|| {
-            let paths = stdlib::module_names()
-                .into_iter()
-                .filter(|path| path.starts_with(LIBRARY));
-            let read = |path: String| {
-                let interface = Interface::of_library(&path, stdlib::module_source(&path)?);
-                Some((path, Arc::new(interface)))
-            };
-            paths.filter_map(read).collect()
-        });
+        static INTERFACES: LazyLock<BTreeMap<String, Arc<Interface>>> = LazyLock::new(library_interfaces);
 
         let path = format!("{LIBRARY}{}", name.strip_prefix(LIBRARY).unwrap_or(name));
         Some(Self {
@@ -153,15 +144,15 @@ impl Interface {
             let DeclarationKind::Function { parameters, .. } = &declaration.kind else {
                 continue;
             };
-            let new = || {
-                Member::Function(Function {
-                    name: declaration.name.clone(),
-                    ..Function::default()
-                })
-            };
+
             let member = members
                 .entry(member_name(&declaration.name).to_owned())
-                .or_insert_with(new);
+                .or_insert_with(|| {
+                    Member::Function(Function {
+                        name: declaration.name.clone(),
+                        ..Function::default()
+                    })
+                });
             if let Member::Function(function) = member {
                 function.counts.push(parameters.len());
                 function.has_rest |= is_library && parameters.last().is_some_and(|last| last == "rest");
@@ -177,6 +168,20 @@ impl Interface {
             ..Self::default()
         }
     }
+}
+
+/// Reads all modules of arangosh; the keys are their paths.
+fn library_interfaces() -> BTreeMap<String, Arc<Interface>> {
+    let mut interfaces = BTreeMap::new();
+    for path in stdlib::module_names() {
+        if path.starts_with(LIBRARY)
+            && let Some(text) = stdlib::module_source(&path)
+        {
+            let interface = Interface::of_library(&path, text);
+            interfaces.insert(path, Arc::new(interface));
+        }
+    }
+    interfaces
 }
 
 /// `collection` in the signature `` `db::_create(name: string) -> collection` ``.

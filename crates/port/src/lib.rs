@@ -15,6 +15,7 @@ mod function_text;
 mod interface;
 mod names;
 mod numbers;
+mod operator;
 mod parser;
 mod paths;
 mod plan;
@@ -91,9 +92,9 @@ pub struct Translation {
 pub struct Finding {
     /// Line in the JavaScript file.
     pub line: Line,
-    /// What has no translation.
+    /// The construct that has no translation.
     pub construct: String,
-    /// What to do about it.
+    /// How to replace it.
     pub advice: String,
 }
 
@@ -118,11 +119,10 @@ const STACK_BYTES: usize = 256 << 20;
 pub fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
     let translate = || project::translate(roots, search, files);
     std::thread::scope(|scope| {
-        match std::thread::Builder::new()
-            .stack_size(STACK_BYTES)
-            .spawn_scoped(scope, translate)
-        {
+        let builder = std::thread::Builder::new().stack_size(STACK_BYTES);
+        match builder.spawn_scoped(scope, translate) {
             Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+            // without a thread, the caller's stack has to do; only deeply nested code needs more
             Err(_) => translate(),
         }
     })

@@ -89,6 +89,7 @@ fn is_name(word: &str) -> bool {
         && letters.all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
 }
 
+/// The closest name that Rhai accepts for a variable or function.
 pub(crate) fn rhai_name(name: &str) -> String {
     let clean: String = name
         .chars()
@@ -100,16 +101,15 @@ pub(crate) fn rhai_name(name: &str) -> String {
             }
         })
         .collect();
-    if is_name(&clean) {
-        return if is_reserved(&clean) {
-            format!("{clean}_")
-        } else {
-            clean
-        };
-    }
-    if clean.chars().all(|letter| letter == '_') {
+
+    if is_reserved(&clean) {
+        format!("{clean}_")
+    } else if is_name(&clean) {
+        clean
+    } else if clean.chars().all(|letter| letter == '_') {
         "unused".to_owned()
     } else {
+        // Rhai needs a letter before the first digit
         format!("v{clean}")
     }
 }

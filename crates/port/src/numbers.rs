@@ -1,33 +1,38 @@
 //! Number literals.
 
+/// Prefixes of integer literals, with their radix. A leading `0` alone is the legacy form of an octal number.
+const RADIX_PREFIXES: [(&str, u32); 4] = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8)];
+
+/// 2^53: from here on, a float cannot tell neighbouring integers apart.
+const EXACT_INTEGER_LIMIT: f64 = 9_007_199_254_740_992.0;
+
 /// A literal's value.
+#[allow(clippy::cast_precision_loss, reason = "JavaScript has floating point numbers only")]
 pub(crate) fn value(literal: &str) -> Option<f64> {
     let literal = literal.replace('_', "").to_lowercase();
-    let radix = |prefix: &str, radix| {
-        literal
-            .strip_prefix(prefix)
-            .and_then(|digits| u64::from_str_radix(digits, radix).ok())
-    };
-    #[allow(clippy::cast_precision_loss, reason = "JavaScript has floating point numbers only")]
-    let whole = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8)]
-        .into_iter()
-        .find_map(|(prefix, base)| radix(prefix, base))
-        .map(|n| n as f64);
-    whole.or_else(|| literal.parse().ok())
+
+    for (prefix, radix) in RADIX_PREFIXES {
+        if let Some(digits) = literal.strip_prefix(prefix)
+            && let Ok(integer) = u64::from_str_radix(digits, radix)
+        {
+            return Some(integer as f64);
+        }
+    }
+    literal.parse().ok()
 }
 
 /// Returns whether a value is an integer that both languages hold exactly.
 pub(crate) fn is_whole(value: f64) -> bool {
-    value.fract() == 0.0 && value.abs() < 9_007_199_254_740_993.0
+    value.fract() == 0.0 && value.abs() < EXACT_INTEGER_LIMIT
 }
 
 /// The literal in Rhai; `None` for a `BigInt`.
 pub(crate) fn rhai(literal: &str) -> Option<String> {
     Some(match value(literal)? {
         value if is_whole(value) => {
-            let hex = literal.to_lowercase();
-            if hex.starts_with("0x") || hex.starts_with("0b") || hex.starts_with("0o") {
-                return Some(hex);
+            let lowercase = literal.to_lowercase();
+            if lowercase.starts_with("0x") || lowercase.starts_with("0b") || lowercase.starts_with("0o") {
+                return Some(lowercase);
             }
             format!("{value:.0}")
         }

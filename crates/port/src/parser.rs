@@ -49,7 +49,7 @@ fn check(root: Node<'_>, source: &str, comments: &mut Vec<Comment>) -> Result<()
                 offset: node.start_byte(),
             });
         }
-        if node.kind() == "comment" || node.kind() == "html_comment" {
+        if is_comment(node) {
             let text = source[node.byte_range()].to_owned();
             comments.push(Comment { span: span(node), text });
         }
@@ -83,10 +83,15 @@ fn named<'t>(node: Node<'t>) -> Vec<Node<'t>> {
         .collect()
 }
 
+fn first_named(node: Node<'_>) -> Option<Node<'_>> {
+    named(node).into_iter().next()
+}
+
 fn is_comment(node: Node<'_>) -> bool {
     matches!(node.kind(), "comment" | "html_comment")
 }
 
+/// Converts tree-sitter's nodes, which [`check`] has found free of errors.
 struct Reader<'s> {
     source: &'s str,
 }
@@ -124,63 +129,35 @@ impl Reader<'_> {
 
     fn statement_kind(&self, node: Node<'_>) -> StmtKind {
         let field = |name| node.child_by_field_name(name);
-        let first = || named(node).into_iter().next();
-        let or_empty = |child: Option<Node<'_>>| {
-            child.map_or_else(
-                || {
-                    Box::new(Stmt {
-                        kind: StmtKind::Empty,
-                        span: span(node),
-                    })
-                },
-                |child| self.boxed(child),
-            )
-        };
+
         match node.kind() {
-            "expression_statement" => StmtKind::Expr(self.optional(first())),
+            "expression_statement" => StmtKind::Expr(self.optional(first_named(node))),
             "variable_declaration" | "lexical_declaration" => self.declaration(node),
             "function_declaration" | "generator_function_declaration" => StmtKind::Function(self.function(node)),
             "class_declaration" => StmtKind::Class(self.class(node)),
-            "return_statement" => StmtKind::Return(first().map(|value| self.expr(value))),
-            "throw_statement" => StmtKind::Throw(self.optional(first())),
+            "return_statement" => StmtKind::Return(first_named(node).map(|value| self.expr(value))),
+            "throw_statement" => StmtKind::Throw(self.optional(first_named(node))),
             "if_statement" => StmtKind::If {
                 test: self.optional(field("condition")),
-                then: or_empty(field("consequence")),
+                then: self.statement_field(node, "consequence"),
                 otherwise: field("alternative")
-                    .and_then(|clause| named(clause).into_iter().next())
+                    .and_then(first_named)
                     .map(|child| self.boxed(child)),
             },
-            "for_statement" => StmtKind::For {
-                init: field("initializer")
-                    .filter(|init| init.kind() != "empty_statement")
-                    .map(|init| {
-                        if init.kind().ends_with("_declaration") {
-                            return self.boxed(init);
-                        }
-                        Box::new(Stmt {
-                            kind: StmtKind::Expr(self.expr(init)),
-                            span: span(init),
-                        })
-                    }),
-                test: field("condition")
-                    .filter(|test| test.kind() != "empty_statement")
-                    .map(|test| self.expr(test)),
-                update: field("increment").map(|update| self.expr(update)),
-                body: or_empty(field("body")),
-            },
+            "for_statement" => self.for_statement(node),
             "for_in_statement" => StmtKind::ForEach {
                 of: field("operator").is_some_and(|operator| self.text(operator) == "of"),
                 kind: field("kind").map(|kind| decl_kind(&self.text(kind))),
-                left: field("left").map_or_else(|| self.no_pattern(node), |left| self.pattern(left)),
+                left: self.pattern_field(node, "left"),
                 right: self.optional(field("right")),
-                body: or_empty(field("body")),
+                body: self.statement_field(node, "body"),
             },
             "while_statement" => StmtKind::While {
                 test: self.optional(field("condition")),
-                body: or_empty(field("body")),
+                body: self.statement_field(node, "body"),
             },
             "do_statement" => StmtKind::DoWhile {
-                body: or_empty(field("body")),
+                body: self.statement_field(node, "body"),
                 test: self.optional(field("condition")),
             },
             "switch_statement" => StmtKind::Switch {
@@ -194,7 +171,7 @@ impl Reader<'_> {
             "continue_statement" => StmtKind::Continue(field("label").map(|label| self.text(label))),
             "labeled_statement" => {
                 let label = field("label").map(|label| self.text(label)).unwrap_or_default();
-                StmtKind::Labeled(label, or_empty(field("body")))
+                StmtKind::Labeled(label, self.statement_field(node, "body"))
             }
             "statement_block" => StmtKind::Block(self.statements(node)),
             "empty_statement" | "debugger_statement" => StmtKind::Empty,
@@ -203,6 +180,44 @@ impl Reader<'_> {
             "with_statement" => StmtKind::Unsupported("with"),
             _ => StmtKind::Unsupported("this statement"),
         }
+    }
+
+    /// The statement in a field of a node; an empty one if the field is missing.
+    fn statement_field(&self, node: Node<'_>, field: &str) -> Box<Stmt> {
+        match node.child_by_field_name(field) {
+            Some(child) => self.boxed(child),
+            None => Box::new(Stmt {
+                kind: StmtKind::Empty,
+                span: span(node),
+            }),
+        }
+    }
+
+    fn for_statement(&self, node: Node<'_>) -> StmtKind {
+        // the grammar has an empty statement for a part that is left out
+        let init = node
+            .child_by_field_name("initializer")
+            .filter(|init| init.kind() != "empty_statement");
+        let test = node
+            .child_by_field_name("condition")
+            .filter(|test| test.kind() != "empty_statement");
+
+        StmtKind::For {
+            init: init.map(|init| self.loop_initializer(init)),
+            test: test.map(|test| self.expr(test)),
+            update: node.child_by_field_name("increment").map(|update| self.expr(update)),
+            body: self.statement_field(node, "body"),
+        }
+    }
+
+    fn loop_initializer(&self, node: Node<'_>) -> Box<Stmt> {
+        if node.kind().ends_with("_declaration") {
+            return self.boxed(node);
+        }
+        Box::new(Stmt {
+            kind: StmtKind::Expr(self.expr(node)),
+            span: span(node),
+        })
     }
 
     fn try_statement(&self, node: Node<'_>) -> StmtKind {
@@ -230,14 +245,15 @@ impl Reader<'_> {
         let declarators = named(node)
             .into_iter()
             .filter(|child| child.kind() == "variable_declarator");
-        let declarator = |child: Node<'_>| Declarator {
-            pattern: child
-                .child_by_field_name("name")
-                .map_or_else(|| self.no_pattern(child), |name| self.pattern(name)),
-            init: child.child_by_field_name("value").map(|value| self.expr(value)),
-            span: span(child),
-        };
-        StmtKind::Declare(kind, declarators.map(declarator).collect())
+        StmtKind::Declare(kind, declarators.map(|child| self.declarator(child)).collect())
+    }
+
+    fn declarator(&self, node: Node<'_>) -> Declarator {
+        Declarator {
+            pattern: self.pattern_field(node, "name"),
+            init: node.child_by_field_name("value").map(|value| self.expr(value)),
+            span: span(node),
+        }
     }
 
     fn case(&self, node: Node<'_>) -> Case {
@@ -257,66 +273,24 @@ impl Reader<'_> {
         Pattern::Target(Box::new(Expr { kind, span: span(node) }))
     }
 
+    /// The pattern in a field of a node; an unsupported one if the field is missing.
+    fn pattern_field(&self, node: Node<'_>, field: &str) -> Pattern {
+        match node.child_by_field_name(field) {
+            Some(child) => self.pattern(child),
+            None => self.no_pattern(node),
+        }
+    }
+
     fn pattern(&self, node: Node<'_>) -> Pattern {
         match node.kind() {
             "identifier" | "shorthand_property_identifier_pattern" => Pattern::Name(self.name(node)),
             "assignment_pattern" | "object_assignment_pattern" => {
-                let left = node
-                    .child_by_field_name("left")
-                    .map_or_else(|| self.no_pattern(node), |left| self.pattern(left));
-                Pattern::Default(
-                    Box::new(left),
-                    Box::new(self.optional(node.child_by_field_name("right"))),
-                )
+                let left = self.pattern_field(node, "left");
+                let default = self.optional(node.child_by_field_name("right"));
+                Pattern::Default(Box::new(left), Box::new(default))
             }
-            "object_pattern" => {
-                let mut entries = Vec::new();
-                let mut rest = None;
-                for child in named(node) {
-                    match child.kind() {
-                        "rest_pattern" => rest = named(child).first().map(|inner| Box::new(self.pattern(*inner))),
-                        "pair_pattern" => {
-                            let key = child
-                                .child_by_field_name("key")
-                                .map_or(Key::Name(String::new()), |key| self.key(key));
-                            let value = child
-                                .child_by_field_name("value")
-                                .map_or_else(|| self.no_pattern(child), |value| self.pattern(value));
-                            entries.push(PatternEntry { key, value });
-                        }
-                        _ => {
-                            let value = self.pattern(child);
-                            let name = match &value {
-                                Pattern::Name(name) => name.text.clone(),
-                                Pattern::Default(inner, _) => match &**inner {
-                                    Pattern::Name(name) => name.text.clone(),
-                                    _ => String::new(),
-                                },
-                                _ => String::new(),
-                            };
-                            entries.push(PatternEntry {
-                                key: Key::Name(name),
-                                value,
-                            });
-                        }
-                    }
-                }
-                Pattern::Object { entries, rest }
-            }
-            "array_pattern" => {
-                let mut items = Vec::new();
-                let mut rest = None;
-                for child in with_holes(node) {
-                    match child {
-                        Some(child) if child.kind() == "rest_pattern" => {
-                            rest = named(child).first().map(|inner| Box::new(self.pattern(*inner)));
-                        }
-                        Some(child) => items.push(Some(self.pattern(child))),
-                        None => items.push(None),
-                    }
-                }
-                Pattern::Array { items, rest }
-            }
+            "object_pattern" => self.object_pattern(node),
+            "array_pattern" => self.array_pattern(node),
             "parenthesized_expression" => match named(node).first() {
                 Some(inner) => self.pattern(*inner),
                 None => self.no_pattern(node),
@@ -325,17 +299,63 @@ impl Reader<'_> {
         }
     }
 
+    fn object_pattern(&self, node: Node<'_>) -> Pattern {
+        let mut entries = Vec::new();
+        let mut rest = None;
+        for child in named(node) {
+            match child.kind() {
+                "rest_pattern" => rest = self.rest_pattern(child),
+                "pair_pattern" => {
+                    let key = self.key_field(child, "key");
+                    let value = self.pattern_field(child, "value");
+                    entries.push(PatternEntry { key, value });
+                }
+                _ => {
+                    let value = self.pattern(child);
+                    let key = Key::Name(shorthand_key(&value));
+                    entries.push(PatternEntry { key, value });
+                }
+            }
+        }
+
+        Pattern::Object { entries, rest }
+    }
+
+    fn array_pattern(&self, node: Node<'_>) -> Pattern {
+        let mut items = Vec::new();
+        let mut rest = None;
+        for child in with_holes(node) {
+            match child {
+                Some(child) if child.kind() == "rest_pattern" => rest = self.rest_pattern(child),
+                Some(child) => items.push(Some(self.pattern(child))),
+                None => items.push(None),
+            }
+        }
+
+        Pattern::Array { items, rest }
+    }
+
+    /// The pattern after `...`.
+    fn rest_pattern(&self, node: Node<'_>) -> Option<Box<Pattern>> {
+        first_named(node).map(|inner| Box::new(self.pattern(inner)))
+    }
+
+    /// The key in a field of a node; an empty name if the field is missing.
+    fn key_field(&self, node: Node<'_>, field: &str) -> Key {
+        node.child_by_field_name(field)
+            .map_or(Key::Name(String::new()), |key| self.key(key))
+    }
+
     fn key(&self, node: Node<'_>) -> Key {
         match node.kind() {
             "string" => Key::Name(self.string(node)),
-            "computed_property_name" => match named(node).first() {
-                Some(inner) => match self.expr(*inner) {
-                    Expr {
-                        kind: ExprKind::Str(text),
-                        ..
-                    } => Key::Name(text),
-                    inner => Key::Computed(Box::new(inner)),
-                },
+            "computed_property_name" => match first_named(node).map(|inner| self.expr(inner)) {
+                // `["name"]` is known without running anything
+                Some(Expr {
+                    kind: ExprKind::Str(text),
+                    ..
+                }) => Key::Name(text),
+                Some(inner) => Key::Computed(Box::new(inner)),
                 None => Key::Name(String::new()),
             },
             "number" => Key::Name(crate::numbers::key(&self.text(node))),
@@ -352,7 +372,7 @@ impl Reader<'_> {
 
         for param in node.child_by_field_name("parameters").map(named).unwrap_or_default() {
             if param.kind() == "rest_pattern" {
-                rest = named(param).first().map(|inner| Box::new(self.pattern(*inner)));
+                rest = self.rest_pattern(param);
             } else {
                 params.push(self.pattern(param));
             }
@@ -385,7 +405,7 @@ impl Reader<'_> {
 
     fn class(&self, node: Node<'_>) -> Class {
         let heritage = named(node).into_iter().find(|child| child.kind() == "class_heritage");
-        let parent = heritage.and_then(|heritage| named(heritage).into_iter().next());
+        let parent = heritage.and_then(first_named);
         let members = node.child_by_field_name("body").map(named).unwrap_or_default();
         Class {
             name: node.child_by_field_name("name").map(|name| self.name(name)),
@@ -450,6 +470,15 @@ impl Reader<'_> {
     }
 }
 
+/// The key of `{ name }` or `{ name = default }` in a pattern.
+fn shorthand_key(pattern: &Pattern) -> String {
+    match pattern {
+        Pattern::Name(name) => name.text.clone(),
+        Pattern::Default(inner, _) if let Pattern::Name(name) = &**inner => name.text.clone(),
+        _ => String::new(),
+    }
+}
+
 /// The value of a field is evaluated for each object, like the body of a method.
 fn initializer(value: Expr) -> Expr {
     let span = value.span;
@@ -482,6 +511,7 @@ fn decl_kind(word: &str) -> DeclKind {
     }
 }
 
+/// The kind of a member, and whether it is static, from the keywords before its name.
 fn method_kind(node: Node<'_>) -> (MemberKind, bool) {
     let mut cursor = node.walk();
     let words: Vec<&str> = node

@@ -13,6 +13,7 @@ use crate::syntax::{Expr, ExprKind};
 /// Maximum number of aliases between a name and its path; `var a = b, b = a` has no end.
 const MAX_ALIASES: usize = 16;
 
+/// The meaning of a name, or of a chain of members, that is known at translation.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Path {
     /// A name that the library `js` has, such as `Math`, `Math.floor` or `errors.ERROR_FAILED.code`.
@@ -53,13 +54,12 @@ impl Path {
 
     /// A global variable of JavaScript or arangosh.
     pub(crate) fn global(name: &str) -> Option<Self> {
-        let library = |module| Module::library(module).map(Self::Module);
         match name {
             "global" | "GLOBAL" | "globalThis" => Some(Self::Global),
             "require" => Some(Self::Require),
-            "aql" | "arango" | "db" | "fs" | "internal" | "jsunity" | "process" => library(name),
-            "instanceManager" | "theInstanceManager" => library("instance_manager"),
-            "ARGUMENTS" => library("internal")?.member(name),
+            "aql" | "arango" | "db" | "fs" | "internal" | "jsunity" | "process" => Self::library_module(name),
+            "instanceManager" | "theInstanceManager" => Self::library_module("instance_manager"),
+            "ARGUMENTS" => Self::library_module("internal")?.member(name),
             "_" => Some(Self::Builtin("lodash".to_owned())),
             // these are known under their names only after a `require`
             "assertions" | "errors" | "lodash" => None,
@@ -83,7 +83,11 @@ impl Path {
                 .strip_prefix("@arangodb/")
                 .or_else(|| name.strip_prefix("org/arangodb/"))?,
         };
-        Module::library(&module.replace('-', "_")).map(Self::Module)
+        Self::library_module(&module.replace('-', "_"))
+    }
+
+    fn library_module(name: &str) -> Option<Self> {
+        Module::library(name).map(Self::Module)
     }
 
     /// The path of a member; `None` if it is one of a value, which is only known at run time.
@@ -182,15 +186,7 @@ impl Scopes<'_> {
                 match (self.requires.get(&expr.span), args.as_slice()) {
                     (Some(Required::Module(module)), _) => Some(Path::Module(module.clone())),
                     (Some(Required::Missing(name)), _) => Some(Path::Missing(Missing::Module(name.clone()))),
-                    (
-                        None,
-                        [
-                            Expr {
-                                kind: ExprKind::Str(name),
-                                ..
-                            },
-                        ],
-                    ) => Path::library(name),
+                    (None, [arg]) if let ExprKind::Str(name) = &arg.kind => Path::library(name),
                     _ => None,
                 }
             }

@@ -8,6 +8,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use crate::exports::Exports;
 use crate::interface::{self, Interface, Member};
 use crate::names::{export_name, rhai_name};
+use crate::operator::{BinaryOp, UnaryOp};
 use crate::scopes::{BindingId, BindingKind, FILE, Parent, Scopes, Source};
 use crate::suites::Suite;
 use crate::syntax::{Expr, ExprKind, Function, Pattern, StmtKind};
@@ -34,6 +35,7 @@ pub(crate) struct Plan {
     pub(crate) state_name: String,
     /// The variable in which closures find the `this` of the function around them.
     pub(crate) this_name: String,
+    /// The name in Rhai of each binding.
     names: Vec<String>,
     taken: HashSet<String>,
 }
@@ -41,34 +43,40 @@ pub(crate) struct Plan {
 impl Plan {
     pub(crate) fn of(scopes: &Scopes<'_>, exports: &Exports, suite: Option<&Suite>) -> Self {
         let mut plan = Self::default();
-        let ids = || 0..scopes.bindings.len();
-        for id in ids() {
+        for id in 0..scopes.bindings.len() {
             if let Some(function) = plain_function(scopes, exports, id) {
                 plan.functions.insert(id, overloads(scopes, id, function));
             }
         }
 
-        for id in ids().filter(|id| !plan.functions.contains_key(id) && scopes.alias(*id).is_none()) {
-            let binding = &scopes.bindings[id];
-            let is_seen_by_fn = binding.function == FILE
-                && binding.references.iter().any(|reference| {
-                    let outermost = scopes.functions_between(reference.function, FILE).last();
-                    let function = outermost.and_then(|outermost| scopes.functions[outermost].function);
-                    function
-                        .and_then(|function| scopes.name_of(function))
-                        .is_some_and(|id| plan.functions.contains_key(&id))
-                });
+        for id in 0..scopes.bindings.len() {
+            if plan.functions.contains_key(&id) || scopes.alias(id).is_some() {
+                continue;
+            }
 
+            let binding = &scopes.bindings[id];
             let is_constant = scopes.is_top_level(id) && binding.is_constant();
             if is_constant && (binding.is_captured() || scopes.is_exported(id) || is_literal(scopes, id)) {
                 plan.constants.insert(id);
-            } else if is_seen_by_fn {
+            } else if plan.is_used_by_fn(scopes, id) {
                 plan.state.insert(id);
             }
         }
 
         plan.choose_names(scopes, suite);
         plan
+    }
+
+    /// Returns whether a variable of the file is used inside of a function that becomes a `fn`.
+    fn is_used_by_fn(&self, scopes: &Scopes<'_>, id: BindingId) -> bool {
+        let binding = &scopes.bindings[id];
+        binding.function == FILE
+            && binding.references.iter().any(|reference| {
+                let outermost = scopes.functions_between(reference.function, FILE).last();
+                let function = outermost.and_then(|outermost| scopes.functions[outermost].function);
+                let name = function.and_then(|function| scopes.name_of(function));
+                name.is_some_and(|name| self.functions.contains_key(&name))
+            })
     }
 
     /// Names stay, unless Rhai would misread them. Different names stay different.
@@ -96,11 +104,12 @@ impl Plan {
             } else if let Some(known) = renamed.get(&(name, is_function)) {
                 known.clone()
             } else {
-                let unused = self.unused_name(&if is_function && is_misread {
+                let wanted = if is_function && is_misread {
                     format!("own_{name}")
                 } else {
                     rhai_name(name)
-                });
+                };
+                let unused = self.unused_name(&wanted);
                 renamed.insert((name, is_function), unused.clone());
                 unused
             };
@@ -134,16 +143,10 @@ impl Plan {
         self.constants.contains(&id) || self.state.contains(&id)
     }
 
-    /// What other files can import.
+    /// The members that other files can import; `None` if they have to use the module as an object.
     pub(crate) fn interface(&self, scopes: &Scopes<'_>, exports: &Exports) -> Option<Interface> {
         let Exports::Declared(names) = exports else { return None };
-        let declared_at = |local: &str| {
-            scopes
-                .bindings_named(local)
-                .find(|binding| binding.block.start == 0)
-                .map(|binding| binding.at)
-        };
-        let is_reordered = !names.iter().map(|(_, local)| declared_at(local)).is_sorted()
+        let is_reordered = !names.iter().map(|(_, local)| top_level_offset(scopes, local)).is_sorted()
             // a file without exports is taken for a script, whose functions are public
             || names.is_empty() && !self.functions.is_empty();
 
@@ -169,6 +172,12 @@ impl Plan {
     }
 }
 
+/// The offset at which the file declares a name outside of functions and blocks.
+fn top_level_offset(scopes: &Scopes<'_>, name: &str) -> Option<usize> {
+    let binding = scopes.bindings_named(name).find(|binding| binding.block.start == 0)?;
+    Some(binding.at)
+}
+
 fn is_literal(scopes: &Scopes<'_>, id: BindingId) -> bool {
     let binding = &scopes.bindings[id];
     binding.kind == BindingKind::Const && matches!(binding.sources[0], Source::Value(value) if value.is_literal())
@@ -180,13 +189,16 @@ fn plain_function<'a>(scopes: &Scopes<'a>, exports: &Exports, id: BindingId) -> 
     let name = &scopes.bindings[id].name;
 
     // a `fn` is exported under its own name
-    let keeps_name = |export: &str| {
-        let written = rhai_name(name);
-        export_name(export).as_ref() == Some(&written)
-            && !IMPLICIT_CALLS.contains(&name.as_str())
-            && (written == *name || scopes.bindings_named(&written).next().is_none())
-    };
-    (scopes.is_called_plainly(id) && exports.names_of(name).all(keeps_name)).then_some(function)
+    let keeps_name = exports.names_of(name).all(|export| is_written_as(scopes, name, export));
+    (scopes.is_called_plainly(id) && keeps_name).then_some(function)
+}
+
+/// Returns whether the name of a function in Rhai is certain to be that of an export.
+fn is_written_as(scopes: &Scopes<'_>, name: &str, export: &str) -> bool {
+    let written = rhai_name(name);
+    export_name(export).as_ref() == Some(&written)
+        && !IMPLICIT_CALLS.contains(&name)
+        && (written == name || scopes.bindings_named(&written).next().is_none())
 }
 
 /// The numbers of arguments that a `fn` takes: those of its calls, and those that other files are meant to pass.
@@ -207,29 +219,17 @@ fn overloads(scopes: &Scopes<'_>, id: BindingId, function: &Function) -> BTreeSe
         .rev()
         .take_while(|param| is_optional(scopes, param))
         .count();
-    counts.extend(
-        if scopes.is_exported(id) {
-            params - optional
-        } else {
-            params
-        }..=params,
-    );
+    let fewest = if scopes.is_exported(id) {
+        params - optional
+    } else {
+        params
+    };
+    counts.extend(fewest..=params);
     counts
 }
 
 /// Returns whether a function expects that an argument may be missing.
 fn is_optional(scopes: &Scopes<'_>, param: &Pattern) -> bool {
-    let is_test = |expr: &Expr| match scopes.parent(expr) {
-        Parent::Stmt(stmt) => matches!(stmt.kind, StmtKind::If { .. }),
-        Parent::Expr(user) => match &user.kind {
-            ExprKind::Binary("||" | "??", first, _) | ExprKind::Conditional(first, ..) => std::ptr::eq(&**first, expr),
-            ExprKind::Binary(_, _, other) => matches!(other.kind, ExprKind::Undefined),
-            ExprKind::Unary(operator, _) => matches!(*operator, "!" | "typeof"),
-            _ => false,
-        },
-        _ => false,
-    };
-
     match param {
         Pattern::Default(..) => true,
         Pattern::Name(name) => scopes.binding_at(name.span.start).is_some_and(|id| {
@@ -237,8 +237,24 @@ fn is_optional(scopes: &Scopes<'_>, param: &Pattern) -> bool {
                 .references
                 .iter()
                 .filter_map(|reference| reference.expr)
-                .any(is_test)
+                .any(|expr| is_tested(scopes, expr))
         }),
+        _ => false,
+    }
+}
+
+/// Returns whether the code around an expression tests it for a missing value.
+fn is_tested(scopes: &Scopes<'_>, expr: &Expr) -> bool {
+    match scopes.parent(expr) {
+        Parent::Stmt(stmt) => matches!(stmt.kind, StmtKind::If { .. }),
+        Parent::Expr(user) => match &user.kind {
+            ExprKind::Binary(BinaryOp::Or | BinaryOp::Coalesce, first, _) | ExprKind::Conditional(first, ..) => {
+                std::ptr::eq(&**first, expr)
+            }
+            ExprKind::Binary(_, _, right) => matches!(right.kind, ExprKind::Undefined),
+            ExprKind::Unary(operator, _) => matches!(*operator, UnaryOp::Not | UnaryOp::Typeof),
+            _ => false,
+        },
         _ => false,
     }
 }

@@ -12,10 +12,9 @@ use crate::plan::Plan;
 use crate::requires::{Finder, Request, Required, Target, normalized};
 use crate::scopes::Scopes;
 use crate::source::Source;
-use crate::specs;
 use crate::suites::{self, Suite};
 use crate::types::Types;
-use crate::{Files, Finding, Search, TranslateError, TranslatedFile, Translation};
+use crate::{Files, Finding, Search, TranslateError, TranslatedFile, Translation, specs};
 
 /// A file's position among all files.
 type FileId = usize;
@@ -64,7 +63,7 @@ pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -
         .collect()
 }
 
-/// Which files need which.
+/// The dependencies between the files.
 #[derive(Default)]
 struct Graph {
     paths: Vec<PathBuf>,
@@ -119,11 +118,11 @@ impl Graph {
     }
 
     fn cycle(&self, id: FileId) -> Cycle {
-        if self
+        let is_used_early = self
             .early_uses
             .iter()
-            .any(|(user, used)| *used == id && self.reaches(id, *user))
-        {
+            .any(|(user, used)| *used == id && self.reaches(id, *user));
+        if is_used_early {
             Cycle::UsedWhileLoading
         } else if self.reaches(id, id) {
             Cycle::UsedByFunctions
@@ -197,8 +196,10 @@ struct Project<'a> {
 }
 
 impl Project<'_> {
+    /// Collects the globals and the members of modules that any file assigns to: no file may take them for known.
     fn find_assignments(&mut self) {
-        let (mut members, mut globals) = (Vec::new(), HashSet::new());
+        let mut members = Vec::new();
+        let mut globals = HashSet::new();
         for id in 0..self.units.len() {
             let Some((_, scopes)) = self.scopes(id) else { continue };
             globals.extend(scopes.assigned_globals());
@@ -213,7 +214,9 @@ impl Project<'_> {
                 }
             }
         }
-        (self.assigned_members, self.assigned_globals) = (members, globals);
+
+        self.assigned_members = members;
+        self.assigned_globals = globals;
     }
 
     /// The scopes of a file, with all that it knows about the others.
@@ -231,7 +234,7 @@ impl Project<'_> {
         // objects from other files can have methods with the names of built-in ones
         let needed = self.graph.needs[id]
             .iter()
-            .filter_map(|other| self.units[*other].as_ref().ok());
+            .filter_map(|needed| self.units[*needed].as_ref().ok());
         scopes
             .methods
             .extend(needed.flat_map(|unit| unit.methods.iter().cloned()));
@@ -243,10 +246,8 @@ impl Project<'_> {
             Target::File { file, import_path } => (self.importable(id, file), import_path),
             Target::Script { file, import_path } => {
                 let text = self.finder.files.read(file).ok();
-                (
-                    text.and_then(|text| Interface::of_script(&text)).map(Arc::new),
-                    import_path,
-                )
+                let interface = text.and_then(|text| Interface::of_script(&text));
+                (interface.map(Arc::new), import_path)
             }
             Target::Library(module) => return Required::Module(module.clone()),
             Target::AnyOf(_) => return Required::Computed,
@@ -266,37 +267,37 @@ impl Project<'_> {
 
     /// The interface of a file that another one can import: imports must not form a cycle.
     fn importable(&self, importer: FileId, file: &FilePath) -> Option<Arc<Interface>> {
-        let id = *self
-            .graph
-            .ids
-            .get(file)
-            .filter(|id| !self.graph.reaches(**id, importer))?;
+        let id = *self.graph.ids.get(file)?;
+        if self.graph.reaches(id, importer) {
+            return None;
+        }
         self.units[id].as_ref().ok()?.interface.clone()
     }
 
     /// The places where a file would see other members of a module than the original does, or another order.
     fn enumerations(&self, id: FileId, unit: &Unit) -> Vec<Finding> {
-        let scopes = &Scopes::of(&unit.source.program);
-        let finding = |request: Request<'_>| {
-            let Target::File { file, import_path } = &request.target else {
-                return None;
-            };
-            let interface = self.units[*self.graph.ids.get(file)?]
-                .as_ref()
-                .ok()?
-                .interface
-                .as_ref()?;
-            (interface.is_reordered && request.is_enumerated(scopes)).then(|| Finding {
-                line: unit.source.line_of(request.call.span.start),
-                construct: format!("the order of the members of {import_path}"),
-                advice: "it is that of their declarations, not of their exports; sort them if that matters".to_owned(),
-            })
-        };
-        self.finder
-            .requests(&self.graph.paths[id], scopes)
-            .into_iter()
-            .filter_map(finding)
-            .collect()
+        let scopes = Scopes::of(&unit.source.program);
+
+        let mut findings = Vec::new();
+        for request in self.finder.requests(&self.graph.paths[id], &scopes) {
+            if let Target::File { file, import_path } = &request.target
+                && self.interface_of(file).is_some_and(|interface| interface.is_reordered)
+                && request.is_enumerated(&scopes)
+            {
+                findings.push(Finding {
+                    line: unit.source.line_of(request.call.span.start),
+                    construct: format!("the order of the members of {import_path}"),
+                    advice: "it is that of their declarations, not of their exports; sort them if that matters"
+                        .to_owned(),
+                });
+            }
+        }
+        findings
+    }
+
+    fn interface_of(&self, file: &FilePath) -> Option<&Interface> {
+        let id = *self.graph.ids.get(file)?;
+        self.units[id].as_ref().ok()?.interface.as_deref()
     }
 
     fn translate(&self, id: FileId) -> Option<Translation> {

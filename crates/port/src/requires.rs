@@ -5,8 +5,9 @@ use std::path::{Component, Path as FilePath, PathBuf};
 use agencysh_runtime::script::stdlib;
 
 use crate::interface::Module;
+use crate::operator::BinaryOp;
 use crate::paths::Path;
-use crate::scopes::{FunctionInfo, Parent, Scopes};
+use crate::scopes::{Parent, Scopes};
 use crate::syntax::{Declarator, Expr, ExprKind, Part, Pattern};
 use crate::{Files, Search, script_path, without_js};
 
@@ -34,6 +35,7 @@ pub(crate) struct Request<'a> {
     pub(crate) target: Target,
 }
 
+/// The module or file that a request names.
 pub(crate) enum Target {
     /// `import_path` is the path by which the script finds the file's script.
     File {
@@ -66,77 +68,106 @@ struct Prefix {
     is_open: bool,
 }
 
+impl Prefix {
+    fn known(text: &str) -> Self {
+        Self {
+            text: text.to_owned(),
+            is_open: false,
+        }
+    }
+
+    fn unknown() -> Self {
+        Self {
+            text: String::new(),
+            is_open: true,
+        }
+    }
+}
+
 impl Finder<'_> {
     /// All requests of a file, except those for modules of arangosh.
     pub(crate) fn requests<'a>(&self, file: &FilePath, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
         let folder = file.parent().unwrap_or(file);
-        let request = |call: &'a Expr| {
-            let ExprKind::Call { callee, args, .. } = &call.kind else {
-                return None;
-            };
-            let is_load = match scopes.path(callee)? {
-                Path::Require if scopes.path(call).is_none() => false,
-                Path::Load => true,
-                _ => return None,
-            };
-
-            let target = match args.as_slice() {
-                [name] => self.target(&prefix(scopes, name, folder, MAX_VARIABLES), folder, is_load),
-                _ => Target::Unknown,
-            };
-            Some(Request { call, is_load, target })
-        };
-        scopes.all_calls().filter_map(request).collect()
+        scopes
+            .all_calls()
+            .filter_map(|call| self.request(call, folder, scopes))
+            .collect()
     }
 
-    fn target(&self, name: &Prefix, folder: &FilePath, is_load: bool) -> Target {
-        if name.is_open {
-            let Some((known, _)) = name.text.rsplit_once('/').filter(|_| !is_load) else {
-                return Target::Unknown;
-            };
-            let mut folders = self
-                .bases(&name.text, folder, false)
-                .into_iter()
-                .map(|base| normalized(&base.join(known)));
-            let sources = folders.find_map(|folder| {
-                let mut files = self.files.list(&folder);
-                files.retain(|file| file.extension().is_some_and(|extension| extension == "js"));
-                files.sort();
-                (!files.is_empty()).then_some(files)
-            });
-            return sources.map_or(Target::Unknown, Target::AnyOf);
-        }
+    fn request<'a>(&self, call: &'a Expr, folder: &FilePath, scopes: &Scopes<'a>) -> Option<Request<'a>> {
+        let ExprKind::Call { callee, args, .. } = &call.kind else {
+            return None;
+        };
+        let is_load = match scopes.path(callee)? {
+            Path::Require if scopes.path(call).is_none() => false,
+            Path::Load => true,
+            _ => return None,
+        };
 
-        let name = name.text.as_str();
+        let name = match args.as_slice() {
+            [name] => prefix(scopes, name, folder, MAX_VARIABLES),
+            _ => Prefix::unknown(),
+        };
+        let target = if !name.is_open {
+            self.named_target(&name.text, folder, is_load)
+        } else if is_load {
+            Target::Unknown
+        } else {
+            self.computed_target(&name.text, folder)
+        };
+        Some(Request { call, is_load, target })
+    }
+
+    /// For a name of which only the beginning is known: all sources in the first matching folder that has any.
+    fn computed_target(&self, beginning: &str, folder: &FilePath) -> Target {
+        let Some((known, _)) = beginning.rsplit_once('/') else {
+            return Target::Unknown;
+        };
+
+        for base in self.bases(beginning, folder, false) {
+            let mut files = self.files.list(&normalized(&base.join(known)));
+            files.retain(|file| file.extension().is_some_and(|extension| extension == "js"));
+            files.sort();
+            if !files.is_empty() {
+                return Target::AnyOf(files);
+            }
+        }
+        Target::Unknown
+    }
+
+    fn named_target(&self, name: &str, folder: &FilePath, is_load: bool) -> Target {
         for base in self.bases(name, folder, is_load) {
             let path = normalized(&base.join(name));
-            let import_path = |file: &FilePath| {
-                let is_by_name = !is_load && !is_file_path(name) && self.module_folders().any(|folder| folder == base);
-                import_path(file, folder, is_by_name.then_some(&base))
-            };
+            let is_by_name = !is_load && !is_file_path(name) && self.module_folders().any(|folder| folder == base);
+            let module_folder = is_by_name.then_some(&base);
 
-            let with_js = PathBuf::from(format!("{}.js", path.display()));
-            let sources = [path.clone(), with_js, path.join("index.js")];
-            let is_source = |file: &&PathBuf| {
-                self.files.is_file(file) && file.extension().is_none_or(|extension| extension != "json")
-            };
-            if let Some(file) = sources.iter().find(is_source) {
-                if let Some(module) = self.library_at(file).filter(|_| !is_load) {
+            if let Some(file) = self.source_at(&path) {
+                if let Some(module) = self.library_at(&file).filter(|_| !is_load) {
                     return Target::Library(module);
                 }
                 return Target::File {
-                    import_path: import_path(file),
-                    file: file.clone(),
+                    import_path: import_path(&file, folder, module_folder),
+                    file,
                 };
             }
-            if self.files.is_file(&script_path(&path)) {
+
+            let script = script_path(&path);
+            if self.files.is_file(&script) {
                 return Target::Script {
-                    import_path: import_path(&path),
-                    file: script_path(&path),
+                    import_path: import_path(&path, folder, module_folder),
+                    file: script,
                 };
             }
         }
         Target::Missing(name.to_owned())
+    }
+
+    /// The JavaScript file that a path means: itself, with `.js`, or its `index.js`.
+    fn source_at(&self, path: &FilePath) -> Option<PathBuf> {
+        let with_js = PathBuf::from(format!("{}.js", path.display()));
+        [path.to_owned(), with_js, path.join("index.js")]
+            .into_iter()
+            .find(|file| self.files.is_file(file) && file.extension().is_none_or(|extension| extension != "json"))
     }
 
     /// The module of the standard library that replaces a file of the module path.
@@ -195,11 +226,17 @@ impl<'a> Request<'a> {
     /// Returns whether the result is used outside of functions, and so while the file is being loaded.
     pub(crate) fn is_used_at_once(&self, scopes: &Scopes<'a>) -> bool {
         // a wrapper is called at once
-        let is_kept = |info: &&FunctionInfo<'_>| info.expr.is_none_or(|expr| scopes.call_of(expr).is_none());
-        let functions = || scopes.functions.iter().filter(is_kept).filter_map(|info| info.function);
-        self.uses(scopes)
+        let kept = scopes
+            .functions
             .iter()
-            .any(|usage| !functions().any(|function| function.span.contains(usage.span.start)))
+            .filter(|info| info.expr.is_none_or(|expr| scopes.call_of(expr).is_none()));
+        let functions: Vec<_> = kept.filter_map(|info| info.function).collect();
+
+        self.uses(scopes).iter().any(|usage| {
+            !functions
+                .iter()
+                .any(|function| function.span.contains(usage.span.start))
+        })
     }
 
     /// Returns whether the file lists the members of the result, and so sees their order.
@@ -242,6 +279,7 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
     let name = module_folder
         .and_then(|base| file.strip_prefix(base).ok())
         .map(|name| name.to_string_lossy());
+    // a name that the standard library has would import its module, not this file
     if let Some(name) = name.filter(|name| stdlib::module_source(name).is_none()) {
         return name.into_owned();
     }
@@ -249,11 +287,12 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
     let common = file
         .components()
         .zip(folder.components())
-        .take_while(|(a, b)| a == b)
+        .take_while(|(ours, theirs)| ours == theirs)
         .count();
     let up = "../".repeat(folder.components().count() - common);
     let down: PathBuf = file.components().skip(common).collect();
-    format!("{}{}", if up.is_empty() { "./" } else { &up }, down.display())
+    let up = if up.is_empty() { "./" } else { &up };
+    format!("{up}{}", down.display())
 }
 
 /// Removes `.` and `..` from an absolute path, without access to the file system.
@@ -271,54 +310,49 @@ pub(crate) fn normalized(path: &FilePath) -> PathBuf {
 
 /// Evaluates a path as far as it consists of literals, constants, `__dirname` and functions that join paths.
 fn prefix(scopes: &Scopes<'_>, expr: &Expr, folder: &FilePath, variables: usize) -> Prefix {
-    let known = |text: &str| Prefix {
-        text: text.to_owned(),
-        is_open: false,
-    };
-    let unknown = Prefix {
-        text: String::new(),
-        is_open: true,
-    };
-    let of = |expr: &Expr| prefix(scopes, expr, folder, variables);
+    let evaluate = |expr: &Expr| prefix(scopes, expr, folder, variables);
 
     match &expr.kind {
-        ExprKind::Str(text) => known(text),
-        ExprKind::Binary("+", left, right) => joined([of(left), of(right)], ""),
+        ExprKind::Str(text) => Prefix::known(text),
+        ExprKind::Binary(BinaryOp::Add, left, right) => joined([evaluate(left), evaluate(right)], ""),
         ExprKind::Template(parts) => {
             let parts = parts.iter().map(|part| match part {
-                Part::Str(text) => known(text),
-                Part::Value(value) => of(value),
+                Part::Str(text) => Prefix::known(text),
+                Part::Value(value) => evaluate(value),
             });
             joined(parts, "")
         }
-        ExprKind::Name(_) if scopes.global_name(expr) == Some("__dirname") => known(&folder.to_string_lossy()),
+        ExprKind::Name(_) if scopes.global_name(expr) == Some("__dirname") => Prefix::known(&folder.to_string_lossy()),
         ExprKind::Name(_) => match scopes.binding_of(expr).and_then(|id| scopes.value_of(id)) {
             Some(value) if variables > 0 => prefix(scopes, value, folder, variables - 1),
-            _ => unknown,
+            _ => Prefix::unknown(),
         },
         ExprKind::Call { callee, args, .. } => {
-            match (
-                scopes.path(callee).as_ref().and_then(Path::library_member),
-                args.as_slice(),
-            ) {
+            let function = scopes.path(callee);
+            match (function.as_ref().and_then(Path::library_member), args.as_slice()) {
                 (Some(("fs" | "path", "join") | ("path", "resolve") | ("fs", "makeAbsolute")), _) => {
-                    joined(args.iter().map(of), "/")
+                    joined(args.iter().map(evaluate), "/")
                 }
-                (Some(("internal", "pathForTesting")), [path]) => joined([known("tests/js"), of(path)], "/"),
+                (Some(("internal", "pathForTesting")), [path]) => {
+                    joined([Prefix::known("tests/js"), evaluate(path)], "/")
+                }
                 (Some(("internal", "pathForTesting")), [path, part]) => {
-                    joined([known("tests"), of(part), of(path)], "/")
+                    joined([Prefix::known("tests"), evaluate(part), evaluate(path)], "/")
                 }
-                _ => unknown,
+                _ => Prefix::unknown(),
             }
         }
-        _ => unknown,
+        _ => Prefix::unknown(),
     }
 }
 
+/// Joins parts up to the first one that is not known completely.
 fn joined(parts: impl IntoIterator<Item = Prefix>, separator: &str) -> Prefix {
     let mut whole = Prefix::default();
     for (at, part) in parts.into_iter().enumerate() {
-        whole.text.push_str(if at == 0 { "" } else { separator });
+        if at > 0 {
+            whole.text.push_str(separator);
+        }
         whole.text.push_str(&part.text);
         if part.is_open {
             return Prefix { is_open: true, ..whole };

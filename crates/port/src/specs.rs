@@ -20,16 +20,18 @@ const MOCHA_GLOBALS: [&str; 8] = [
 
 /// Adds to a spec what arangosh does around it. Any other file stays as it is.
 pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateError> {
-    if !file
+    let is_spec = file
         .file_stem()
-        .is_some_and(|name| name.to_string_lossy().contains("-spec"))
-    {
+        .is_some_and(|name| name.to_string_lossy().contains("-spec"));
+    if !is_spec {
         return Ok(source);
     }
 
     let scopes = Scopes::of(&source.program);
-    let is_used = |name: &&str| scopes.globals.contains_key(*name) && scopes.assigned_globals().all(|own| own != *name);
-    let used: Vec<&str> = MOCHA_GLOBALS.into_iter().filter(is_used).collect();
+    let used: Vec<&str> = MOCHA_GLOBALS
+        .into_iter()
+        .filter(|name| scopes.globals.contains_key(*name) && scopes.assigned_globals().all(|own| own != *name))
+        .collect();
     if used.is_empty() {
         return Ok(source);
     }

@@ -74,13 +74,14 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
         .filter(|(at, _)| ![suite_at, run_at].contains(at));
     let outer = Identifiers::of(&others.map(|(_, stmt)| stmt.clone()).collect::<Vec<_>>()).names;
     let inner = Identifiers::of(std::slice::from_ref(&body[suite_at])).uses;
-    let is_known = |name: &String| outer.contains(name) || inner.contains(name);
-    if !is_movable
-        || name.iter().chain(functions.keys()).any(is_known)
-        || declared
-            .iter()
-            .any(|name| outer.contains(name) || functions.contains_key(name))
-    {
+    let is_name_known = name
+        .iter()
+        .chain(functions.keys())
+        .any(|name| outer.contains(name) || inner.contains(name));
+    let has_collision = declared
+        .iter()
+        .any(|name| outer.contains(name) || functions.contains_key(name));
+    if !is_movable || is_name_known || has_collision {
         return None;
     }
 
@@ -127,14 +128,16 @@ fn statements_and_members(function: &Function) -> Option<(Vec<Stmt>, &[Property]
         return None;
     };
 
-    let uses_this = |member: &Property| {
-        let Property::Value { value, .. } = member else {
-            return false;
-        };
-        matches!(value.function(), Some(Function { body: Body::Block(body, _), .. }) if uses_own_this(body))
-    };
     let is_plain = function.params.is_empty() && function.unsupported.is_none() && !statements.iter().any(has_return);
-    (is_plain && !uses_own_this(body) && !members.iter().any(uses_this)).then(|| (statements.to_vec(), &members[..]))
+    let uses_this = uses_own_this(body) || members.iter().any(member_uses_this);
+    (is_plain && !uses_this).then(|| (statements.to_vec(), &members[..]))
+}
+
+fn member_uses_this(member: &Property) -> bool {
+    let Property::Value { value, .. } = member else {
+        return false;
+    };
+    matches!(value.function(), Some(Function { body: Body::Block(body, _), .. }) if uses_own_this(body))
 }
 
 /// `suite` of the statement `jsunity.run(suite);`.
@@ -212,7 +215,8 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
 
     let name = hook.clone().unwrap_or_else(|| function_name(&key));
     let title = (hook.is_none() && camel_case(&name) != key).then_some(key);
-    // a variable may have the same offset
+
+    // scopes find a name by its offset, and a variable may have that of the member's beginning
     let at = Span {
         start: span.end - 1,
         end: span.end,
@@ -221,18 +225,17 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
         text: name.clone(),
         span: at,
     });
-    Some((
-        name,
-        title,
-        Stmt {
-            kind: StmtKind::Function(function),
-            span,
-        },
-    ))
+
+    let stmt = Stmt {
+        kind: StmtKind::Function(function),
+        span,
+    };
+    Some((name, title, stmt))
 }
 
 /// A function that calls another one, with the name of the test if it is `setUp` or `tearDown`.
 fn call_of(callee: Expr, key: &str, span: Span) -> Function {
+    // the parameter needs an offset of its own, too: the one before that of the function's name
     let at = Span {
         start: span.end - 2,
         end: span.end - 1,
@@ -282,10 +285,10 @@ fn function_name(test: &str) -> String {
         if letter.is_uppercase() && ends_word && !name.ends_with('_') {
             name.push('_');
         }
-        match letter.is_ascii_alphanumeric() {
-            true => name.push(letter.to_ascii_lowercase()),
-            false if !name.ends_with('_') => name.push('_'),
-            false => {}
+        if letter.is_ascii_alphanumeric() {
+            name.push(letter.to_ascii_lowercase());
+        } else if !name.ends_with('_') {
+            name.push('_');
         }
     }
 

@@ -1,5 +1,7 @@
 //! The syntax tree of a JavaScript file.
 
+use crate::operator::{BinaryOp, UnaryOp};
+
 /// Byte offsets in the source: start and end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Span {
@@ -239,8 +241,8 @@ pub(crate) enum ExprKind {
     Object(Vec<Property>),
     Function(Box<Function>),
     Class(Box<Class>),
-    Unary(&'static str, Box<Expr>),
-    Binary(&'static str, Box<Expr>, Box<Expr>),
+    Unary(UnaryOp, Box<Expr>),
+    Binary(BinaryOp, Box<Expr>, Box<Expr>),
     Conditional(Box<Expr>, Box<Expr>, Box<Expr>),
     /// `++` and `--`. `by`: 1 or -1.
     Update {
@@ -254,7 +256,7 @@ pub(crate) enum ExprKind {
     },
     /// Compound assignments such as `+=`; the operator is without `=`.
     Compound {
-        operator: &'static str,
+        operator: BinaryOp,
         target: Box<Expr>,
         value: Box<Expr>,
     },
@@ -369,7 +371,7 @@ impl Expr {
         matches!(self.kind, ExprKind::Spread(_))
     }
 
-    /// What a member, an index or a call follows, and whether by `?.`.
+    /// The expression that a member, an index or a call follows, and whether by `?.`.
     pub(crate) fn link(&self) -> Option<(&Expr, bool)> {
         match &self.kind {
             ExprKind::Member { object, optional, .. }
@@ -430,7 +432,9 @@ pub(crate) fn for_each_child<'s>(stmt: &'s Stmt, visit: &mut dyn FnMut(&'s Stmt)
     match &stmt.kind {
         StmtKind::If { then, otherwise, .. } => {
             visit(then);
-            otherwise.iter().for_each(|one| visit(one));
+            if let Some(otherwise) = otherwise {
+                visit(otherwise);
+            }
         }
         StmtKind::For { body, .. }
         | StmtKind::ForEach { body, .. }
@@ -460,6 +464,6 @@ pub(crate) fn has_return(stmt: &Stmt) -> bool {
         return true;
     }
     let mut found = false;
-    for_each_child(stmt, &mut |one| found |= has_return(one));
+    for_each_child(stmt, &mut |child| found |= has_return(child));
     found
 }

@@ -43,10 +43,23 @@ fn translate_tree(files: &[(&str, &str)]) -> Vec<TranslatedFile> {
 }
 
 fn translation(source: &str) -> Translation {
-    translate_tree(&[("main.js", source)])
+    named_translation("main.js", source)
+}
+
+fn named_translation(name: &str, source: &str) -> Translation {
+    translate_tree(&[(name, source)])
         .remove(0)
         .result
         .expect("valid JavaScript")
+}
+
+/// The constructs of a file that have no translation.
+fn constructs(name: &str, source: &str) -> Vec<String> {
+    named_translation(name, source)
+        .findings
+        .into_iter()
+        .map(|finding| finding.construct)
+        .collect()
 }
 
 #[track_caller]
@@ -64,6 +77,13 @@ fn the_example_in_the_documentation_is_a_translation() {
         rest.split_once("```").expect("the end of the example").0
     };
     check(block("js"), block("rhai"));
+}
+
+#[test]
+fn an_escaped_surrogate_pair_is_one_character() {
+    let text = translation(r"print('\u0041\ud83d\ude00\ud83d\ude01', `\ud83d\ude02`);").text;
+    assert!(text.contains("A😀😁") && text.contains('😂'), "{text}");
+    assert!(!text.contains(char::REPLACEMENT_CHARACTER), "{text}");
 }
 
 #[test]
@@ -132,7 +152,7 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
         let findings: Vec<_> = translation
             .findings
             .iter()
-            .map(|found| (found.line, found.construct.as_str()))
+            .map(|finding| (finding.line, finding.construct.as_str()))
             .collect();
 
         assert_eq!(findings, [(2, construct)], "{source}");
@@ -147,19 +167,10 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
 
 #[test]
 fn only_specs_have_the_globals_of_mocha() {
-    let translation = |name, source| translate_tree(&[(name, source)]).remove(0).result.unwrap();
-    let constructs = |name, source| -> Vec<String> {
-        translation(name, source)
-            .findings
-            .into_iter()
-            .map(|found| found.construct)
-            .collect()
-    };
-
     assert_eq!(constructs("main.js", "it('works');"), ["the name it"]);
     assert_eq!(constructs("main-spec.js", "it.only('works');"), ["mocha.it.only"]);
     assert_eq!(
-        translation("main-spec.js", "it.skip('works')").text,
+        named_translation("main-spec.js", "it.skip('works')").text,
         "import \"arangosh/mocha\" as mocha;\n\nmocha::xit(\"works\");\nmocha::run();\n"
     );
 }

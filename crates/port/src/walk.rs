@@ -15,9 +15,9 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
     match &mut node.kind {
         StmtKind::Expr(value) | StmtKind::Throw(value) | StmtKind::Return(Some(value)) => expr(value, visitor),
         StmtKind::Declare(_, declarators) => {
-            for one in declarators {
-                pattern(&mut one.pattern, visitor);
-                one.init.iter_mut().for_each(|init| expr(init, visitor));
+            for declarator in declarators {
+                pattern(&mut declarator.pattern, visitor);
+                declarator.init.iter_mut().for_each(|init| expr(init, visitor));
             }
         }
         StmtKind::Function(node) => function(node, visitor),
@@ -34,7 +34,7 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
             body,
         } => {
             init.iter_mut().for_each(|init| stmt(init, visitor));
-            test.iter_mut().chain(update).for_each(|one| expr(one, visitor));
+            test.iter_mut().chain(update).for_each(|part| expr(part, visitor));
             stmt(body, visitor);
         }
         StmtKind::ForEach { left, right, body, .. } => {
@@ -193,9 +193,9 @@ pub(crate) struct Identifiers {
 
 impl Identifiers {
     pub(crate) fn of(body: &[Stmt]) -> Self {
-        let mut found = Self::default();
-        all(&mut body.to_vec(), &mut found);
-        found
+        let mut identifiers = Self::default();
+        all(&mut body.to_vec(), &mut identifiers);
+        identifiers
     }
 }
 

@@ -23,6 +23,7 @@ pub(crate) fn unwrap(program: &mut Program) {
         return;
     }
 
+    // the variables of the function become those of the file, where no other code may know their names
     let others = [&program.body[..at], &program.body[at + 1..]].concat();
     let outer = Identifiers::of(&others).names;
     if top_level_names(body).iter().any(|name| outer.contains(name)) {
@@ -43,14 +44,9 @@ fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
         return None;
     };
     let (function, keeps_this) = match (callee.member(), args.as_slice()) {
-        (
-            Some((function, "call")),
-            [
-                Expr {
-                    kind: ExprKind::This, ..
-                },
-            ],
-        ) => (function.function()?, true),
+        (Some((function, "call")), [receiver]) if matches!(receiver.kind, ExprKind::This) => {
+            (function.function()?, true)
+        }
         (None, []) => (callee.function()?, false),
         _ => return None,
     };

@@ -1,8 +1,8 @@
 //! Conversion and validation of arguments.
 
+use std::any::TypeId;
 use std::time::Duration;
 
-use super::dispatch::type_with_article;
 use crate::prelude::*;
 
 /// Longer durations are cut to this (over 2000 years): they would overflow `Instant`.
@@ -97,5 +97,28 @@ pub fn bytes(value: &Dynamic, subject: &str) -> Result<Vec<u8>> {
         Ok(blob.clone())
     } else {
         Err(wrong_type(subject, "a string or a blob", value))
+    }
+}
+
+/// Returns the type of a script value with its article.
+pub fn type_with_article(value: &Dynamic) -> &'static str {
+    type_id_with_article(value.type_id())
+}
+
+pub(crate) fn type_id_with_article(id: TypeId) -> &'static str {
+    match id {
+        id if id == TypeId::of::<i64>() => "an integer",
+        id if id == TypeId::of::<f64>() => "a float",
+        id if id == TypeId::of::<bool>() => "a boolean",
+        id if id == TypeId::of::<&str>() => "a string",
+        id if id == TypeId::of::<String>() => "a string",
+        id if id == TypeId::of::<ImmutableString>() => "a string",
+        id if id == TypeId::of::<char>() => "a character",
+        id if id == TypeId::of::<()>() => "()",
+        id if id == TypeId::of::<rhai::Array>() => "an array",
+        id if id == TypeId::of::<rhai::Map>() => "a map",
+        id if id == TypeId::of::<rhai::Blob>() => "a blob",
+        id if id == TypeId::of::<rhai::FnPtr>() => "a function",
+        _ => "a value of another type",
     }
 }

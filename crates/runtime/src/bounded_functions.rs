@@ -43,6 +43,7 @@ pub(super) fn check_array(run: &Run, elements: usize) -> Result<()> {
 }
 
 fn check_blob(run: &Run, bytes: usize) -> Result<()> {
+    // Rhai applies the limit for arrays to blobs
     match run.limits.array_size {
         Some(limit) if bytes > limit => Err(too_large("an array", limit)),
         _ => check_memory(run, bytes),
@@ -72,7 +73,7 @@ fn checked_length(length: INT, size: usize) -> Result<usize> {
 }
 
 /// A function that changes its first argument, and so rejects constants.
-fn changing(name: &str) -> FuncRegistration {
+pub(super) fn changing(name: &str) -> FuncRegistration {
     FuncRegistration::new(name).with_purity(false)
 }
 
@@ -242,35 +243,43 @@ fn split(ctx: &Call, text: &str, by: &str, parts: INT, backwards: bool) -> Engin
     }
 }
 
+fn not_sortable(subject: &str) -> NativeError {
+    NativeError::wrong_type(format!("{subject} cannot be sorted"))
+}
+
+fn compare_numbers(a: &Dynamic, b: &Dynamic) -> Ordering {
+    let [a, b] = [a, b].map(|number| as_float(number).unwrap_or_default());
+    a.total_cmp(&b)
+}
+
+fn compare_strings(a: &Dynamic, b: &Dynamic) -> Ordering {
+    let [a, b] = [a, b].map(|value| value.read_lock::<Text>().map(|text| text.clone()));
+    a.cmp(&b)
+}
+
 /// Sorts an array whose elements have the same type or are numbers.
 fn sort(run: &Run, array: &mut Array, descending: bool) -> Result<()> {
     let [first, _, ..] = array.as_slice() else {
         return Ok(());
     };
-    let not_sortable = |subject: &str| Err(NativeError::wrong_type(format!("{subject} cannot be sorted")));
+
     let has_one_type = array.iter().all(|item| item.type_id() == first.type_id());
     if !has_one_type && !array.iter().all(|item| item.is_int() || item.is_float()) {
-        return not_sortable("elements of different types");
+        return Err(not_sortable("elements of different types"));
     }
 
     let compare: fn(&Dynamic, &Dynamic) -> Ordering = match first.type_id() {
-        id if !has_one_type || id == TypeId::of::<FLOAT>() => |a, b| {
-            as_float(a)
-                .unwrap_or_default()
-                .total_cmp(&as_float(b).unwrap_or_default())
-        },
+        id if !has_one_type || id == TypeId::of::<FLOAT>() => compare_numbers,
         id if id == TypeId::of::<INT>() => |a, b| a.as_int().cmp(&b.as_int()),
         id if id == TypeId::of::<char>() => |a, b| a.as_char().cmp(&b.as_char()),
         id if id == TypeId::of::<bool>() => |a, b| a.as_bool().cmp(&b.as_bool()),
         id if id == TypeId::of::<()>() => return Ok(()),
-        id if id == TypeId::of::<Text>() => |a, b| {
-            let text = |value: &Dynamic| value.read_lock::<Text>().map(|text| text.clone());
-            text(a).cmp(&text(b))
-        },
-        _ => return not_sortable(&format!("elements of type {}", first.type_name())),
+        id if id == TypeId::of::<Text>() => compare_strings,
+        _ => return Err(not_sortable(&format!("elements of type {}", first.type_name()))),
     };
     let compare = |a: &Dynamic, b: &Dynamic| if descending { compare(b, a) } else { compare(a, b) };
-    // merge sort by chunks: sorting two sorted halves merges them
+
+    // merge sort by chunks, to check the deadline in between: sorting two sorted halves merges them
     let mut sorted = CHUNK_LENGTH / 2;
     loop {
         for part in array.chunks_mut(sorted * 2) {

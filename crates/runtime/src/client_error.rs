@@ -1,22 +1,20 @@
 //! Converts errors of the agency client, of dumps and of log levels to script errors.
 
 use agencysh_client::ClientError;
-use agencysh_client::dump::DumpError;
 use agencysh_client::http::HttpError;
-use agencysh_client::log_levels::LogLevelError;
-use agencysh_client::source::SourceError;
+use agencysh_dump::DumpError;
+use agencysh_dump::source::SourceError;
+use agencysh_logging::LogLevelError;
 
 use crate::causes;
 use crate::prelude::*;
 
 impl From<ClientError> for NativeError {
     fn from(error: ClientError) -> Self {
-        if let ClientError::Stopped(stop) = error {
-            return stop.into();
-        }
-        match &error {
+        match error {
+            ClientError::Stopped(stop) => return stop.into(),
             ClientError::ReadOnly => return Permission::AgencyWrites.denied(None),
-            ClientError::Http(HttpError::HostNotAllowed { endpoint }) => {
+            ClientError::Http(HttpError::HostNotAllowed { ref endpoint }) => {
                 return Permission::Network.denied(Some(endpoint));
             }
             _ => {}
@@ -71,7 +69,7 @@ impl From<SourceError> for NativeError {
     fn from(error: SourceError) -> Self {
         match error {
             SourceError::Client(error) => error.into(),
-            SourceError::Dump(error) if !error.kind().starts_with("dump.") => error.into(),
+            SourceError::Dump(error) if !error.is_file_error() => error.into(),
             other => Self::without_number("usage.dump", ErrorName::Error, with_causes(&other)),
         }
     }
@@ -79,15 +77,16 @@ impl From<SourceError> for NativeError {
 
 impl From<DumpError> for NativeError {
     fn from(error: DumpError) -> Self {
-        let number = match error {
+        let code = match error {
             DumpError::Stopped(stop) => return stop.into(),
             DumpError::Client(error) => return error.into(),
-            DumpError::UnknownAgent { .. } => 10,
-            DumpError::Unreadable { .. } | DumpError::Missing { .. } => 14,
-            DumpError::NotADump { .. } | DumpError::Malformed { .. } => 37,
-            _ => 15,
+            DumpError::UnknownAgent { .. } => ErrorCode::BadParameter,
+            DumpError::Unreadable { .. } | DumpError::Missing { .. } => ErrorCode::FileNotFound,
+            DumpError::NotADump { .. } | DumpError::Malformed { .. } => ErrorCode::MalformedJson,
+            _ => ErrorCode::CannotWriteFile,
         };
-        let native = Self::arango(error.kind(), number, with_causes(&error));
+
+        let native = Self::arango(error.kind(), code, with_causes(&error));
         match &error {
             DumpError::Unwritable { path, .. }
             | DumpError::Exists { path }
@@ -107,25 +106,29 @@ impl From<LogLevelError> for NativeError {
             LogLevelError::Topic { .. } => "log.unknown_topic",
             _ => "log.unknown_level",
         };
-        Self::arango(kind, 10, error.to_string())
+        Self::arango(kind, ErrorCode::BadParameter, error.to_string())
     }
 }
 
+/// The error number of ArangoDB that is closest to an error of the client.
 fn error_num(error: &ClientError) -> i64 {
-    match error {
-        ClientError::Unauthorized { .. } | ClientError::Forbidden { .. } => 11,
-        ClientError::NoLeader { .. } | ClientError::LeaderOutOfReach { .. } | ClientError::RedirectLoop { .. } => 503,
-        ClientError::Timeout { .. } | ClientError::WaitTimeout { .. } => 408,
-        ClientError::CasExhausted { .. } => 412,
-        ClientError::Unreachable { .. } => 2001,
-        ClientError::ConnectionReset { .. } | ClientError::UnknownOutcome { .. } => 2003,
-        ClientError::Http(HttpError::CaFile { .. }) => 10,
-        ClientError::Http(HttpError::OutsideSimulation { .. }) => 9,
-        ClientError::Http(_) => 2000,
-        ClientError::NotAnAgent { .. } => 9,
-        ClientError::InvalidResponse { .. } | ClientError::RedirectUnknown { .. } => 600,
-        ClientError::NotAnInteger { .. } => 17,
-        ClientError::Rejected { error_num, status, .. } => error_num.unwrap_or_else(|| i64::from(*status)),
-        _ => 10,
-    }
+    let code = match error {
+        ClientError::Unauthorized { .. } | ClientError::Forbidden { .. } => ErrorCode::Forbidden,
+        ClientError::NoLeader { .. } | ClientError::LeaderOutOfReach { .. } | ClientError::RedirectLoop { .. } => {
+            ErrorCode::HttpServiceUnavailable
+        }
+        ClientError::Timeout { .. } | ClientError::WaitTimeout { .. } => ErrorCode::HttpRequestTimeout,
+        ClientError::CasExhausted { .. } => ErrorCode::HttpPreconditionFailed,
+        ClientError::Unreachable { .. } => ErrorCode::SimpleClientCouldNotConnect,
+        ClientError::ConnectionReset { .. } | ClientError::UnknownOutcome { .. } => ErrorCode::SimpleClientCouldNotRead,
+        ClientError::Http(HttpError::CaFile { .. }) => ErrorCode::BadParameter,
+        ClientError::Http(HttpError::OutsideSimulation { .. }) => ErrorCode::NotImplemented,
+        ClientError::Http(_) => ErrorCode::SimpleClientUnknownError,
+        ClientError::NotAnAgent { .. } => ErrorCode::NotImplemented,
+        ClientError::InvalidResponse { .. } | ClientError::RedirectUnknown { .. } => ErrorCode::HttpCorruptedJson,
+        ClientError::NotAnInteger { .. } => ErrorCode::TypeError,
+        ClientError::Rejected { error_num, status, .. } => return error_num.unwrap_or_else(|| i64::from(*status)),
+        _ => ErrorCode::BadParameter,
+    };
+    code.into()
 }

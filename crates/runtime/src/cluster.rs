@@ -79,7 +79,7 @@ impl fmt::Display for Shard {
 
 impl From<ClusterError> for NativeError {
     fn from(error: ClusterError) -> Self {
-        let converted = Self::arango(error.kind(), error.error_num(), with_causes(&error));
+        let converted = Self::arango(error.kind(), error.error_code(), with_causes(&error));
         match error {
             ClusterError::Stopped(stop) => stop.into(),
             ClusterError::Agency(error) => error.into(),
@@ -140,7 +140,7 @@ impl Clusters {
     pub fn current(&self) -> Result<&Cluster> {
         self.current.as_ref().ok_or_else(|| {
             let message = "this run has no cluster: start it with --simulated, --embedded, --processes or --topology";
-            NativeError::arango("cluster.not_ours", 11, message)
+            NativeError::arango("cluster.not_ours", ErrorCode::Forbidden, message)
         })
     }
 
@@ -167,13 +167,15 @@ impl Clusters {
 
     /// Crashed servers of all clusters that end with the run.
     pub fn crashes(&self) -> Vec<Crash> {
-        self.started_clusters().iter().flat_map(Cluster::crashes).collect()
+        // only the servers of a `cluster up` can fail to respond, and that process reports their crashes itself
+        let clusters = self.started_clusters();
+        clusters.iter().flat_map(Cluster::crashes).flatten().collect()
     }
 
     fn launcher(&self) -> Result<&Arc<dyn ClusterLauncher>> {
         self.launcher.as_ref().ok_or_else(|| {
             let message = "this host cannot launch clusters";
-            NativeError::arango("cluster.unsupported", 9, message)
+            NativeError::arango("cluster.unsupported", ErrorCode::NotImplemented, message)
         })
     }
 }

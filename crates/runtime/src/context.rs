@@ -110,6 +110,7 @@ impl NativeContext {
         if !self.count_output(text.len()) {
             return;
         }
+        // the sink runs without the lock, so that it can write or replace the output itself
         let sink = Arc::clone(&lock(&self.output));
         sink(text);
     }
@@ -132,12 +133,13 @@ impl NativeContext {
     pub fn extension<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
         let mut extensions = lock(&self.extensions);
         let known = extensions.iter().find(|extension| extension.is::<T>());
-        if let Some(Ok(found)) = known.map(|known| Arc::clone(known).downcast::<T>()) {
-            return found;
+        if let Some(Ok(state)) = known.map(|known| Arc::clone(known).downcast::<T>()) {
+            return state;
         }
-        let made = Arc::new(T::default());
-        extensions.push(Arc::clone(&made) as Arc<dyn std::any::Any + Send + Sync>);
-        made
+
+        let state = Arc::new(T::default());
+        extensions.push(Arc::clone(&state) as Arc<dyn std::any::Any + Send + Sync>);
+        state
     }
 }
 
@@ -193,6 +195,7 @@ impl NativeContextBuilder {
             .environment()
             .simulation()
             .map(|simulation| simulation.seed());
+        // the seed of a simulation comes first, since it has to repeat the whole run
         if let Some(seed) = simulated.or(self.seed) {
             random.seed(seed);
         }

@@ -59,16 +59,20 @@ impl<'a> AsJson<'a> {
             error,
         }
     }
+
+    /// Wraps an element or member, which may be nested `levels` deep.
+    fn part<'p>(&'p self, value: &'p Dynamic, levels: usize) -> AsJson<'p> {
+        AsJson {
+            value,
+            levels,
+            error: self.error,
+        }
+    }
 }
 
 impl Serialize for AsJson<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if let Some(below) = self.levels.checked_sub(1) {
-            let member = |value| AsJson {
-                value,
-                levels: below,
-                error: self.error,
-            };
             if let Some(text) = self.value.read_lock::<ImmutableString>() {
                 return serializer.serialize_str(&text);
             }
@@ -76,19 +80,23 @@ impl Serialize for AsJson<'_> {
                 return json.serialize(serializer);
             }
             if let Some(items) = self.value.read_lock::<Array>() {
-                return serializer.collect_seq(items.iter().map(member));
+                return serializer.collect_seq(items.iter().map(|item| self.part(item, below)));
             }
             if let Some(map) = self.value.read_lock::<Map>() {
-                let members = map.iter().map(|(key, value)| (key.as_str(), member(value)));
+                let members = map.iter().map(|(key, value)| (key.as_str(), self.part(value, below)));
                 return serializer.collect_map(members);
             }
         }
-        to_json_within(self.value, self.levels)
-            .map_err(|error| {
+
+        // all other values are small or rare, and are converted first
+        match to_json_within(self.value, self.levels) {
+            Ok(json) => json.serialize(serializer),
+            Err(error) => {
+                // the error of a serializer can only hold a message
                 self.error.replace(Some(error));
-                S::Error::custom("not JSON")
-            })?
-            .serialize(serializer)
+                Err(S::Error::custom("not JSON"))
+            }
+        }
     }
 }
 
@@ -96,8 +104,7 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
     let Some(below) = levels.checked_sub(1) else {
         bail!("a value nested deeper than {MAX_DEPTH} levels cannot be represented in JSON");
     };
-    let element = |item: &Dynamic| to_json_within(item, below);
-    let member = |key: &str, value: &Dynamic| Ok((key.to_owned(), to_json_within(value, below)?));
+
     Ok(if value.is_unit() {
         Value::Null
     } else if let Ok(flag) = value.as_bool() {
@@ -111,11 +118,9 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
     } else if let Ok(letter) = value.as_char() {
         letter.to_string().into()
     } else if let Some(items) = value.read_lock::<Array>() {
-        items.iter().map(element).collect::<Result<_>>()?
+        array_to_json(&items, below)?
     } else if let Some(map) = value.read_lock::<Map>() {
-        map.iter()
-            .map(|(key, value)| member(key, value))
-            .collect::<Result<_>>()?
+        object_to_json(map.iter().map(|(key, value)| (key.as_str(), value)), below)?
     } else if let Some(blob) = value.read_lock::<Blob>() {
         blob.iter().copied().collect()
     } else if let Some(json) = of_tree(value) {
@@ -126,15 +131,24 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
         match handle.data() {
             HandleContent::Null => Value::Null,
             HandleContent::Text(text) => text.as_str().into(),
-            HandleContent::Elements(items) => items.iter().map(element).collect::<Result<_>>()?,
-            HandleContent::Members(members) => members
-                .iter()
-                .map(|(key, value)| member(key, value))
-                .collect::<Result<_>>()?,
+            HandleContent::Elements(items) => array_to_json(&items, below)?,
+            HandleContent::Members(members) => {
+                object_to_json(members.iter().map(|(key, value)| (key.as_str(), value)), below)?
+            }
         }
     } else {
         bail!("a value of type {} cannot be represented in JSON", value.type_name());
     })
+}
+
+fn array_to_json(items: &[Dynamic], levels: usize) -> Result<Value> {
+    items.iter().map(|item| to_json_within(item, levels)).collect()
+}
+
+fn object_to_json<'a>(members: impl Iterator<Item = (&'a str, &'a Dynamic)>, levels: usize) -> Result<Value> {
+    members
+        .map(|(key, value)| Ok((key.to_owned(), to_json_within(value, levels)?)))
+        .collect()
 }
 
 #[cfg(test)]

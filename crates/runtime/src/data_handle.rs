@@ -99,13 +99,17 @@ fn to_plain_within(value: &Dynamic, enclosing: &mut Vec<DataHandle>) -> Dynamic 
 
     let content = handle.data();
     enclosing.push(handle);
-    let mut convert = |value: &Dynamic| to_plain_within(value, enclosing);
     let plain = match content {
         HandleContent::Null => Dynamic::UNIT,
         HandleContent::Text(text) => text.into(),
-        HandleContent::Elements(elements) => elements.iter().map(convert).collect::<Array>().into(),
+        HandleContent::Elements(elements) => {
+            let elements = elements.iter().map(|element| to_plain_within(element, enclosing));
+            elements.collect::<Array>().into()
+        }
         HandleContent::Members(members) => {
-            let members = members.iter().map(|(key, value)| (key.as_str().into(), convert(value)));
+            let members = members
+                .iter()
+                .map(|(key, value)| (key.as_str().into(), to_plain_within(value, enclosing)));
             members.collect::<Map>().into()
         }
     };

@@ -18,6 +18,7 @@ fn round_ties_away(number: f64, digits: &str) -> f64 {
 pub fn fixed(number: f64, digits: usize) -> String {
     let number = round_ties_away(number, &format!("{number:.*}", digits + TIE_DIGITS));
     let text = format!("{number:.digits$}");
+    // JavaScript writes -0 without a sign
     if number == 0.0 {
         text.trim_start_matches('-').to_owned()
     } else {

@@ -63,10 +63,10 @@ impl Differences {
             path: Vec::new(),
             enclosing: Vec::new(),
             max_lines: MAX_DIFFERENCES,
-            found: Self::default(),
+            differences: Self::default(),
         };
         comparison.compare(actual, expected);
-        comparison.found
+        comparison.differences
     }
 
     /// Returns whether the values are equal.
@@ -127,7 +127,7 @@ struct Comparison<'a> {
     enclosing: Vec<(DataHandle, DataHandle)>,
     /// 0 while differences are only counted.
     max_lines: usize,
-    found: Differences,
+    differences: Differences,
 }
 
 impl Comparison<'_> {
@@ -175,7 +175,9 @@ impl Comparison<'_> {
         if actual.len() != expected.len() {
             self.add(|| format!("length {}, expected {}", actual.len(), expected.len()));
             let from_end = actual.iter().rev().zip(expected.iter().rev());
-            common_end = from_end.take_while(|(one, other)| self.are_equal(one, other)).count();
+            common_end = from_end
+                .take_while(|(actual, expected)| self.are_equal(actual, expected))
+                .count();
         }
 
         let actual = &actual[..actual.len() - common_end];
@@ -186,12 +188,15 @@ impl Comparison<'_> {
     }
 
     fn compare_at(&mut self, segment: PathSegment, actual: Option<&Dynamic>, expected: Option<&Dynamic>) {
-        let shown = |value| abbreviated(value, LONG_VALUE_CHARS);
         self.path.push(segment);
         match (actual, expected) {
             (Some(actual), Some(expected)) => self.compare(actual, expected),
-            (Some(actual), None) => self.add(|| format!("not expected, but is {}", shown(actual))),
-            (None, Some(expected)) => self.add(|| format!("missing, expected {}", shown(expected))),
+            (Some(actual), None) => {
+                self.add(|| format!("not expected, but is {}", abbreviated(actual, LONG_VALUE_CHARS)));
+            }
+            (None, Some(expected)) => {
+                self.add(|| format!("missing, expected {}", abbreviated(expected, LONG_VALUE_CHARS)));
+            }
             (None, None) => {}
         }
         self.path.pop();
@@ -199,39 +204,54 @@ impl Comparison<'_> {
 
     /// Compares two parts without reporting anything.
     fn are_equal(&mut self, actual: &Dynamic, expected: &Dynamic) -> bool {
-        let (count, max_lines) = (self.found.count, std::mem::take(&mut self.max_lines));
+        let count_before = self.differences.count;
+        let max_lines = std::mem::take(&mut self.max_lines);
+
+        // the segment only counts for the depth
         self.compare_at(PathSegment::Index(0), Some(actual), Some(expected));
+        let is_equal = self.differences.count == count_before;
+
         self.max_lines = max_lines;
-        std::mem::replace(&mut self.found.count, count) == count
+        self.differences.count = count_before;
+        is_equal
     }
 
     fn add(&mut self, description: impl FnOnce() -> String) {
-        self.found.count += 1;
-        if self.found.count > self.max_lines {
+        self.differences.count += 1;
+        if self.differences.count > self.max_lines {
             return;
         }
 
         let path = without_middle(&path_text(&self.path), LONG_VALUE_CHARS);
         let separator = if path.is_empty() { "" } else { ": " };
-        self.found.lines.push(format!("{path}{separator}{}", description()));
+        self.differences
+            .lines
+            .push(format!("{path}{separator}{}", description()));
     }
 }
 
 /// Formats a path as a script writes it: `.servers["PRMR-1"].shards[2]`.
 fn path_text(path: &[PathSegment]) -> String {
-    let segment_text = |segment: &PathSegment| match segment {
+    path.iter().map(segment_text).collect()
+}
+
+fn segment_text(segment: &PathSegment) -> String {
+    match segment {
         PathSegment::Index(index) => format!("[{index}]"),
         PathSegment::Key(key) if rhai::is_valid_identifier(key) => format!(".{key}"),
         PathSegment::Key(key) => format!("[{}]", compact(&key.clone().into())),
-    };
-    path.iter().map(segment_text).collect()
+    }
+}
+
+/// Returns whether a string, with its two quotes, cannot share a line with another one.
+fn is_long(text: &str) -> bool {
+    text.contains('\n') || text.chars().count() + 2 > SHORT_VALUE_CHARS
 }
 
 /// Describes two values that differ as a whole. With `is_whole`, the headline shows them already.
 fn describe(actual: &Dynamic, expected: &Dynamic, is_whole: bool) -> String {
-    let text_of = |value: &Dynamic| value.read_lock::<ImmutableString>().map(|text| text.clone());
-    let is_long = |text: &str| text.contains('\n') || text.chars().count() + 2 > SHORT_VALUE_CHARS;
-    if let (Some(actual), Some(expected)) = (text_of(actual), text_of(expected))
+    if let Some(actual) = actual.read_lock::<ImmutableString>()
+        && let Some(expected) = expected.read_lock::<ImmutableString>()
         && (is_long(&actual) || is_long(&expected))
     {
         return describe_strings(&actual, &expected);
@@ -239,11 +259,15 @@ fn describe(actual: &Dynamic, expected: &Dynamic, is_whole: bool) -> String {
 
     let types = type_text(actual)
         .zip(type_text(expected))
-        .filter(|(one, other)| one != other);
+        .filter(|(actual_type, expected_type)| actual_type != expected_type);
     match types {
-        Some((one, other)) if is_whole => format!("{one}, expected {other}"),
-        Some((one, other)) => {
-            format!("{} ({one}), expected {} ({other})", brief(actual), brief(expected))
+        Some((actual_type, expected_type)) if is_whole => format!("{actual_type}, expected {expected_type}"),
+        Some((actual_type, expected_type)) => {
+            format!(
+                "{} ({actual_type}), expected {} ({expected_type})",
+                brief(actual),
+                brief(expected)
+            )
         }
         None if is_whole => String::new(),
         None => format!("{}, expected {}", brief(actual), brief(expected)),
@@ -278,19 +302,24 @@ fn describe_strings(actual: &str, expected: &str) -> String {
     }
 
     let skipped = index.saturating_sub(CONTEXT_CHARS);
-    let excerpt = |text: &str, end: usize| {
-        let shown: String = text.chars().take(end).skip(skipped).collect();
-        let before = if skipped > 0 { "…" } else { "" };
-        let after = if text.chars().nth(end).is_some() { "…" } else { "" };
-        format!("{before}{}{after}", compact(&shown.into()))
-    };
     // the common part is measured with its escape sequences, and without its closing quote
-    let indent = " ".repeat(excerpt(&common, index).chars().count() - 1);
+    let indent = " ".repeat(excerpt(&common, skipped, index).chars().count() - 1);
 
-    let lengths = [actual, expected].map(|text| text.chars().count());
-    let [actual, expected] = [actual, expected].map(|text| excerpt(text, index + CONTEXT_CHARS));
-    format!(
-        "first difference at {place}; length {}, expected {}\n  actual:   {actual}\n  expected: {expected}\n            {indent}^",
-        lengths[0], lengths[1]
-    )
+    let [actual_length, expected_length] = [actual, expected].map(|text| text.chars().count());
+    let [actual, expected] = [actual, expected].map(|text| excerpt(text, skipped, index + CONTEXT_CHARS));
+    let lines = [
+        format!("first difference at {place}; length {actual_length}, expected {expected_length}"),
+        format!("  actual:   {actual}"),
+        format!("  expected: {expected}"),
+        format!("            {indent}^"),
+    ];
+    lines.join("\n")
+}
+
+/// Quotes the characters from `start` up to `end`, with `…` on each side where the text continues.
+fn excerpt(text: &str, start: usize, end: usize) -> String {
+    let shown: String = text.chars().take(end).skip(start).collect();
+    let before = if start > 0 { "…" } else { "" };
+    let after = if text.chars().nth(end).is_some() { "…" } else { "" };
+    format!("{before}{}{after}", compact(&shown.into()))
 }

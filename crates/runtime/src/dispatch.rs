@@ -9,7 +9,7 @@ use std::any::TypeId;
 use rhai::plugin::{FnManifestEntry, ModuleManifest};
 use rhai::{FnNamespace, FuncRegistration, Module, RhaiFunc, Shared, Variant};
 
-use super::argument::as_integer;
+use super::argument::{as_integer, type_id_with_article, type_with_article};
 use super::error::NativeError;
 use super::into_plain;
 use super::tree::open_tree_exactly;
@@ -44,33 +44,35 @@ pub fn build_module(namespace: &'static str, manifests: impl Iterator<Item = &'s
     for manifest in manifests {
         manifest.init_eager(&mut module);
         for native in manifest.functions() {
-            native.with_param_types(&mut |types| {
-                let optional: Vec<_> = types.iter().filter_map(|id| optional_type(*id)).collect();
-                if optional.is_empty() && !types.contains(&TypeId::of::<Dynamic>()) {
-                    // the fast path; all other calls take the fallback
-                    let func = RhaiFunc::StaticPlugin { func: native.func() };
-                    registration(native).set_into_module_raw(&mut module, types, func);
-                }
-                let required = types.len() - optional.len();
-                for count in 0..=optional.len() {
-                    let present = optional[..count].iter().map(|(inner, _)| *inner);
-                    let types = types[..required].iter().copied().chain(present).collect();
-                    let optional = optional.iter().map(|(_, convert)| *convert).collect();
-                    let fallback = Fallback {
-                        namespace,
-                        native,
-                        types,
-                        required,
-                        optional,
-                    };
-                    fallback.register(&mut module);
-                }
-            });
+            native.with_param_types(&mut |types| add_overloads(&mut module, namespace, native, types));
         }
     }
 
     module.build_index();
     module
+}
+
+/// Adds a function with the parameters `types`: a fallback for each number of arguments, and the fast path.
+fn add_overloads(module: &mut Module, namespace: &'static str, native: &'static FnManifestEntry, types: &[TypeId]) {
+    let optional: Vec<_> = types.iter().filter_map(|id| optional_type(*id)).collect();
+    if optional.is_empty() && !types.contains(&TypeId::of::<Dynamic>()) {
+        // the fast path; all other calls take the fallback
+        let func = RhaiFunc::StaticPlugin { func: native.func() };
+        registration(native).set_into_module_raw(module, types, func);
+    }
+
+    let required = types.len() - optional.len();
+    for count in 0..=optional.len() {
+        let present = optional[..count].iter().map(|(inner, _)| *inner);
+        let fallback = Fallback {
+            namespace,
+            native,
+            types: types[..required].iter().copied().chain(present).collect(),
+            required,
+            optional: optional.iter().map(|(_, convert)| *convert).collect(),
+        };
+        fallback.register(module);
+    }
 }
 
 /// A function for one number of arguments, which may have any types.
@@ -114,32 +116,41 @@ impl Fallback {
     fn register(self, module: &mut Module) {
         let mut types = vec![TypeId::of::<Dynamic>(); self.types.len()];
         if self.is_method() {
+            // a method for any receiver would hide the methods of this name that other types have
             types[0] = self.types[0];
         }
+        // without parameters, the fast path takes every call
         if self.optional.is_empty() && types.is_empty() {
             return;
         }
 
         let registration = registration(self.native);
-        let call = move |call: Option<Call>, arguments: &mut [&mut Dynamic]| {
-            // Rhai gives a pure function copies, also of the first argument
-            let values: Vec<Dynamic> = arguments
-                .iter_mut()
-                .map(|argument| to_argument(argument.take()))
-                .collect();
-            let mut pairs = self.types.iter().zip(&values);
-            let Some(misfit) = pairs.position(|(expected, value)| !fits(*expected, value)) else {
-                return self.call(call, values);
-            };
-            let position = call.as_ref().map_or(rhai::Position::NONE, |call| call.call_position());
-            Err(self.type_error(misfit, &values[misfit]).into_engine_error(position))
+        add_function(module, registration, types, move |call, arguments| {
+            self.check_and_call(call, arguments)
+        });
+    }
+
+    /// Calls the function if all arguments fit their parameters.
+    fn check_and_call(&self, call: Option<Call>, arguments: &mut [&mut Dynamic]) -> EngineResult<Dynamic> {
+        // Rhai gives a pure function copies, also of the first argument
+        let values: Vec<Dynamic> = arguments
+            .iter_mut()
+            .map(|argument| to_argument(argument.take()))
+            .collect();
+
+        let mut pairs = self.types.iter().zip(&values);
+        let Some(misfit) = pairs.position(|(expected, value)| !fits(*expected, value)) else {
+            return self.call(call, values);
         };
-        add_function(module, registration, types, call);
+
+        let position = call.as_ref().map_or(rhai::Position::NONE, |call| call.call_position());
+        Err(self.type_error(misfit, &values[misfit]).into_engine_error(position))
     }
 
     /// Returns the `argument.type` error for the value at `index`.
     fn type_error(&self, index: usize, value: &Dynamic) -> NativeError {
         let full_name = format!("{}::{}", self.namespace, self.native.name());
+        // arguments count from 1, without the receiver of a method
         let number = if self.is_method() { index } else { index + 1 };
         let (expected, found) = (type_id_with_article(self.types[index]), type_with_article(value));
         let message = format!("argument {number} of {full_name} must be {expected}, not {found}");
@@ -176,27 +187,4 @@ fn fits(expected: TypeId, value: &Dynamic) -> bool {
         || expected == value.type_id()
         || (value.is_string() && type_id_with_article(expected) == "a string")
         || (expected == TypeId::of::<i64>() && as_integer(value).is_some())
-}
-
-/// Returns the type of a script value with its article.
-pub fn type_with_article(value: &Dynamic) -> &'static str {
-    type_id_with_article(value.type_id())
-}
-
-fn type_id_with_article(id: TypeId) -> &'static str {
-    match id {
-        id if id == TypeId::of::<i64>() => "an integer",
-        id if id == TypeId::of::<f64>() => "a float",
-        id if id == TypeId::of::<bool>() => "a boolean",
-        id if id == TypeId::of::<&str>() => "a string",
-        id if id == TypeId::of::<String>() => "a string",
-        id if id == TypeId::of::<ImmutableString>() => "a string",
-        id if id == TypeId::of::<char>() => "a character",
-        id if id == TypeId::of::<()>() => "()",
-        id if id == TypeId::of::<rhai::Array>() => "an array",
-        id if id == TypeId::of::<rhai::Map>() => "a map",
-        id if id == TypeId::of::<rhai::Blob>() => "a blob",
-        id if id == TypeId::of::<rhai::FnPtr>() => "a function",
-        _ => "a value of another type",
-    }
 }

@@ -25,26 +25,17 @@ impl EngineError {
         }
 
         let map = value.read_lock::<rhai::Map>()?;
-        if let Some(inner) = map.get("context").and_then(|context| {
-            context
-                .read_lock::<rhai::Map>()
-                .and_then(|context| context.get("engine").cloned())
-        }) {
+        if let Some(inner) = wrapped_error(&map) {
             return Self::from_caught(&inner);
         }
-        let string = |key: &str| map.get(key).and_then(|value| value.clone().into_string().ok());
-        let number = |key: &str| {
-            let number = map.get(key).and_then(|value| value.as_int().ok());
-            number
-                .and_then(|number| usize::try_from(number).ok())
-                .unwrap_or_default()
-        };
-        string("error").filter(|name| name.starts_with("Error"))?;
+
+        // the maps of Rhai name the variant of `EvalAltResult`
+        string_member(&map, "error").filter(|name| name.starts_with("Error"))?;
         let outermost = Self {
-            message: string("message")?,
-            source: string("source"),
-            line: number("line"),
-            column: number("position"),
+            message: string_member(&map, "message")?,
+            source: string_member(&map, "source"),
+            line: number_member(&map, "line").unwrap_or_default(),
+            column: number_member(&map, "position").unwrap_or_default(),
         };
         Some(outermost.innermost().unwrap_or(outermost))
     }
@@ -73,6 +64,19 @@ impl EngineError {
             _ => Position::NONE,
         }
     }
+}
+
+/// The error of the engine inside of a map of `errors::normalize`.
+fn wrapped_error(map: &rhai::Map) -> Option<Dynamic> {
+    map.get("context")?.read_lock::<rhai::Map>()?.get("engine").cloned()
+}
+
+fn string_member(map: &rhai::Map, key: &str) -> Option<String> {
+    map.get(key)?.clone().into_string().ok()
+}
+
+fn number_member(map: &rhai::Map, key: &str) -> Option<usize> {
+    usize::try_from(map.get(key)?.as_int().ok()?).ok()
 }
 
 #[cfg(test)]

@@ -1,7 +1,8 @@
-//! Errors of built-in functions, and their conversion to the error map of scripts (host-natives §3.2).
+//! Errors of built-in functions, and their conversion to the error map of scripts (host-natives.md §3.2).
 
 use std::sync::Arc;
 
+use agencysh_agency::ErrorCode;
 use agencysh_client::deadline::Stop;
 use rhai::{Dynamic, EvalAltResult, Map, Position};
 
@@ -67,12 +68,13 @@ struct ErrorFields {
 pub type NativeResult<T> = Result<T, NativeError>;
 
 impl NativeError {
-    /// Creates an `ArangoError` with a number of host-natives §2.5 and a stable dotted kind.
-    pub fn arango(kind: impl Into<String>, error_num: i64, message: impl Into<String>) -> Self {
+    /// Creates an `ArangoError` with a stable dotted kind, and an [`ErrorCode`] (host-natives.md §2.5) or the number
+    /// that a server or a script has given.
+    pub fn arango(kind: impl Into<String>, error_num: impl Into<i64>, message: impl Into<String>) -> Self {
         Self(Box::new(ErrorFields {
             kind: kind.into(),
             name: ErrorName::ArangoError,
-            error_num: Some(error_num),
+            error_num: Some(error_num.into()),
             message: message.into(),
             ..ErrorFields::default()
         }))
@@ -80,28 +82,27 @@ impl NativeError {
 
     /// Creates an error without a number: `TypeError`, `SyntaxError` or `Error`.
     pub fn without_number(kind: impl Into<String>, name: ErrorName, message: impl Into<String>) -> Self {
-        let (kind, message) = (kind.into(), message.into());
         Self(Box::new(ErrorFields {
-            kind,
+            kind: kind.into(),
             name,
-            message,
+            message: message.into(),
             ..ErrorFields::default()
         }))
     }
 
     /// Creates an `argument.invalid` error (number 10).
     pub fn bad_parameter(message: impl Into<String>) -> Self {
-        Self::arango("argument.invalid", 10, message)
+        Self::arango("argument.invalid", ErrorCode::BadParameter, message)
     }
 
     /// Creates an `argument.type` error (number 10).
     pub fn wrong_type(message: impl Into<String>) -> Self {
-        Self::arango("argument.type", 10, message)
+        Self::arango("argument.type", ErrorCode::BadParameter, message)
     }
 
     /// Creates an internal error (number 4).
     pub fn internal(kind: impl Into<String>, message: impl Into<String>) -> Self {
-        Self::arango(kind, 4, message)
+        Self::arango(kind, ErrorCode::Internal, message)
     }
 
     /// Sets the HTTP status of the response that caused the error.
@@ -181,7 +182,7 @@ impl NativeError {
 
 impl From<Stop> for NativeError {
     fn from(stop: Stop) -> Self {
-        let mut error = Self::arango(stop.kind(), 36, stop.to_string());
+        let mut error = Self::arango(stop.kind(), ErrorCode::Disabled, stop.to_string());
         error.0.stop = Some(stop);
         error
     }
@@ -249,17 +250,6 @@ fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAlt
     }
 
     error.with_context("func", func).into_engine_error(call.call_position())
-}
-
-/// Returns the message of an error with all its causes, outermost first.
-pub fn with_causes(error: &dyn std::error::Error) -> String {
-    let texts = std::iter::once(error.to_string()).chain(causes(error));
-    texts.collect::<Vec<_>>().join(": ")
-}
-
-/// Returns the messages of an error's causes, outermost first.
-pub fn causes(error: &dyn std::error::Error) -> impl Iterator<Item = String> {
-    std::iter::successors(error.source(), |cause| cause.source()).map(ToString::to_string)
 }
 
 /// Returns whether a map is the error map of a built-in function.

@@ -15,7 +15,12 @@ const CONTAINERS_BETWEEN_CHECKS: u32 = 256;
 /// The cache has 2^10 strings.
 const CACHE_BITS: u32 = 10;
 
-/// Builds script values from JSON: `null` becomes `()`, integers above `i64::MAX` become floats, of duplicate keys the last one counts.
+/// An odd multiplier that spreads keys over the high bits: 2^64 divided by the golden ratio.
+const FIBONACCI_HASH: u64 = 0x9e37_79b9_7f4a_7c15;
+
+/// Builds script values from JSON.
+///
+/// `null` becomes `()`, integers above `i64::MAX` become floats, of duplicate keys the last one counts.
 pub struct JsonParser<'d> {
     deadline: &'d Deadline,
     /// Maximum nesting of arrays and objects.
@@ -38,12 +43,14 @@ impl<'d> JsonParser<'d> {
 
     /// Returns a string; equal recent ones share their memory, as most values of the agency repeat.
     pub fn string(&self, text: &str) -> ImmutableString {
+        // only the last eight bytes are hashed; a collision costs no more than an allocation
         let end = text
             .bytes()
             .rev()
             .take(8)
             .fold(0_u64, |end, byte| end << 8 | u64::from(byte));
-        let slot = end.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (u64::BITS - CACHE_BITS);
+        let slot = end.wrapping_mul(FIBONACCI_HASH) >> (u64::BITS - CACHE_BITS);
+
         let mut strings = self.strings.borrow_mut();
         let recent = &mut strings[slot as usize];
         if let Some(string) = recent.as_ref().filter(|recent| recent.as_str() == text) {
@@ -77,6 +84,7 @@ struct ValueVisitor<'p> {
 }
 
 impl ValueVisitor<'_> {
+    /// The visitor for the parts of an array or object, within the limits of depth and time.
     fn nested<E: Error>(self) -> Result<Self, E> {
         let JsonParser {
             deadline,
@@ -152,10 +160,10 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Dynamic, A::Error> {
         let nested = self.nested()?;
-        let mut map = Vec::new();
+        let mut entries = Vec::new();
         while let Some(key) = members.next_key::<Identifier>()? {
-            map.push((key, members.next_value_seed(nested)?));
+            entries.push((key, members.next_value_seed(nested)?));
         }
-        Ok(map.into_iter().collect::<Map>().into())
+        Ok(entries.into_iter().collect::<Map>().into())
     }
 }

@@ -16,12 +16,16 @@ pub fn path_segments(path: &Dynamic) -> Result<Vec<ImmutableString>> {
     let Some(items) = path.read_lock::<Array>() else {
         return Err(wrong_type("path", "a string or an array", path));
     };
-    let segment = |item: &Dynamic| match (item.as_int(), item.clone().into_immutable_string()) {
-        (Ok(index), _) => Ok(index.to_string().into()),
-        (_, Ok(key)) => Ok(key),
-        _ => Err(wrong_type("an element of the path", "a string or an integer", item)),
-    };
-    items.iter().map(segment).collect()
+
+    items.iter().map(to_segment).collect()
+}
+
+fn to_segment(item: &Dynamic) -> Result<ImmutableString> {
+    if let Ok(index) = item.as_int() {
+        return Ok(index.to_string().into());
+    }
+    let key = item.clone().into_immutable_string();
+    key.map_err(|_| wrong_type("an element of the path", "a string or an integer", item))
 }
 
 /// Returns the value at a path, or `()`; large integers of a tree are not rounded.

@@ -10,6 +10,10 @@
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
 //! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
 //! | `data_handle`, [`cluster`], `query` | values that refer to shared data, handles of clusters, jq |
+//!
+//! Begin with [`script`]. The context of a run, its errors and its permissions refer to each other: the context holds
+//! the permissions and the importer, a check of a permission returns an error, and an error takes its trace from the
+//! context.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
@@ -28,12 +32,12 @@ macro_rules! bail {
 /// Returns an `argument.invalid` error with a formatted message unless a condition holds.
 #[macro_export]
 macro_rules! ensure {
-    ($condition:expr, $($message:tt)+) => {
-        match $condition {
-            true => {}
-            false => $crate::bail!($($message)+),
+    ($condition:expr, $($message:tt)+) => {{
+        let holds: bool = $condition;
+        if !holds {
+            $crate::bail!($($message)+);
         }
-    };
+    }};
 }
 
 pub mod argument;
@@ -67,14 +71,19 @@ pub mod tree;
 
 use std::sync::{Arc, LazyLock};
 
-pub use agencysh_client::lock;
+use rhai::{Dynamic, Engine, Module, Shared};
+
+use argument::type_with_article;
 use bounded_functions::too_large;
+
+pub use agencysh_agency::ErrorCode;
+pub use agencysh_os::lock;
+pub use agencysh_os::{causes, with_causes};
 pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, cancel_check, stop_error};
 pub use convert::{from_json, to_json};
 pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plain};
-use dispatch::type_with_article;
 pub use engine_error::EngineError;
-pub use error::{ErrorName, MessageAdapter, NativeError, NativeResult, call, causes, with_causes};
+pub use error::{ErrorName, MessageAdapter, NativeError, NativeResult, call};
 pub use json_parser::JsonParser;
 pub use limits::{Limits, MAX_CALL_DEPTH};
 pub use options::{CallOptions, DeclaredOptions, check_keys};
@@ -84,7 +93,6 @@ pub use permissions::{
 };
 pub use printing::{compact, pretty};
 pub use query::query;
-use rhai::{Dynamic, Engine, Module, Shared};
 pub use sorting::merge_sort;
 pub use suggestion::{did_you_mean, nearest};
 

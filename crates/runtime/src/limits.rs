@@ -2,11 +2,14 @@
 
 use std::sync::OnceLock;
 
-use agencysh_client::proc_stat::physical_memory;
-use serde::Deserialize;
+use agencysh_os::proc_stat::physical_memory;
+use serde::{Deserialize, Deserializer};
 
 /// Highest call depth that can be configured.
 pub const MAX_CALL_DEPTH: usize = 256;
+
+/// The default memory limit is never higher.
+const MAX_DEFAULT_MEMORY_BYTES: u64 = 4 << 30;
 
 /// Resource limits of scripts; `None` means unlimited.
 ///
@@ -25,11 +28,13 @@ pub struct Limits {
     /// the whole map is used next: limit the operations as well.
     pub map_size: Option<usize>,
     /// Maximum call depth, at most [`MAX_CALL_DEPTH`].
+    #[serde(deserialize_with = "call_depth_or_default")]
     pub call_depth: usize,
     /// Bytes of output and log messages per run.
     pub output: Option<u64>,
     /// Bytes of memory that the scripts of a host take, wherever they hold them; measured on Linux only. By default a
     /// quarter of the available memory, at most 4 GiB; 0 means unlimited.
+    #[serde(deserialize_with = "memory_or_default")]
     pub memory: u64,
 }
 
@@ -47,12 +52,25 @@ impl Default for Limits {
     }
 }
 
+/// Reads `null` as the default, as for the optional limits.
+fn call_depth_or_default<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
+    Ok(Option::deserialize(deserializer)?.unwrap_or(MAX_CALL_DEPTH))
+}
+
+/// Reads `null` as the default, as for the optional limits.
+fn memory_or_default<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+    Ok(Option::deserialize(deserializer)?.unwrap_or_else(default_memory))
+}
+
 /// Returns a quarter of the memory that this process can have, at most 4 GiB.
 fn default_memory() -> u64 {
     static MEMORY: OnceLock<u64> = OnceLock::new();
     *MEMORY.get_or_init(|| {
         let total = physical_memory().unwrap_or(u64::MAX);
         let limit = rustix::process::getrlimit(rustix::process::Resource::As).current;
-        total.min(limit.unwrap_or(u64::MAX)).div_ceil(4).min(4 << 30)
+        total
+            .min(limit.unwrap_or(u64::MAX))
+            .div_ceil(4)
+            .min(MAX_DEFAULT_MEMORY_BYTES)
     })
 }

@@ -3,13 +3,14 @@
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
-use agencysh_client::log_levels::TopicLevels;
-pub use agencysh_client::log_levels::{LogLevel, LogLevelError};
-use agencysh_client::server_log::{self, ServerLog, ServerLogLine};
+use agencysh_logging::TopicLevels;
+use agencysh_logging::server_log::{self, ServerLog, ServerLogLine};
 
 use crate::NativeContext;
 use crate::prelude::*;
 use crate::printing::{compact, escape_control_characters};
+
+pub use agencysh_logging::{LogLevel, LogLevelError};
 
 /// One line of a script's log.
 #[derive(Debug, Clone)]
@@ -28,11 +29,9 @@ pub struct LogRecord {
 impl LogRecord {
     /// Formats time, process id, level, topic and message, with control characters escaped.
     pub fn line(&self) -> String {
-        let (time, pid, text) = (
-            self.timestamp(),
-            std::process::id(),
-            escape_control_characters(&self.message),
-        );
+        let time = self.timestamp();
+        let pid = std::process::id();
+        let text = escape_control_characters(&self.message);
         format!("{time} [{pid}] {} {{{}}} {text}", self.level, self.topic)
     }
 
@@ -75,30 +74,36 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
     // they are older than this message
     log_server_lines(run);
 
-    let write = |message: &Dynamic| {
-        let text = message.read_lock::<ImmutableString>().map(|text| text.to_string());
-        let message = text.unwrap_or_else(|| compact(message));
-        if run.count_output(message.len()) {
-            let (time, topic) = (run.deadline.environment().system_now(), topic.to_lowercase());
-            sink(&LogRecord {
-                time,
-                level,
-                topic,
-                message,
-            });
-        }
-    };
     match message.read_lock::<Array>() {
-        Some(lines) => lines.iter().for_each(write),
-        None => write(message),
+        Some(lines) => {
+            for line in lines.iter() {
+                write_record(run, sink, level, topic, line);
+            }
+        }
+        None => write_record(run, sink, level, topic, message),
     }
     Ok(())
+}
+
+/// Passes one message to the sink, unless the output limit is exceeded.
+fn write_record(run: &Run, sink: &LogFunction, level: LogLevel, topic: &str, message: &Dynamic) {
+    let text = message.read_lock::<ImmutableString>().map(|text| text.to_string());
+    let message = text.unwrap_or_else(|| compact(message));
+    if run.count_output(message.len()) {
+        sink(&LogRecord {
+            time: run.deadline.environment().system_now(),
+            level,
+            topic: topic.to_lowercase(),
+            message,
+        });
+    }
 }
 
 /// Logs the lines that servers in this process have written since the last call. Must be called on the thread of the
 /// script, like everything that reaches the sink.
 #[cold]
 pub fn log_server_lines(run: &NativeContext) {
+    // they are taken also without a sink, so that they do not pile up
     let lines = run.extension::<LogLevels>().servers.take();
     let Some(sink) = &run.extension::<LogSink>().0 else {
         return;

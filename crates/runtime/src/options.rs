@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use crate::argument::{as_float, as_integer, duration};
+use crate::argument::{as_float, as_integer, duration, type_with_article};
 use crate::did_you_mean;
-use crate::dispatch::type_with_article;
 use crate::prelude::*;
 
 /// The options of a built-in function, from its attribute `#[options(…)]`.
@@ -70,7 +69,7 @@ impl CallOptions {
     pub fn value(&self, key: &str) -> Result<Option<&Dynamic>> {
         if !self.declared.contains(&key) {
             let message = format!("the function reads option '{key}', which it does not declare");
-            return Err(NativeError::arango("internal", 4, message));
+            return Err(NativeError::arango("internal", ErrorCode::Internal, message));
         }
 
         Ok(self.map.get(key).filter(|value| !value.is_unit()))

@@ -6,8 +6,8 @@ pub use rhai::{Array, Blob, Dynamic, FLOAT, FnPtr, INT, ImmutableString, Map};
 pub use crate::argument::{integer_in_range, wrong_type};
 pub use crate::convert::{from_json, headers_map, map_of, to_json};
 pub use crate::{
-    CallOptions, EngineResult, ErrorName, FinalSymlink, NativeError, Permission, PermittedPath, bail, ensure, lock,
-    with_causes,
+    CallOptions, EngineResult, ErrorCode, ErrorName, FinalSymlink, NativeError, Permission, PermittedPath, bail,
+    ensure, lock, with_causes,
 };
 
 /// Short name for the parameters of built-in functions.

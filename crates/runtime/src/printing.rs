@@ -1,4 +1,4 @@
-//! Formats values for output (host-natives §2.14).
+//! Formats values for output (host-natives.md §2.14).
 
 use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;
@@ -168,6 +168,15 @@ impl<'d> Printer<'d> {
             || self.deadline.is_none_or(|deadline| deadline.check_run().is_ok())
     }
 
+    /// Begins a line at a depth, unless everything is printed on one.
+    fn new_line(&self, depth: usize, out: &mut String) {
+        if let Some(indent) = self.indent {
+            out.push('\n');
+            out.push_str(&indent.repeat(depth));
+        }
+    }
+
+    /// Writes the elements of an array, or the members of a map, which have keys.
     fn list<'a>(
         &self,
         items: impl ExactSizeIterator<Item = (Option<&'a str>, impl Borrow<Dynamic>)>,
@@ -177,13 +186,8 @@ impl<'d> Printer<'d> {
     ) {
         out.push(open);
         out.push(' ');
-        let empty = items.len() == 0;
-        let line = |out: &mut String, depth: usize| {
-            if let Some(indent) = self.indent {
-                out.push('\n');
-                out.push_str(&indent.repeat(depth));
-            }
-        };
+
+        let is_empty = items.len() == 0;
         for (index, (key, item)) in items.enumerate() {
             if !self.has_time(index) {
                 out.push_str("...");
@@ -192,16 +196,17 @@ impl<'d> Printer<'d> {
             if index > 0 {
                 out.push_str(", ");
             }
-            line(out, depth + 1);
+            self.new_line(depth + 1, out);
             if let Some(key) = key {
                 out.push_str(&quoted(key));
                 out.push_str(" : ");
             }
             self.write(item.borrow(), depth + 1, out);
         }
-        if !empty {
+
+        if !is_empty {
             out.push(' ');
-            line(out, depth);
+            self.new_line(depth, out);
         }
         out.push(close);
     }

@@ -5,16 +5,15 @@
 
 use std::cmp::Ordering;
 
-use rhai::{EvalAltResult, FuncRegistration, Module};
+use rhai::{EvalAltResult, Module};
 
 use super::argument::as_float;
+use super::bounded_functions::changing;
 use super::tree::expand_trees;
 use super::type_with_article;
 use crate::prelude::*;
 
 pub(super) fn register(module: &mut Module) {
-    let changing = |name| FuncRegistration::new(name).with_purity(false);
-
     for name in ["sort", "sort_by"] {
         changing(name).set_into_module(module, move |ctx: Call, array: &mut Array, by: FnPtr| {
             sorted(&ctx, name, array, &by).map(|sorted| *array = sorted)
@@ -58,32 +57,39 @@ fn sorted(ctx: &Call, func: &str, array: &Array, compare: &FnPtr) -> EngineResul
     if returns_key(ctx, compare) {
         return sorted_by_key(ctx, func, array, compare);
     }
-    let compared = |a: &Dynamic, b: &Dynamic| {
-        let value = compare.call_raw(ctx, None, [a.clone(), b.clone()])?;
-        let expected = "a number (negative, 0 or positive), such as `|a, b| a - b`";
-        let order = as_float(&value).and_then(|number| number.partial_cmp(&0.0));
-        order.ok_or_else(|| wrong_result(ctx, func, expected, &value))
-    };
+
     // some functions never return 0, or only one of -1 and 1
+    let compared = |a: &Dynamic, b: &Dynamic| call_comparison(ctx, func, compare, a, b);
     merge_sort(array.clone(), &mut |a, b| match compared(b, a)? {
         Ordering::Equal => Ok(compared(a, b)? == Ordering::Greater),
         order => Ok(order == Ordering::Less),
     })
 }
 
+/// Calls the comparison function of a script, and converts the sign of its result.
+fn call_comparison(ctx: &Call, func: &str, compare: &FnPtr, a: &Dynamic, b: &Dynamic) -> EngineResult<Ordering> {
+    let value = compare.call_raw(ctx, None, [a.clone(), b.clone()])?;
+    let expected = "a number (negative, 0 or positive), such as `|a, b| a - b`";
+    let order = as_float(&value).and_then(|number| number.partial_cmp(&0.0));
+    order.ok_or_else(|| wrong_result(ctx, func, expected, &value))
+}
+
 /// Returns whether a function for sorting has one parameter.
 fn returns_key(ctx: &Call, function: &FnPtr) -> bool {
     let parameters = function.curry().len() + 1;
-    let is_defined = |count| {
-        ctx.iter_namespaces()
-            .any(|module| module.get_script_fn(function.fn_name(), count).is_some())
-    };
-    is_defined(parameters) && !is_defined(parameters + 1)
+    is_defined(ctx, function, parameters) && !is_defined(ctx, function, parameters + 1)
+}
+
+fn is_defined(ctx: &Call, function: &FnPtr, parameters: usize) -> bool {
+    ctx.iter_namespaces()
+        .any(|module| module.get_script_fn(function.fn_name(), parameters).is_some())
 }
 
 fn sorted_by_key(ctx: &Call, func: &str, array: &Array, key: &FnPtr) -> EngineResult<Array> {
-    let with_key = |item: &Dynamic| Ok((expand_trees(key.call_raw(ctx, None, [item.clone()])?), item.clone()));
-    let items = array.iter().map(with_key).collect::<EngineResult<Vec<_>>>()?;
+    let mut items = Vec::with_capacity(array.len());
+    for item in array {
+        items.push((expand_trees(key.call_raw(ctx, None, [item.clone()])?), item.clone()));
+    }
 
     let sorted = merge_sort(items, &mut |(a, _), (b, _)| match compare_keys(a, b) {
         Ok(order) => Ok(order == Ordering::Greater),
@@ -99,8 +105,13 @@ fn sorted_by_key(ctx: &Call, func: &str, array: &Array, key: &FnPtr) -> EngineRe
     Ok(sorted.into_iter().map(|(_, item)| item).collect())
 }
 
-/// Compares two keys, arrays by their first different elements. The error names types that cannot be compared.
-fn compare_keys(a: &Dynamic, b: &Dynamic) -> std::result::Result<Ordering, String> {
+/// The types of two keys that have no order.
+#[derive(Debug, thiserror::Error)]
+#[error("{0} and {1}")]
+struct IncomparableKeys(&'static str, &'static str);
+
+/// Compares two keys, arrays by their first different elements.
+fn compare_keys(a: &Dynamic, b: &Dynamic) -> std::result::Result<Ordering, IncomparableKeys> {
     if let (Ok(a), Ok(b)) = (a.as_int(), b.as_int()) {
         return Ok(a.cmp(&b));
     }
@@ -125,7 +136,7 @@ fn compare_keys(a: &Dynamic, b: &Dynamic) -> std::result::Result<Ordering, Strin
     let numbers = as_float(a).zip(as_float(b));
     numbers
         .and_then(|(a, b)| a.partial_cmp(&b))
-        .ok_or_else(|| format!("{} and {}", type_with_article(a), type_with_article(b)))
+        .ok_or_else(|| IncomparableKeys(type_with_article(a), type_with_article(b)))
 }
 
 /// Sorts stably. The sort functions of the standard library panic when a comparison is inconsistent, and cannot fail.

@@ -20,11 +20,8 @@ pub fn module() -> Module {
     let mut module = exported_module!(functions);
     // Rhai's loops over blobs have values of a type without functions
     module.set_iter(TypeId::of::<Blob>(), |blob| {
-        Box::new(
-            blob.cast::<Blob>()
-                .into_iter()
-                .map(|byte| Dynamic::from_int(byte.into())),
-        )
+        let bytes = blob.cast::<Blob>().into_iter();
+        Box::new(bytes.map(|byte| Dynamic::from_int(byte.into())))
     });
     add_extract(&mut module);
     module
@@ -51,9 +48,10 @@ pub(super) fn replace_index_of(module: &mut Module) {
         } else {
             distance
         };
-        let is_text = |item: &Dynamic| (item.is_string() || item.is_char()) && item.to_string() == text;
-        let found = (0..).zip(array).skip(start).find(|(_, item)| is_text(item));
-        Ok(found.map_or(-1, |(index, _)| index))
+
+        let mut items = (0..).zip(array).skip(start);
+        let first = items.find(|(_, item)| (item.is_string() || item.is_char()) && item.to_string() == text);
+        Ok(first.map_or(-1, |(index, _)| index))
     }
 
     module.set_native_fn("index_of", |array: &mut Array, text: &str| position(array, text, 0));
@@ -248,7 +246,7 @@ mod functions {
     /// ```
     #[rhai_fn(name = "pad_start", return_raw)]
     pub fn pad_start_with(ctx: NativeCallContext, text: &str, length: INT, with: &str) -> EngineResult<String> {
-        Ok(padding(&ctx, text, length, with)? + text)
+        Ok(padding(&ctx, "pad_start", text, length, with)? + text)
     }
 
     /// Returns the string with blanks after it, up to a length in characters; `pad` changes the string itself.
@@ -263,7 +261,7 @@ mod functions {
         pad_end_with(ctx, text, length, " ")
     }
 
-    /// Returns the string with a repeated other one after it, up to a length in characters; `pad` changes the string itself.
+    /// Returns the string with a repeated other one after it, up to a length in characters; `pad` changes it in place.
     ///
     /// # Example
     ///
@@ -272,7 +270,7 @@ mod functions {
     /// ```
     #[rhai_fn(name = "pad_end", return_raw)]
     pub fn pad_end_with(ctx: NativeCallContext, text: &str, length: INT, with: &str) -> EngineResult<String> {
-        Ok(format!("{text}{}", padding(&ctx, text, length, with)?))
+        Ok(format!("{text}{}", padding(&ctx, "pad_end", text, length, with)?))
     }
 
     /// Returns the integer itself, as floats have this function, too.
@@ -282,13 +280,11 @@ mod functions {
     }
 }
 
-/// Returns what a string lacks to a length.
-fn padding(ctx: &Call, text: &str, length: INT, with: &str) -> EngineResult<String> {
+/// Returns what a string lacks to a length. `func` is the name for errors.
+fn padding(ctx: &Call, func: &'static str, text: &str, length: INT, with: &str) -> EngineResult<String> {
     let length = usize::try_from(length).unwrap_or_default();
     let missing = length.saturating_sub(text.chars().count());
-    call(ctx, "pad_start", |run| {
-        check_string(run, missing.saturating_mul(with.len()))
-    })?;
+    call(ctx, func, |run| check_string(run, missing.saturating_mul(with.len())))?;
     Ok(with.chars().cycle().take(missing).collect())
 }
 
@@ -298,12 +294,8 @@ fn flattened(ctx: &Call, array: &Array, levels: INT) -> EngineResult<Array> {
         let opened = of_tree(item)
             .filter(|json| json.as_array().is_some())
             .map(|json| top_level(&json));
-        match opened
-            .as_ref()
-            .unwrap_or(item)
-            .read_lock::<Array>()
-            .filter(|_| levels > 0)
-        {
+        let inner = opened.as_ref().unwrap_or(item).read_lock::<Array>();
+        match inner.filter(|_| levels > 0) {
             Some(inner) => flat.append(&mut flattened(ctx, &inner, levels - 1)?),
             None => flat.push(item.clone()),
         }
@@ -311,4 +303,17 @@ fn flattened(ctx: &Call, array: &Array, levels: INT) -> EngineResult<Array> {
     }
 
     Ok(flat)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn errors_of_padding_name_the_called_function() {
+        let mut engine = rhai::Engine::new();
+        crate::register(&mut engine, crate::NativeContext::builder().build());
+        for name in ["pad_start", "pad_end"] {
+            let script = format!("try {{ `a`.{name}(1 << 62); }} catch (e) {{ return e.context.func; }}");
+            assert_eq!(engine.eval::<String>(&script).unwrap(), name);
+        }
+    }
 }

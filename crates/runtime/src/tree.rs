@@ -194,8 +194,12 @@ fn length(count: usize) -> INT {
 
 /// Compares a tree with any value, as `==` compares maps and arrays.
 fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
-    let json = |value| of_tree(value).or_else(|| to_json(value).ok().map(Value::from));
-    json(a).zip(json(b)).is_some_and(|(a, b)| a.ptr_eq(&b) || equal(&a, &b))
+    let pair = as_json(a).zip(as_json(b));
+    pair.is_some_and(|(a, b)| a.ptr_eq(&b) || equal(&a, &b))
+}
+
+fn as_json(value: &Dynamic) -> Option<Value> {
+    of_tree(value).or_else(|| to_json(value).ok().map(Value::from))
 }
 
 fn read_only() -> Box<EvalAltResult> {
@@ -250,10 +254,13 @@ fn add_map_functions(module: &mut Module) {
     module.set_native_fn("len", |tree: MapTree| Ok(length(tree.0.len())));
     module.set_native_fn("is_empty", |tree: MapTree| Ok(tree.0.is_empty()));
 
-    // Rhai's would write the name of the type for a tree, also inside of a map
-    let to_json = |value: Dynamic| Ok(format_map_as_json(&expand_trees(value).cast::<Map>()));
-    module.set_native_fn("to_json", move |tree: MapTree| to_json(Dynamic::from(tree)));
-    module.set_native_fn("to_json", move |map: Map| to_json(map.into()));
+    module.set_native_fn("to_json", |tree: MapTree| Ok(map_to_json(Dynamic::from(tree))));
+    module.set_native_fn("to_json", |map: Map| Ok(map_to_json(map.into())));
+}
+
+/// Replaces Rhai's `to_json`, which would write the name of the type for a tree, also inside of a map.
+fn map_to_json(map: Dynamic) -> String {
+    format_map_as_json(&expand_trees(map).cast::<Map>())
 }
 
 fn add_array_functions(module: &mut Module) {
@@ -264,8 +271,8 @@ fn add_array_functions(module: &mut Module) {
     });
 
     module.set_native_fn("index$get$", |tree: ArrayTree, index: INT| {
-        let out_of_bounds = || EvalAltResult::ErrorArrayBounds(tree.0.len(), index, Position::NONE);
-        Ok(tree.element(index).ok_or_else(out_of_bounds)?)
+        let element = tree.element(index);
+        Ok(element.ok_or(EvalAltResult::ErrorArrayBounds(tree.0.len(), index, Position::NONE))?)
     });
     module.set_native_fn("index$set$", |tree: ArrayTree, index: INT, new: Dynamic| {
         reject_change(&tree.element(index).ok_or_else(read_only)?, &new)
@@ -297,6 +304,7 @@ fn add_method(
     });
 }
 
+/// Adds the functions of both kinds of trees; `copy` is the name of the one that converts a tree.
 fn add_common_functions(module: &mut Module, tree: TypeId, copy: &'static str) {
     add_method(module, tree, copy, 0, move |ctx, value, _| {
         call(ctx, copy, |run| script_value(run, &value))

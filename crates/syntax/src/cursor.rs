@@ -139,6 +139,8 @@ fn without_trivia(tokens: &[Token]) -> Vec<Token> {
 fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
     let mut rest = tokens;
     let mut keys = Vec::new();
+
+    // from the end: each round takes a key, until the start of the expression
     loop {
         rest = match rest {
             [.., agency, colons, current, open, close]
@@ -208,8 +210,8 @@ mod tests {
             ("a + ", CursorContext::Name, ""),
             ("import \"ass", CursorContext::Import, "ass"),
         ] {
-            let (found, start) = context(line).unwrap_or_else(|| panic!("{line}"));
-            assert_eq!((found, &line[start..]), (expected, typed), "{line}");
+            let (actual, start) = context(line).unwrap_or_else(|| panic!("{line}"));
+            assert_eq!((actual, &line[start..]), (expected, typed), "{line}");
         }
 
         assert_eq!(context("// wor"), None);
@@ -230,13 +232,13 @@ mod tests {
             ("a.read([\"x\", \"y", None, Some(variable("a", &[])), "read", "y"),
             ("fs::read(`", Some("fs"), None, "read", ""),
         ] {
-            let (found, start) = context(line).unwrap_or_else(|| panic!("{line}"));
+            let (actual, start) = context(line).unwrap_or_else(|| panic!("{line}"));
             let expected = CursorContext::StringArgument {
                 module,
                 receiver,
                 function,
             };
-            assert_eq!((found, &line[start..]), (expected, typed), "{line}");
+            assert_eq!((actual, &line[start..]), (expected, typed), "{line}");
         }
 
         assert_eq!(context("a.f(#{ x: \"y"), None);

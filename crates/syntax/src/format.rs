@@ -77,6 +77,11 @@ fn line_of(text: &str, offset: usize) -> usize {
     text[..offset].matches('\n').count() + 1
 }
 
+/// The column of the next character after a text, counted from 1.
+fn column_after(text: &str) -> usize {
+    text.rsplit('\n').next().unwrap_or_default().chars().count() + 1
+}
+
 fn is_doc_comment(text: &str) -> bool {
     text.starts_with("///") || text.starts_with("//!")
 }
@@ -115,31 +120,50 @@ struct Formatter<'a> {
 }
 
 impl Formatter<'_> {
+    /// Writes a token that is not whitespace; `rest` are the tokens after it.
     fn token(&mut self, token: Token, rest: &[Token]) -> Result<(), FormatError> {
-        let text = token.text(self.text);
+        let closed = if token.kind == TokenKind::Close {
+            Some(self.close_bracket(token)?)
+        } else {
+            None
+        };
+        self.separate(token, closed.as_ref(), rest);
+
+        self.write(token);
+        self.previous = Some(token);
+        if token.kind != TokenKind::Comment {
+            self.remember_code(token);
+        }
+        Ok(())
+    }
+
+    /// Removes the innermost open bracket, which must match this closing one.
+    fn close_bracket(&mut self, close: Token) -> Result<Bracket, FormatError> {
+        self.statements.pop();
+        let open = self.brackets.pop().filter(|open| {
+            // the last character, as `#{` and `?[` open brackets, too
+            let last = open.token.text(self.text).as_bytes().last();
+            matches!(
+                (last, close.text(self.text)),
+                (Some(b'('), ")") | (Some(b'['), "]") | (Some(b'{'), "}")
+            )
+        });
+        open.ok_or_else(|| unmatched(self.text, close))
+    }
+
+    /// Writes the line break and indentation, or the space, before a token. `closed` is the bracket that it closes.
+    fn separate(&mut self, token: Token, closed: Option<&Bracket>, rest: &[Token]) {
         let before = self.previous.map_or(0, |previous| previous.end);
         let blank = &self.text[before..token.start];
-        let closed = match token.kind {
-            TokenKind::Close => {
-                self.statements.pop();
-                let open = self.brackets.pop().filter(|open| {
-                    let open = open.token.text(self.text);
-                    matches!(
-                        (open.as_bytes().last(), text),
-                        (Some(b'('), ")") | (Some(b'['), "]") | (Some(b'{'), "}")
-                    )
-                });
-                Some(open.ok_or_else(|| unmatched(self.text, token))?)
-            }
-            _ => None,
-        };
+
         if self.previous.is_none() {
             self.line_indent = 0;
         } else if blank.contains('\n') || self.follows_line_comment() {
-            let is_first = self.previous.is_some_and(|one| one.kind == TokenKind::Open);
+            // blank lines shrink to one, and to none next to a bracket
+            let is_first = self.previous.is_some_and(|previous| previous.kind == TokenKind::Open);
             let has_gap = blank.matches('\n').count() > 1 && !is_first && closed.is_none();
             self.output.push_str(if has_gap { "\n\n" } else { "\n" });
-            self.line_indent = match &closed {
+            self.line_indent = match closed {
                 Some(open) => open.indent,
                 None => self.indent(token, rest),
             };
@@ -155,14 +179,17 @@ impl Formatter<'_> {
                 _ => self.output.push(' '),
             }
         }
+    }
+
+    /// Notes what a token that is not a comment means for the tokens after it.
+    fn remember_code(&mut self, token: Token) {
+        let text = token.text(self.text);
         let is_prefix = !self.ends_operand();
         // an operator after a block may begin the next statement
-        let is_after_block = self.previous_code.is_some_and(|one| one.text(self.text) == "}");
-        self.write(token);
-        self.previous = Some(token);
-        if token.kind == TokenKind::Comment {
-            return Ok(());
-        }
+        let is_after_block = self
+            .previous_code
+            .is_some_and(|previous| previous.text(self.text) == "}");
+
         self.after_prefix = match text {
             "|" if self.in_parameters || is_prefix => {
                 self.in_parameters = !self.in_parameters;
@@ -191,7 +218,6 @@ impl Formatter<'_> {
             });
             self.statements.push(None);
         }
-        Ok(())
     }
 
     /// Copies the code up to the end of an interpolation, whose tokens are the next ones, and returns their number.
@@ -228,23 +254,25 @@ impl Formatter<'_> {
             self.output.push_str(text);
             return;
         }
-        let column = |before: &str| before.rsplit('\n').next().unwrap_or_default().chars().count() + 1;
-        let (old, new) = (column(&self.text[..token.start]), column(&self.output));
-        for (index, line) in text.split('\n').enumerate() {
+
+        let old_column = column_after(&self.text[..token.start]);
+        let new_column = column_after(&self.output);
+        let mut lines = text.split('\n');
+        self.output.extend(lines.next());
+
+        for line in lines {
             let content = line.trim_start();
             let blanks = line[..line.len() - content.len()].chars().count();
-            if index > 0 {
-                self.output.push('\n');
-                let kept = if blanks > old {
-                    new + blanks - old
-                } else {
-                    blanks.min(new)
-                };
-                self.output.extend(std::iter::repeat_n(' ', kept));
-                self.output.push_str(content);
+            // blanks beyond the column of the quote are part of the string
+            let kept = if blanks > old_column {
+                new_column + blanks - old_column
             } else {
-                self.output.push_str(line);
-            }
+                blanks.min(new_column)
+            };
+
+            self.output.push('\n');
+            self.output.extend(std::iter::repeat_n(' ', kept));
+            self.output.push_str(content);
         }
     }
 
@@ -276,7 +304,7 @@ impl Formatter<'_> {
             // `let x = if a { b }` continues
             "}" if ["else", "catch"].contains(&first_text) => {
                 let statement = self.statements.last().copied().flatten();
-                statement.is_some_and(|one| !["if", "try"].contains(&one.text(self.text)))
+                statement.is_some_and(|start| !["if", "try"].contains(&start.text(self.text)))
             }
             // the end of a block, or of a map or closure in the middle of an expression
             "}" => {
@@ -331,7 +359,7 @@ impl Formatter<'_> {
 
     fn follows_line_comment(&self) -> bool {
         self.previous
-            .is_some_and(|one| one.kind == TokenKind::Comment && !one.text(self.text).starts_with("/*"))
+            .is_some_and(|previous| previous.kind == TokenKind::Comment && !previous.text(self.text).starts_with("/*"))
     }
 
     /// Returns whether a token would become one with the previous token without the blank between them.

@@ -184,8 +184,7 @@ impl ScriptIndex {
 
     /// Returns whether the code has these tokens in a row.
     pub fn has_tokens(&self, tokens: &[&str]) -> bool {
-        let matches_at = |first| (first..).zip(tokens).all(|(at, token)| self.token(at) == *token);
-        (0..self.code.len()).any(matches_at)
+        (0..self.code.len()).any(|first| (first..).zip(tokens).all(|(at, token)| self.token(at) == *token))
     }
 
     /// The name at or before an offset.
@@ -196,28 +195,33 @@ impl ScriptIndex {
 
     /// Variables, constants, parameters and imports that are visible at an offset, innermost first.
     pub fn visible_at(&self, offset: usize) -> impl Iterator<Item = &Declaration> {
-        let is_around = |one: &&Declaration| one.is_function() && one.full_range.contains(&offset);
-        let function = self.declarations.iter().rposition(|one| is_around(&one));
-        self.declarations.iter().rev().filter(move |one| {
-            !one.is_function() && one.scope.contains(&offset) && (one.function == function || one.is_import())
+        let function = self
+            .declarations
+            .iter()
+            .rposition(|declaration| declaration.is_function() && declaration.full_range.contains(&offset));
+
+        self.declarations.iter().rev().filter(move |declaration| {
+            // a function sees only its own variables, and imports
+            let is_accessible = declaration.function == function || declaration.is_import();
+            !declaration.is_function() && declaration.scope.contains(&offset) && is_accessible
         })
     }
 
     /// The functions of the script.
     pub fn functions(&self) -> impl Iterator<Item = &Declaration> {
-        self.declarations.iter().filter(|one| one.is_function())
+        self.declarations.iter().filter(|declaration| declaration.is_function())
     }
 
     /// The functions of one name; they differ in their numbers of parameters.
     pub fn functions_named<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Declaration> {
-        self.functions().filter(move |one| one.name == name)
+        self.functions().filter(move |function| function.name == name)
     }
 
     /// Functions and constants that importing scripts see.
     pub fn exports(&self) -> impl Iterator<Item = &Declaration> {
-        self.declarations.iter().filter(|one| match &one.kind {
+        self.declarations.iter().filter(|declaration| match &declaration.kind {
             DeclarationKind::Function { is_private, .. } => !is_private,
-            _ => one.is_global && self.text[..one.full_range.start].trim_end().ends_with("export"),
+            _ => declaration.is_global && self.text[..declaration.full_range.start].trim_end().ends_with("export"),
         })
     }
 
@@ -276,17 +280,22 @@ impl ScriptIndex {
 
     /// Path of the import with this alias. `import "assert" as assert;` has none: it names a built-in namespace.
     pub fn import_path(&self, alias: &str) -> Option<&str> {
-        let path = self.declarations.iter().rev().find_map(|one| match &one.kind {
-            DeclarationKind::Import { path } if one.name == alias => Some(path.as_str()),
-            _ => None,
-        });
-        path.filter(|path| [*path, alias] != ["assert"; 2])
+        let path = self
+            .declarations
+            .iter()
+            .rev()
+            .find_map(|declaration| match &declaration.kind {
+                DeclarationKind::Import { path } if declaration.name == alias => Some(path.as_str()),
+                _ => None,
+            });
+        path.filter(|path| *path != "assert" || alias != "assert")
     }
 
     /// Number of arguments of the call with a function's name; `None` if it is not called.
     pub fn argument_count(&self, name: &Range<usize>) -> Option<usize> {
         let open = self.code.partition_point(|token| token.end <= name.end);
         let (_, close) = self.brackets.iter().find(|(start, _)| *start == open)?;
+        // a trailing comma begins no further argument
         let is_list = open + 1 < *close && self.token(close - 1) != ",";
         (self.token(open) == "(").then(|| self.commas_before(open, *close) + usize::from(is_list))
     }
@@ -339,8 +348,8 @@ mod tests {
         let target = |name: &NameUse| {
             let shown = &text[name.range.clone()];
             match &name.target {
-                Target::Local(one) => {
-                    let declaration = &index.declarations[*one];
+                Target::Local(position) => {
+                    let declaration = &index.declarations[*position];
                     (declaration.range != name.range).then(|| format!("{shown}:{}", line(declaration.range.start)))
                 }
                 Target::Function(_) => Some(format!("{shown}()")),
@@ -397,7 +406,10 @@ mod tests {
     fn unfinished_code_has_visible_names() {
         let visible = |text: &str| {
             let index = ScriptIndex::new(text.to_owned());
-            let names: Vec<String> = index.visible_at(text.len()).map(|one| one.name.clone()).collect();
+            let names: Vec<String> = index
+                .visible_at(text.len())
+                .map(|declaration| declaration.name.clone())
+                .collect();
             names.join(" ")
         };
         assert_eq!(

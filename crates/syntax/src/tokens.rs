@@ -77,13 +77,17 @@ pub fn tokenize(text: &str) -> Vec<Token> {
     while start < text.len() {
         let rest = &text[start..];
         let is_template_rest = rest.starts_with('}') && interpolations.last() == Some(&0);
-        let (kind, length, is_closed) = match rest.as_bytes() {
+        let Lexeme {
+            kind,
+            length,
+            is_closed,
+        } = match rest.as_bytes() {
             _ if is_template_rest => {
                 interpolations.pop();
                 template(rest)
             }
             [b'#', b'!', ..] if text[..start].trim_start_matches('\u{feff}').is_empty() => {
-                (TokenKind::Comment, line_length(rest), true)
+                Lexeme::complete(TokenKind::Comment, line_length(rest))
             }
             _ => next_token(rest),
         };
@@ -109,36 +113,68 @@ pub fn tokenize(text: &str) -> Vec<Token> {
     tokens
 }
 
-/// Returns kind, length and whether it is complete of the token at the beginning of a text that is not empty.
-fn next_token(rest: &str) -> (TokenKind, usize, bool) {
-    let while_true = |is_part: fn(char) -> bool| rest.find(|c| !is_part(c)).unwrap_or(rest.len());
+/// A token at the beginning of a text, before its position is known.
+struct Lexeme {
+    kind: TokenKind,
+    length: usize,
+    is_closed: bool,
+}
+
+impl Lexeme {
+    fn complete(kind: TokenKind, length: usize) -> Self {
+        Self {
+            kind,
+            length,
+            is_closed: true,
+        }
+    }
+
+    fn unclosed_string(length: usize) -> Self {
+        Self {
+            kind: TokenKind::String,
+            length,
+            is_closed: false,
+        }
+    }
+}
+
+/// Returns the token at the beginning of a text that is not empty.
+fn next_token(rest: &str) -> Lexeme {
     let first = rest.chars().next().unwrap_or_default();
 
     let (kind, length) = match first {
         _ if rest.starts_with("//") => (TokenKind::Comment, line_length(rest)),
         _ if rest.starts_with("/*") => (TokenKind::Comment, block_comment(rest)),
-        _ if is_blank(first) => (TokenKind::Whitespace, while_true(is_blank)),
+        _ if is_blank(first) => (TokenKind::Whitespace, prefix_length(rest, is_blank)),
         '"' | '\'' => return quoted(rest, first),
         '`' => return template(rest),
         '#' if let Some(raw) = raw_string(rest) => return raw,
         '0'..='9' => (TokenKind::Number, number(rest.as_bytes())),
-        _ if is_word(first) => (TokenKind::Word, while_true(is_word)),
+        _ if is_word(first) => (TokenKind::Word, prefix_length(rest, is_word)),
         '(' | '[' | '{' => (TokenKind::Open, 1),
         '#' | '?' if rest.starts_with("#{") || rest.starts_with("?[") => (TokenKind::Open, 2),
         ')' | ']' | '}' => (TokenKind::Close, 1),
         // the operator `!in`
         '!' if rest[1..].starts_with("in") && !rest[3..].starts_with(is_word) => (TokenKind::Operator, 3),
-        _ => {
-            // comparing the first bytes needs no call of memcmp
-            let mut similar = OPERATORS.iter().filter(|one| one.bytes().next() == rest.bytes().next());
-            let operator = similar.find(|operator| rest.starts_with(**operator));
-            (
-                TokenKind::Operator,
-                operator.map_or(first.len_utf8(), |operator| operator.len()),
-            )
-        }
+        _ => (TokenKind::Operator, operator_length(rest).unwrap_or(first.len_utf8())),
     };
-    (kind, length, true)
+    Lexeme::complete(kind, length)
+}
+
+/// Returns the length of the characters at the beginning of a text that all pass a test.
+fn prefix_length(rest: &str, is_part: fn(char) -> bool) -> usize {
+    rest.find(|letter| !is_part(letter)).unwrap_or(rest.len())
+}
+
+/// Returns the length of the operator at the beginning of a text, if it has several characters.
+fn operator_length(rest: &str) -> Option<usize> {
+    // comparing the first bytes needs no call of memcmp
+    let mut similar = OPERATORS
+        .iter()
+        .filter(|operator| operator.bytes().next() == rest.bytes().next());
+    similar
+        .find(|operator| rest.starts_with(**operator))
+        .map(|operator| operator.len())
 }
 
 fn is_blank(letter: char) -> bool {
@@ -157,8 +193,8 @@ fn line_length(rest: &str) -> usize {
 /// Returns the length of a comment; comments nest.
 fn block_comment(rest: &str) -> usize {
     let (mut at, mut depth) = (0, 0_usize);
-    while let Some(found) = rest[at..].find(['/', '*']) {
-        at += found;
+    while let Some(offset) = rest[at..].find(['/', '*']) {
+        at += offset;
         match rest.as_bytes()[at..] {
             [b'/', b'*', ..] => depth += 1,
             [b'*', b'/', ..] => depth -= 1,
@@ -177,7 +213,7 @@ fn block_comment(rest: &str) -> usize {
 }
 
 /// A literal in `"` or `'`. It ends with its line unless a backslash precedes the line break.
-fn quoted(rest: &str, quote: char) -> (TokenKind, usize, bool) {
+fn quoted(rest: &str, quote: char) -> Lexeme {
     let mut letters = rest.char_indices().skip(1).peekable();
     while let Some((at, letter)) = letters.next() {
         match letter {
@@ -187,69 +223,74 @@ fn quoted(rest: &str, quote: char) -> (TokenKind, usize, bool) {
                     letters.next_if(|(_, next)| *next == '\n');
                 }
             }
-            '\n' => return (TokenKind::String, at, false),
+            '\n' => return Lexeme::unclosed_string(at),
             // a doubled quote stands for one
             _ if letter == quote && letters.next_if(|(_, next)| *next == quote).is_none() => {
-                return (TokenKind::String, at + 1, true);
+                return Lexeme::complete(TokenKind::String, at + 1);
             }
             _ => {}
         }
     }
-    (TokenKind::String, rest.len(), false)
+
+    Lexeme::unclosed_string(rest.len())
 }
 
 /// A string in back-quotes, or the rest of one after an interpolation, up to its end or the next interpolation.
-fn template(rest: &str) -> (TokenKind, usize, bool) {
+fn template(rest: &str) -> Lexeme {
     let mut at = 1;
-    while let Some(found) = rest[at..].find(['`', '$', '\\']) {
-        at += found;
+    while let Some(offset) = rest[at..].find(['`', '$', '\\']) {
+        at += offset;
         let after = &rest[at..];
         at += match after {
             _ if after.starts_with("\\${") => 3,
             _ if after.starts_with("``") => 2,
-            _ if after.starts_with("${") => return (TokenKind::String, at + 2, true),
-            _ if after.starts_with('`') => return (TokenKind::String, at + 1, true),
+            _ if after.starts_with("${") => return Lexeme::complete(TokenKind::String, at + 2),
+            _ if after.starts_with('`') => return Lexeme::complete(TokenKind::String, at + 1),
             _ => 1,
         };
     }
-    (TokenKind::String, rest.len(), false)
+
+    Lexeme::unclosed_string(rest.len())
 }
 
 /// A string such as `#"C:\"#`.
-fn raw_string(rest: &str) -> Option<(TokenKind, usize, bool)> {
+fn raw_string(rest: &str) -> Option<Lexeme> {
     let hashes = rest.len() - rest.trim_start_matches('#').len();
     let content = rest[hashes..].strip_prefix('"')?;
     let end = format!("\"{}", &rest[..hashes]);
     Some(match content.find(&end) {
-        Some(found) => (TokenKind::String, hashes + 1 + found + end.len(), true),
-        None => (TokenKind::String, rest.len(), false),
+        Some(offset) => Lexeme::complete(TokenKind::String, hashes + 1 + offset + end.len()),
+        None => Lexeme::unclosed_string(rest.len()),
     })
 }
 
 /// Returns the length of a number; the dot belongs to it unless a name, `_` or another dot follows.
 fn number(rest: &[u8]) -> usize {
-    let digits = |from: usize, is_digit: fn(&u8) -> bool| {
-        from + rest[from..]
-            .iter()
-            .take_while(|one| is_digit(one) || **one == b'_')
-            .count()
-    };
     if let [b'0', b'x' | b'X' | b'o' | b'O' | b'b' | b'B', ..] = rest {
-        return digits(2, u8::is_ascii_hexdigit);
+        return digits_end(rest, 2, u8::is_ascii_hexdigit);
     }
-    let mut end = digits(0, u8::is_ascii_digit);
+
+    let mut end = digits_end(rest, 0, u8::is_ascii_digit);
     if let [b'.', after, ..] = &rest[end..]
         && !after.is_ascii_alphabetic()
         && !b"_.".contains(after)
     {
-        end = digits(end + 1, u8::is_ascii_digit);
+        end = digits_end(rest, end + 1, u8::is_ascii_digit);
     }
 
     match &rest[end..] {
-        [b'e' | b'E', b'0'..=b'9', ..] => digits(end + 1, u8::is_ascii_digit),
-        [b'e' | b'E', b'+' | b'-', ..] => digits(end + 2, u8::is_ascii_digit),
+        [b'e' | b'E', b'0'..=b'9', ..] => digits_end(rest, end + 1, u8::is_ascii_digit),
+        [b'e' | b'E', b'+' | b'-', ..] => digits_end(rest, end + 2, u8::is_ascii_digit),
         _ => end,
     }
+}
+
+/// Returns the offset after the digits and `_` separators that begin at `from`.
+fn digits_end(text: &[u8], from: usize, is_digit: fn(&u8) -> bool) -> usize {
+    from + text[from..]
+        .iter()
+        .take_while(|byte| is_digit(byte) || **byte == b'_')
+        .count()
 }
 
 #[cfg(test)]
@@ -264,13 +305,14 @@ mod tests {
     fn without_blanks(text: &str) -> Vec<(TokenKind, &str)> {
         let tokens = tokenize(text);
         let tokens = tokens.iter().filter(|token| token.kind != TokenKind::Whitespace);
-        tokens.map(|one| (one.kind, one.text(text))).collect()
+        tokens.map(|token| (token.kind, token.text(text))).collect()
     }
 
     #[test]
     fn words_numbers_strings_and_operators_are_distinguished() {
         use TokenKind::*;
-        let found = without_blanks("let a_1 = -1.5e-3 + fs::read(\"x\\\"y\")?[0..2] !in b; // end");
+
+        let tokens = without_blanks("let a_1 = -1.5e-3 + fs::read(\"x\\\"y\")?[0..2] !in b; // end");
         let expected = [
             (Word, "let"),
             (Word, "a_1"),
@@ -294,13 +336,14 @@ mod tests {
             (Operator, ";"),
             (Comment, "// end"),
         ];
-        assert_eq!(found, expected);
+        assert_eq!(tokens, expected);
     }
 
     #[test]
     fn code_inside_strings_is_code() {
         use TokenKind::*;
-        let found = without_blanks("`a${#{x: `b${1}`}}c\\${d}``` + #\"e\"f\"#");
+
+        let tokens = without_blanks("`a${#{x: `b${1}`}}c\\${d}``` + #\"e\"f\"#");
         let expected = [
             (String, "`a${"),
             (Open, "#{"),
@@ -314,7 +357,7 @@ mod tests {
             (Operator, "+"),
             (String, "#\"e\"f\"#"),
         ];
-        assert_eq!(found, expected);
+        assert_eq!(tokens, expected);
     }
 
     #[test]

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use agencysh_client::{AgencyClient, ClientError};
 use agencysh_cluster::{Cluster, Role, State};
+use agencysh_model::paths;
 use serde_json::Value;
 
 use crate::isolation::StateSnapshot;
@@ -18,23 +20,32 @@ const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Reason why running servers do not meet the requirements of a file.
-pub(crate) fn unmet_requirement(host: &TestHost, required: &ClusterRequirements) -> Option<String> {
-    let agency = host.probe_agency(PROBE_TIMEOUT)?;
-    let count = |path: &str| {
-        let members = agency.get(path).ok().flatten();
-        members
-            .as_ref()
-            .and_then(Value::as_object)
-            .map_or(0, serde_json::Map::len)
-    };
-    let agents = agency.agents().map(|agents| agents.len()).unwrap_or_default();
+///
+/// # Errors
+/// The agency cannot be read.
+pub(crate) fn unmet_requirement(
+    agency: &AgencyClient,
+    required: &ClusterRequirements,
+) -> Result<Option<String>, ClientError> {
+    let agents = agency.agents()?.len();
+    let dbservers = count_keys(agency, paths::CURRENT_DB_SERVERS)?;
+    let coordinators = count_keys(agency, paths::CURRENT_COORDINATORS)?;
+
     let counts = [
         ("agents", required.agents(), agents),
-        ("DB-servers", required.dbservers(), count("Current/DBServers")),
-        ("coordinators", required.coordinators(), count("Current/Coordinators")),
+        ("DB-servers", required.dbservers(), dbservers),
+        ("coordinators", required.coordinators(), coordinators),
     ];
-    let (servers, required, running) = counts.into_iter().find(|(_, required, running)| running < required)?;
-    Some(format!("it requires {required} {servers}, found {running}"))
+    let unmet = counts.into_iter().find(|(_, required, running)| running < required);
+    Ok(unmet.map(|(servers, required, running)| format!("it requires {required} {servers}, found {running}")))
+}
+
+/// Number of keys of the object at a path; 0 if there is no object.
+fn count_keys(agency: &AgencyClient, path: &str) -> Result<usize, ClientError> {
+    Ok(match agency.get(path)? {
+        Some(Value::Object(members)) => members.len(),
+        _ => 0,
+    })
 }
 
 /// Current state of agency and servers; `None` if the agency does not respond.
@@ -74,7 +85,7 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
 /// The agency's tree without what servers write all the time; `None` if the agency does not respond.
 pub(crate) fn agency_tree(host: &TestHost) -> Option<Value> {
     let mut tree = host.probe_agency(PROBE_TIMEOUT)?.read(&["/"]).ok()?;
-    let supervision = tree.pointer_mut("/arango/Supervision").and_then(Value::as_object_mut);
+    let supervision = tree.pointer_mut(paths::SUPERVISION).and_then(Value::as_object_mut);
     if let Some(supervision) = supervision {
         supervision.remove("Health");
         supervision.remove("State");
@@ -90,10 +101,9 @@ pub(crate) fn remaining_objects(
     skipped_checks: &[&[String]],
     wait: bool,
 ) -> StateSnapshot {
-    let deadline = host
-        .context()
-        .deadline
-        .independent_after(if wait { SETTLE_TIMEOUT } else { Duration::ZERO });
+    let timeout = if wait { SETTLE_TIMEOUT } else { Duration::ZERO };
+    let deadline = host.context().deadline.independent_after(timeout);
+
     loop {
         let Some(now) = take_snapshot(host) else {
             return StateSnapshot::default();
@@ -109,7 +119,33 @@ pub(crate) fn remaining_objects(
 pub(crate) fn failure_points(cluster: &Cluster, server: &str) -> Option<Vec<String>> {
     let path = "/_admin/debug/failat/all";
     let response = cluster.request(server, "GET", path, None, PROBE_TIMEOUT).ok()?;
-    (response.status == 200)
-        .then(|| serde_json::from_slice(&response.body).ok())
-        .flatten()
+    if response.status != 200 {
+        return None;
+    }
+    serde_json::from_slice(&response.body).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use agencysh_client::http::Endpoint;
+    use agencysh_client::{ClientOptions, Deadline};
+
+    use super::*;
+
+    #[test]
+    fn an_agency_that_does_not_respond_is_an_error_and_no_reason_to_skip() {
+        let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+        let endpoint = format!("tcp://{}", silent.local_addr().unwrap());
+        let options = ClientOptions {
+            endpoints: vec![Endpoint::parse(&endpoint).unwrap()],
+            timeout: Duration::from_millis(50),
+            ..ClientOptions::default()
+        };
+        let agency = AgencyClient::new(options, Deadline::default()).unwrap();
+
+        unmet_requirement(&agency, &ClusterRequirements::default()).unwrap_err();
+        count_keys(&agency, paths::CURRENT_DB_SERVERS).unwrap_err();
+    }
 }

@@ -1,9 +1,9 @@
-//! What has happened in the cluster during a test, from the agency's log.
+//! Events of the cluster during a test, from the agency's log.
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::source::Source;
 use agencysh_doctor::EventRecorder;
+use agencysh_dump::source::Source;
 use agencysh_natives::with_causes;
 
 use crate::ClusterEvent;
@@ -15,7 +15,7 @@ const POSITION_TIMEOUT: Duration = Duration::from_secs(1);
 /// Timeout for the whole log.
 const LOG_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The begin of a test.
+/// The position of the agency's log at the start of a test.
 pub(crate) struct LogPosition {
     /// The last committed entry. Times would do only if the clocks of the agents agreed with ours.
     index: Option<u64>,
@@ -51,7 +51,8 @@ impl LogPosition {
                 None => revision.time.is_none_or(|time| time < self.time),
             };
             if is_earlier {
-                (earlier, has_begin) = (Some(revision.clone()), true);
+                earlier = Some(revision.clone());
+                has_begin = true;
                 return;
             }
             if let Some(earlier) = earlier.take() {
@@ -82,7 +83,7 @@ impl LogPosition {
 pub(crate) fn server_names(host: &TestHost, events: &[ClusterEvent]) -> Option<String> {
     let cluster = host.cluster().filter(|_| !events.is_empty())?;
     let cluster = cluster.with_deadline(cluster.deadline().independent_after(LOG_TIMEOUT));
-    let is_named = |id: &String| events.iter().any(|it| it.event.servers.contains(id));
+    let is_named = |id: &String| events.iter().any(|entry| entry.event.servers.contains(id));
 
     let servers = cluster.servers().ok()?;
     let named = servers.iter().filter(|server| server.id.as_ref().is_some_and(is_named));

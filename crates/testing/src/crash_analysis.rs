@@ -22,16 +22,15 @@ pub(crate) fn failure(incident: Incident) -> Failure {
     } else {
         "cluster.sanitizer"
     };
-    let sections = incident.details.into_iter();
-    let sections = sections.map(|(title, text)| Section {
+    let sections = incident.details.into_iter().map(|(title, text)| Section {
         title: title.to_owned(),
         text,
     });
 
-    let failure = Failure::new(Phase::Cluster, ScriptError::new(kind, incident.message));
     Failure {
+        phase: Phase::Cluster,
+        error: ScriptError::new(kind, incident.message),
         sections: sections.collect(),
-        ..failure
     }
 }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_syntax::index::ScriptIndex;
 
-/// Begin of the names of test functions.
+/// Prefix of the names of test functions.
 pub const TEST_PREFIX: &str = "test_";
 
 const TEST_SUFFIX: &str = "_test.rhai";
@@ -16,6 +16,8 @@ const JSUNITY_MODULE: &str = "arangosh/jsunity";
 
 /// The module for ported specs.
 const MOCHA_MODULE: &str = "arangosh/mocha";
+
+const FRAMEWORK_MODULES: [&str; 2] = [JSUNITY_MODULE, MOCHA_MODULE];
 
 /// Folders of built and installed files.
 const SKIPPED_FOLDERS: [&str; 2] = ["target", "node_modules"];
@@ -61,6 +63,7 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
     Ok(files)
 }
 
+/// Adds the test files below a folder.
 fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError> {
     let unreadable = |source| DiscoveryError {
         path: folder.to_owned(),
@@ -70,6 +73,7 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
     for entry in std::fs::read_dir(folder).map_err(unreadable)? {
         let entry = entry.map_err(unreadable)?;
         let name = entry.file_name().to_string_lossy().into_owned();
+        // without `./`, as the path becomes the name of the file in reports and filters
         let path = if folder == Path::new(".") {
             PathBuf::from(&name)
         } else {
@@ -89,6 +93,7 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
     Ok(())
 }
 
+/// Returns whether a file is a ported suite that is not replaced by its translation.
 fn is_suite_to_run(path: &Path) -> bool {
     // not every host has the translator
     let is_left_out =
@@ -112,12 +117,15 @@ pub fn is_ported_suite(path: &Path) -> bool {
 }
 
 fn has_extension(path: &Path, extension: &str) -> bool {
-    path.extension().is_some_and(|found| found == extension)
+    path.extension().is_some_and(|actual| actual == extension)
 }
 
 /// The text of a regular file: a device or a pipe may never end.
 fn text_of(path: &Path) -> Option<String> {
-    let bytes = path.is_file().then(|| read_script_bytes(path).ok())??;
+    if !path.is_file() {
+        return None;
+    }
+    let bytes = read_script_bytes(path).ok()?;
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
@@ -125,16 +133,18 @@ fn text_of(path: &Path) -> Option<String> {
 ///
 /// This looks at the text only, so that a suite with a syntax error is found and fails.
 fn is_javascript_suite(source: &str) -> bool {
-    let code = || {
-        source
-            .lines()
-            .map(str::trim_start)
-            .filter(|line| !line.starts_with(['/', '*']))
-    };
-    let has = |text: &str| code().any(|line| line.contains(text));
+    // without the lines of comments
+    let code: Vec<&str> = source
+        .lines()
+        .map(str::trim_start)
+        .filter(|line| !line.starts_with(['/', '*']))
+        .collect();
+    let has = |text: &str| code.iter().any(|line| line.contains(text));
 
     let requires_jsunity = has("\"jsunity\"") || has("'jsunity'");
-    let has_exports = code().any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
+    let has_exports = code
+        .iter()
+        .any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
     let is_done_at_top_level = source.lines().any(|line| line.starts_with("return jsunity.done("));
     requires_jsunity && (is_done_at_top_level || !has_exports && (has(".run(") || has("jsunity.done(")))
 }
@@ -148,24 +158,26 @@ fn is_mocha_spec(path: &Path, source: &str) -> bool {
 
 /// A suite imports jsunity or mocha, and has tests or runs some while it is loaded.
 fn is_rhai_suite(text: String) -> bool {
-    let frameworks = [JSUNITY_MODULE, MOCHA_MODULE];
-    if !frameworks.iter().any(|path| text.contains(path)) {
+    // most files need not be parsed
+    if !FRAMEWORK_MODULES.iter().any(|path| text.contains(path)) {
         return false;
     }
 
     let index = ScriptIndex::new(text);
-
+    let imports_framework = index.imports().any(|(path, _)| FRAMEWORK_MODULES.contains(&path));
     let has_tests = index.functions().any(|function| function.name.starts_with(TEST_PREFIX));
-    let runs_tests = |at: usize| {
-        let offset = index.token_range(at).start;
-        index.token(at + 1) == "::"
-            && ["run", "run_tests", "done"].contains(&index.token(at + 2))
-            && index
-                .import_path(index.token(at))
-                .is_some_and(|path| frameworks.contains(&path))
-            && !index.functions().any(|function| function.full_range.contains(&offset))
-    };
-    index.imports().any(|(path, _)| frameworks.contains(&path)) && (has_tests || (0..index.code.len()).any(runs_tests))
+    imports_framework && (has_tests || (0..index.code.len()).any(|position| runs_tests_at(&index, position)))
+}
+
+/// Returns whether a call such as `jsunity::run` begins at this token, outside of all functions.
+fn runs_tests_at(index: &ScriptIndex, position: usize) -> bool {
+    let offset = index.token_range(position).start;
+    index.token(position + 1) == "::"
+        && ["run", "run_tests", "done"].contains(&index.token(position + 2))
+        && index
+            .import_path(index.token(position))
+            .is_some_and(|path| FRAMEWORK_MODULES.contains(&path))
+        && !index.functions().any(|function| function.full_range.contains(&offset))
 }
 
 #[cfg(test)]

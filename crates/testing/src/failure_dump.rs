@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use agencysh_client::Stop;
-use agencysh_client::dump::{DumpDestination, DumpOptions, discover_agents, dump_agency, failure_dump_timeout};
+use agencysh_dump::{DumpDestination, DumpOptions, discover_agents, dump_agency, failure_dump_timeout};
 use agencysh_natives::NativeError;
 
 use crate::test_host::TestHost;
@@ -12,21 +12,22 @@ use crate::test_host::TestHost;
 /// Timeout for the state of the servers.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Most characters of the name of a file or test in that of a dump; titles of mocha are whole sentences.
-const MAX_NAME_LENGTH: usize = 80;
+/// Maximum length of the name of a file or test in that of a dump; titles of mocha are whole sentences.
+const MAX_NAME_CHARS: usize = 80;
 
 /// `FILE-TEST`, in characters that need no quotes in a shell.
 fn dump_stem(file: &Path, test: &str) -> String {
-    let plain = |name: &str| {
-        let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '_' && c != '-';
-        let words: Vec<&str> = name.split(is_separator).filter(|word| !word.is_empty()).collect();
-        words.join("_").chars().take(MAX_NAME_LENGTH).collect::<String>()
-    };
-    format!(
-        "{}-{}",
-        plain(&file.file_stem().unwrap_or_default().to_string_lossy()),
-        plain(test)
-    )
+    let file = file.file_stem().unwrap_or_default().to_string_lossy();
+    format!("{}-{}", plain_name(&file), plain_name(test))
+}
+
+/// Joins the words of a name with `_`, and shortens it.
+fn plain_name(name: &str) -> String {
+    let words: Vec<&str> = name
+        .split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_' && letter != '-')
+        .filter(|word| !word.is_empty())
+        .collect();
+    words.join("_").chars().take(MAX_NAME_CHARS).collect()
 }
 
 /// Dumps the agency. Returns a note with the path or the error; `None` without an agency.

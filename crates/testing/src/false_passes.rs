@@ -10,7 +10,8 @@ pub(crate) fn error_of(host: &TestHost, test: &str, value: &Dynamic) -> Option<S
     if value.as_bool() == Ok(false) {
         let error = ScriptError::new("test.returned_false", format!("{test} returned false"));
         return Some(error.with_hint(
-            "a test has the value of its last statement; check it with `assert(…)`, or discard it with `let _result = …;`",
+            "a test has the value of its last statement; check it with `assert(…)`, \
+             or discard it with `let _result = …;`",
         ));
     }
 
@@ -30,6 +31,7 @@ pub(crate) fn error_of(host: &TestHost, test: &str, value: &Dynamic) -> Option<S
 }
 
 fn is_predicate(value: &Dynamic) -> bool {
-    let has_check = |map: &Map| map.get("check").is_some_and(Dynamic::is_fnptr);
-    value.is_fnptr() || value.read_lock::<Map>().is_some_and(|map| has_check(&map))
+    let map = value.read_lock::<Map>();
+    let has_check = map.is_some_and(|map| map.get("check").is_some_and(Dynamic::is_fnptr));
+    value.is_fnptr() || has_check
 }

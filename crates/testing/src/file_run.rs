@@ -1,6 +1,6 @@
 //! Runs the tests of one file.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::time::Instant;
@@ -8,6 +8,7 @@ use std::time::Instant;
 use agencysh_cluster::{IncidentKind, IncidentMonitor};
 use agencysh_natives::kill_children;
 use agencysh_natives::test::{SKIPPED_KIND, TestSuite, sequence};
+use agencysh_runtime::NativeError;
 use agencysh_runtime::script::ScriptError;
 use serde_json::Value;
 
@@ -19,7 +20,6 @@ use crate::test_execution::skip_reason;
 use crate::test_host::TestHost;
 use crate::{
     Event, Failure, FileResult, Observer, Phase, TestResult, TestSettings, Verdict, cluster_checks, crash_analysis,
-    test_markers,
 };
 
 /// Skip reason of the tests after a failure with [`TestSettings::keep`].
@@ -61,8 +61,6 @@ pub(crate) struct FileHost<'a> {
     pub(crate) last: Option<StateSnapshot>,
     /// The test after which each new object was found.
     first_seen: BTreeMap<String, String>,
-    /// Marks that the runner has written.
-    marks: BTreeSet<String>,
     /// Knows the crashes and the errors of sanitizers that have been reported.
     monitor: IncidentMonitor,
     /// Set once a crash has been reported.
@@ -130,9 +128,7 @@ impl<'a> FileRun<'a> {
             Ok(script) if !script.adds_suites => {}
             Ok(script) => match self.create_host(script) {
                 Ok(host) => {
-                    let added = host.suites.iter().flat_map(|suite| &suite.tests);
-                    let added = added.map(|(name, _)| name);
-                    tests.extend(added.filter(|test| self.file.selects(test)).cloned());
+                    tests.extend(self.added_tests(&host));
                     kill_children(host.host.context());
                 }
                 Err(failure) => match skip_reason(&failure) {
@@ -145,6 +141,12 @@ impl<'a> FileRun<'a> {
 
         self.skip_all(&tests, NOT_REQUESTED);
         self.result
+    }
+
+    /// The selected tests of the suites that the file has added.
+    fn added_tests(&self, host: &FileHost<'_>) -> Vec<String> {
+        let names = host.suites.iter().flat_map(|suite| &suite.tests).map(|(name, _)| name);
+        names.filter(|name| self.file.selects(name)).cloned().collect()
     }
 
     /// Runs tests until the host can no longer be used. Returns the remaining ones.
@@ -162,35 +164,49 @@ impl<'a> FileRun<'a> {
         };
 
         if adds_tests {
-            let added = host.suites.iter().flat_map(|suite| &suite.tests).map(|(name, _)| name);
-            tests.extend(added.filter(|test| self.file.selects(test)).cloned());
+            tests.extend(self.added_tests(&host));
             let is_empty = host.suites.iter().all(|suite| suite.tests.is_empty());
             if script.tests.is_empty() && is_empty && !self.file.is_filtered() {
                 self.result.failures.push(no_tests());
             }
         }
         self.result.start += begin.elapsed();
-        let mut remaining = tests.as_slice();
-        while let (false, Some(first)) = (host.is_unusable, remaining.first()) {
+
+        let remaining = self.run_suites(&mut host, &tests);
+        self.finish_host(&mut host);
+        remaining.to_vec()
+    }
+
+    /// Runs tests, suite by suite, until the host can no longer be used. Returns the remaining ones.
+    fn run_suites<'t>(&mut self, host: &mut FileHost<'a>, mut remaining: &'t [String]) -> &'t [String] {
+        while !host.is_unusable
+            && let Some(first) = remaining.first()
+        {
             if let Some(reason) = self.skip_reason() {
                 self.skip_all(remaining, &reason);
-                remaining = &[];
-                break;
+                return &[];
             }
+
+            // consecutive tests of one suite share its `set_up_all` and `tear_down_all`
             host.suite = host.suite_of(first);
             let end = remaining.iter().position(|test| host.suite_of(test) != host.suite);
             let tests = &remaining[..end.unwrap_or(remaining.len())];
 
             let mut suite = SuiteRun {
                 file: &mut *self,
-                host: &mut host,
+                host: &mut *host,
                 tests,
             };
             let count = sequence::run_suite(&mut suite, tests.len());
             remaining = &remaining[count..];
         }
+        remaining
+    }
+
+    /// Reports what the tests have left behind, and then keeps, passes on or stops the cluster.
+    fn finish_host(&mut self, host: &mut FileHost<'_>) {
         self.result.failures.extend(host.new_incidents());
-        let left_behind = self.left_behind(&host);
+        let left_behind = self.left_behind(host);
         self.result.failures.extend(left_behind);
         self.result.output += &host.host.take_output();
 
@@ -202,6 +218,7 @@ impl<'a> FileRun<'a> {
         }
 
         let mut is_needed = self.runner.hosts.shares_servers();
+        // a cluster that is as the file has found it can serve the next file
         if host.tree_before.is_some()
             && !host.is_unusable
             && !self.is_kept
@@ -210,8 +227,7 @@ impl<'a> FileRun<'a> {
             host.host.offer_cluster();
             is_needed = true;
         }
-        self.stop_servers(&mut host, is_needed);
-        remaining.to_vec()
+        self.stop_servers(host, is_needed);
     }
 
     /// Stops the server processes of a file, and reports their leaks and crashes. `is_needed`: the cluster of the
@@ -222,24 +238,23 @@ impl<'a> FileRun<'a> {
         }
 
         let needed = host.host.cluster().filter(|_| is_needed);
-        for cluster in host
-            .host
-            .clusters()
-            .iter()
-            .filter(|cluster| needed.as_ref() != Some(cluster))
-        {
-            self.result
-                .notes
-                .extend(crash_analysis::stop_servers(cluster, !host.is_unusable));
+        for cluster in &host.host.clusters() {
+            if needed.as_ref() != Some(cluster) {
+                let notes = crash_analysis::stop_servers(cluster, !host.is_unusable);
+                self.result.notes.extend(notes);
+            }
         }
+
+        // sanitizers report leaks only when a server has stopped
         self.result.failures.extend(host.new_incidents());
     }
 
     /// Reason if no further test of this file begins.
     fn skip_reason(&self) -> Option<String> {
-        self.is_kept
-            .then(|| CLUSTER_KEPT.to_owned())
-            .or_else(|| self.runner.skip_reason())
+        if self.is_kept {
+            return Some(CLUSTER_KEPT.to_owned());
+        }
+        self.runner.skip_reason()
     }
 
     /// Ends the file and leaves its servers as they are, if the settings ask for it.
@@ -259,8 +274,6 @@ impl<'a> FileRun<'a> {
     /// Creates a host with its servers, and loads the file. Fails with the kind [`SKIPPED_KIND`] if requirements are
     /// not met.
     fn create_host(&mut self, script: &'a TestScript) -> Result<FileHost<'a>, Box<Failure>> {
-        let failed = |phase| move |error: Box<ScriptError>| Box::new(Failure::new(phase, *error));
-        let skipped = |reason| failed(Phase::Cluster)(ScriptError::new(SKIPPED_KIND, reason).into());
         let settings = self.runner.settings;
         let limit = settings.time_limit_from_now();
         let requirements = &script.requirements;
@@ -271,19 +284,25 @@ impl<'a> FileRun<'a> {
         };
 
         let host = self.runner.hosts.create(&self.file.path, Some(request));
-        let host = TestHost(host.map_err(failed(Phase::Cluster))?);
+        let host = TestHost(host.map_err(|error| cluster_failure(*error))?);
         self.result.seed = host.cluster().and_then(|cluster| cluster.seed());
         host.agency(limit.for_host(&host.context().deadline))
-            .map_err(failed(Phase::Cluster))?;
+            .map_err(|error| cluster_failure(*error))?;
         if self.runner.hosts.shares_servers()
-            && let Some(reason) = cluster_checks::unmet_requirement(&host, requirements)
+            && let Some(agency) = host.probe_agency(cluster_checks::PROBE_TIMEOUT)
+            && let Some(reason) = cluster_checks::unmet_requirement(&agency, requirements)
+                .map_err(|error| cluster_failure(NativeError::from(error).into()))?
         {
-            return Err(skipped(reason));
+            return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
         }
 
         let before = cluster_checks::take_snapshot(&host);
         let keeps_clusters = self.runner.hosts.reuses_clusters();
-        let tree_before = keeps_clusters.then(|| cluster_checks::agency_tree(&host)).flatten();
+        let tree_before = if keeps_clusters {
+            cluster_checks::agency_tree(&host)
+        } else {
+            None
+        };
 
         let mut monitor = IncidentMonitor::new(settings.output_directory.clone());
         if keeps_clusters || self.runner.hosts.shares_servers() {
@@ -308,7 +327,6 @@ impl<'a> FileRun<'a> {
             tree_before,
             last: None,
             first_seen: BTreeMap::new(),
-            marks: BTreeSet::new(),
             monitor,
             has_crashed: false,
         })
@@ -330,10 +348,6 @@ impl<'a> FileRun<'a> {
             test: name,
         });
         let mut result = host.run_test(name);
-        if self.runner.settings.marks {
-            host.marks
-                .insert(format!("the key Testing/{}", test_markers::marker_key(name)));
-        }
 
         let mut is_usable = !result.timed_out();
         if result.verdict == Verdict::Failed {
@@ -372,14 +386,13 @@ impl<'a> FileRun<'a> {
             host.script.skipped_checks.as_slice(),
         ];
         let is_failure = host.settings.strict || self.runner.hosts.shares_servers();
-        let mut before = host.before.clone().unwrap_or_default();
-        host.marks.iter().for_each(|mark| before.add("marks", mark.clone()));
+
+        let before = host.before.clone().unwrap_or_default();
         // crashed servers leave objects behind, but have been reported already
         let can_compare =
             host.before.is_some() && !host.has_crashed && !self.is_kept && self.runner.interruption().is_none();
         let mut remaining = if can_compare {
-            let checks = &skipped_checks;
-            cluster_checks::remaining_objects(&host.host, &before, checks, is_failure)
+            cluster_checks::remaining_objects(&host.host, &before, &skipped_checks, is_failure)
         } else {
             StateSnapshot::default()
         };
@@ -405,16 +418,16 @@ impl<'a> FileRun<'a> {
             self.skip_all(tests, &reason);
         } else {
             self.result.failures.push(failure.clone());
-            tests
-                .iter()
-                .for_each(|name| self.report(TestResult::failed(name, failure)));
+            for name in tests {
+                self.report(TestResult::failed(name, failure));
+            }
         }
     }
 
     fn skip_all(&mut self, tests: &[String], reason: &str) {
-        tests
-            .iter()
-            .for_each(|name| self.report(TestResult::skipped(name, reason)));
+        for name in tests {
+            self.report(TestResult::skipped(name, reason));
+        }
     }
 
     fn report(&mut self, result: TestResult) {
@@ -501,6 +514,7 @@ impl FileHost<'_> {
         incidents.into_iter().map(crash_analysis::failure).collect()
     }
 
+    /// Notes the objects that have appeared during a test, so that a failure can name that test.
     fn record_new_objects(&mut self, test: &str) {
         let now = cluster_checks::take_snapshot(&self.host);
         if let (Some(last), Some(now)) = (&self.last, &now) {
@@ -510,6 +524,11 @@ impl FileHost<'_> {
         }
         self.last = now;
     }
+}
+
+/// The failure of a file that does not get its servers.
+fn cluster_failure(error: ScriptError) -> Box<Failure> {
+    Box::new(Failure::new(Phase::Cluster, error))
 }
 
 /// Failure of a file `*_test.rhai` without tests: they are probably misspelt.

@@ -20,8 +20,9 @@ pub struct FileTags {
 impl FileTags {
     /// Reason to skip a file. A file that is `named` explicitly runs whatever its tags, except for `noncluster`.
     pub(crate) fn skip_reason(&self, file: &Path, named: bool) -> Option<String> {
-        let own = tags_of(file);
-        let has = |tag: &str| own.iter().any(|own| own == tag);
+        let tags = tags_of(file);
+        let has = |wanted: &str| tags.iter().any(|tag| tag == wanted);
+
         if has(SINGLE_SERVER) {
             return Some(format!("-{SINGLE_SERVER}: it is for a server without a cluster"));
         }

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use agencysh_client::AgencyClient;
+use agencysh_client::{AgencyClient, ClientError};
 use agencysh_cluster::{Cluster, ClusterError, Role, Server, State};
-use agencysh_natives::with_causes;
+use agencysh_model::paths;
 
 use crate::cluster_checks::{POLL_INTERVAL, PROBE_TIMEOUT, failure_points};
 use crate::test_host::TestHost;
@@ -22,24 +22,32 @@ pub(crate) struct Faults {
     pub(crate) failure_points: BTreeMap<String, Vec<String>>,
 }
 
+/// Why the cluster is not as it was before a test.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum HealingError {
+    #[error(transparent)]
+    Cluster(#[from] ClusterError),
+    #[error(transparent)]
+    Agency(#[from] ClientError),
+    #[error("{server} is {status}")]
+    Unhealthy { server: String, status: String },
+}
+
 /// Heals the network, ends all faults that did not exist `before`, and waits until the servers are GOOD.
 /// Returns what was done to servers.
-///
-/// # Errors
-/// The reason why the cluster is not as it was.
-pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, String> {
+pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, HealingError> {
     let Some(cluster) = host.cluster() else {
         return Ok(Vec::new());
     };
     let cluster = cluster.with_deadline(cluster.deadline().independent_after(HEALING_TIMEOUT));
 
-    let (servers, actions) = end_faults(&cluster, before).map_err(|error| with_causes(&error))?;
+    let (servers, actions) = end_faults(&cluster, before)?;
     let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
         return Ok(actions);
     };
-    while let Some(problem) = health_problem(&agency, &servers) {
+    while let Err(error) = check_health(&agency, &servers) {
         if host.is_cancelled() || cluster.deadline().sleep(POLL_INTERVAL).is_err() {
-            return Err(problem);
+            return Err(error);
         }
     }
     Ok(actions)
@@ -92,14 +100,20 @@ fn escape_segment(text: &str) -> String {
     percent_encoding::utf8_percent_encode(text, percent_encoding::NON_ALPHANUMERIC).to_string()
 }
 
-/// Why the cluster is not healthy yet.
-fn health_problem(agency: &AgencyClient, servers: &[Server]) -> Option<String> {
-    let health = match agency.get("Supervision/Health") {
-        Ok(health) => health.unwrap_or_default(),
-        Err(error) => return Some(with_causes(&error)),
-    };
-    servers.iter().find_map(|server| {
-        let status = health[server.id.as_deref()?]["Status"].as_str()?;
-        (status != "GOOD").then(|| format!("{} is {status}", server.name))
-    })
+/// Fails unless the supervision sees these servers as GOOD.
+fn check_health(agency: &AgencyClient, servers: &[Server]) -> Result<(), HealingError> {
+    let health = agency.get(paths::HEALTH)?.unwrap_or_default();
+    for server in servers {
+        // agents have no health record
+        let status = server.id.as_deref().and_then(|id| health[id]["Status"].as_str());
+        if let Some(status) = status
+            && status != "GOOD"
+        {
+            return Err(HealingError::Unhealthy {
+                server: server.name.clone(),
+                status: status.to_owned(),
+            });
+        }
+    }
+    Ok(())
 }

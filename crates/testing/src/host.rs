@@ -1,4 +1,4 @@
-//! What the runner needs of the program that runs scripts.
+//! The interface between the runner and the program that runs scripts.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -39,7 +39,7 @@ pub trait HostFactory: Sync {
 /// The servers for a test file.
 #[derive(Debug, Clone, Copy)]
 pub struct ServerRequest<'a> {
-    /// What the file requires.
+    /// The requirements of the file.
     pub requirements: &'a ClusterRequirements,
     /// For a simulated cluster.
     pub seed: u64,
@@ -58,7 +58,7 @@ pub enum Code<'a> {
     Closure(FnPtr, Vec<Dynamic>),
 }
 
-/// How code has ended without an error.
+/// The end of code without an error.
 #[derive(Debug)]
 pub enum Completion {
     /// With this value.

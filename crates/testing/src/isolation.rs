@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use agencysh_client::{AgencyClient, ClientError};
+use agencysh_model::paths;
 use agencysh_runtime::script::ScriptError;
 use rhai::Dynamic;
 use serde_json::Value;
@@ -27,12 +28,24 @@ const MAX_LISTED_OBJECTS: usize = 5;
 /// Error kind of the failures.
 pub(crate) const LEFT_BEHIND_KIND: &str = "test.left_behind";
 
+/// Invalid names of checks to skip.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum CheckNameError {
+    /// The function `unchecked` of a test file has returned something else than names.
+    #[error("unchecked() must return an array of names")]
+    NotNames,
+    /// The name is none of [`ISOLATION_CHECKS`].
+    #[error("unknown check '{0}', expected one of {known}", known = ISOLATION_CHECKS.join(", "))]
+    Unknown(String),
+}
+
 /// Converts the result of `fn unchecked()`: the names of checks to skip.
-pub(crate) fn parse_skipped_checks(value: &Dynamic) -> Result<Vec<String>, String> {
-    let problem = || "unchecked() must return an array of names".to_owned();
-    let items = value.clone().into_array().map_err(|_| problem())?;
+pub(crate) fn parse_skipped_checks(value: &Dynamic) -> Result<Vec<String>, CheckNameError> {
+    let items = value.clone().into_array().map_err(|_| CheckNameError::NotNames)?;
     let names: Option<Vec<String>> = items.into_iter().map(|item| item.into_string().ok()).collect();
-    let names = names.ok_or_else(problem)?;
+    let names = names.ok_or(CheckNameError::NotNames)?;
+
     names.iter().try_for_each(|name| validate_isolation_check(name))?;
     Ok(names)
 }
@@ -41,15 +54,11 @@ pub(crate) fn parse_skipped_checks(value: &Dynamic) -> Result<Vec<String>, Strin
 ///
 /// # Errors
 /// The name is unknown.
-pub fn validate_isolation_check(name: &str) -> Result<(), String> {
-    if ISOLATION_CHECKS.contains(&name) {
-        Ok(())
-    } else {
-        Err(format!(
-            "unknown check '{name}', expected one of {}",
-            ISOLATION_CHECKS.join(", ")
-        ))
+pub fn validate_isolation_check(name: &str) -> Result<(), CheckNameError> {
+    if !ISOLATION_CHECKS.contains(&name) {
+        return Err(CheckNameError::Unknown(name.to_owned()));
     }
+    Ok(())
 }
 
 /// Objects that exist at one moment, each with its check.
@@ -66,41 +75,57 @@ impl StateSnapshot {
     /// The agency does not respond.
     pub(crate) fn of_agency(client: &AgencyClient) -> Result<Self, ClientError> {
         let tree = client.read(&[
-            "Target/ReplicatedLogs",
-            "Target/ToDo",
-            "Target/Pending",
-            "Plan/Databases",
-            "Plan/Collections",
-            "Supervision/Health",
-            "Testing",
+            paths::TARGET_LOGS,
+            paths::TODO_JOBS,
+            paths::PENDING_JOBS,
+            paths::PLAN_DATABASES,
+            paths::PLAN_COLLECTIONS,
+            paths::HEALTH,
+            paths::TEST_MARKERS,
         ])?;
+        Ok(Self::of_tree(&tree))
+    }
+
+    fn of_tree(tree: &Value) -> Self {
         let mut snapshot = Self::default();
-        let at = |path: &str| tree.pointer(&format!("/arango/{path}")).unwrap_or(&Value::Null);
-        for (database, logs) in members(at("Target/ReplicatedLogs")) {
+        let at = |path: &str| tree.pointer(path).unwrap_or(&Value::Null);
+        for (database, logs) in members(at(paths::TARGET_LOGS)) {
             snapshot.add_all("agency", logs, |log| format!("the replicated log {database}/{log}"));
         }
-        snapshot.add_all("agency", at("Target/ToDo"), |job| format!("the job {job} in ToDo"));
-        snapshot.add_all("agency", at("Target/Pending"), |job| {
+
+        snapshot.add_all("agency", at(paths::TODO_JOBS), |job| format!("the job {job} in ToDo"));
+        snapshot.add_all("agency", at(paths::PENDING_JOBS), |job| {
             format!("the job {job} in Pending")
         });
-        snapshot.add_all("databases", at("Plan/Databases"), |name| format!("the database {name}"));
-        for (database, collections) in members(at("Plan/Collections")) {
+        snapshot.add_all("databases", at(paths::PLAN_DATABASES), |name| {
+            format!("the database {name}")
+        });
+
+        for (database, collections) in members(at(paths::PLAN_COLLECTIONS)) {
             for (id, collection) in members(collections) {
                 let name = collection["name"].as_str().unwrap_or(id);
+                // system collections come and go with their database
                 if !name.starts_with('_') {
                     snapshot.add("collections", format!("the collection {database}/{name}"));
                 }
             }
         }
-        for (id, health) in members(at("Supervision/Health")) {
+
+        for (id, health) in members(at(paths::HEALTH)) {
             let status = health["Status"].as_str().unwrap_or_default();
             if !status.is_empty() && status != "GOOD" {
                 let name = health["ShortName"].as_str().unwrap_or(id);
                 snapshot.add("servers", format!("the server {name}, which is {status}"));
             }
         }
-        snapshot.add_all("marks", at("Testing"), |name| format!("the key Testing/{name}"));
-        Ok(snapshot)
+
+        // the markers of tests, whoever has written them, are meant to stay: they give a later dump its timeline
+        for (key, value) in members(at(paths::TEST_MARKERS)) {
+            if value.get("Begin").is_none() && value.get("End").is_none() {
+                snapshot.add("marks", format!("the key Testing/{key}"));
+            }
+        }
+        snapshot
     }
 
     pub(crate) fn add(&mut self, check: &'static str, object: String) {
@@ -108,7 +133,9 @@ impl StateSnapshot {
     }
 
     fn add_all(&mut self, check: &'static str, map: &Value, object: impl Fn(&str) -> String) {
-        members(map).for_each(|(key, _)| self.add(check, object(key)));
+        for (key, _) in members(map) {
+            self.add(check, object(key));
+        }
     }
 
     /// Removes the objects of some checks.
@@ -172,23 +199,29 @@ impl StateSnapshot {
         for (object, check) in &self.objects {
             by_check.entry(*check).or_default().push(object);
         }
-        let failure = |(check, objects): (&str, Vec<&String>)| {
-            let listed: Vec<String> = objects
-                .iter()
-                .map(|object| match first_seen.get(*object) {
-                    Some(test) => format!("{object} (since {test})"),
-                    None => (*object).clone(),
-                })
-                .collect();
-            let message = format!("left behind: {}", listed.join(", "));
-            let hint = format!("undo it in tear_down, or let fn unchecked() return [\"{check}\"]");
-            let error = ScriptError::new(LEFT_BEHIND_KIND, message)
-                .with_context("check", check)
-                .with_hint(hint);
-            Failure::new(Phase::Isolation, error)
-        };
-        by_check.into_iter().map(failure).collect()
+
+        by_check
+            .into_iter()
+            .map(|(check, objects)| left_behind_failure(check, &objects, first_seen))
+            .collect()
     }
+}
+
+fn left_behind_failure(check: &str, objects: &[&String], first_seen: &BTreeMap<String, String>) -> Failure {
+    let listed: Vec<String> = objects
+        .iter()
+        .map(|object| match first_seen.get(*object) {
+            Some(test) => format!("{object} (since {test})"),
+            None => (*object).clone(),
+        })
+        .collect();
+
+    let message = format!("left behind: {}", listed.join(", "));
+    let hint = format!("undo it in tear_down, or let fn unchecked() return [\"{check}\"]");
+    let error = ScriptError::new(LEFT_BEHIND_KIND, message)
+        .with_context("check", check)
+        .with_hint(hint);
+    Failure::new(Phase::Isolation, error)
 }
 
 fn members(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
@@ -221,5 +254,12 @@ mod tests {
         let messages: Vec<&str> = failures.iter().map(|failure| failure.error.message.as_str()).collect();
         assert_eq!(messages, ["left behind: b (since test_x)"]);
         assert!(before.added_since(&after).is_empty());
+    }
+
+    #[test]
+    fn m88_keys_below_testing_are_reported_except_the_markers_of_tests() {
+        let tree = serde_json::json!({"arango": {"Testing": {"suite~test_a": {"Begin": "1"}, "other": 1}}});
+        let left = StateSnapshot::of_tree(&tree).added_since(&snapshot(&[]));
+        assert_eq!(left, snapshot(&[("marks", "the key Testing/other")]));
     }
 }

@@ -11,6 +11,8 @@
 //! * `cluster_checks`, `isolation`, `healing`: what a file or a failed test leaves behind
 //! * `cluster_events`, `failure_dump`, `crash_analysis`, `test_markers`: what the cluster tells about a failure
 //! * `settings`, `results`, `results_json`, `reports`: input and output of a run
+//!
+//! Begin with `runner`. It calls `file_run`, which calls `test_execution`; each reads the state of its caller.
 
 mod cluster_checks;
 mod cluster_events;
@@ -39,7 +41,7 @@ mod test_markers;
 pub use discovery::{DiscoveryError, TEST_PREFIX, find_files, is_ported_suite};
 pub use file_tags::FileTags;
 pub use host::{Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
-pub use isolation::{ISOLATION_CHECKS, validate_isolation_check};
+pub use isolation::{CheckNameError, ISOLATION_CHECKS, validate_isolation_check};
 pub use requirements::ClusterRequirements;
 pub use results::{
     ClusterEvent, Event, Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason, TestResult, TestRun,
@@ -47,5 +49,5 @@ pub use results::{
 };
 pub use runner::Runner;
 pub use script::tests_of;
-pub use selection::{Glob, Selection, TestShard};
+pub use selection::{Glob, ParseShardError, Selection, TestShard};
 pub use settings::TestSettings;

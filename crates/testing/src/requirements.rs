@@ -5,6 +5,8 @@ use agencysh_cluster::LaunchOptions;
 #[cfg(feature = "emulator")]
 use agencysh_natives::with_causes;
 use agencysh_natives::{NativeError, NativeResult, to_json};
+#[cfg(feature = "emulator")]
+use agencysh_runtime::ErrorCode;
 use rhai::{Dynamic, Map};
 use serde_json::{Map as JsonMap, Value};
 
@@ -20,13 +22,14 @@ pub struct ClusterRequirements {
 impl ClusterRequirements {
     /// The requirements of a file without `fn cluster()`. `configured` are its default options, if it has any.
     pub fn by_default(configured: Option<JsonMap<String, Value>>, is_ported: bool) -> Self {
-        let for_arangosh = || {
-            ARANGOSH_CLUSTER
+        let options = match configured {
+            Some(options) => options,
+            None if is_ported => ARANGOSH_CLUSTER
                 .iter()
                 .map(|(role, count)| ((*role).to_owned(), (*count).into()))
-                .collect()
+                .collect(),
+            None => JsonMap::new(),
         };
-        let options = configured.or_else(|| is_ported.then(for_arangosh)).unwrap_or_default();
         let mut requirements = Self { options };
 
         // as ArangoDB's own framework starts it
@@ -60,7 +63,7 @@ impl ClusterRequirements {
     #[cfg(feature = "emulator")]
     pub fn options(&self) -> NativeResult<LaunchOptions> {
         LaunchOptions::from_map(&self.options)
-            .map_err(|error| NativeError::arango(error.kind(), 10, with_causes(&error)))
+            .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error)))
     }
 
     /// Returns whether the file specifies where the servers run.

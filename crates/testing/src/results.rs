@@ -117,7 +117,7 @@ impl fmt::Display for Section {
     }
 }
 
-/// What has happened in the cluster during a test. It is displayed as one line.
+/// An event in the cluster during a test. It is displayed as one line.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ClusterEvent {
     /// Time since the begin of the test, on the clock of the cluster; `None` if the log has no times.
@@ -271,8 +271,9 @@ impl FileResult {
 
     /// Failures that are not listed at any test.
     pub fn failures_outside_tests(&self) -> impl Iterator<Item = &Failure> {
-        let is_unlisted = |failure: &&Failure| !self.tests.iter().any(|test| test.failures.contains(failure));
-        self.failures.iter().filter(is_unlisted)
+        self.failures
+            .iter()
+            .filter(|failure| !self.tests.iter().any(|test| test.failures.contains(failure)))
     }
 
     /// Number of tests with this verdict.
@@ -327,12 +328,12 @@ impl TestRun {
 
     /// Number of failed tests and of failures outside of tests.
     pub fn failures(&self) -> usize {
-        let own: usize = self
+        let outside_tests: usize = self
             .files
             .iter()
             .map(|file| file.failures_outside_tests().count())
             .sum();
-        self.count(Verdict::Failed) + own
+        self.count(Verdict::Failed) + outside_tests
     }
 
     /// Returns whether nothing failed and the run was complete.

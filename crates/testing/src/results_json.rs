@@ -83,7 +83,7 @@ impl Failure {
         let sections = self
             .sections
             .iter()
-            .map(|one| json!({"title": one.title, "text": one.text}));
+            .map(|section| json!({"title": section.title, "text": section.text}));
         error["sections"] = sections.collect();
         error
     }

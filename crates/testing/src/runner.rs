@@ -1,13 +1,12 @@
 //! Runs test files, several at a time.
 
-use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::time::Instant;
 
-use agencysh_client::lock;
+use agencysh_os::lock;
 use agencysh_runtime::script::ScriptError;
 
 use crate::file_run::{FileRun, panicked_file, skipped_file};
@@ -58,21 +57,21 @@ impl TestFile {
 
     /// Returns whether only certain tests are selected.
     pub(crate) fn is_filtered(&self) -> bool {
-        let selects_file = |only: &BTreeSet<String>| only.contains(&*self.path.to_string_lossy());
-        !self.selection.filters.is_empty() || !self.selection.only.as_ref().is_none_or(selects_file)
+        let name = self.path.to_string_lossy();
+        let selects_whole_file = self.selection.only.as_ref().is_none_or(|only| only.contains(&*name));
+        !self.selection.filters.is_empty() || !selects_whole_file
     }
 }
 
 impl<'a> Runner<'a> {
     /// Simulated clusters have `seed` in the first round, and the next seeds in later ones.
     pub fn new(hosts: &'a dyn HostFactory, settings: &'a TestSettings, seed: u64) -> Self {
-        let (has_failed, broken_cluster) = (AtomicBool::new(false), Mutex::default());
         Self {
             hosts,
             settings,
             seed,
-            has_failed,
-            broken_cluster,
+            has_failed: AtomicBool::new(false),
+            broken_cluster: Mutex::default(),
         }
     }
 
@@ -87,11 +86,15 @@ impl<'a> Runner<'a> {
     /// The selected tests of these files, all as skipped. A file that may add suites is loaded, with its cluster; no
     /// test and no hook runs. A file that cannot be loaded has a failure, one that a run would skip has the reason.
     pub fn list(self, files: &[PathBuf], selection: &Selection) -> Vec<FileResult> {
-        let list = |file: &TestFile| match self.skip_reason().or_else(|| file.skip_reason.clone()) {
+        let files = self.select(files, selection);
+        files.iter().map(|file| self.list_file(file)).collect()
+    }
+
+    fn list_file(&self, file: &TestFile) -> FileResult {
+        match self.skip_reason().or_else(|| file.skip_reason.clone()) {
             Some(reason) => skipped_file(file, 1, &reason),
-            None => FileRun::new(&self, file, 1, self.seed, &()).list(),
-        };
-        self.select(files, selection).iter().map(list).collect()
+            None => FileRun::new(self, file, 1, self.seed, &()).list(),
+        }
     }
 
     /// Runs the selected tests of these files: files concurrently, the tests of a file one after the other.
@@ -103,6 +106,21 @@ impl<'a> Runner<'a> {
             files: files.len(),
             tests,
         });
+
+        let files = self.run_rounds(&files, observer);
+
+        // a failure of the last test has not ended anything early
+        let has_left_out = files.iter().any(has_fail_fast_skips);
+        let stopped = self.interruption().or(has_left_out.then_some(StopReason::FailFast));
+        TestRun {
+            files,
+            duration: begin.elapsed(),
+            stopped,
+        }
+    }
+
+    /// Runs all rounds of the files on several threads. The results are in order, round by round.
+    fn run_rounds(&self, files: &[TestFile], observer: &dyn Observer) -> Vec<FileResult> {
         let rounds = 1..=self.settings.rounds;
         let jobs: Vec<(u32, &TestFile)> = rounds
             .flat_map(|round| files.iter().map(move |file| (round, file)))
@@ -117,31 +135,21 @@ impl<'a> Runner<'a> {
                 results[index].get_or_init(|| self.run_file(file, *round, observer));
             }
         };
+
+        // files with a shared cluster would disturb each other
+        let threads = if self.hosts.shares_servers() {
+            1
+        } else {
+            self.settings.jobs
+        };
         std::thread::scope(|scope| {
-            // files with a shared cluster would disturb each other
-            let threads = if self.hosts.shares_servers() {
-                1
-            } else {
-                self.settings.jobs
-            };
+            // the calling thread is one of the workers
             for _ in 1..threads.min(jobs.len()) {
                 scope.spawn(work);
             }
             work();
         });
-        let files: Vec<FileResult> = results.into_iter().filter_map(OnceLock::into_inner).collect();
-
-        // a failure of the last test has not ended anything early
-        let is_left_out = |reason: &Option<String>| reason.as_deref() == Some(StopReason::FailFast.reason());
-        let has_left_out = files
-            .iter()
-            .any(|file| is_left_out(&file.skip_reason) || file.tests.iter().any(|test| is_left_out(&test.skip_reason)));
-        let stopped = self.interruption().or(has_left_out.then_some(StopReason::FailFast));
-        TestRun {
-            files,
-            duration: begin.elapsed(),
-            stopped,
-        }
+        results.into_iter().filter_map(OnceLock::into_inner).collect()
     }
 
     /// Reason if running tests have been ended.
@@ -172,10 +180,11 @@ impl<'a> Runner<'a> {
 
     /// Skips all later files if one of these failures affects the shared cluster.
     pub(crate) fn mark_broken_cluster(&self, file: &str, failures: &[Failure]) {
-        let is_lasting = |failure: &&Failure| {
-            [LEFT_BEHIND_KIND, crate::crash_analysis::CRASHED_KIND].contains(&failure.error.kind.as_str())
-        };
-        if let Some(failure) = failures.iter().find(is_lasting) {
+        let lasting_kinds = [LEFT_BEHIND_KIND, crate::crash_analysis::CRASHED_KIND];
+        let lasting = failures
+            .iter()
+            .find(|failure| lasting_kinds.contains(&failure.error.kind.as_str()));
+        if let Some(failure) = lasting {
             let reason = format!("{file} left the cluster unusable: {}", failure.error.message);
             self.give_up_cluster(reason);
         }
@@ -227,6 +236,8 @@ impl<'a> Runner<'a> {
                 .notes
                 .push(format!("passed with {passed} of {tried} seeds from {first} on"));
         }
+
+        // the observer has not been told of these runs
         for test in &result.tests {
             let file = &*file.path.to_string_lossy();
             observer.on_event(Event::TestBegan { file, test: &test.name });
@@ -237,32 +248,46 @@ impl<'a> Runner<'a> {
 
     /// Files with selected tests, and files that cannot be read.
     fn select(&self, files: &[PathBuf], selection: &Selection) -> Vec<TestFile> {
+        // shards are cut from the sorted files, so that they do not depend on the order of the arguments
         let mut sorted: Vec<&PathBuf> = files.iter().collect();
         sorted.sort();
-        let is_in_shard = |path: &&PathBuf| match selection.shard {
-            Some(shard) => sorted.binary_search(path).is_ok_and(|index| shard.contains(index)),
-            None => true,
-        };
-        let read = |path: &PathBuf| {
-            let name = path.to_string_lossy();
-            if !selection.may_select_from(&name) {
-                return None;
-            }
-            let script = TestScript::read(path, self.hosts, self.settings);
-            let tests = script.as_ref().map(|script| script.tests.clone()).unwrap_or_default();
-            let tests: Vec<String> = tests
-                .into_iter()
-                .filter(|test| selection.selects(&name, test))
-                .collect();
-            let adds_suites = script.as_ref().is_ok_and(|script| script.adds_suites);
-            (script.is_err() || adds_suites || !tests.is_empty()).then(|| TestFile {
-                path: path.clone(),
-                script,
-                tests,
-                selection: selection.clone(),
-                skip_reason: selection.skip_reason(path),
+
+        files
+            .iter()
+            .filter(|path| match selection.shard {
+                Some(shard) => sorted.binary_search(path).is_ok_and(|index| shard.contains(index)),
+                None => true,
             })
-        };
-        files.iter().filter(is_in_shard).filter_map(read).collect()
+            .filter_map(|path| self.read_file(path, selection))
+            .collect()
     }
+
+    /// Reads a file; `None` if it cannot have a selected test.
+    fn read_file(&self, path: &Path, selection: &Selection) -> Option<TestFile> {
+        let name = path.to_string_lossy();
+        if !selection.may_select_from(&name) {
+            return None;
+        }
+
+        let script = TestScript::read(path, self.hosts, self.settings);
+        let mut tests = script.as_ref().map(|script| script.tests.clone()).unwrap_or_default();
+        tests.retain(|test| selection.selects(&name, test));
+        if tests.is_empty() && script.as_ref().is_ok_and(|script| !script.adds_suites) {
+            return None;
+        }
+
+        Some(TestFile {
+            path: path.to_owned(),
+            script,
+            tests,
+            selection: selection.clone(),
+            skip_reason: selection.skip_reason(path),
+        })
+    }
+}
+
+/// Returns whether a file, or one of its tests, was skipped because of an earlier failure.
+fn has_fail_fast_skips(file: &FileResult) -> bool {
+    let reason = Some(StopReason::FailFast.reason());
+    file.skip_reason.as_deref() == reason || file.tests.iter().any(|test| test.skip_reason.as_deref() == reason)
 }

@@ -123,7 +123,7 @@ impl TestScript {
                 (UNCHECKED_FUNCTION, 0) => {
                     let value = call(UNCHECKED_FUNCTION)?;
                     skipped_checks = isolation::parse_skipped_checks(&value)
-                        .map_err(|problem| error_at(function.location.clone(), &problem))?;
+                        .map_err(|error| error_at(function.location.clone(), &error.to_string()))?;
                 }
                 _ => {}
             }
@@ -157,6 +157,7 @@ fn imports_own_module(index: &ScriptIndex) -> bool {
 /// Public functions in their order, without closures.
 fn functions_of(ast: &AST, locate: impl Fn(usize) -> Location) -> Vec<TestFunction> {
     let all = ast.shared_lib().iter_script_fn_info();
+    // Rhai names closures `anon$…`
     let public = all.filter(|(_, access, name, ..)| *access == FnAccess::Public && !name.contains('$'));
     let mut functions: Vec<_> = public
         .map(|(_, _, name, parameters, definition)| (definition.body.start_position(), name.to_owned(), parameters))

@@ -41,7 +41,7 @@ impl Glob {
         for letter in text.chars() {
             let next = positions.iter().filter_map(|&at| match self.0.get(at)? {
                 '*' => Some(at),
-                one => (*one == '?' || *one == letter).then_some(at + 1),
+                symbol => (*symbol == '?' || *symbol == letter).then_some(at + 1),
             });
             positions = next.flat_map(|at| self.skip_stars(at)).collect();
         }
@@ -64,37 +64,47 @@ pub struct TestShard {
     pub count: usize,
 }
 
+/// A text that is no [`TestShard`].
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages name the fields")]
+pub enum ParseShardError {
+    /// The text does not have two numbers.
+    #[error("'{0}' is not of the form NUMBER/NUMBER")]
+    Malformed(String),
+    /// The number of the shard is out of range.
+    #[error("there is no shard {number} of {count}: they are counted from 1")]
+    NoSuchShard { number: usize, count: usize },
+    /// The index of the bucket is out of range.
+    #[error("there is no bucket {index} of {count}: they are counted from 0")]
+    NoSuchBucket { index: usize, count: usize },
+}
+
 impl TestShard {
     /// Parses `n/m`: the n-th of m parts, counted from 1.
     ///
     /// # Errors
-    /// Error message.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        let (number, of) = pair(text)?;
-        if (1..=of).contains(&number) {
-            Ok(Self {
-                index: number - 1,
-                count: of,
-            })
-        } else {
-            Err(format!("there is no shard {number} of {of}: they are counted from 1"))
+    /// The text has another form, or there is no such part.
+    pub fn parse(text: &str) -> Result<Self, ParseShardError> {
+        let (number, count) = parse_pair(text)?;
+        if !(1..=count).contains(&number) {
+            return Err(ParseShardError::NoSuchShard { number, count });
         }
+
+        let index = number - 1;
+        Ok(Self { index, count })
     }
 
     /// Parses `r/s` like `testBuckets` in arangosh: every r-th file from index s on.
     ///
     /// # Errors
-    /// Error message.
-    pub fn parse_buckets(text: &str) -> Result<Self, String> {
-        let (of, number) = pair(text)?;
-        if number < of {
-            Ok(Self {
-                index: number,
-                count: of,
-            })
-        } else {
-            Err(format!("there is no bucket {number} of {of}: they are counted from 0"))
+    /// The text has another form, or there is no such part.
+    pub fn parse_buckets(text: &str) -> Result<Self, ParseShardError> {
+        let (count, index) = parse_pair(text)?;
+        if index >= count {
+            return Err(ParseShardError::NoSuchBucket { index, count });
         }
+        Ok(Self { index, count })
     }
 
     /// Returns whether the shard contains the file with this index.
@@ -103,11 +113,16 @@ impl TestShard {
     }
 }
 
-fn pair(text: &str) -> Result<(usize, usize), String> {
+fn parse_pair(text: &str) -> Result<(usize, usize), ParseShardError> {
     let numbers = text
         .split_once('/')
-        .and_then(|(one, other)| Some((one.trim().parse().ok()?, other.trim().parse().ok()?)));
-    numbers.ok_or_else(|| format!("'{text}' is not of the form NUMBER/NUMBER"))
+        .and_then(|(first, second)| Some((first.trim().parse().ok()?, second.trim().parse().ok()?)));
+    numbers.ok_or_else(|| ParseShardError::Malformed(text.to_owned()))
+}
+
+/// The parts of a path after each `/`.
+fn path_suffixes(path: &str) -> impl Iterator<Item = &str> {
+    path.match_indices('/').map(|(slash, _)| &path[slash + 1..])
 }
 
 /// Selected tests; all by default.
@@ -131,17 +146,19 @@ impl Selection {
     /// matches in `a/b_test.rhai`.
     pub fn selects(&self, file: &str, test: &str) -> bool {
         let name = format!("{file}::{test}");
-        let only = self
+        let is_listed = self
             .only
             .as_ref()
             .is_none_or(|only| only.contains(&name) || only.contains(file));
-        let tails = || name.match_indices('/').map(|(at, _)| &name[at + 1..]);
+
         let file_name = file.rsplit('/').next().unwrap_or(file);
-        let matches = |glob: &Glob| match glob.word() {
+        let matches_filter = self.filters.iter().any(|glob| match glob.word() {
             Some(word) => test.contains(&word) || file_name.contains(&word),
-            None => glob.matches(test) || glob.matches(&name) || tails().any(|tail| glob.matches(tail)),
-        };
-        only && (self.filters.is_empty() || self.filters.iter().any(matches))
+            None => {
+                glob.matches(test) || glob.matches(&name) || path_suffixes(&name).any(|suffix| glob.matches(suffix))
+            }
+        });
+        is_listed && (self.filters.is_empty() || matches_filter)
     }
 
     /// Reason to skip a file because of its tags.
@@ -151,15 +168,21 @@ impl Selection {
 
     /// Returns whether a file may contain selected tests; others are not even read.
     pub(crate) fn may_select_from(&self, file: &str) -> bool {
-        let begins = format!("{file}::");
-        let is_listed = |only: &BTreeSet<String>| only.iter().any(|name| name == file || name.starts_with(&begins));
+        let file_prefix = format!("{file}::");
+        let is_listed = self
+            .only
+            .as_ref()
+            .is_none_or(|only| only.iter().any(|name| name == file || name.starts_with(&file_prefix)));
+
         // names of added tests may go on without an underscore
         let prefix = TEST_PREFIX.trim_end_matches('_');
-        let any_test = format!("{begins}{prefix}");
-        let tails = any_test.match_indices('/').map(|(at, _)| &any_test[at + 1..]);
-        let names: Vec<&str> = tails.chain([prefix, any_test.as_str()]).collect();
-        let matches = |glob: &Glob| glob.word().is_some() || names.iter().any(|name| glob.matches_name_after(name));
-        self.only.as_ref().is_none_or(is_listed) && (self.filters.is_empty() || self.filters.iter().any(matches))
+        let any_test = format!("{file_prefix}{prefix}");
+        let names: Vec<&str> = path_suffixes(&any_test).chain([prefix, any_test.as_str()]).collect();
+        let may_match_filter = self
+            .filters
+            .iter()
+            .any(|glob| glob.word().is_some() || names.iter().any(|name| glob.matches_name_after(name)));
+        is_listed && (self.filters.is_empty() || may_match_filter)
     }
 }
 

@@ -93,7 +93,9 @@ impl TimeLimit {
         if deadline.environment().simulation().is_none() {
             return self.duration;
         }
-        self.ends_at.into_iter().for_each(|end| deadline.limit_real_time(end));
+        if let Some(end) = self.ends_at {
+            deadline.limit_real_time(end);
+        }
         self.timeout
     }
 

@@ -2,8 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh_natives::test::SKIPPED_KIND;
 use agencysh_natives::test::sequence::{self, Step};
+use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
+use agencysh_natives::with_causes;
 use rhai::{Dynamic, FnPtr};
 
 use crate::cluster_events::{self, LogPosition};
@@ -27,6 +28,7 @@ impl FileHost<'_> {
                 (false, _) => Verdict::Failed,
             };
 
+            // a crash or an error of a sanitizer fails the test, without a retry
             let incidents = self.new_incidents();
             if !incidents.is_empty() {
                 if passed {
@@ -37,6 +39,7 @@ impl FileHost<'_> {
                 return result;
             }
 
+            // after a timeout, parts of the test may still be running
             let is_last = passed || result.timed_out() || result.attempts > self.settings.retries;
             if is_last || !self.heal(&mut result) {
                 return result;
@@ -56,11 +59,18 @@ impl FileHost<'_> {
 
         let before = self.last.as_ref().map(|last| last.faults.clone()).unwrap_or_default();
         let healed = healing::heal(&self.host, &before);
-        result.notes.extend(match &healed {
-            Ok(actions) if actions.is_empty() => None,
-            Ok(actions) => Some(format!("after the failure, the runner {}", actions.join(", "))),
-            Err(problem) => Some(format!("the cluster has not recovered from the test: {problem}")),
-        });
+        match &healed {
+            Ok(actions) if actions.is_empty() => {}
+            Ok(actions) => result
+                .notes
+                .push(format!("after the failure, the runner {}", actions.join(", "))),
+            Err(error) => {
+                let problem = with_causes(error);
+                result
+                    .notes
+                    .push(format!("the cluster has not recovered from the test: {problem}"));
+            }
+        }
         healed.is_ok()
     }
 
@@ -68,12 +78,14 @@ impl FileHost<'_> {
     fn attempt(&self, name: &str, begin: &LogPosition, result: &mut TestResult) -> bool {
         let (host, settings) = (&self.host, self.settings);
         if settings.marks {
-            result.notes.extend(test_markers::write_begin_marker(host, name).err());
+            let written = test_markers::write_begin_marker(host, name);
+            result.notes.extend(written.err().map(|error| with_causes(&error)));
         }
         host.test_registry().begin(name);
         result.duration = Duration::ZERO;
 
-        let (mut failures, mut skipped) = (Vec::new(), None);
+        let mut failures = Vec::new();
+        let mut skipped = None;
         sequence::run_test(|step| {
             let failure;
             match step {
@@ -84,7 +96,9 @@ impl FileHost<'_> {
 
             let has_passed = failure.is_none();
             skipped = failure.as_ref().and_then(skip_reason);
-            failures.extend(failure.filter(|_| skipped.is_none()));
+            if skipped.is_none() {
+                failures.extend(failure);
+            }
             has_passed
         });
 
@@ -94,7 +108,8 @@ impl FileHost<'_> {
             .map(|error| Failure::new(Phase::Check, error));
         let failures: Vec<Failure> = checks.chain(failures).collect();
         if settings.marks {
-            result.notes.extend(test_markers::write_end_marker(host, name).err());
+            let written = test_markers::write_end_marker(host, name);
+            result.notes.extend(written.err().map(|error| with_causes(&error)));
         }
 
         let passed = failures.is_empty();
@@ -114,11 +129,15 @@ impl FileHost<'_> {
             self.record_cluster(begin, result);
         }
 
+        // the attempt that is running has not been counted yet
         let is_last =
             result.attempts >= self.settings.retries || failures.iter().any(|failure| failure.error.stop.is_some());
         if has_failed && is_last && self.settings.keep {
-            let note = "tear_down did not run: the cluster is kept";
-            result.notes.extend(self.has_hook("tear_down").then(|| note.to_owned()));
+            if self.has_hook("tear_down") {
+                result
+                    .notes
+                    .push("tear_down did not run: the cluster is kept".to_owned());
+            }
             return true;
         }
 
@@ -186,11 +205,8 @@ impl FileHost<'_> {
     fn call(&self, function: &str, arguments: Vec<Dynamic>, phase: Phase) -> (Option<Failure>, Duration) {
         let begin = Instant::now();
         let limit = self.settings.time_limit_from_now();
-        let closure = self.current_suite().and_then(|suite| {
-            let test = suite.tests.iter().find(|(name, _)| name == function);
-            let hook = || suite.hooks.get(function)?.clone().try_cast::<FnPtr>();
-            test.map(|(_, test)| test.clone()).or_else(hook)
-        });
+
+        let closure = self.current_suite().and_then(|suite| closure_of(suite, function));
         let declared = self.script.function(function).filter(|_| closure.is_none());
         let code = match closure {
             Some(closure) => Code::Closure(closure, arguments),
@@ -206,10 +222,19 @@ impl FileHost<'_> {
         let duration = begin.elapsed();
 
         let failure = error.map(|mut error| {
+            // an error without a location is shown at the declaration of the function
             error.location = error.location.or_else(|| Some(declared?.location.clone()));
             self.host.failure(phase, error, self.settings)
         });
         (failure, duration)
+    }
+}
+
+/// The test or hook with this name in a suite that a file has added.
+fn closure_of(suite: &TestSuite, function: &str) -> Option<FnPtr> {
+    match suite.tests.iter().find(|(name, _)| name == function) {
+        Some((_, test)) => Some(test.clone()),
+        None => suite.hooks.get(function)?.clone().try_cast::<FnPtr>(),
     }
 }
 

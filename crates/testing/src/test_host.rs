@@ -5,13 +5,11 @@ use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
-use agencysh_client::{Stop, Transaction};
+use agencysh_client::Stop;
 use agencysh_cluster::{Cluster, IncidentMonitor, Role};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::{TestFailure, TestRegistry, TestSuite};
-use agencysh_natives::with_causes;
 use agencysh_runtime::Permission;
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use agencysh_runtime::script::{ScriptError, TimeoutTrace};
@@ -49,6 +47,7 @@ impl TestHost {
     pub(crate) fn call(&self, name: &str, code: Code<'_>, limit: TimeLimit) -> HostResult<Dynamic> {
         let context = self.context();
         context.extension::<TimeoutTrace>().begin_run();
+        // the wait of an earlier call must not appear in a timeout of this one
         self.test_registry().take_interrupted_wait();
 
         // a panic in an added function or a hook fails one test; the host remains usable
@@ -84,10 +83,13 @@ impl TestHost {
 
         // after a `try` around the call, the error has the place at which the script went on
         let location = call.and_then(|call| call.location);
-        if let Some(location) = location.filter(|at| !at.source.starts_with(SOURCE_PREFIX)) {
+        if let Some(location) = location.filter(|location| !location.source.starts_with(SOURCE_PREFIX)) {
             error.location = Some(location);
         }
-        (error.kind, error.message, error.hint) = (kind.to_owned(), message, Some(hint.to_owned()));
+
+        error.kind = kind.to_owned();
+        error.message = message;
+        error.hint = Some(hint.to_owned());
         self.adapt_hint(error)
     }
 
@@ -105,19 +107,6 @@ impl TestHost {
         failure
     }
 
-    /// Writes to the agency, if there is one. Returns the error message.
-    pub(crate) fn write(&self, transaction: &Transaction, timeout: Duration) -> Result<(), String> {
-        let Some(client) = self.agency(timeout).map_err(|error| error.message)? else {
-            return Ok(());
-        };
-        let outcome = client.with_timeout(timeout).write(std::slice::from_ref(transaction));
-        match outcome.map(|outcome| outcome.all_applied()) {
-            Ok(true) => Ok(()),
-            Ok(false) => Err("the agency rejected the transaction".to_owned()),
-            Err(error) => Err(with_causes(&error)),
-        }
-    }
-
     /// Cluster of the target.
     pub(crate) fn cluster(&self) -> Option<Cluster> {
         self.context().extension::<Clusters>().current().ok().cloned()
@@ -126,15 +115,10 @@ impl TestHost {
     /// A handle that keeps the servers running after the end of this host.
     pub(crate) fn keep_cluster(&self) -> Option<KeptCluster> {
         let cluster = detached(&self.cluster()?).restrict_hosts(None);
-        let endpoints = |role| {
-            let servers = cluster.servers_with(role).ok()?;
-            Some(servers.into_iter().map(|server| server.endpoint).collect())
-        };
-        let (agents, coordinators) = (endpoints(Role::Agent)?, endpoints(Role::Coordinator)?);
         Some(KeptCluster {
+            agents: endpoints(&cluster, Role::Agent)?,
+            coordinators: endpoints(&cluster, Role::Coordinator)?,
             cluster,
-            agents,
-            coordinators,
         })
     }
 
@@ -155,12 +139,22 @@ impl TestHost {
 
     /// Ends the test and returns the failures of its soft checks.
     pub(crate) fn end_test(&self) -> Vec<ScriptError> {
-        let explained = |one: TestFailure| {
-            let error = EvalAltResult::ErrorRuntime(one.error.into(), one.position);
-            self.explain(&error, &one.source.unwrap_or_default())
-        };
-        self.test_registry().end().into_iter().map(explained).collect()
+        let failures = self.test_registry().end();
+        failures
+            .into_iter()
+            .map(|failure| self.explain_check(failure))
+            .collect()
     }
+
+    fn explain_check(&self, failure: TestFailure) -> ScriptError {
+        let error = EvalAltResult::ErrorRuntime(failure.error.into(), failure.position);
+        self.explain(&error, &failure.source.unwrap_or_default())
+    }
+}
+
+fn endpoints(cluster: &Cluster, role: Role) -> Option<Vec<String>> {
+    let servers = cluster.servers_with(role).ok()?;
+    Some(servers.into_iter().map(|server| server.endpoint).collect())
 }
 
 /// A handle that the deadline of the test, which may have passed, does not limit.

@@ -2,51 +2,72 @@
 
 use std::time::Duration;
 
-use agencysh_client::Transaction;
-use agencysh_client::dump::utc_time;
-use serde_json::json;
+use agencysh_client::{ClientError, Transaction};
+use agencysh_dump::utc_time;
+use agencysh_model::paths;
+use agencysh_runtime::script::ScriptError;
 
 use crate::test_host::TestHost;
 
 const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Why a marker was not written.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum MarkerError {
+    #[error("cannot write the test marker to the agency: {}", .0.message)]
+    Connect(Box<ScriptError>),
+    #[error("cannot write the test marker to the agency")]
+    Write(#[from] ClientError),
+    #[error("cannot write the test marker to the agency: the agency rejected the transaction")]
+    Rejected,
+    #[error("cannot write the test marker to the agency within {} s", MARKER_TIMEOUT.as_secs())]
+    Timeout,
+}
+
 /// Key of a test below `Testing`.
-pub(crate) fn marker_key(test: &str) -> String {
+fn marker_key(test: &str) -> String {
     test.replace('/', "~")
 }
 
-/// Writes the begin of a test, and removes the end of an earlier run. Returns the error message.
-pub(crate) fn write_begin_marker(host: &TestHost, test: &str) -> Result<(), String> {
-    let path = format!("/arango/Testing/{}", marker_key(test));
-    let operations = json!({
-        (format!("{path}/Begin")): {"op": "set", "new": now(host)},
-        (format!("{path}/End")): {"op": "delete"},
-    });
-    write(host, operations)
+/// Writes the begin of a test, and removes the end of an earlier run.
+pub(crate) fn write_begin_marker(host: &TestHost, test: &str) -> Result<(), MarkerError> {
+    let path = paths::test_marker(marker_key(test));
+    let transaction = Transaction::new()
+        .set(format!("{path}/Begin"), now(host))
+        .delete(format!("{path}/End"));
+    write(host, &transaction)
 }
 
 /// Writes the end of a test.
-pub(crate) fn write_end_marker(host: &TestHost, test: &str) -> Result<(), String> {
-    let path = format!("/arango/Testing/{}/End", marker_key(test));
-    write(host, json!({(path): {"op": "set", "new": now(host)}}))
+pub(crate) fn write_end_marker(host: &TestHost, test: &str) -> Result<(), MarkerError> {
+    let path = format!("{}/End", paths::test_marker(marker_key(test)));
+    write(host, &Transaction::new().set(path, now(host)))
 }
 
 fn now(host: &TestHost) -> String {
     utc_time(host.context().deadline.environment().system_now())
 }
 
-fn write(host: &TestHost, operations: serde_json::Value) -> Result<(), String> {
+/// Writes to the agency, if there is one.
+fn write(host: &TestHost, transaction: &Transaction) -> Result<(), MarkerError> {
     let environment = host.context().deadline.environment();
     let begin = environment.now();
-    let written = host.write(&Transaction::new(operations), MARKER_TIMEOUT);
-    written.map_err(|problem| {
-        if environment.since(begin) < MARKER_TIMEOUT {
-            format!("cannot write the test marker to the agency: {problem}")
-        } else {
-            format!(
-                "cannot write the test marker to the agency within {} s",
-                MARKER_TIMEOUT.as_secs()
-            )
-        }
-    })
+
+    let written = send(host, transaction);
+    if written.is_err() && environment.since(begin) >= MARKER_TIMEOUT {
+        return Err(MarkerError::Timeout);
+    }
+    written
+}
+
+fn send(host: &TestHost, transaction: &Transaction) -> Result<(), MarkerError> {
+    let Some(client) = host.agency(MARKER_TIMEOUT).map_err(MarkerError::Connect)? else {
+        return Ok(());
+    };
+
+    let client = client.with_timeout(MARKER_TIMEOUT);
+    if !client.write(std::slice::from_ref(transaction))?.all_applied() {
+        return Err(MarkerError::Rejected);
+    }
+    Ok(())
 }

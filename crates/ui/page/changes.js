@@ -42,8 +42,8 @@ export function changesView() {
         const { model, entries, from, position, params: { q = "", net } } = state;
         const groups = groupsOf(model.tree, entries, from, position, net);
         const names = namesOf(model.tree, entries);
-        const found = matchingGroups(groups, q, names);
-        const total = found.reduce((sum, group) => sum + group.changes.length, 0);
+        const matches = matchingGroups(groups, q, names);
+        const total = matches.reduce((sum, group) => sum + group.changes.length, 0);
 
         field.update(q);
         setAttributes(eachWrite, { "aria-pressed": !net });
@@ -57,7 +57,7 @@ export function changesView() {
             return;
         }
 
-        const shown = firstChanges(found, limit);
+        const shown = firstChanges(matches, limit);
         if (net) setChildren(differenceList, shown[0].changes.map(change => changeItem(change, names)));
         setChildren(list, net ? differenceItem : shown.map(entry => entryItem(entry, names)), total > limit && more);
         setChildren(node, toolbar, list);

@@ -92,6 +92,7 @@ function effectOn(path, changes) {
         const below = keysOf(path).slice(keysOf(change.path).length);
         const [before, after] = [change.before, change.after].map(value => at(value, ...below));
         if (before === undefined && after === undefined) continue;
+
         const name = below.length ? "" : change.path.slice(path.length + 1);
         return `${plain(name, 100)} ${after === undefined ? "removed" : preview(after, 100)}`;
     }

@@ -19,14 +19,14 @@ export function eventsView() {
 
     function update(state) {
         const { model, report, params } = state;
-        const found = matchingEvents(model.events, report.servers, params.q ?? "", params.trouble);
-        const part = found.length === model.events.length ? "" : `${found.length.toLocaleString("en")} of `;
+        const shown = matchingEvents(model.events, report.servers, params.q ?? "", params.trouble);
+        const part = shown.length === model.events.length ? "" : `${shown.length.toLocaleString("en")} of `;
 
         field.update(params.q ?? "");
         onlyProblems.update(params);
         setChildren(status, `${part}${count(model.events.length, "event")}, times in UTC`);
-        list.update(found, event => eventItem(event, state));
-        setChildren(node, toolbar, found.length > 0 ? scroller : element("p", { class: "empty" }, whyEmpty(model)));
+        list.update(shown, event => eventItem(event, state));
+        setChildren(node, toolbar, shown.length > 0 ? scroller : element("p", { class: "empty" }, whyEmpty(model)));
     }
 
     return { node, update };

@@ -20,18 +20,18 @@ export function jobsView() {
 
     function update(state) {
         const { report: { jobs }, params } = state;
-        const found = matching(jobs, params);
-        const part = found.length === jobs.length ? "" : `${found.length.toLocaleString("en")} of `;
+        const shown = matching(jobs, params);
+        const part = shown.length === jobs.length ? "" : `${shown.length.toLocaleString("en")} of `;
 
         field.update(params.q ?? "");
         onlyOpen.update(params);
         setChildren(status,
             part + count(jobs.length, "job"),
             params.job && [" · ", element("a", { href: link("jobs") }, "all jobs")]);
-        list.update(found, job => jobItem(job, state));
+        list.update(shown, job => jobItem(job, state));
 
         const empty = jobs.length === 0 ? "The agency has no jobs." : "No job matches these filters.";
-        setChildren(node, toolbar, found.length > 0 ? scroller : element("p", { class: "empty" }, empty));
+        setChildren(node, toolbar, shown.length > 0 ? scroller : element("p", { class: "empty" }, empty));
     }
 
     return { node, update };

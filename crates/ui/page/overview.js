@@ -79,13 +79,13 @@ function totalsOf({ servers, agency: { agents }, counts, supervision, is_whole: 
     const unknown = agents.filter(agent => !agent.reachable && agent.error === null).length;
     const agentsText = `${part(reachable, agents.length, "agent")} up${unknown > 0 ? `, ${unknown} unknown` : ""}`;
     const doubt = supervision && supervision !== "running" ? " when last checked" : "";
+    const shardsText = `${part(counts.healthy_shards, counts.shards, "shard")} healthy${doubt}`;
     const failedJobs = counts.failed_jobs > 0 ? `, ${counts.failed_jobs.toLocaleString("en")} failed` : "";
 
     return [
         servers.length > 0 && total("servers", link("servers"), `${part(good, servers.length, "server")} good${doubt}`),
         agents.length > 0 && total("agents", link("servers"), agentsText),
-        isWhole && counts.shards > 0
-            && total("shards", link("shards"), `${part(counts.healthy_shards, counts.shards, "shard")} healthy${doubt}`),
+        isWhole && counts.shards > 0 && total("shards", link("shards"), shardsText),
         total("jobs", link("jobs"), count(counts.open_jobs, "open job") + failedJobs),
         supervision && element("li", { class: "muted" }, `supervision: ${plain(supervision)}`),
     ];

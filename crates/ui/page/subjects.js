@@ -41,13 +41,13 @@ export function collectionsOf({ path, before, after }, names) {
     const keys = keysOf(path);
     const [, section, part, , id] = keys;
     const value = after ?? before;
-    const found = [];
+    const candidates = [];
 
-    if (part === "Collections" && id !== undefined) found.push(id);
-    else if (part === "Collections" && keys.length === 4) found.push(...members(value).map(([key]) => key));
-    else if (part === "Shards") found.push(keys[3]);
-    else if (section === "Target") found.push(child(value, "collection"));
-    else forEachPlanned(path, value, (_database, key) => found.push(key));
+    if (part === "Collections" && id !== undefined) candidates.push(id);
+    else if (part === "Collections" && keys.length === 4) candidates.push(...members(value).map(([key]) => key));
+    else if (part === "Shards") candidates.push(keys[3]);
+    else if (section === "Target") candidates.push(child(value, "collection"));
+    else forEachPlanned(path, value, (_database, key) => candidates.push(key));
 
-    return [...new Set(found.map(key => names.get(key)).filter(Boolean))];
+    return [...new Set(candidates.map(key => names.get(key)).filter(Boolean))];
 }

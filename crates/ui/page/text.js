@@ -45,6 +45,7 @@ export function previews(before, after, limit) {
     const [a, b] = [before, after].map(value => preview(value, 50 * limit));
     let same = 0;
     while (same < a.length && a[same] === b[same]) same++;
+
     const start = same > limit / 2 ? a.lastIndexOf(", ", same - 2) + 2 : 0;
     const shortened = text => (start ? "… " : "")
         + (text.length > start + limit ? `${text.slice(start, start + limit)}…` : text.slice(start));
@@ -54,13 +55,14 @@ export function previews(before, after, limit) {
 /** The server that wrote a log entry: its id is the first part of the client id. Empty if it is unknown. */
 export const writer = client => client ? plain(client.split(":")[0], 60) : client === "" ? "agency" : "";
 
-const two = number => String(number).padStart(2, "0");
+const twoDigits = number => String(number).padStart(2, "0");
 
 /** A time in milliseconds since 1970, in UTC as in ArangoDB's logs. */
 export function time(millis, withDate = true) {
     const date = new Date(millis);
     if (millis === null || millis === undefined || Number.isNaN(date.getTime())) return "";
-    const clock = `${two(date.getUTCHours())}:${two(date.getUTCMinutes())}:${two(date.getUTCSeconds())}`;
+
+    const clock = [date.getUTCHours(), date.getUTCMinutes(), date.getUTCSeconds()].map(twoDigits).join(":");
     return withDate ? `${date.toISOString().slice(0, 10)} ${clock}` : clock;
 }
 
@@ -71,6 +73,7 @@ export function timestamp(value) {
         return Number.isNaN(millis) ? null : millis;
     }
     if (typeof value !== "number") return null;
+
     // seconds, milliseconds, microseconds from 2001 to 2100
     const scale = [1000, 1, 0.001].find(scale => value * scale > 1e12 && value * scale < 4.1e12);
     return scale === undefined ? null : value * scale;

@@ -44,12 +44,14 @@ export function seek(tree, entries, from, to) {
 /** The tree with another value at a path; undefined removes it. Changes nodes in `copies`, and adds copies to it. */
 function replaced(tree, keys, value, copies) {
     if (keys.length === 0) return value ?? {};
+
     const copyOf = node => {
         if (copies.has(node)) return node;
         const copy = isObject(node) ? { ...node } : {};
         copies.add(copy);
         return copy;
     };
+
     const root = copyOf(tree);
     let node = root;
     for (const key of keys.slice(0, -1)) {
@@ -57,6 +59,7 @@ function replaced(tree, keys, value, copies) {
         define(node, key, next);
         node = next;
     }
+
     const last = keys.at(-1);
     if (value === undefined) delete node[last];
     else define(node, last, value);
@@ -69,16 +72,17 @@ function define(node, key, value) {
 }
 
 /** Differences between two trees that share unchanged parts, as `{ path, before, after }`. */
-export function difference(before, after, path = "", found = []) {
-    if (before === after) return found;
+export function difference(before, after, path = "", changes = []) {
+    if (before === after) return changes;
     if (!isObject(before) || !isObject(after)) {
-        if (JSON.stringify(before) !== JSON.stringify(after)) found.push({ path: path || "/", before, after });
-        return found;
+        if (JSON.stringify(before) !== JSON.stringify(after)) changes.push({ path: path || "/", before, after });
+        return changes;
     }
+
     for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
-        difference(child(before, key), child(after, key), `${path}/${key}`, found);
+        difference(child(before, key), child(after, key), `${path}/${key}`, changes);
     }
-    return found;
+    return changes;
 }
 
 /** Whether one path is the other one or above it. */

@@ -4,10 +4,11 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh_client::source::{Source, SourceError};
-use agencysh_client::{Deadline, Stop, lock};
+use agencysh_client::{Deadline, Stop};
 use agencysh_doctor::Event;
+use agencysh_dump::source::{Source, SourceError};
 use agencysh_model::Gap;
+use agencysh_os::lock;
 use tokio::sync::watch;
 
 use crate::history::Change;
@@ -17,8 +18,8 @@ use crate::report::Report;
 /// Minimum time between two diagnoses of a running agency.
 const DIAGNOSIS_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Diagnoses take at most this part of the time.
-const MAX_DIAGNOSIS_SHARE: u32 = 4;
+/// The pause after a diagnosis is at least this many times its duration, so that a large cluster takes no whole core.
+const DIAGNOSIS_PAUSE_FACTOR: u32 = 4;
 
 /// Minimum time between two messages with log entries: a browser gets several changes at once.
 const BATCH_INTERVAL: Duration = Duration::from_millis(100);
@@ -30,7 +31,7 @@ pub struct Feed {
     changed: watch::Sender<()>,
 }
 
-/// What a browser has received.
+/// The state that a browser has received.
 #[derive(Debug)]
 pub(crate) struct Subscription {
     changed: watch::Receiver<()>,
@@ -74,6 +75,7 @@ impl Feed {
                 // A source gives up if its credentials are rejected, which may pass, as during a rotation of secrets.
                 while deadline.check().is_ok() {
                     self.append_revisions(source);
+                    // the condition of the loop notices a stop
                     let _ = deadline.sleep(DIAGNOSIS_INTERVAL);
                 }
             });
@@ -86,7 +88,7 @@ impl Feed {
 
                 let start = Instant::now();
                 pause = match self.diagnose(source) {
-                    Ok(()) => DIAGNOSIS_INTERVAL.max(start.elapsed() * MAX_DIAGNOSIS_SHARE),
+                    Ok(()) => DIAGNOSIS_INTERVAL.max(start.elapsed() * DIAGNOSIS_PAUSE_FACTOR),
                     Err(error) => {
                         self.report_failure(&error);
                         DIAGNOSIS_INTERVAL
@@ -115,7 +117,7 @@ impl Feed {
     fn diagnose(&self, source: &Source) -> Result<(), SourceError> {
         let snapshot = source.snapshot()?;
         let events = lock(&self.model).recorded_events();
-        let report = Report::new(snapshot, &events, true);
+        let report = Report::latest(snapshot, &events);
 
         self.update(|model| {
             if *model.events != events {

@@ -4,8 +4,7 @@ use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value, equal};
-use agencysh_client::dump::{TreeChange, diff_trees};
+use agencysh_agency::{Object, TreeChange, Value, diff_trees, equal};
 use agencysh_model::Revision;
 use serde::Serialize;
 

@@ -2,7 +2,7 @@
 //!
 //! The page judges nothing itself: it shows the [`Overview`](agencysh_doctor::Overview) and the events of the doctor.
 //!
-//! * `model`: the data of the page, read from a [`Source`](agencysh_client::source::Source)
+//! * `model`: the data of the page, read from a [`Source`](agencysh_dump::source::Source)
 //! * `history`: the tree over time
 //! * `report`, `logs`: the overview at one moment, as a summary for the first screen and with all details
 //! * `feed`: follows a running agency; notifies the connected browsers
@@ -15,6 +15,7 @@ mod history;
 mod logs;
 mod model;
 mod page;
+mod path;
 mod report;
 mod server;
 mod standalone;

@@ -7,7 +7,7 @@ use agencysh_doctor::{Impact, Problem};
 use agencysh_model::{Log, Tree};
 use serde::Serialize;
 
-use crate::report::entry_below;
+use crate::path::entry_below;
 
 /// A replicated log with its participants.
 #[derive(Serialize)]

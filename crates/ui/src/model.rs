@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex};
 
 use agencysh_agency::Value;
-use agencysh_client::lock;
-use agencysh_client::source::{Source, SourceError};
 use agencysh_doctor::{Event, EventRecorder};
+use agencysh_dump::source::{Source, SourceError};
 use agencysh_model::{Agents, Gap, Revision, Snapshot};
+use agencysh_os::lock;
 use serde::Serialize;
 
 use crate::history::History;
@@ -35,7 +35,7 @@ pub struct Model {
     pub(crate) outage: Option<Gap>,
 }
 
-/// What the frame of the page needs: the source, the moments of the slider, and the events.
+/// The data for the frame of the page: the source, the moments of the slider, and the events.
 #[derive(Serialize)]
 pub(crate) struct Timeline<'a> {
     source: &'a str,
@@ -111,14 +111,14 @@ impl Model {
             history_gap,
             recorder: Arc::new(Mutex::new(recorder)),
             last_read,
-            report: Arc::new(Report::new(snapshot, &events, true)),
+            report: Arc::new(Report::latest(snapshot, &events)),
             events: Arc::new(events),
             diagnoses: 0,
             outage: None,
         })
     }
 
-    /// What could not be read of the latest state.
+    /// The parts of the latest state that could not be read.
     pub fn gaps(&self) -> &[Gap] {
         &self.report.snapshot.gaps
     }
@@ -131,18 +131,17 @@ impl Model {
     }
 
     pub(crate) fn timeline(&self) -> Timeline<'_> {
-        let entries = self.history.entries.iter();
+        let entries = self.history.entries.iter().map(|entry| EntryTime {
+            index: entry.index,
+            time: entry.time,
+        });
+
         Timeline {
             source: &self.name,
             live: self.is_live,
             index: self.history.index,
             time: unix_millis(self.report.snapshot.now),
-            entries: entries
-                .map(|entry| EntryTime {
-                    index: entry.index,
-                    time: entry.time,
-                })
-                .collect(),
+            entries: entries.collect(),
             events: &self.events,
             history_gap: self.history_gap.as_ref(),
             outage: self.outage.as_ref(),
@@ -159,7 +158,7 @@ impl Model {
         let revision = self.history.revision_at(index);
         let earlier = self.events.iter().filter(|event| event.index <= revision.index);
         let earlier: Vec<Event> = earlier.cloned().collect();
-        Arc::new(Report::new(snapshot_of(revision), &earlier, false))
+        Arc::new(Report::past(snapshot_of(revision), &earlier))
     }
 
     /// Adds a revision of a running agency.

@@ -8,6 +8,7 @@ use agencysh_model::{Agents, Gap, Snapshot, Tree};
 use serde::Serialize;
 
 use crate::logs::{LogRow, log_rows};
+use crate::path::entry_below;
 
 /// Number of problems in a summary.
 const MAX_PROBLEMS: usize = 200;
@@ -30,7 +31,7 @@ pub(crate) struct Report {
     is_latest: bool,
 }
 
-/// What the first screen shows. Its size does not grow with the number of collections.
+/// The data of the first screen. Its size does not grow with the number of collections.
 #[derive(Serialize)]
 pub(crate) struct Summary<'a> {
     index: Option<u64>,
@@ -108,13 +109,21 @@ struct CollectionRow<'a> {
 }
 
 impl Report {
-    /// Diagnoses a snapshot with the events up to it.
-    pub(crate) fn new(snapshot: Snapshot, events: &[Event], is_latest: bool) -> Self {
+    /// Diagnoses the newest snapshot with the events up to it.
+    pub(crate) fn latest(snapshot: Snapshot, events: &[Event]) -> Self {
         let overview = overview(&snapshot, events);
         Self {
             snapshot,
             overview,
-            is_latest,
+            is_latest: true,
+        }
+    }
+
+    /// Diagnoses a moment that was taken from the log, with the events up to it.
+    pub(crate) fn past(snapshot: Snapshot, events: &[Event]) -> Self {
+        Self {
+            is_latest: false,
+            ..Self::latest(snapshot, events)
         }
     }
 
@@ -124,15 +133,14 @@ impl Report {
 
     pub(crate) fn details(&self) -> Details<'_> {
         let tree = &self.snapshot.tree;
-        let collections = self.overview.collections.iter();
+        let collections = self.overview.collections.iter().map(|health| CollectionRow {
+            health,
+            like: prototype_name(tree, health),
+        });
+
         Details {
             summary: self.summary_with(usize::MAX),
-            collections: collections
-                .map(|health| CollectionRow {
-                    health,
-                    like: prototype_name(tree, health),
-                })
-                .collect(),
+            collections: collections.collect(),
             logs: log_rows(tree, &self.overview.problems),
             jobs: &self.overview.jobs,
         }
@@ -206,7 +214,9 @@ fn first_collections(collections: &[CollectionHealth]) -> Vec<HarmedCollection<'
 }
 
 fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
-    let names: HashMap<(&str, &str), &str> = (overview.collections.iter())
+    let names: HashMap<(&str, &str), &str> = overview
+        .collections
+        .iter()
         .map(|collection| ((&*collection.database, &*collection.id), &*collection.name))
         .collect();
     let known: HashSet<&str> = names.values().copied().collect();
@@ -214,7 +224,9 @@ fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
     let rows = overview.problems.iter().take(limit).map(|problem| {
         // Names with spaces are found only by the paths, those in the cause only as words.
         let finding = &problem.finding;
-        let by_path = (finding.paths.iter())
+        let by_path = finding
+            .paths
+            .iter()
             .filter_map(|path| names.get(&entry_below(path, "Collections")?).copied())
             .filter(|name| finding.explanation.contains(name));
         let words = finding.explanation.split([' ', ',', ';', ':', '(', ')']);
@@ -231,13 +243,6 @@ fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
         }
     });
     rows.collect()
-}
-
-/// The database and the id in a path such as `Plan/Collections/shop/7/shards`, whose second key is `parent`.
-pub(crate) fn entry_below<'a>(path: &'a str, parent: &str) -> Option<(&'a str, &'a str)> {
-    let mut keys = path.split('/').skip(1);
-    keys.next().filter(|key| *key == parent)?;
-    keys.next().zip(keys.next())
 }
 
 fn prototype_name(tree: &Tree, health: &CollectionHealth) -> Option<String> {

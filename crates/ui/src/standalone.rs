@@ -26,10 +26,8 @@ pub fn standalone_page(model: &Model) -> io::Result<String> {
     let (history, reports) = std::thread::scope(|scope| {
         let history = scope.spawn(|| document("history", &model.history));
         let reports = reports(model, MAX_MOMENTS_BYTES);
-        (
-            history.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
-            reports,
-        )
+        let history = history.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        (history, reports)
     });
     Ok(Page::with_data(&(reports? + &history?)))
 }
@@ -91,8 +89,8 @@ mod tests {
     use std::ops::ControlFlow;
 
     use agencysh_client::Deadline;
-    use agencysh_client::dump::Dump;
-    use agencysh_client::source::Source;
+    use agencysh_dump::Dump;
+    use agencysh_dump::source::Source;
     use serde_json::json;
 
     use super::*;

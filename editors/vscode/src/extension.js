@@ -6,6 +6,8 @@ const readline = require("node:readline");
 const vscode = require("vscode");
 const { LanguageClient } = require("vscode-languageclient/node");
 
+const TEST_FILES = "**/*_test.rhai";
+
 /** @type {LanguageClient | undefined} */
 let client;
 
@@ -17,6 +19,7 @@ async function startServer() {
   const server = { command: setting("path"), args: ["lsp"] };
   const options = { documentSelector: [{ language: "rhai" }] };
   client = new LanguageClient("agencysh", "agencysh", server, options);
+
   try {
     await client.start();
   } catch (error) {
@@ -34,10 +37,15 @@ async function stopServer() {
 /** Runs the script of the active editor. */
 async function runScript() {
   const document = vscode.window.activeTextEditor?.document;
-  if (!document || document.isUntitled || !(await document.save() || !document.isDirty)) return;
+  if (!document || document.isUntitled) return;
+
+  const isSaved = (await document.save()) || !document.isDirty;
+  if (!isSaved) return;
+
   const execution = new vscode.ProcessExecution(setting("path"), ["run", document.fileName], {
     cwd: path.dirname(document.fileName),
   });
+
   const name = path.basename(document.fileName);
   const task = new vscode.Task({ type: "agencysh" }, vscode.TaskScope.Workspace, name, "agencysh", execution);
   await vscode.tasks.executeTask(task);
@@ -54,7 +62,9 @@ function readTests(controller, uri, text) {
     test.range = new vscode.Range(number, 0, number, line.length);
     tests.push(test);
   });
+
   if (tests.length === 0) return controller.items.delete(id);
+
   const label = vscode.workspace.asRelativePath(uri);
   const file = controller.items.get(id) ?? controller.createTestItem(id, label, uri);
   file.children.replace(tests);
@@ -77,44 +87,61 @@ function messagesOf(result, uri) {
   });
 }
 
+function appendOutput(run, text) {
+  // the output is shown in a terminal, which needs carriage returns
+  if (text) run.appendOutput(text.replace(/\r?\n/g, "\r\n"));
+}
+
+/** Passes a line of the report `jsonl` to the test run. `pending` has the tests without a result, by name. */
+function reportLine(run, file, pending, line) {
+  let event;
+  try {
+    event = JSON.parse(line);
+  } catch {
+    appendOutput(run, `${line}\n`);
+    return;
+  }
+
+  const test = pending.get(event.test);
+  if (!test) return;
+  if (event.event === "test_began") run.started(test);
+  if (event.event !== "test_ended") return;
+
+  pending.delete(event.test);
+  appendOutput(run, event.output);
+
+  const durationMs = event.duration * 1000;
+  if (event.verdict === "skipped") run.skipped(test);
+  else if (event.verdict === "failed") run.failed(test, messagesOf(event, file.uri), durationMs);
+  else run.passed(test, durationMs);
+}
+
 /** Runs all or some tests of a file. */
 function runFile(run, file, tests, token) {
-  const wanted = new Map(tests.map((test) => [test.label, test]));
+  const pending = new Map(tests.map((test) => [test.label, test]));
   const isWhole = tests.length === file.children.size;
   const paths = isWhole ? [file.uri.fsPath] : tests.map((test) => `${file.uri.fsPath}::${test.label}`);
   const args = ["test", ...paths, "--report", "jsonl", ...setting("testArguments")];
+
   tests.forEach((test) => run.enqueued(test));
+
   return new Promise((resolve) => {
     const program = spawn(setting("path"), args, { cwd: path.dirname(file.uri.fsPath) });
     const cancelled = token.onCancellationRequested(() => program.kill("SIGINT"));
+
     let errors = "";
     program.stderr.on("data", (data) => (errors += data));
-    const output = (text) => text && run.appendOutput(text.replace(/\r?\n/g, "\r\n"));
     const lines = readline.createInterface({ input: program.stdout });
-    lines.on("line", (line) => {
-      let event;
-      try {
-        event = JSON.parse(line);
-      } catch {
-        return output(`${line}\n`);
-      }
-      const test = wanted.get(event.test);
-      if (event.event === "test_began" && test) run.started(test);
-      if (event.event !== "test_ended" || !test) return;
-      wanted.delete(event.test);
-      output(event.output);
-      const duration = event.duration * 1000;
-      if (event.verdict === "skipped") run.skipped(test);
-      else if (event.verdict === "failed") run.failed(test, messagesOf(event, file.uri), duration);
-      else run.passed(test, duration);
-    });
+    lines.on("line", (line) => reportLine(run, file, pending, line));
+
     const finish = (problem) => {
       cancelled.dispose();
       // the file could not be loaded, or the program has ended early
       const message = new vscode.TestMessage(problem || "the test did not run");
-      if (!token.isCancellationRequested) wanted.forEach((test) => run.errored(test, message));
+      if (!token.isCancellationRequested) pending.forEach((test) => run.errored(test, message));
       resolve();
     };
+
     program.on("error", (error) => finish(error.message));
     program.on("close", () => finish(errors));
   });
@@ -123,12 +150,14 @@ function runFile(run, file, tests, token) {
 async function runTests(controller, request, token) {
   const run = controller.createTestRun(request);
   const selected = request.include ?? [...controller.items].map(([, item]) => item);
+
   const files = new Map();
   for (const item of selected) {
     const file = item.parent ?? item;
     const tests = item.parent ? [item] : [...item.children].map(([, test]) => test);
     files.set(file, [...(files.get(file) ?? []), ...tests]);
   }
+
   for (const [file, tests] of files) {
     const included = tests.filter((test) => !request.exclude?.includes(test));
     if (!token.isCancellationRequested && included.length > 0) await runFile(run, file, included, token);
@@ -136,27 +165,36 @@ async function runTests(controller, request, token) {
   run.end();
 }
 
+async function readFile(controller, uri) {
+  const content = await vscode.workspace.fs.readFile(uri);
+  readTests(controller, uri, Buffer.from(content).toString());
+}
+
+function readDocument(controller, document) {
+  if (document.uri.path.endsWith("_test.rhai")) readTests(controller, document.uri, document.getText());
+}
+
+async function findFiles(controller) {
+  const files = await vscode.workspace.findFiles(TEST_FILES, "**/{target,node_modules}/**");
+  await Promise.all(files.map((uri) => readFile(controller, uri)));
+}
+
+/** Sets up the test explorer, and keeps it up to date with files and open documents. */
 function createTests(context) {
   const controller = vscode.tests.createTestController("agencysh", "agencysh");
-  const pattern = "**/*_test.rhai";
-  const isTest = (uri) => uri.path.endsWith("_test.rhai");
-  const readFile = async (uri) => {
-    const content = await vscode.workspace.fs.readFile(uri);
-    readTests(controller, uri, Buffer.from(content).toString());
-  };
-  const findFiles = async () => {
-    const files = await vscode.workspace.findFiles(pattern, "**/{target,node_modules}/**");
-    await Promise.all(files.map(readFile));
-  };
-  controller.resolveHandler = (item) => (item ? undefined : findFiles());
-  controller.refreshHandler = findFiles;
+
+  controller.resolveHandler = (item) => (item ? undefined : findFiles(controller));
+  controller.refreshHandler = () => findFiles(controller);
   const { Run } = vscode.TestRunProfileKind;
   controller.createRunProfile("Run", Run, (request, token) => runTests(controller, request, token), true);
-  const watcher = vscode.workspace.createFileSystemWatcher(pattern);
+
+  const watcher = vscode.workspace.createFileSystemWatcher(TEST_FILES);
   watcher.onDidDelete((uri) => controller.items.delete(uri.toString()));
-  watcher.onDidCreate(readFile);
-  const update = (document) => isTest(document.uri) && readTests(controller, document.uri, document.getText());
+  watcher.onDidCreate((uri) => readFile(controller, uri));
+
+  const update = (document) => readDocument(controller, document);
   vscode.workspace.textDocuments.forEach(update);
+
   context.subscriptions.push(
     controller,
     watcher,

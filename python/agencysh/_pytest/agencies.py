@@ -5,13 +5,13 @@ from __future__ import annotations
 import contextlib
 import uuid
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, Optional
+from typing import TYPE_CHECKING, Optional
 
 import pytest
 
 from . import clusters, dumps
-from .servers import StartedServers, Servers
-from .session import TESTS, Session, of
+from .servers import Servers, StartedServers
+from .session import TESTS, Session, session_of
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -43,17 +43,16 @@ class TestAgency:
 def provide_agency(item: pytest.Item, fixtures: list[str], cluster: Optional[StartedServers]) -> Iterator[TestAgency]:
     """Provides the agency of a test.
 
-    That of its ``cluster``, if it has one; new servers, if the test requests them or runs scripts on embedded servers, as scripts may do anything
-    with these; otherwise a path prefix of its own in the shared agency, or in a new simulated one.
+    That of its ``cluster``, if it has one; new servers, if the test requests them or runs scripts on embedded servers,
+    as scripts may do anything with these; otherwise a path prefix of its own in the shared agency, or in a new
+    simulated one.
     """
-    session = of(item.config)
+    session = session_of(item.config)
     with contextlib.ExitStack() as stack:
         if cluster is not None:
             servers: Servers = cluster
             agency = limited(session, servers.agency)
-        elif session.target.is_own and (
-            wants_fresh(item) or session.is_forked or ("agency_shell" in fixtures and session.target.kind in ("embedded", "simulated"))
-        ):
+        elif _needs_own_servers(session, item, fixtures):
             servers = StartedServers.start(session.target, dumps.folder_of(item.config, item.nodeid))
             stack.callback(servers.close)
             agency = limited(session, servers.agency)
@@ -68,8 +67,17 @@ def provide_agency(item: pytest.Item, fixtures: list[str], cluster: Optional[Sta
             path = f"{TESTS}/{dumps.name_of(item.nodeid)}~{uuid.uuid4().hex[:8]}"
             stack.callback(_remove, servers, path)
             agency = limited(session, servers.agency.prefix(path))
-        with dumps.registered(item, TestAgency(session, servers, agency)) as lease:
-            yield lease
+
+        with dumps.registered(item, TestAgency(session, servers, agency)) as test_agency:
+            yield test_agency
+
+
+def _needs_own_servers(session: Session, item: pytest.Item, fixtures: list[str]) -> bool:
+    if not session.target.is_own:
+        return False
+
+    runs_scripts_in_process = "agency_shell" in fixtures and session.target.kind in ("embedded", "simulated")
+    return wants_fresh(item) or session.is_forked or runs_scripts_in_process
 
 
 def limited(session: Session, agency: Agency) -> Agency:
@@ -95,9 +103,14 @@ def check(item: pytest.Item) -> None:
     Errors: `pytest.UsageError` for invalid options.
     """
     for mark in item.iter_markers(MARKER):
-        wrong = [*(repr(argument) for argument in mark.args), *(name for name in mark.kwargs if name != "fresh")]
-        if wrong:
-            raise pytest.UsageError(f"{item.nodeid}: @pytest.mark.{MARKER} takes fresh=True or fresh=False, not {wrong[0]}")
+        unexpected = [*(repr(argument) for argument in mark.args), *(name for name in mark.kwargs if name != "fresh")]
+        if unexpected:
+            raise pytest.UsageError(
+                f"{item.nodeid}: @pytest.mark.{MARKER} takes fresh=True or fresh=False, not {unexpected[0]}"
+            )
         if not isinstance(mark.kwargs.get("fresh", False), bool):
-            raise pytest.UsageError(f"{item.nodeid}: @pytest.mark.{MARKER}: fresh is True or False, not {mark.kwargs['fresh']!r}")
+            raise pytest.UsageError(
+                f"{item.nodeid}: @pytest.mark.{MARKER}: fresh is True or False, not {mark.kwargs['fresh']!r}"
+            )
+
     clusters.check(item)

@@ -10,11 +10,9 @@ import pytest
 
 from . import dumps
 from .servers import StartedServers, processes
-from .session import of
+from .session import session_of
 
 if TYPE_CHECKING:
-    from pathlib import Path
-
     from agencysh import Cluster
 
 MARKER = "agency_cluster"
@@ -36,6 +34,7 @@ class TestCluster(StartedServers):
         except Exception:
             # the test has shut down the cluster
             return []
+
         new = crashes[self._reported :]
         self._reported = len(crashes)
         return new
@@ -46,10 +45,16 @@ def options_of(item: pytest.Item) -> dict[str, Any]:
     marked: dict[str, Any] = {}
     for mark in reversed(list(item.iter_markers(MARKER))):
         marked.update(mark.kwargs)
-    common = of(item.config).target.launch()
-    if marked.get("backend", common["backend"]) != common["backend"]:
+    return _with_common_options(item.config, marked)
+
+
+def _with_common_options(config: pytest.Config, options: dict[str, Any]) -> dict[str, Any]:
+    """Completes options with those of the command line, unless these are meant for another backend."""
+    target = session_of(config).target
+    common = target.launch()
+    if options.get("backend", common["backend"]) != common["backend"]:
         common = {}
-    return of(item.config).target.seeded({**common, **marked})
+    return target.seeded({**common, **options})
 
 
 @contextlib.contextmanager
@@ -64,11 +69,14 @@ def provide_cluster(item: pytest.Item) -> Iterator[TestCluster]:
         if error.kind.startswith("usage.") or error.kind == "cluster.unsupported":
             raise pytest.fail.Exception(f"@pytest.mark.{MARKER}: {error}", pytrace=False) from None
         raise
+
     started = TestCluster(cluster)
     with contextlib.closing(started), dumps.registered(item, started):
         item.stash[_CLUSTER] = started
         yield started
         crashes = started.crashes()
+
+    # outside of the block, so that the cluster is stopped first
     if crashes:
         pytest.fail(crash_message(crashes), pytrace=False)
 
@@ -78,11 +86,10 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
     """Starts a cluster for a fixture of any scope and stops it afterwards."""
     from agencysh import Cluster
 
-    common = of(request.config).target.launch()
-    if options.get("backend", common["backend"]) != common["backend"]:
-        common = {}
+    launch = _with_common_options(request.config, options)
     folder = dumps.folder_of(request.config, request.node.nodeid or "session")
-    started = StartedServers(Cluster(**processes(of(request.config).target.seeded({**common, **options}), folder)))
+    started = StartedServers(Cluster(**processes(launch, folder)))
+
     with contextlib.closing(started), dumps.registered(request.node, started, request.fixturename):
         try:
             yield started.cluster
@@ -95,7 +102,7 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
 
 def limited(config: pytest.Config, cluster: Cluster) -> Cluster:
     """Applies the deadline for one test to its cluster."""
-    deadline = of(config).deadline
+    deadline = session_of(config).deadline
     return cluster if deadline is None else cluster.within(deadline)
 
 
@@ -123,9 +130,13 @@ def check(item: pytest.Item) -> None:
     marked = list(item.iter_markers(MARKER))
     if not marked:
         return
+
     for mark in marked:
         if mark.args:
-            raise pytest.UsageError(f"{item.nodeid}: @pytest.mark.{MARKER} takes options by name, such as agents=1, not {mark.args[0]!r}")
+            raise pytest.UsageError(
+                f"{item.nodeid}: @pytest.mark.{MARKER} takes options by name, such as agents=1, not {mark.args[0]!r}"
+            )
+
     from agencysh import AgencyshError
     from agencysh._agencysh import check_launch
 

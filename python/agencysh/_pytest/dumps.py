@@ -23,6 +23,9 @@ PROPERTY = "agencysh_dump"
 # Timeout of a dump, in seconds.
 TIMEOUT = 30.0
 
+# Leaves room for a suffix in a file name.
+_MAX_NAME_LENGTH = 120
+
 _SCRIPT = """
 let arguments = env::args();
 let source = if arguments[2] == "cluster" { cluster::current() } else { agency::current() };
@@ -33,14 +36,16 @@ dump::agency(source, options).archive
 
 def folder_of(config: pytest.Config, nodeid: str) -> Path:
     """Returns the folder for dumps of a test or file; no other test uses it at the same time."""
-    from .session import of
+    # imported here, as the session needs this module for its servers
+    from .session import session_of
 
-    chosen = of(config).dumps
+    chosen = session_of(config).dumps
     worker = os.environ.get("PYTEST_XDIST_WORKER")
     if chosen is None:
         # each worker has a basetemp of its own
         factory: pytest.TempPathFactory = config._tmp_path_factory  # type: ignore[attr-defined]
         return factory.getbasetemp() / "agencysh-dumps" / name_of(nodeid)
+
     name = name_of(nodeid)
     return chosen / (name if worker is None else f"{name}-{worker}")
 
@@ -50,8 +55,10 @@ def name_of(nodeid: str) -> str:
     plain = re.sub(r"[^\w.\-\[\]]+", "-", nodeid.replace("::", "--")).strip("-")
     if plain == nodeid:
         return plain
+
+    # different ids may have the same plain form
     digest = hashlib.sha1(nodeid.encode("utf-8", "surrogatepass")).hexdigest()[:8]
-    return f"{plain[:120]}-{digest}"
+    return f"{plain[:_MAX_NAME_LENGTH]}-{digest}"
 
 
 def take(shell: Shell, folder: Path, test: str, source: str) -> Path:
@@ -62,12 +69,15 @@ def take(shell: Shell, folder: Path, test: str, source: str) -> Path:
 
 _Source = TypeVar("_Source")
 
-# Objects of a test, module or session that can be dumped, most specific last, with the fixture that provides them; None if all tests use them.
+# Objects of a test, module or session that can be dumped, most specific last, with the fixture that provides them;
+# None if all tests use them.
 _SOURCES = pytest.StashKey["list[tuple[Optional[str], Any]]"]()
 
 
 @contextlib.contextmanager
-def registered(node: pytest.Item | pytest.Collector, source: _Source, fixture: Optional[str] = None) -> Iterator[_Source]:
+def registered(
+    node: pytest.Item | pytest.Collector, source: _Source, fixture: Optional[str] = None
+) -> Iterator[_Source]:
     """Registers an object whose method ``dump`` is called if a test of this node that uses the fixture fails."""
     sources = node.stash.setdefault(_SOURCES, [])
     sources.append((fixture, source))
@@ -86,12 +96,12 @@ def _sources_of(item: pytest.Item) -> list[Any]:
 
 def attach_seed(node: pytest.Item | pytest.File, report: pytest.TestReport, seed: int) -> None:
     """Adds the command that repeats a test or a file to a report."""
-    from .session import of
+    from .session import session_of
 
     # node ids are relative to the root directory, arguments to the working directory
     path = os.path.relpath(node.path, node.config.invocation_params.dir)
     tests = "::".join([path, *node.nodeid.split("::")[1:]])
-    backend = ["--agencysh-simulated"] if of(node.config).target.kind == "simulated" else []
+    backend = ["--agencysh-simulated"] if session_of(node.config).target.kind == "simulated" else []
     command = shlex.join(["pytest", tests, *backend, "--agencysh-seed", str(seed)])
     report.sections.append(("agencysh simulation", f"to repeat with the same seed: {command}"))
 

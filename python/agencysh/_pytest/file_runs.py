@@ -16,14 +16,22 @@ TEST_TIMEOUT = 900.0
 class FileRun:
     """One run of a file: start servers, ``set_up_all``, requested tests, ``tear_down_all``.
 
-    agencysh calls ``on_event`` before each test in file order; the callback blocks until pytest requests a test or finishes, and skips tests that
-    were not requested. So ``set_up_all`` and ``tear_down_all`` run once, and no test runs before pytest requests it.
+    agencysh calls ``on_event`` before each test in file order; the callback blocks until pytest requests a test or
+    finishes, and skips tests that were not requested. So ``set_up_all`` and ``tear_down_all`` run once, and no test
+    runs before pytest requests it.
     """
 
     def __init__(self, path: Path, shell: Shell, deadline: Optional[float], dumps: Path) -> None:
         self._path = path
         self._shell = shell
-        self._settings: dict[str, Any] = {"timeout": deadline or TEST_TIMEOUT, "dumps": dumps, "jobs": 1, "on_event": self._on_event}
+        self._settings: dict[str, Any] = {
+            "timeout": deadline or TEST_TIMEOUT,
+            "dumps": dumps,
+            "jobs": 1,
+            "on_event": self._on_event,
+        }
+
+        # guards the state below, which both threads use
         self._changed = threading.Condition()
         self._requested: Optional[str] = None
         self._results: dict[str, dict[str, Any]] = {}
@@ -33,6 +41,7 @@ class FileRun:
         self._is_ending = False
         self._run: Optional[TestRun] = None
         self._error: Optional[BaseException] = None
+
         self._thread = threading.Thread(target=self._work, name=f"agencysh {path.name}", daemon=True)
         self._thread.start()
 
@@ -57,6 +66,7 @@ class FileRun:
         except BaseException:
             self._shell.interrupt()
             raise
+
         if self._error is not None:
             raise self._error
         raise LookupError(test)
@@ -66,6 +76,7 @@ class FileRun:
         with self._changed:
             self._is_ending = True
             self._changed.notify_all()
+
         try:
             self._thread.join()
         except BaseException:
@@ -74,6 +85,7 @@ class FileRun:
             raise
         finally:
             self._shell.close()
+
         files = self._run.files if self._run is not None else []
         return files[0] if files else None
 
@@ -87,6 +99,7 @@ class FileRun:
             run = self._shell.test(self._path, **self._settings)
         except BaseException as raised:
             error = raised
+
         with self._changed:
             self._run, self._error = run, error
             for file in [] if run is None else run.files:
@@ -114,8 +127,10 @@ class FileRun:
         """Blocks until pytest requests a test or finishes; returns whether to run this one."""
         self._changed.wait_for(lambda: self._is_ending or self._requested is not None)
         self._visited.add(test)
+
         if self._is_ending or self._requested != test:
             self._rejected.add(test)
             return False
+
         self._requested = None
         return True

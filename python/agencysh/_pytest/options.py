@@ -42,7 +42,11 @@ _OPTIONS = [
     Option("password-file", "FILE", "file with the user's password", "AGENCYSH_PASSWORD_FILE"),
     Option("ca-file", "FILE", "CA certificates to trust, as PEM", "AGENCYSH_CA_FILE"),
     Option("insecure", None, "accept any certificate", "AGENCYSH_INSECURE"),
-    Option("deadline", "SECONDS", "timeout for scripts and agency operations of one test (default: none; 900 for tests in scripts)"),
+    Option(
+        "deadline",
+        "SECONDS",
+        "timeout for scripts and agency operations of one test (default: none; 900 for tests in scripts)",
+    ),
     Option("dumps", "FOLDER", "folder for dumps of failed tests (default: agencysh-dumps in pytest's basetemp)"),
 ]
 _BY_NAME = {option.name: option for option in _OPTIONS}
@@ -57,12 +61,14 @@ def add_to(parser: pytest.Parser) -> None:
     for option in _OPTIONS:
         variable = f" [env: {option.variable}]" if option.variable else ""
         settings: dict[str, Any] = {"dest": _dest(option.name), "default": None, "help": option.help + variable}
+
         if option.switch:
             settings["action"] = "store_true"
         else:
             settings["metavar"] = option.metavar
             settings["action"] = "append" if option.repeated else "store"
         group.addoption(f"--agencysh-{option.name}", **settings)
+
         if option.repeated:
             parser.addini(_dest(option.name), option.help, type="linelist", default=None)
         else:
@@ -100,6 +106,7 @@ class Target:
             return self.seeded({"backend": "simulated"})
         if self.kind != "processes":
             return {"backend": "embedded"}
+
         options: dict[str, Any] = {"backend": "processes"}
         if self.arangod is not None:
             options["arangod"] = str(self.arangod)
@@ -142,6 +149,33 @@ class _Source(NamedTuple):
     strict: bool = True
 
 
+class _Given(NamedTuple):
+    """An option, with the source that sets it."""
+
+    source: _Source
+    option: Option
+
+    @property
+    def name(self) -> str:
+        """The name of the option in its source."""
+        return self.source.name(self.option)
+
+    @property
+    def value(self) -> Any:
+        return self.source.value(self.option)
+
+    def file(self) -> Path:
+        """The value as the path of an existing file."""
+        path = self.source.folder / str(self.value)
+        if not path.is_file():
+            raise pytest.UsageError(f"{self.name}: there is no file '{path}'")
+        return path
+
+    def needs(self, name: str) -> pytest.UsageError:
+        """The error for an option that is useless without another one."""
+        return pytest.UsageError(f"{self.name} needs {self.source.name(_BY_NAME[name])}")
+
+
 def _dest(name: str) -> str:
     return "agencysh_" + name.replace("-", "_")
 
@@ -156,9 +190,11 @@ def _sources(config: pytest.Config, environment: bool) -> Iterator[_Source]:
 
 
 def _variable(option: Option) -> Any:
+
     text = os.environ.get(option.variable, "") if option.variable else ""
     if not text:
         return None
+
     if option.switch:
         return text.lower() not in ("0", "false", "no", "off")
     return [part.strip() for part in text.split(",")] if option.repeated else text
@@ -188,13 +224,13 @@ class PluginOptions:
         return replace(self._target(), seed=self._seed())
 
     def _seed(self) -> Optional[int]:
-        found = self._first("seed")
-        if found is None:
+        seed = self._first("seed")
+        if seed is None:
             return None
-        source, option = found
-        text = str(source.value(option))
+
+        text = str(seed.value)
         if not text.isdecimal():
-            raise pytest.UsageError(f"{source.name(option)}: expected a whole number, not '{text}'")
+            raise pytest.UsageError(f"{seed.name}: expected a whole number, not '{text}'")
         return int(text)
 
     def _target(self) -> Target:
@@ -203,16 +239,16 @@ class PluginOptions:
         access = self._access()
         if source is None or kind is None:
             return Target(access=access)
-        option = _BY_NAME[kind]
-        value = source.value(option)
+
+        given = _Given(source, _BY_NAME[kind])
         if kind == "endpoint":
-            if list(value) == ["none"]:
-                raise pytest.UsageError(f"{source.name(option)}: tests need an agency, not 'none'")
-            return Target("endpoint", True, endpoints=tuple(value), access=access)
+            if list(given.value) == ["none"]:
+                raise pytest.UsageError(f"{given.name}: tests need an agency, not 'none'")
+            return Target("endpoint", True, endpoints=tuple(given.value), access=access)
         if kind == "topology":
-            return Target("topology", True, topology=_file(source, option), access=access)
+            return Target("topology", True, topology=given.file(), access=access)
         if kind == "embedded":
-            return Target("embedded", True, _agents(source.name(option), value), access=access)
+            return Target("embedded", True, _agents(given.name, given.value), access=access)
         if kind == "simulated":
             return Target("simulated", True, access=access)
         return Target("processes", True, arangod=arangod, access=access)
@@ -227,80 +263,76 @@ class PluginOptions:
 
     def deadline(self) -> Optional[float]:
         """Timeout for scripts and agency operations of one test, in seconds."""
-        found = self._first("deadline")
-        if found is None:
+        deadline = self._first("deadline")
+        if deadline is None:
             return None
-        source, option = found
-        text = source.value(option)
+
         try:
-            seconds = float(text)
+            seconds = float(deadline.value)
         except ValueError:
             seconds = 0.0
         if not 0 < seconds < float("inf"):
-            raise pytest.UsageError(f"{source.name(option)}: '{text}' is not a number of seconds above 0")
+            raise pytest.UsageError(f"{deadline.name}: '{deadline.value}' is not a number of seconds above 0")
         return seconds
 
     def dumps(self) -> Optional[Path]:
         """The folder for dumps, or None."""
-        found = self._first("dumps")
-        return None if found is None else found[0].folder / found[0].value(found[1])
+        dumps = self._first("dumps")
+        return None if dumps is None else dumps.source.folder / dumps.value
 
-    def _first(self, name: str) -> Optional[tuple[_Source, Option]]:
+    def _first(self, name: str) -> Optional[_Given]:
+        """The option in the source with the highest precedence that sets it."""
         option = _BY_NAME[name]
-        return next(((source, option) for source in self._sources if source.value(option)), None)
+        return next((_Given(source, option) for source in self._sources if source.value(option)), None)
 
     def _chosen(self) -> tuple[Optional[_Source], Optional[str]]:
+        """The first source that selects an agency, and the name of its option."""
         for source in self._sources:
             kinds = [kind for kind in _KINDS if source.value(_BY_NAME[kind])]
             if len(kinds) > 1 and source.strict:
-                one, other = (source.name(_BY_NAME[kind]) for kind in kinds[:2])
-                raise pytest.UsageError(f"{one} cannot be used with {other}")
+                first, second = (source.name(_BY_NAME[kind]) for kind in kinds[:2])
+                raise pytest.UsageError(f"{first} cannot be used with {second}")
             if kinds:
                 # the first variable has precedence, as on the command line of agencysh
                 return source, kinds[0]
         return None, None
 
     def _arangod(self, chosen: Optional[_Source], kind: Optional[str]) -> Optional[Path]:
-        found = self._first("arangod")
-        if found is None:
+        arangod = self._first("arangod")
+        if arangod is None:
             return None
-        source, option = found
+
         if kind == "processes":
-            return _file(source, option)
-        if chosen is None or chosen is source:
-            raise pytest.UsageError(f"{source.name(option)} needs {source.name(_BY_NAME['processes'])}")
+            return arangod.file()
+        if chosen is None or chosen is arangod.source:
+            raise arangod.needs("processes")
+        # another source has selected servers that need no program
         return None
 
     def _access(self) -> dict[str, Any]:
+        """The settings of `agencysh.Shell` for authentication and TLS."""
         access: dict[str, Any] = {}
-        sources = []
+        credentials = []
         for name in ("jwt-secret-file", "jwt-token", "username"):
-            found = self._first(name)
-            if found is not None:
-                source, option = found
-                sources.append(source.name(option))
-                access[name.replace("-", "_")] = str(_file(*found)) if option.metavar == "FILE" else source.value(option)
-        if len(sources) > 1:
-            raise pytest.UsageError(f"{sources[0]} cannot be used with {sources[1]}")
+            given = self._first(name)
+            if given is not None:
+                credentials.append(given.name)
+                access[name.replace("-", "_")] = str(given.file()) if given.option.metavar == "FILE" else given.value
+        if len(credentials) > 1:
+            raise pytest.UsageError(f"{credentials[0]} cannot be used with {credentials[1]}")
+
         password = self._first("password-file")
         if password is not None:
             if "username" not in access:
-                source, option = password
-                raise pytest.UsageError(f"{source.name(option)} needs {source.name(_BY_NAME['username'])}")
-            access["password"] = _file(*password).read_text(encoding="utf-8").rstrip("\r\n")
+                raise password.needs("username")
+            access["password"] = password.file().read_text(encoding="utf-8").rstrip("\r\n")
+
         authorities = self._first("ca-file")
         if authorities is not None:
-            access["ca_file"] = str(_file(*authorities))
+            access["ca_file"] = str(authorities.file())
         if self._first("insecure") is not None:
             access["insecure"] = True
         return access
-
-
-def _file(source: _Source, option: Option) -> Path:
-    path = source.folder / str(source.value(option))
-    if not path.is_file():
-        raise pytest.UsageError(f"{source.name(option)}: there is no file '{path}'")
-    return path
 
 
 def _agents(name: str, text: str) -> int:

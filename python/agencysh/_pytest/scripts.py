@@ -8,13 +8,13 @@ import random
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, NoReturn, Optional, Union
+from typing import Any, Optional
 
 import pytest
 
 from . import dumps, failures
 from .file_runs import FileRun
-from .session import of
+from .session import Session, session_of
 
 EXTENSION = ".rhai"
 
@@ -29,6 +29,9 @@ _RESERVED_MARKERS = {"filterwarnings", "parametrize", "skip", "skipif", "usefixt
 
 # Prefix of a note with the path of a dump.
 _DUMP_NOTE = "the agency's dump is "
+
+# The dumps of a failed test.
+_ARCHIVES = pytest.StashKey["list[Path]"]()
 
 
 def is_test_file(path: Path) -> bool:
@@ -53,9 +56,11 @@ class ScriptFile(pytest.File):
             tests = tests_of(self.path)
         except AgencyshError as error:
             raise self.CollectError(failures.rendered(vars(error))) from None
+
         tags = _tags_of(self.path)
         for mark in (MARKER, *tags):
             self.add_marker(_mark(self.config, mark))
+
         is_skipped = _NIGHTLY in tags and not self._is_selected()
         for name, line in tests:
             item = ScriptTest.from_parent(self, name=name)
@@ -67,43 +72,54 @@ class ScriptFile(pytest.File):
     def _is_selected(self) -> bool:
         """Returns whether the command line selects this file or its marker."""
         named = (self.config.invocation_params.dir / argument.split("::")[0] for argument in self.config.args)
-        return _NIGHTLY in str(self.config.getoption("markexpr", "")) or any(one.resolve() == self.path.resolve() for one in named)
+        return _NIGHTLY in str(self.config.getoption("markexpr", "")) or any(
+            path.resolve() == self.path.resolve() for path in named
+        )
 
     def result_of(self, test: str) -> tuple[dict[str, Any], list[dict[str, Any]]]:
         """Runs one test; returns its result and failures outside of tests."""
-        session = of(self.config)
+        session = session_of(self.config)
         with self._exclusive() as must_end:
             outside: list[dict[str, Any]] = []
             if self._run is not None and not self._run.can_run(test):
                 # the run is past this test: start another one
                 outside.extend(self._end())
             if self._run is None:
-                from agencysh import Shell
+                self._run = self._start(session)
 
-                if session.target.simulates_scripts:
-                    self.seed = _random_seed() if session.target.seed is None else session.target.seed
-                shell = Shell(permissions="all", seed=self.seed, **session.target.script_shell())
-                self._run = FileRun(self.path, shell, session.deadline, dumps.folder_of(self.config, self.nodeid))
             try:
                 result = self._run.result(test)
             except LookupError:
+                # the run has ended before this test, and the failures of the file tell why
                 return {"failures": []}, outside + self._end()
+
             if must_end:
                 outside.extend(self._end())
             return result, outside
+
+    def _start(self, session: Session) -> FileRun:
+        from agencysh import Shell
+
+        if session.target.simulates_scripts:
+            self.seed = _random_seed() if session.target.seed is None else session.target.seed
+        shell = Shell(permissions="all", seed=self.seed, **session.target.script_shell())
+        return FileRun(self.path, shell, session.deadline, dumps.folder_of(self.config, self.nodeid))
 
     @contextlib.contextmanager
     def _exclusive(self) -> Iterator[bool]:
         """Locks running servers for one worker, as scripts check them for leftovers.
 
-        Yields whether the run has to end with the test; otherwise it would keep the lock until pytest requests the next one.
+        Yields whether the run has to end with the test; otherwise it would keep the lock until pytest requests the next
+        one.
         """
-        if of(self.config).target.is_own or "PYTEST_XDIST_WORKER" not in os.environ:
+        if session_of(self.config).target.is_own or "PYTEST_XDIST_WORKER" not in os.environ:
             yield False
             return
+
         import fcntl
 
         factory: pytest.TempPathFactory = self.config._tmp_path_factory  # type: ignore[attr-defined]
+        # the parent folder is common to all workers
         with open(factory.getbasetemp().parent / "agencysh.lock", "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             yield True
@@ -114,6 +130,7 @@ class ScriptFile(pytest.File):
         result = None if run is None else run.end()
         if result is None:
             return []
+
         # output of `set_up_all` and `tear_down_all`, which pytest captures
         sys.stdout.write("".join([result["output"], *(f"note: {note}\n" for note in result["notes"])]))
         return list(result["failures"])
@@ -138,6 +155,7 @@ class ScriptTest(pytest.Item):
         result, outside = self.parent.result_of(self.name)
         if result.get("output"):
             self.add_report_section("call", "stdout", result["output"])
+
         archives = []
         for note in result.get("notes", ()):
             if note.startswith(_DUMP_NOTE):
@@ -145,6 +163,7 @@ class ScriptTest(pytest.Item):
             else:
                 self.add_report_section("call", "notes", note)
         self.stash[_ARCHIVES] = archives
+
         failed = [*result["failures"], *outside] if result.get("verdict") != "flaky" else outside
         if failed:
             raise failures.TestFailed(failed)
@@ -164,13 +183,11 @@ class ScriptTest(pytest.Item):
         return super().repr_failure(excinfo, style)
 
 
-_ARCHIVES = pytest.StashKey["list[Path]"]()
-
-
 def complete(item: ScriptTest, report: pytest.TestReport) -> None:
     """Adds seed, dumps and the location of a skipped test to a report."""
     if report.when != "call":
         return
+
     if report.skipped and isinstance(report.longrepr, tuple):
         report.longrepr = (str(item.path), item.line, report.longrepr[2])
     if report.failed:
@@ -189,10 +206,14 @@ def _random_seed() -> int:
 def _tags_of(path: Path) -> list[str]:
     """Returns the tags after the first ``-`` in a file name that are valid markers."""
     name = path.stem[: -len("_test")] if path.stem.endswith("_test") else path.stem
-    return [tag for tag in name.split("-")[1:] if tag.isidentifier() and not tag.startswith("_") and tag not in _RESERVED_MARKERS]
+    return [
+        tag
+        for tag in name.split("-")[1:]
+        if tag.isidentifier() and not tag.startswith("_") and tag not in _RESERVED_MARKERS
+    ]
 
 
-def _mark(config: pytest.Config, name: str) -> Union[pytest.MarkDecorator, NoReturn]:
+def _mark(config: pytest.Config, name: str) -> pytest.MarkDecorator:
     """Returns a marker and registers it for ``--strict-markers``."""
     line = f"{name}: tag in the name of a script"
     if line not in config.getini("markers") and name != MARKER:

@@ -7,11 +7,15 @@ from typing import Optional
 
 import pytest
 
+from .dumps import folder_of
 from .options import PROCESS, PluginOptions
-from .servers import RunningServers, StartedServers, Servers
+from .servers import RunningServers, Servers, StartedServers
 
 # Parent of the path prefixes of all tests.
 TESTS = "Tests"
+
+# Timeout of the cleanup after the last test, in seconds.
+_CLEANUP_TIMEOUT = 5
 
 
 class Session:
@@ -20,6 +24,7 @@ class Session:
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
         self.process = os.getpid()
+
         given = PluginOptions(config)
         self.target = given.target()
         self.deadline = given.deadline()
@@ -33,10 +38,9 @@ class Session:
 
     def shared(self) -> Servers:
         """Returns the shared servers; starts new ones if a test has changed them."""
-        from .dumps import folder_of
-
         if self._shared is not None and not self._shared.is_unchanged():
             self.discard()
+
         if self._shared is None:
             if self.target.is_own:
                 self._shared = StartedServers.start(self.target, folder_of(self._config, "shared"))
@@ -64,7 +68,7 @@ def _remove_if_empty(servers: Servers) -> None:
     from agencysh import AgencyshError
 
     try:
-        servers.agency.within(5).transact([[{TESTS: {"op": "delete"}}, {TESTS: {"old": {}}}]])
+        servers.agency.within(_CLEANUP_TIMEOUT).transact([[{TESTS: {"op": "delete"}}, {TESTS: {"old": {}}}]])
     except AgencyshError:
         # not empty, or no response: nothing more to clean up
         pass
@@ -73,7 +77,7 @@ def _remove_if_empty(servers: Servers) -> None:
 _SESSION = pytest.StashKey[Session]()
 
 
-def of(config: pytest.Config) -> Session:
+def session_of(config: pytest.Config) -> Session:
     """Returns the session of this process.
 
     Errors: `pytest.UsageError` for invalid options.

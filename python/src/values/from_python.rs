@@ -10,6 +10,7 @@ use serde_json::{Map, Number, Value};
 
 use super::MAX_DEPTH;
 
+/// Reason why a Python object cannot be converted.
 pub(crate) enum ConversionError {
     /// The object or a part of it has no equivalent.
     Unsupported {
@@ -40,6 +41,7 @@ impl ConversionError {
         }
     }
 
+    /// Adds the step that leads to the unsupported part, on the way out of the recursion.
     fn at(mut self, step: impl FnOnce() -> Step) -> Self {
         if let Self::Unsupported { path, .. } = &mut self {
             path.push(step());
@@ -94,6 +96,7 @@ pub(crate) fn json(object: &Bound<'_, PyAny>) -> Result<Value, ConversionError> 
     convert(object, MAX_DEPTH)
 }
 
+/// `levels` is the nesting that is still allowed; it also ends the conversion of an object that contains itself.
 fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T, ConversionError> {
     if let Ok(text) = object.cast::<PyString>() {
         return Ok(T::text(&text.to_cow()?));
@@ -101,6 +104,7 @@ fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T,
     if object.is_none() {
         return Ok(T::null());
     }
+    // before `int`, of which `bool` is a subclass
     if let Ok(flag) = object.cast::<PyBool>() {
         return Ok(T::flag(flag.is_true()));
     }
@@ -118,23 +122,13 @@ fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T,
     };
 
     if let Ok(members) = object.cast::<PyDict>() {
-        let mut object = Vec::with_capacity(members.len());
-        for (key, value) in members {
-            let Ok(key) = key.cast::<PyString>() else {
-                let problem = format!("keys must be of type str, not {}: {key}", type_name(&key));
-                return Err(ConversionError::unsupported(problem));
-            };
-            let key = key.to_cow()?.into_owned();
-            let value = convert(&value, below).map_err(|error| error.at(|| Step::Key(key.clone())))?;
-            object.push((key, value));
-        }
-        return Ok(T::object(object));
+        return members_of(members, below);
     }
     if let Ok(items) = object.cast::<PyList>() {
-        return elements(items.iter(), below);
+        return elements_of(items.iter(), below);
     }
     if let Ok(items) = object.cast::<PyTuple>() {
-        return elements(items.iter(), below);
+        return elements_of(items.iter(), below);
     }
     if let Ok(bytes) = object.cast::<PyBytes>() {
         return T::bytes(bytes.as_bytes());
@@ -149,14 +143,30 @@ fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T,
     )))
 }
 
-fn elements<'py, T: FromPython>(
+fn members_of<T: FromPython>(dict: &Bound<'_, PyDict>, below: usize) -> Result<T, ConversionError> {
+    let mut members = Vec::with_capacity(dict.len());
+    for (key, value) in dict {
+        let Ok(key) = key.cast::<PyString>() else {
+            let problem = format!("keys must be of type str, not {}: {key}", type_name(&key));
+            return Err(ConversionError::unsupported(problem));
+        };
+
+        let key = key.to_cow()?.into_owned();
+        let value = convert(&value, below).map_err(|error| error.at(|| Step::Key(key.clone())))?;
+        members.push((key, value));
+    }
+    Ok(T::object(members))
+}
+
+fn elements_of<'py, T: FromPython>(
     items: impl Iterator<Item = Bound<'py, PyAny>>,
     below: usize,
 ) -> Result<T, ConversionError> {
-    let element = |(index, item): (usize, Bound<'py, PyAny>)| {
-        convert(&item, below).map_err(|error| error.at(|| Step::Index(index)))
-    };
-    Ok(T::array(items.enumerate().map(element).collect::<Result<_, _>>()?))
+    let mut elements = Vec::new();
+    for (index, item) in items.enumerate() {
+        elements.push(convert(&item, below).map_err(|error| error.at(|| Step::Index(index)))?);
+    }
+    Ok(T::array(elements))
 }
 
 fn type_name(object: &Bound<'_, PyAny>) -> String {
@@ -219,18 +229,17 @@ impl FromPython for Value {
     }
 
     fn integer(number: &Bound<'_, PyInt>) -> Result<Self, ConversionError> {
+        if let Ok(signed) = number.extract::<i64>() {
+            return Ok(signed.into());
+        }
         // JSON in the agency may contain unsigned 64-bit integers
-        let large = |_| number.extract::<u64>().map(Self::from);
-        number
-            .extract::<i64>()
-            .map(Self::from)
-            .or_else(large)
-            .map_err(|_| too_large(number))
+        number.extract::<u64>().map(Self::from).map_err(|_| too_large(number))
     }
 
     fn float(number: f64) -> Result<Self, ConversionError> {
-        let unsupported = || ConversionError::unsupported(format!("{number} has no JSON representation"));
-        Number::from_f64(number).map(Self::Number).ok_or_else(unsupported)
+        Number::from_f64(number)
+            .map(Self::Number)
+            .ok_or_else(|| ConversionError::unsupported(format!("{number} has no JSON representation")))
     }
 
     fn text(text: &str) -> Self {

@@ -45,6 +45,7 @@ pub(crate) fn from_dynamic<'py>(py: Python<'py>, value: &Dynamic) -> PyResult<Bo
     convert(py, value, MAX_DEPTH)
 }
 
+/// `levels` is the nesting that is still allowed.
 fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bound<'py, PyAny>> {
     if let Ok(number) = value.as_int() {
         return Ok(PyInt::new(py, number).into_any());

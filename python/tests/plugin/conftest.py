@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import textwrap
 from typing import Any
 
 import pytest
@@ -44,8 +45,6 @@ class Suite:
 
 
 def _without_margin(text: str) -> str:
-    import textwrap
-
     return textwrap.dedent(text).lstrip("\n")
 
 

@@ -1,7 +1,6 @@
 """The fixtures `agency` and `agency_shell`."""
 
 import agencysh
-import pytest
 
 pytest_plugins = "pytester"
 
@@ -18,6 +17,7 @@ def test_tests_share_an_agency_but_no_keys(suite):
             # the same agency: the commit index shows the earlier writes
             assert agency.set("x", 1) > 3
     """)
+
     suite.passes(passed=2)
 
 
@@ -34,6 +34,7 @@ def test_keys_are_removed_after_the_test_also_when_it_fails(suite):
             def test_c(agency):
                 pass
         """)
+
         before = set(cluster.agency.read("/")["arango"]) - {"Supervision"}
         result = suite.run("--agencysh-endpoint", cluster.instances()[0]["url"])
         result.assert_outcomes(passed=2, failed=1)
@@ -49,6 +50,7 @@ def test_keys_contain_the_name_of_the_test(suite):
             assert "Tests/test_it.py--test_a[a-b]" in repr(agency), repr(agency)
             agency.set("x", what)
     """)
+
     suite.passes(passed=2)
 
 
@@ -83,6 +85,7 @@ def test_a_fresh_agency_is_not_shared(suite):
             def test_e(self, agency):
                 assert not agency.exists("Plan/Version")
     """)
+
     suite.passes(passed=5)
 
 
@@ -94,6 +97,7 @@ def test_existing_agencies_have_a_key_per_test_even_if_marked_fresh(suite):
                 agency.set("x", 1)
                 assert agency.read("/") == {"x": 1}
         """)
+
         suite.passes("--agencysh-endpoint", cluster.instances()[0]["url"], passed=1)
 
 
@@ -111,6 +115,7 @@ def test_scripts_have_the_agency_of_the_test(suite):
             agency_shell.eval("print(1 + 1)")
             assert capsys.readouterr().out == "2" + chr(10)
     """)
+
     suite.passes(passed=3)
 
 
@@ -126,11 +131,12 @@ def test_scripts_that_break_their_servers_do_not_affect_other_tests(suite):
             ''')
 
         def test_after(agency):
-            assert all(one["reachable"] for one in agency.health()["agents"])
+            assert all(agent["reachable"] for agent in agency.health()["agents"])
 
         def test_scripts_after(agency_shell):
-            assert all(one["reachable"] for one in agency_shell.agency.health()["agents"])
+            assert all(agent["reachable"] for agent in agency_shell.agency.health()["agents"])
     """)
+
     suite.passes(passed=4)
 
 
@@ -157,6 +163,7 @@ def test_runs_of_a_test_end_with_the_test(suite):
         def test_d(agency):
             assert count() < 40, count()
     """)
+
     suite.passes(passed=10)
 
 
@@ -187,4 +194,5 @@ def test_forked_tests_have_servers_of_their_own(suite):
         def test_b(agency):
             assert agency.get("x") is None
     """)
+
     suite.passes(passed=2)

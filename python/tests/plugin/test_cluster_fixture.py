@@ -16,10 +16,11 @@ def test_each_test_has_its_own_cluster(suite):
 
         @pytest.mark.parametrize("round", range(3))
         def test_is_not_affected(agency_cluster, round):
-            assert [one["state"] for one in agency_cluster.instances()] == ["running"] * 3
+            assert [server["state"] for server in agency_cluster.instances()] == ["running"] * 3
             assert not agency_cluster.agency.exists("x")
             assert agency_cluster.backend == "embedded"
     """)
+
     suite.passes(passed=4)
 
 
@@ -29,12 +30,13 @@ def test_the_shared_agency_survives_the_kill_of_a_cluster(suite):
             agency.set("x", 1)
 
         def test_kills(agency_cluster):
-            for one in agency_cluster.instances():
-                agency_cluster.kill(one["name"])
+            for server in agency_cluster.instances():
+                agency_cluster.kill(server["name"])
 
         def test_b(agency):
-            assert all(one["reachable"] for one in agency.health()["agents"])
+            assert all(agent["reachable"] for agent in agency.health()["agents"])
     """)
+
     suite.passes(passed=3)
 
 
@@ -43,7 +45,7 @@ def test_the_closest_marker_configures_the_cluster(suite):
         pytestmark = pytest.mark.agency_cluster(agents=1)
 
         def roles(cluster):
-            return [one["role"][0] for one in cluster.instances()]
+            return [server["role"][0] for server in cluster.instances()]
 
         def test_a(agency_cluster):
             assert roles(agency_cluster) == ["a"]
@@ -57,6 +59,7 @@ def test_the_closest_marker_configures_the_cluster(suite):
             def test_c(self, agency_cluster):
                 assert roles(agency_cluster) == ["a", "d", "c"]
     """)
+
     suite.passes(passed=3)
 
 
@@ -72,6 +75,7 @@ def test_agency_and_shell_use_the_cluster_of_the_test(suite):
         def test_b(agency):
             assert not agency.exists("Target/x")
     """)
+
     suite.passes(passed=2)
 
 
@@ -98,6 +102,7 @@ def test_markers_with_unknown_options_are_rejected_before_any_test(suite, mark, 
         def test_b(agency, agency_cluster):
             pass
     """)
+
     result = suite.run()
     assert result.ret == pytest.ExitCode.USAGE_ERROR
     result.stderr.fnmatch_lines([f"ERROR: test_it.py::test_b: @pytest.mark.{mark.split('(')[0]}*"])
@@ -112,7 +117,7 @@ def test_crashed_processes_fail_the_test_with_their_log(suite):
         pytestmark = pytest.mark.agency_cluster(agents=1, dbservers=1, backend="processes")
 
         def pid(cluster):
-            return next(one["pid"] for one in cluster.instances() if one["name"] == "dbserver1")
+            return next(server["pid"] for server in cluster.instances() if server["name"] == "dbserver1")
 
         def end_behind_its_back(cluster):
             os.kill(pid(cluster), signal.SIGKILL)
@@ -132,6 +137,7 @@ def test_crashed_processes_fail_the_test_with_their_log(suite):
         def test_well(agency_cluster):
             assert agency_cluster.backend == "processes"
     """)
+
     result = suite.run()
     result.assert_outcomes(passed=2, failed=2)
     result.stdout.fnmatch_lines(
@@ -152,10 +158,11 @@ def test_servers_can_be_killed_suspended_and_partitioned(suite):
             agency = agency_cluster.agency
             agency.set("x", 1)
 
-            follower = next(one["name"] for one in agency_cluster.instances() if one["name"] != agency_cluster.leader())
+            servers = agency_cluster.instances()
+            follower = next(server["name"] for server in servers if server["name"] != agency_cluster.leader())
             agency_cluster.suspend(follower)
             agency.increment("x")
-            assert {one["name"]: one["state"] for one in agency_cluster.instances()}[follower] == "suspended"
+            assert {server["name"]: server["state"] for server in agency_cluster.instances()}[follower] == "suspended"
             agency_cluster.resume(follower)
 
             isolated = agency_cluster.leader()
@@ -170,9 +177,10 @@ def test_servers_can_be_killed_suspended_and_partitioned(suite):
             assert agency_cluster.dump(tmp_path).exists()
 
         def test_b(agency_cluster):
-            assert all(one["reachable"] for one in agency_cluster.agency.health()["agents"])
+            assert all(agent["reachable"] for agent in agency_cluster.agency.health()["agents"])
             assert not agency_cluster.agency.exists("x")
     """)
+
     suite.passes(passed=2)
 
 
@@ -181,20 +189,21 @@ def test_shared_processes_are_replaced_after_a_kill(suite):
         agents = []
 
         def test_before(agency):
-            agents.append({one["id"] for one in agency.agents()})
+            agents.append({agent["id"] for agent in agency.agents()})
 
         def test_same(agency, agency_shell):
-            assert agents[0] == {one["id"] for one in agency.agents()}
+            assert agents[0] == {agent["id"] for agent in agency.agents()}
             assert agency_shell.eval("agency::current().leader()")
 
         @pytest.mark.parametrize("what", ["kill(9)", "suspend()"])
         def test_breaks(agency, agency_shell, what):
-            agency_shell.eval("for one in cluster::current().instances() { one." + what + "; }")
+            agency_shell.eval("for server in cluster::current().instances() { server." + what + "; }")
 
         def test_after(agency):
             agency.set("x", 1)
-            assert agents[0].isdisjoint(one["id"] for one in agency.agents())
+            assert agents[0].isdisjoint(agent["id"] for agent in agency.agents())
     """)
+
     suite.passes("--agencysh-processes", passed=5)
 
 
@@ -212,4 +221,5 @@ def test_the_processes_option_starts_processes(suite):
             agency.set("x", 1)
             assert agency_shell.eval("cluster::current().backend") == "processes"
     """)
+
     suite.passes("--agencysh-processes", passed=3)

@@ -3,7 +3,7 @@
 import xml.etree.ElementTree
 import zipfile
 
-import pytest
+import agencysh
 
 pytest_plugins = "pytester"
 
@@ -42,9 +42,10 @@ def test_a_failed_test_has_a_dump_of_its_agency(suite):
     suite.python(FAILING)
     result = suite.run()
     result.assert_outcomes(passed=1, failed=3)
-    found = archives(result)
-    assert len(found) == 3 == len(set(found))
-    for archive, name in zip(found, ["test_a", "test_b", "test_c"]):
+
+    dumps = archives(result)
+    assert len(dumps) == 3 == len(set(dumps))
+    for archive, name in zip(dumps, ["test_a", "test_b", "test_c"]):
         assert name in archive and "agencysh-dumps" in archive
         assert b"what was there" in content(archive)
         assert f"test_it.py::{name}".encode() in content(archive)
@@ -60,6 +61,7 @@ def test_dumps_are_written_to_the_given_folder(suite):
         assert all(archive.startswith(str(suite.path / "kept")) for archive in archives(result))
     # existing files are not overwritten
     assert len(list((suite.path / "kept").glob("*/*.zip"))) == 6
+
     suite.ini("agencysh_dumps = other")
     suite.run()
     assert len(list((suite.path / "other").glob("*/*.zip"))) == 3
@@ -69,15 +71,17 @@ def test_junit_reports_contain_dump_paths(suite):
     suite.python(FAILING)
     suite.script('fn test_z() { agency::current().set("x", 1); throw 1; }')
     suite.run("--junit-xml=report.xml").assert_outcomes(passed=1, failed=4)
+
     cases = xml.etree.ElementTree.parse(suite.path / "report.xml").iter("testcase")
     reported = {
-        case.get("name"): [one.get("value") for one in case.iter("property") if one.get("name") == "agencysh_dump"]
+        case.get("name"): [node.get("value") for node in case.iter("property") if node.get("name") == "agencysh_dump"]
         for case in cases
     }
+
     assert reported.pop("test_d") == []
     assert sorted(reported) == ["test_a", "test_b", "test_c", "test_z"]
-    for found in reported.values():
-        (archive,) = found
+    for dumps in reported.values():
+        (archive,) = dumps
         assert zipfile.is_zipfile(archive)
 
 
@@ -107,14 +111,13 @@ def test_failed_teardowns_have_a_dump(suite):
         def test_b(tidied):
             pass
     """)
+
     result = suite.run()
     result.assert_outcomes(passed=1, errors=2)
     assert b"what was there" in content(archives(result)[0])
 
 
 def test_existing_agencies_are_dumped(suite):
-    import agencysh
-
     suite.python(FAILING)
     with agencysh.Cluster(agents=1) as cluster:
         result = suite.run("--agencysh-endpoint", cluster.instances()[0]["url"])
@@ -136,7 +139,8 @@ def test_expected_failures_have_no_dump(suite):
         def test_a(agency):
             assert False
     """)
-    result = suite.passes("--agencysh-dumps", "kept", passed=0, xfailed=1)
+
+    suite.passes("--agencysh-dumps", "kept", passed=0, xfailed=1)
     assert not (suite.path / "kept").exists()
 
 
@@ -147,6 +151,7 @@ def test_running_agents_are_dumped_if_others_are_not(suite):
             agency_cluster.kill(agency_cluster.leader())
             assert False
     """)
+
     result = suite.run()
     result.assert_outcomes(failed=1)
     (archive,) = archives(result)
@@ -177,6 +182,7 @@ def test_clusters_of_own_fixtures_have_dumps(suite):
         def test_c():
             assert False
     """)
+
     result = suite.run()
     result.assert_outcomes(passed=1, failed=2)
     [archive] = archives(result)
@@ -196,6 +202,7 @@ def test_a_fixture_that_fails_with_its_cluster_has_a_dump(suite):
         def test_a(cluster):
             pass
     """)
+
     result = suite.run()
     result.assert_outcomes(errors=1)
     result.stdout.fnmatch_lines(["agencysh dump: *.zip"])
@@ -215,6 +222,7 @@ def test_fixtures_that_a_test_requests_itself_have_dumps(suite):
             request.getfixturevalue("cluster")
             assert False
     """)
+
     result = suite.run()
     result.assert_outcomes(failed=1)
     [archive] = archives(result)

@@ -3,14 +3,15 @@
 import subprocess
 import sys
 
-import agencysh
 import pytest
+
+import agencysh
 
 pytest_plugins = "pytester"
 
 SHOWS = """
     def test_a(agency, agency_shell):
-        print("agents:", sorted(one["id"] for one in agency.agents()))
+        print("agents:", sorted(agent["id"] for agent in agency.agents()))
         agency.set("x", 1)
         assert agency_shell.eval("agency::current().leader()") == agency.leader()
 """
@@ -36,9 +37,11 @@ def test_precedence_is_command_line_environment_file(suite, cluster, monkeypatch
     with agencysh.Cluster(agents=1) as other, agencysh.Cluster(agents=1) as third:
         suite.ini(f"agencysh_endpoint = {url(third)}")
         assert used(suite.passes("-rA", passed=1), third)
+
         monkeypatch.setenv("AGENCYSH_ENDPOINT", url(other))
         result = suite.passes("-rA", passed=1)
         assert used(result, other) and f"using AGENCYSH_ENDPOINT={url(other)}" in result.stderr.str()
+
         result = suite.passes("-rA", "--agencysh-endpoint", url(cluster), passed=1)
         assert used(result, cluster) and not used(result, other)
 
@@ -46,7 +49,7 @@ def test_precedence_is_command_line_environment_file(suite, cluster, monkeypatch
 def test_several_endpoints_are_one_agency(suite, monkeypatch):
     suite.python("def test_a(agency):\n    assert len(agency.agents()) == 3\n    agency.set('x', 1)")
     with agencysh.Cluster(agents=3) as cluster:
-        urls = [one["url"] for one in cluster.instances()]
+        urls = [server["url"] for server in cluster.instances()]
         suite.passes(*(f"--agencysh-endpoint={url}" for url in urls), passed=1)
         monkeypatch.setenv("AGENCYSH_ENDPOINT", ", ".join(urls))
         suite.passes(passed=1)
@@ -66,7 +69,7 @@ def test_the_topology_option_names_the_agents(suite, monkeypatch):
             assert agency_shell.eval("cluster::current().instances().len()") == 1
             assert len(agency.agents()) == 1
     """)
-    suite.script('fn cluster() { #{ agents: 1 } }\nfn test_b() { agency::current().leader(); }')
+    suite.script("fn cluster() { #{ agents: 1 } }\nfn test_b() { agency::current().leader(); }")
     with agencysh.Cluster(agents=1, backend="processes") as cluster:
         file = cluster.root / "topology.json"
         suite.passes("--agencysh-topology", file, passed=2)
@@ -83,6 +86,7 @@ def test_secrets_authenticate_requests(suite, tmp_path_factory):
         result = suite.run(to)
         result.assert_outcomes(errors=1)
         assert "PermissionDenied" in result.stdout.str()
+
         suite.passes(to, "--agencysh-jwt-secret-file", secret, passed=1)
         suite.ini(f"agencysh_jwt_secret_file = {secret}\nagencysh_endpoint = {url(cluster)}")
         suite.passes(passed=1)
@@ -93,7 +97,10 @@ def test_secrets_authenticate_requests(suite, tmp_path_factory):
     [
         (["--agencysh-embedded=2"], "--agencysh-embedded: '2' is not an odd number"),
         (["--agencysh-seed=x"], "--agencysh-seed: expected a whole number, not 'x'"),
-        (["--agencysh-embedded=1", "--agencysh-simulated"], "--agencysh-embedded cannot be used with --agencysh-simulated"),
+        (
+            ["--agencysh-embedded=1", "--agencysh-simulated"],
+            "--agencysh-embedded cannot be used with --agencysh-simulated",
+        ),
         (["--agencysh-embedded=x"], "--agencysh-embedded: 'x' is not an odd number"),
         (
             ["--agencysh-embedded=1", "--agencysh-endpoint=http://h:1"],
@@ -198,6 +205,9 @@ def test_the_plugin_is_loaded_only_if_used(suite):
 
 
 def test_the_plugin_is_registered_by_its_entry_point():
-    code = "import importlib.metadata as m; print([e.value for e in m.entry_points(group='pytest11') if e.name == 'agencysh'])"
+    code = (
+        "import importlib.metadata as m; "
+        "print([e.value for e in m.entry_points(group='pytest11') if e.name == 'agencysh'])"
+    )
     result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert result.stdout.strip() == "['agencysh.pytest_plugin']"

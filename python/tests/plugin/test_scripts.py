@@ -1,10 +1,17 @@
 """Rhai tests as pytest items."""
 
+import signal
+import subprocess
+import sys
+import time
+
 import pytest
+
+import agencysh
 
 pytest_plugins = "pytester"
 
-FAILING = '''
+FAILING = """
 import "assert" as assert;
 
 fn test_passes() {
@@ -32,7 +39,7 @@ fn test_notes_several() {
     check::equal(1, 2);
     check::equal(3, 4);
 }
-'''
+"""
 
 
 def test_each_function_is_a_test_with_its_location(suite):
@@ -59,7 +66,7 @@ def test_a_failure_shows_location_source_values_calls_and_output(suite):
         [
             "*error[[]assert.equal[]]: the job: *",
             "  --> */some_test.rhai:8:13",
-            "8 |     assert::equal(found, #{ a: 1 }, \"the job\");",
+            '8 |     assert::equal(found, #{ a: 1 }, "the job");',
             "  |             ^",
             "  = in check, called at */some_test.rhai:13:5",
             "*Captured stdout call*",
@@ -76,7 +83,9 @@ def test_a_failure_shows_location_source_values_calls_and_output(suite):
 def test_all_check_failures_of_a_test_are_shown(suite):
     suite.script(FAILING)
     result = suite.run("-k", "several")
-    result.stdout.fnmatch_lines(["*1 is not the expected 2*", "*some_test.rhai:25:*", "*3 is not the expected 4*", "*some_test.rhai:26:*"])
+    result.stdout.fnmatch_lines(
+        ["*1 is not the expected 2*", "*some_test.rhai:25:*", "*3 is not the expected 4*", "*some_test.rhai:26:*"]
+    )
 
 
 def test_files_are_collected_by_both_patterns(suite):
@@ -85,12 +94,10 @@ def test_files_are_collected_by_both_patterns(suite):
     suite.script("throw 1;", "three.rhai")
     suite.script("throw 1;", "testing.rhai")
     suite.script("fn helper() {}", "test_none.rhai")
+
     result = suite.passes("--collect-only", "-q", passed=0)
     lines = [line for line in result.outlines if "::" in line]
-    assert lines == ["test_one.rhai::test_a", "deep/er/two_test.rhai::test_b"] or sorted(lines) == [
-        "deep/er/two_test.rhai::test_b",
-        "test_one.rhai::test_a",
-    ]
+    assert sorted(lines) == ["deep/er/two_test.rhai::test_b", "test_one.rhai::test_a"]
     suite.passes(passed=2)
 
 
@@ -104,9 +111,12 @@ def test_syntax_errors_are_collection_errors_with_location(suite):
     suite.script("fn test_a() {}\nfn test_b() { let = 1; }")
     suite.script("fn test_c(x) {}", "test_shape.rhai")
     suite.script("fn test_d() {}", "well_test.rhai")
+
     result = suite.run("--continue-on-collection-errors")
     result.assert_outcomes(passed=1, errors=2)
-    result.stdout.fnmatch_lines(["*error[[]script.syntax[]]:*", "  --> *some_test.rhai:2:*", "2 | fn test_b() { let = 1; }"])
+    result.stdout.fnmatch_lines(
+        ["*error[[]script.syntax[]]:*", "  --> *some_test.rhai:2:*", "2 | fn test_b() { let = 1; }"]
+    )
     result.stdout.fnmatch_lines(["*test_c takes no argument*", "  --> *test_shape.rhai:1:1"])
 
 
@@ -114,11 +124,13 @@ def test_tests_are_selected_by_id_keyword_and_marker(suite):
     suite.script("fn test_a() {}\nfn test_b() {}", "failover-slow_test.rhai")
     suite.script("fn test_a() {}", "other_test.rhai")
     suite.python("def test_a(): pass")
+
     suite.passes("failover-slow_test.rhai::test_b", passed=1)
     suite.passes("-k", "failover and test_a", passed=1, deselected=3)
     suite.passes("-m", "slow", passed=2, deselected=2)
     suite.passes("-m", "rhai and not slow", passed=1, deselected=3)
     suite.passes("-m", "slow", "--strict-markers", passed=2, deselected=2)
+
     result = suite.run("other_test.rhai::test_b")
     assert result.ret == pytest.ExitCode.USAGE_ERROR
 
@@ -179,15 +191,17 @@ def test_all_hooks_run_once_for_the_selected_tests(suite):
     suite.script(HOOKS)
     suite.passes(passed=2, failed=1)
     assert logged(suite) == "first before a after before b after before c after last".split()
+
     suite.passes("-k", "test_c or test_a", passed=2, deselected=1)
     assert logged(suite) == "first before a after before c after last".split()
+
     suite.passes("some_test.rhai::test_c", passed=1)
     assert logged(suite) == "first before c after last".split()
 
 
 def test_only_tear_down_all_runs_after_maxfail(suite):
     suite.script(HOOKS)
-    suite.script("fn test_z() { fs::write(\"ran\", \"\"); }", "z_test.rhai")
+    suite.script('fn test_z() { fs::write("ran", ""); }', "z_test.rhai")
     suite.run("--maxfail=1").assert_outcomes(passed=1, failed=1)
     assert logged(suite) == "first before a after before b after last".split()
     assert not (suite.path / "ran").exists()
@@ -197,9 +211,7 @@ def test_tests_run_in_any_order(suite):
     suite.script(HOOKS)
     suite.python("def pytest_collection_modifyitems(items): items.reverse()", "conftest.py")
     suite.passes(passed=2, failed=1)
-    assert logged(suite) == (
-        "first before c after last first before b after last first before a after last".split()
-    )
+    assert logged(suite) == ("first before c after last first before b after last first before a after last".split())
 
 
 def test_errors_of_set_up_all_fail_each_test(suite):
@@ -215,6 +227,7 @@ def test_output_of_all_hooks_is_shown_with_their_test(suite):
         fn test_a() { print("it goes on"); }
         fn tear_down_all() { print("it ends"); throw 1; }
     """)
+
     result = suite.run("-rP")
     result.stdout.fnmatch_lines(["*Captured stdout teardown*", "it begins", "it ends"])
     result.stdout.fnmatch_lines(["*Captured stdout call*", "it goes on"])
@@ -224,11 +237,13 @@ def test_errors_of_tear_down_all_belong_to_the_last_test(suite):
     suite.script('fn test_a() {}\nfn test_b() {}\nfn tear_down_all() { throw "no end"; }')
     result = suite.run()
     result.assert_outcomes(passed=2, errors=1)
-    result.stdout.fnmatch_lines(["*ERROR at teardown of test_b*", "in tear_down_all: error*no end", "  --> */some_test.rhai:3:*"])
+    result.stdout.fnmatch_lines(
+        ["*ERROR at teardown of test_b*", "in tear_down_all: error*no end", "  --> */some_test.rhai:3:*"]
+    )
 
 
 def test_invalid_cluster_functions_fail_the_tests_of_the_file(suite):
-    suite.script('fn cluster() { #{ agnts: 1 } }\nfn test_a() {}')
+    suite.script("fn cluster() { #{ agnts: 1 } }\nfn test_a() {}")
     result = suite.run()
     result.assert_outcomes(failed=1)
     result.stdout.fnmatch_lines(["*did you mean 'agents'?*"])
@@ -247,10 +262,11 @@ def test_the_deadline_aborts_a_test_and_the_others_run(suite):
 
 
 def test_tests_that_need_more_servers_are_skipped(suite):
-    import agencysh
-
     suite.script("fn cluster() { #{ agents: 1, dbservers: 3 } }\nfn test_a() {}", "more_test.rhai")
-    suite.script('fn cluster() { #{ agents: 1 } }\nfn test_b() { agency::current().set("Target/b", 1); }', "same_test.rhai")
+    suite.script(
+        'fn cluster() { #{ agents: 1 } }\nfn test_b() { agency::current().set("Target/b", 1); }', "same_test.rhai"
+    )
+
     with agencysh.Cluster(agents=1) as cluster:
         result = suite.run("-rs", "--agencysh-endpoint", cluster.instances()[0]["url"])
         result.assert_outcomes(passed=1, skipped=1)
@@ -259,8 +275,6 @@ def test_tests_that_need_more_servers_are_skipped(suite):
 
 
 def test_remaining_keys_on_existing_servers_are_errors(suite):
-    import agencysh
-
     suite.script('fn cluster() { #{ agents: 1 } }\nfn test_a() { agency::current().set("Testing/x", 1); }')
     with agencysh.Cluster(agents=1) as cluster:
         result = suite.run("--agencysh-endpoint", cluster.instances()[0]["url"])
@@ -269,11 +283,6 @@ def test_remaining_keys_on_existing_servers_are_errors(suite):
 
 
 def test_ctrl_c_interrupts_a_script(suite):
-    import signal
-    import subprocess
-    import sys
-    import time
-
     suite.script('fn test_a() { fs::write("ran", "x"); loop { time::sleep(0.01); } }\nfn test_b() {}')
     command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider"]
     process = subprocess.Popen(command, cwd=suite.path, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
@@ -286,5 +295,6 @@ def test_ctrl_c_interrupts_a_script(suite):
     finally:
         process.kill()
         process.wait()
+
     assert process.returncode == pytest.ExitCode.INTERRUPTED, output
     assert "KeyboardInterrupt" in output

@@ -30,7 +30,10 @@ FAILING = {
 
 
 def assert_is_repeated(suite, *options):
-    """Checks that the command in the report of a failure fails with the same message; it has the random id of an agent."""
+    """Checks that the command in the report of a failure fails with the same message.
+
+    The message has the random id of an agent.
+    """
     first = suite.run(*options).stdout.str()
     (command,) = re.findall(r"^to repeat with the same seed: pytest (.*)", first, re.M)
 

@@ -5,6 +5,8 @@ import json
 
 import pytest
 
+import agencysh
+
 pytest_plugins = "pytester"
 pytest.importorskip("xdist")
 
@@ -25,18 +27,22 @@ NOTE = """
 
 
 def test_each_worker_has_its_own_agency(suite):
-    suite.python(NOTE + """
+    suite.python(
+        NOTE
+        + """
     @pytest.mark.parametrize("round", range(12))
     def test_a(agency, round):
         assert agency.read("/") == {}
         agency.set("x", round)
         assert agency.get("x") == round
-        note(agents=sorted(one["id"] for one in agency.agents()), key=repr(agency))
-    """)
+        note(agents=sorted(agent["id"] for agent in agency.agents()), key=repr(agency))
+    """
+    )
     suite.passes("-n2", passed=12)
+
     agencies = collections.defaultdict(set)
-    for one in notes(suite):
-        agencies[one["worker"]].add(tuple(one["agents"]))
+    for note in notes(suite):
+        agencies[note["worker"]].add(tuple(note["agents"]))
     assert set(agencies) == {"gw0", "gw1"}
     assert all(len(used) == 1 for used in agencies.values())
     assert agencies["gw0"].isdisjoint(agencies["gw1"])
@@ -54,12 +60,11 @@ def test_all_fixtures_work_in_workers(suite):
                 agency_cluster.kill(agency_cluster.leader())
                 agency_cluster.agency.set("x", 1)
     """)
+
     suite.passes("-n2", passed=8)
 
 
 def test_keys_in_an_existing_agency_do_not_clash(suite):
-    import agencysh
-
     with agencysh.Cluster(agents=1) as cluster:
         suite.python("""
             @pytest.mark.parametrize("round", range(6))
@@ -104,6 +109,7 @@ SCRIPT = """
 def test_hooks_of_a_file_run_in_each_worker(suite):
     suite.script(SCRIPT + "\n".join(f'fn test_{n:02}() {{ log("{n:02}"); time::sleep(0.05); }}' for n in range(16)))
     suite.passes("-n2", passed=16)
+
     ran = []
     for worker in ("gw0", "gw1"):
         entries = (suite.path / f"log-{worker}").read_text().split()
@@ -115,9 +121,7 @@ def test_hooks_of_a_file_run_in_each_worker(suite):
 
 
 def test_scripts_on_an_existing_agency_run_one_at_a_time(suite):
-    import agencysh
-
-    tests = "\n".join(f'fn test_{n}() {{ once(); }}' for n in range(4))
+    tests = "\n".join(f"fn test_{n}() {{ once(); }}" for n in range(4))
     text = """
         fn cluster() { #{ agents: 1 } }
         fn once() {
@@ -127,8 +131,10 @@ def test_scripts_on_an_existing_agency_run_one_at_a_time(suite):
             agency.remove("Testing/busy");
         }
     """
+
     for name in "abcd":
         suite.script(text + tests, f"{name}_test.rhai")
+
     with agencysh.Cluster(agents=1) as cluster:
         suite.passes("-n2", "--agencysh-endpoint", cluster.instances()[0]["url"], passed=16)
 
@@ -137,6 +143,7 @@ def test_loadfile_keeps_files_together(suite):
     for name in "ab":
         tests = "\n".join(f'fn test_{n}() {{ log("{name}"); }}' for n in range(6))
         suite.script(SCRIPT + tests, f"{name}_test.rhai")
+
     suite.passes("-n2", "--dist=loadfile", passed=12)
     for path in suite.path.glob("log-*"):
         entries = path.read_text().split()
@@ -150,6 +157,7 @@ def test_workers_report_invalid_markers(suite):
         def test_a(agency_cluster):
             pass
     """)
+
     result = suite.run("-n2")
     assert result.ret != 0
     assert "unknown option 'agnts': did you mean 'agents'?" in result.stdout.str() + result.stderr.str()

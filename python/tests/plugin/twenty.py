@@ -100,15 +100,16 @@ def test_no_writes_are_lost_with_the_leader(agency_cluster):
 
 def test_other_tests_are_not_affected(agency):
     agency.set("x", 1)
-    assert [one["reachable"] for one in agency.health()["agents"]] == [True] * 3
+    assert [agent["reachable"] for agent in agency.health()["agents"]] == [True] * 3
 
 
 def test_a_new_cluster_has_all_servers(agency_cluster):
-    assert [one["state"] for one in agency_cluster.instances()] == ["running"] * 3
+    assert [server["state"] for server in agency_cluster.instances()] == ["running"] * 3
 
 
 def test_a_suspended_follower_catches_up(agency_cluster):
-    follower = next(one["name"] for one in agency_cluster.instances() if one["name"] != agency_cluster.leader())
+    servers = agency_cluster.instances()
+    follower = next(server["name"] for server in servers if server["name"] != agency_cluster.leader())
     agency_cluster.suspend(follower)
     agency_cluster.agency.set("x", 1)
     agency_cluster.resume(follower)

@@ -8,7 +8,7 @@ use std::time::SystemTime;
 use agencysh_doctor::repair::Decision;
 use agencysh_doctor::words::shown;
 use agencysh_doctor::{Change, Edit, Step};
-use agencysh_model::{Snapshot, Transaction};
+use agencysh_model::{Snapshot, Transaction, paths};
 use clap::Args;
 use serde_json::json;
 
@@ -135,9 +135,9 @@ impl Session<'_> {
         let undo_file = undo.is_ok().then(|| self.new_undo_path(options)).transpose()?;
 
         self.preview(change, undo.as_ref().err().copied());
-        let outcome = match (self.ask(options)?, undo.as_ref().ok().zip(undo_file.as_deref())) {
-            (Some(outcome), _) => outcome,
-            (None, undo) => self.send(client, &transaction, undo)?,
+        let outcome = match self.ask(options)? {
+            Some(outcome) => outcome,
+            None => self.send(client, &transaction, undo.as_ref().ok().zip(undo_file.as_deref()))?,
         };
 
         let is_applied = outcome == ChangeOutcome::Applied;
@@ -169,6 +169,7 @@ impl Session<'_> {
         }
     }
 
+    /// Prints steps, changed paths and warnings. `irreversible` is the reason why there is no undo file.
     fn preview(&self, change: &Change, irreversible: Option<&str>) {
         self.say_some(
             change.steps().iter().map(|step| format!("would {}", step.action())),
@@ -184,9 +185,9 @@ impl Session<'_> {
             .map(|warning| format!("warning: {warning}"));
         for line in warnings.chain(irreversible.map(|reason| format!("this cannot be undone: {reason}"))) {
             if self.is_text() {
-                self.say_wrapped(&line, 4)
+                self.say_wrapped(&line, 4);
             } else {
-                self.note(&line)
+                self.note(&line);
             }
         }
     }
@@ -233,6 +234,7 @@ impl Session<'_> {
         Ok(path)
     }
 
+    /// Sends a transaction, with the undo file for it if there is one, and reports a failed precondition.
     fn send(
         &self,
         client: &AgencyClient,
@@ -267,13 +269,12 @@ impl Session<'_> {
             return Ok(ChangeOutcome::Applied);
         }
 
+        // the path only improves the message, so an error is ignored
         let changed = client
-            .preview(&[transaction.clone().into()])
+            .preview(std::slice::from_ref(transaction))
             .map(|preview| preview.failed)
             .unwrap_or_default();
-        let changed = changed
-            .first()
-            .map_or("the cluster", |path| path.trim_start_matches("/arango/"));
+        let changed = changed.first().map_or("the cluster", |path| paths::short(path));
         self.note(&format!("precondition failed: {changed} has changed since it was read"));
         self.note("nothing is changed; run the command again");
         Ok(ChangeOutcome::Outdated)
@@ -282,7 +283,7 @@ impl Session<'_> {
 
 /// Sends a transaction; returns false if a precondition has failed.
 pub(in crate::cli) fn send(client: &AgencyClient, transaction: &Transaction) -> Result<bool, ClientError> {
-    match client.write(&[transaction.clone().into()])?.outcome(0) {
+    match client.write(std::slice::from_ref(transaction))?.outcome(0) {
         Outcome::Applied { .. } => Ok(true),
         Outcome::PreconditionFailed => Ok(false),
         Outcome::Forbidden | Outcome::OperationFailed => Err(ClientError::BadArgument {
@@ -297,8 +298,9 @@ fn write_undo_file(path: &Path, undo: &Transaction) -> std::io::Result<()> {
     file.sync_all()
 }
 
+/// The line of a changed path in the preview.
 fn describe(edit: &Edit) -> String {
-    let path = edit.path.trim_start_matches("/arango/");
+    let path = paths::short(&edit.path);
     let [before, after] = [&edit.before, &edit.after].map(|value| shown(value.as_ref()));
     match (&edit.before, &edit.after) {
         (None, _) => format!("would add {path}: {after}"),

@@ -78,22 +78,27 @@ pub(super) fn follow(session: &Session<'_>, client: &AgencyClient, id: &str) -> 
         ));
         return Ok(JobEnd::NotRun);
     }
+
+    note_if_stopped(session, wait_for_end(session, client, id))
+}
+
+/// Waits until a job ends, and prints its state whenever that changes.
+fn wait_for_end(session: &Session<'_>, client: &AgencyClient, id: &str) -> NativeResult<JobEnd> {
     let mut watch = JobWatch::new(client);
-    let mut shown = String::new();
-    let mut wait_for_end = || loop {
+    let mut last_line = String::new();
+    loop {
         let jobs = watch.read()?;
         if let Some(end) = job_end(&jobs, id) {
             return Ok(end);
         }
 
         let line = describe(&jobs, id);
-        if line != shown {
+        if line != last_line {
             session.note(&line);
-            shown = line;
+            last_line = line;
         }
         watch.wait()?;
-    };
-    note_if_stopped(session, wait_for_end())
+    }
 }
 
 /// Such as `job 7 is running: 3 of 8 parts finished`.
@@ -103,13 +108,14 @@ fn describe(jobs: &Tree, id: &str) -> String {
     }
 
     let parts = JobState::ALL.map(|state| Job::all(jobs, state).filter(|job| job.parent() == Some(id)).count());
-    match (parts, parts.iter().sum::<usize>()) {
-        (_, 0) => format!("job {id} is running"),
-        ([_, _, finished, 0], all) => {
-            format!("job {id} is running: {finished} of {all} parts finished")
-        }
-        ([_, _, finished, failed], all) => {
-            format!("job {id} is running: {finished} of {all} parts finished, {failed} failed")
-        }
+    let [_, _, finished, failed] = parts;
+    let total: usize = parts.iter().sum();
+
+    if total == 0 {
+        format!("job {id} is running")
+    } else if failed == 0 {
+        format!("job {id} is running: {finished} of {total} parts finished")
+    } else {
+        format!("job {id} is running: {finished} of {total} parts finished, {failed} failed")
     }
 }

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use agencysh_doctor::Change;
-use agencysh_doctor::repair::{job, maintenance, server};
+use agencysh_doctor::repair::server::{self, Replicas};
+use agencysh_doctor::repair::{job, maintenance};
 use agencysh_doctor::words::{listed, server_with_state};
-use agencysh_model::{Role, Server, Tree};
+use agencysh_model::{Role, Server, Tree, paths};
 use clap::{Subcommand, ValueEnum};
 use serde_json::json;
 
@@ -93,63 +94,76 @@ pub(super) fn run(session: &Session<'_>, command: &ServerCommand) -> NativeResul
         } => session.change(
             change,
             |snapshot| server::clean_out(snapshot, name),
-            |client| has_none_left(session, client, name, false),
+            |client| has_none_left(session, client, name, Replicas::All),
         ),
-        ServerCommand::CleanOut { .. } => list(session, "no DB-server can be cleaned out", |one| {
-            one.role() == Some(Role::DbServer) && one.is_good() && !one.is_cleaned()
+        ServerCommand::CleanOut { .. } => list(session, "no DB-server can be cleaned out", |server| {
+            server.role() == Some(Role::DbServer) && server.is_good() && !server.is_cleaned()
         }),
         ServerCommand::Resign { server: name, change } => session.change(
             change,
             |snapshot| server::resign(snapshot, name),
-            |client| has_none_left(session, client, name, true),
+            |client| has_none_left(session, client, name, Replicas::Leaders),
         ),
         ServerCommand::Remove {
             server: Some(name),
             change,
         } => session.change(change, |snapshot| server::remove(snapshot, name), |_| Ok(true)),
-        ServerCommand::Remove { .. } => list(session, "no server is FAILED", |one| one.is_failed()),
+        ServerCommand::Remove { .. } => list(session, "no server is FAILED", |server| server.is_failed()),
         ServerCommand::Maintenance {
             server: name,
             mode,
             duration,
             change,
-        } => {
-            let is_in_effect = |tree: &Tree| {
-                tree.find_server(name)
-                    .is_none_or(|one| one.is_in_maintenance() == (*mode == Switch::On))
-            };
-            session.change(
-                change,
-                |snapshot| match mode {
-                    Switch::On => maintenance::start_for_server(snapshot, name, *duration),
-                    Switch::Off => maintenance::stop_for_server(snapshot, name),
-                },
-                |client| {
-                    let paths = [
-                        "Current/MaintenanceDBServers",
-                        "Current/ServersRegistered",
-                        "Supervision/Health",
-                        "Target/MapUniqueToShortID",
-                    ];
-                    wait_for_supervision(session, client, &paths, is_in_effect)
-                },
-            )
-        }
+        } => set_maintenance(session, name, *mode, *duration, change),
     }
 }
 
+fn set_maintenance(
+    session: &Session<'_>,
+    name: &str,
+    mode: Switch,
+    duration: Duration,
+    options: &ChangeOptions,
+) -> NativeResult<ExitCode> {
+    // all but the first are needed to find the server by its name
+    let watched = [
+        paths::CURRENT_SERVER_MAINTENANCE,
+        paths::REGISTERED_SERVERS,
+        paths::HEALTH,
+        paths::SHORT_IDS,
+    ];
+
+    session.change(
+        options,
+        |snapshot| match mode {
+            Switch::On => maintenance::start_for_server(snapshot, name, duration),
+            Switch::Off => maintenance::stop_for_server(snapshot, name),
+        },
+        |client| wait_for_supervision(session, client, &watched, |tree| is_in_mode(tree, name, mode)),
+    )
+}
+
+/// Returns whether the maintenance of a server is as requested, or the server is gone.
+fn is_in_mode(tree: &Tree, name: &str, mode: Switch) -> bool {
+    tree.find_server(name)
+        .is_none_or(|server| server.is_in_maintenance() == (mode == Switch::On))
+}
+
+/// Returns whether a server has no replicas (or leaderships) left, and names those that it has.
+///
 /// A job also counts as finished if it had to leave some shards or logs where they are.
-fn has_none_left(session: &Session<'_>, client: &AgencyClient, name: &str, leaders_only: bool) -> NativeResult<bool> {
+fn has_none_left(session: &Session<'_>, client: &AgencyClient, name: &str, which: Replicas) -> NativeResult<bool> {
     let tree = client.snapshot_of_tree()?.tree;
-    let Some(found) = tree.find_server(name) else {
+    let Some(server) = tree.find_server(name) else {
         return Ok(true);
     };
-    let left = server::replicas_on(&tree, found.id, leaders_only);
+
+    let left = server::replicas_on(&tree, server.id, which);
     if !left.is_empty() {
-        let verb = if leaders_only { "leads" } else { "has" };
+        let verb = if which == Replicas::Leaders { "leads" } else { "has" };
         session.note(&format!(
             "the job has ended, but {} still {verb} {}",
-            found.name(),
+            server.name(),
             listed(&left)
         ));
     }
@@ -157,13 +171,14 @@ fn has_none_left(session: &Session<'_>, client: &AgencyClient, name: &str, leade
     Ok(left.is_empty())
 }
 
+/// Aborts a job and waits for its end. An aborted job ends as failed, which is success here.
 pub(super) fn abort(session: &Session<'_>, id: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
     let client = session.client()?;
     let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id)).map_err(refusal_error)?;
     match session.apply(&client, &change, options)? {
         ChangeOutcome::Applied => {}
         ChangeOutcome::Unneeded if !options.dry_run => {}
-        other => return Ok(other.exit_code()),
+        outcome => return Ok(outcome.exit_code()),
     }
 
     match progress::follow(session, &client, id)? {
@@ -174,7 +189,8 @@ pub(super) fn abort(session: &Session<'_>, id: &str, options: &ChangeOptions) ->
     Ok(ExitCode::OK)
 }
 
-fn list(session: &Session<'_>, none: &str, is_listed: impl Fn(&Server<'_>) -> bool) -> NativeResult<ExitCode> {
+/// Lists the matching servers, or prints `if_empty`.
+fn list(session: &Session<'_>, if_empty: &str, is_listed: impl Fn(&Server<'_>) -> bool) -> NativeResult<ExitCode> {
     let snapshot = session.client()?.snapshot_of_tree()?;
     let mut ids = Vec::new();
     for server in snapshot.tree.known_servers().into_iter().filter(is_listed) {
@@ -183,7 +199,7 @@ fn list(session: &Session<'_>, none: &str, is_listed: impl Fn(&Server<'_>) -> bo
     }
 
     if ids.is_empty() {
-        session.say(none);
+        session.say(if_empty);
     }
     session.emit(json!(ids))?;
     Ok(ExitCode::OK)

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agencysh_doctor::repair::collection::{self, Settings};
 use agencysh_doctor::repair::maintenance;
-use agencysh_model::Tree;
+use agencysh_model::{Tree, paths};
 use clap::{ArgGroup, Args, Subcommand};
 
 use super::change::{ChangeOptions, after_help};
@@ -87,22 +87,24 @@ pub(super) fn set_collections(session: &Session<'_>, args: &SetArgs) -> NativeRe
 }
 
 pub(super) fn maintenance(session: &Session<'_>, command: &MaintenanceCommand) -> NativeResult<ExitCode> {
-    let wait_for_mode = |client: &AgencyClient, mode: &str| {
-        let is_in_effect = |tree: &Tree| tree.string("/arango/Supervision/State/Mode") == Some(mode);
-        wait_for_supervision(session, client, &["Supervision/State"], is_in_effect)
-    };
     match command {
         MaintenanceCommand::On { duration, change } => session.change(
             change,
             |snapshot| maintenance::start(snapshot, *duration),
-            |client| wait_for_mode(client, "Maintenance"),
+            |client| wait_for_mode(session, client, "Maintenance"),
         ),
         MaintenanceCommand::Off { force, change } => session.change(
             change,
             |snapshot| maintenance::stop(snapshot, *force),
-            |client| wait_for_mode(client, "Normal"),
+            |client| wait_for_mode(session, client, "Normal"),
         ),
     }
+}
+
+fn wait_for_mode(session: &Session<'_>, client: &AgencyClient, mode: &str) -> NativeResult<bool> {
+    wait_for_supervision(session, client, &[paths::SUPERVISION_STATE], |tree| {
+        tree.string(paths::SUPERVISION_MODE) == Some(mode)
+    })
 }
 
 /// Waits until the supervision has acted on a request, for at most the timeout of an operation; returns whether it has.
@@ -115,14 +117,16 @@ pub(super) fn wait_for_supervision(
     if !has_supervision(client)? {
         return Ok(true);
     }
-    let (mut changes, environment) = (client.subscribe(paths), client.deadline().environment());
+
+    let mut changes = client.subscribe(paths);
+    let environment = client.deadline().environment();
     let start = environment.now();
     while !is_in_effect(&Tree::from(client.read(paths)?)) {
-        let Some(left) = client.timeout().checked_sub(environment.since(start)) else {
+        let Some(remaining) = client.timeout().checked_sub(environment.since(start)) else {
             session.note("the request is written, but the supervision has not acted on it; see `agencysh doctor`");
             return Ok(false);
         };
-        changes.wait(left)?;
+        changes.wait(remaining)?;
     }
 
     Ok(true)

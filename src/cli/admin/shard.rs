@@ -8,7 +8,7 @@ use agencysh_doctor::Change;
 use agencysh_doctor::repair::rebalance::{self, Move, Rebalancing};
 use agencysh_doctor::repair::shard;
 use agencysh_doctor::words::{count, names, server_with_state};
-use agencysh_model::{Shard, Snapshot};
+use agencysh_model::{Shard, Snapshot, paths};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
@@ -125,10 +125,7 @@ pub(super) fn run(session: &Session<'_>, command: &ShardCommand) -> NativeResult
             server: Some(server),
             change,
         } => session.change(change, |snapshot| shard::resync(snapshot, shard, server), |_| Ok(true)),
-        ShardCommand::Resync { .. } => list(session, "no follower lacks writes", |snapshot, shard| {
-            let stale = shard::stale_followers(shard);
-            (!stale.is_empty()).then(|| format!("not in sync: {}", names(snapshot, stale)))
-        }),
+        ShardCommand::Resync { .. } => list(session, "no follower lacks writes", describe_stale_followers),
         ShardCommand::Failover {
             shard: Some(shard),
             server,
@@ -138,28 +135,35 @@ pub(super) fn run(session: &Session<'_>, command: &ShardCommand) -> NativeResult
             |snapshot| shard::failover(snapshot, shard, server.as_deref()),
             |_| Ok(true),
         ),
-        ShardCommand::Failover { .. } => list(session, "no shard has lost its leader", |snapshot, shard| {
-            let leader = shard.leader().filter(|_| shard::needs_failover(shard))?;
-            let followers = names(snapshot, shard.planned().into_iter().skip(1));
-            let complete = names(snapshot, shard.complete_copies().into_iter().filter(|id| *id != leader));
-            Some(format!(
-                "leader {}; followers: {followers}; with all writes: {complete}",
-                server_with_state(snapshot, leader)
-            ))
-        }),
+        ShardCommand::Failover { .. } => list(session, "no shard has lost its leader", describe_lost_leader),
     }
 }
 
-/// Lists the shards about which `state` has something to say.
+fn describe_stale_followers(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String> {
+    let stale = shard::stale_followers(shard);
+    (!stale.is_empty()).then(|| format!("not in sync: {}", names(snapshot, stale)))
+}
+
+fn describe_lost_leader(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String> {
+    let leader = shard.leader().filter(|_| shard::needs_failover(shard))?;
+    let followers = names(snapshot, shard.planned().into_iter().skip(1));
+    let complete = names(snapshot, shard.complete_copies().into_iter().filter(|id| *id != leader));
+    Some(format!(
+        "leader {}; followers: {followers}; with all writes: {complete}",
+        server_with_state(snapshot, leader)
+    ))
+}
+
+/// Lists the shards for which `describe` returns a text, or prints `if_empty`.
 fn list(
     session: &Session<'_>,
-    none: &str,
-    state: impl Fn(&Snapshot, &Shard<'_>) -> Option<String>,
+    if_empty: &str,
+    describe: impl Fn(&Snapshot, &Shard<'_>) -> Option<String>,
 ) -> NativeResult<ExitCode> {
     let snapshot = session.client()?.snapshot_of_tree()?;
     let mut rows = Vec::new();
     for shard in snapshot.tree.shards() {
-        let Some(state) = state(&snapshot, &shard) else {
+        let Some(state) = describe(&snapshot, &shard) else {
             continue;
         };
         let collection = shard.collection.full_name();
@@ -171,7 +175,7 @@ fn list(
     }
 
     if rows.is_empty() {
-        session.say(none);
+        session.say(if_empty);
     }
     session.emit(rows.into())?;
     Ok(ExitCode::OK)
@@ -221,12 +225,13 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
             return Ok(outcome.exit_code());
         }
     }
-    if args.dump.is_some() || args.change.dry_run || moves.is_empty() && running.is_empty() {
+    let has_work = !moves.is_empty() || !running.is_empty();
+    if args.dump.is_some() || args.change.dry_run || !has_work {
         return Ok(ExitCode::OK);
     }
 
     let client = session.client()?;
-    let cluster_id = snapshot.tree.string("/arango/Cluster").map(str::to_owned);
+    let cluster_id = snapshot.tree.string(paths::CLUSTER_ID).map(str::to_owned);
     let mut queue = MoveQueue {
         session,
         client: &client,
@@ -272,45 +277,45 @@ impl MoveQueue<'_> {
             }
         }
 
-        let failed = if self.failed == 0 {
-            String::new()
+        let done = count(self.moved, "move");
+        if self.failed == 0 {
+            self.session.say(&format!("{done} done"));
+            Ok(ExitCode::OK)
         } else {
-            format!(", {} not", self.failed)
-        };
-        self.session.say(&format!("{} done{failed}", count(self.moved, "move")));
-        Ok(if self.failed == 0 {
-            ExitCode::OK
-        } else {
-            ExitCode::FAILED
-        })
+            self.session.say(&format!("{done} done, {} not", self.failed));
+            Ok(ExitCode::FAILED)
+        }
     }
 
+    /// Creates the jobs for a batch in one transaction. Moves that are refused by now count as failed.
     fn start(&mut self, batch: &[Move]) -> NativeResult<()> {
         for _ in 0..MAX_ATTEMPTS {
             let snapshot = self.client.snapshot_of_tree()?;
-            if snapshot.tree.string("/arango/Cluster") != self.cluster_id.as_deref() {
+            if snapshot.tree.string(paths::CLUSTER_ID) != self.cluster_id.as_deref() {
                 break;
             }
 
             let mut change = Change::new(&snapshot);
-            let refusals = batch.iter().filter_map(|Move { shard, from, to, .. }| {
-                let refusal = change
-                    .add(|snapshot| shard::move_replica(snapshot, shard, from, to))
-                    .err()?;
-                Some(format!("{shard} is not moved: {refusal}"))
-            });
-            let refusals: Vec<String> = refusals.collect();
-
-            if change
-                .transaction()
-                .map_or(Ok(true), |transaction| change::send(self.client, &transaction))?
-            {
-                self.running
-                    .extend(change.steps().iter().filter_map(|step| step.job.clone()));
-                self.failed += refusals.len();
-                refusals.iter().for_each(|refusal| self.session.note(refusal));
-                return Ok(());
+            let mut refusals = Vec::new();
+            for Move { shard, from, to, .. } in batch {
+                if let Err(refusal) = change.add(|snapshot| shard::move_replica(snapshot, shard, from, to)) {
+                    refusals.push(format!("{shard} is not moved: {refusal}"));
+                }
             }
+
+            if let Some(transaction) = change.transaction()
+                && !change::send(self.client, &transaction)?
+            {
+                continue;
+            }
+
+            self.running
+                .extend(change.steps().iter().filter_map(|step| step.job.clone()));
+            self.failed += refusals.len();
+            for refusal in &refusals {
+                self.session.note(refusal);
+            }
+            return Ok(());
         }
 
         self.session.note(&format!(
@@ -323,7 +328,8 @@ impl MoveQueue<'_> {
 
     /// Counts the jobs that have ended; returns whether there are any.
     fn collect_ended(&mut self, watch: &JobWatch<'_>) -> NativeResult<bool> {
-        let (jobs, before) = (watch.read()?, self.running.len());
+        let jobs = watch.read()?;
+        let before = self.running.len();
         for id in std::mem::take(&mut self.running) {
             match job_end(&jobs, &id) {
                 None | Some(JobEnd::NotRun) => self.running.push(id),

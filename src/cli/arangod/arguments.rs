@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::{OsStr, OsString};
 
-use crate::cli::config_file::ConfigFiles;
+use crate::cli::config_file::{ConfigFileError, ConfigFiles};
 
 /// Options that may be empty, which is their default.
 const OPTIONAL_VALUES: [&str; 7] = [
@@ -19,11 +19,12 @@ const OPTIONAL_VALUES: [&str; 7] = [
 /// The names of all options; true for those whose value may be omitted.
 pub(super) type OptionNames = BTreeMap<String, bool>;
 
-/// Rewrites a command line as `--NAME=VALUE`, with the options of its configuration files before those of the command line,
-/// which replace them. An argument that belongs to no option is the database directory.
-pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result<Vec<OsString>, String> {
+/// Rewrites a command line as `--NAME=VALUE`, with the options of its configuration files before those of the command
+/// line, which replace them. An argument that belongs to no option is the database directory.
+pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result<Vec<OsString>, ConfigFileError> {
     let mut rest = VecDeque::from(args);
-    let (mut result, mut given) = (Vec::new(), BTreeSet::new());
+    let mut result = Vec::new();
+    let mut given = BTreeSet::new();
     let mut config = ConfigFiles::default();
 
     while let Some(arg) = rest.pop_front() {
@@ -68,21 +69,34 @@ pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result
         given.insert(name);
     }
 
-    let tls_names = names
-        .keys()
-        .filter_map(|name| Some(format!("tls.{}", name.strip_prefix("ssl.")?)));
-    let tls_names: Vec<String> = tls_names.collect();
-    let known: Vec<&str> = names.keys().chain(&tls_names).map(String::as_str).collect();
-    let mut from_files = config.read(&known)?;
-    for (name, _) in &mut from_files {
-        *name = canonical_name(name);
-    }
-    from_files.retain(|(name, _)| !given.contains(name));
-    let from_files = from_files
-        .iter()
-        .map(|(name, value)| with_value(name, OsStr::new(value)));
+    let mut normalized = configured_options(&config, names, &given)?;
+    normalized.extend(result);
+
     let unset = OPTIONAL_VALUES.map(|name| with_value(name, OsStr::new("")));
-    Ok(from_files.chain(result).filter(|arg| !unset.contains(arg)).collect())
+    normalized.retain(|arg| !unset.contains(arg));
+    Ok(normalized)
+}
+
+/// The options of the configuration files as `--NAME=VALUE`, except those that are `given` on the command line.
+fn configured_options(
+    config: &ConfigFiles,
+    names: &OptionNames,
+    given: &BTreeSet<String>,
+) -> Result<Vec<OsString>, ConfigFileError> {
+    let tls_names: Vec<String> = names
+        .keys()
+        .filter_map(|name| Some(format!("tls.{}", name.strip_prefix("ssl.")?)))
+        .collect();
+    let known: Vec<&str> = names.keys().chain(&tls_names).map(String::as_str).collect();
+
+    let mut options = Vec::new();
+    for (name, value) in config.read(&known)? {
+        let name = canonical_name(&name);
+        if !given.contains(&name) {
+            options.push(with_value(&name, OsStr::new(&value)));
+        }
+    }
+    Ok(options)
 }
 
 /// ArangoDB 4 has renamed the options `ssl.*` to `tls.*`, and accepts both.
@@ -120,7 +134,7 @@ mod tests {
         names.map(|(name, is_flag)| (name.to_owned(), is_flag)).into()
     }
 
-    fn rewritten(line: &str) -> Result<String, String> {
+    fn rewritten(line: &str) -> Result<String, ConfigFileError> {
         let args = normalize_args(line.split_whitespace().map(OsString::from).collect(), &names())?;
         Ok(args
             .iter()
@@ -159,7 +173,9 @@ mod tests {
             path.display().to_string()
         };
         file("local.conf", "log.level = debug\n");
-        let main = "; old\n# new\n\n[server]\nendpoint = tcp://@HOST@:1\nendpoint=b\nauthentication = false\n[log]\n@include local\n";
+        let main = "; old\n# new\n\n\
+                    [server]\nendpoint = tcp://@HOST@:1\nendpoint=b\nauthentication = false\n\
+                    [log]\n@include local\n";
         let main = file("main.conf", main);
 
         let from_file =
@@ -178,7 +194,9 @@ mod tests {
             ("@include bad\n", "include each other"),
             ("@include none\n", "none.conf"),
         ] {
-            let error = rewritten(&format!("-c {}", file("bad.conf", text))).unwrap_err();
+            let error = rewritten(&format!("-c {}", file("bad.conf", text)))
+                .unwrap_err()
+                .to_string();
             assert!(error.contains(part), "{error}");
         }
     }

@@ -1,7 +1,7 @@
 //! Log of an emulated server: to stderr, stdout and files, with levels that can be changed at runtime.
 
 use std::fmt::{Debug, Write as _};
-use std::fs::{File, Metadata, metadata};
+use std::fs::{File, metadata};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -15,13 +15,28 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::{Registry, fmt, reload};
 
-use crate::cli::output::{LogDestination, open_log_file};
+use crate::cli::output::{LogDestination, LogDestinationError, open_log_file};
 use crate::emulator::agent::{LogControl, LogLevel, LogLevelError, LogMessages, TopicLevels};
 
 type BoxedLayer = Box<dyn Layer<Registry> + Send + Sync>;
 
+/// An option about the log that cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum LogOptionError {
+    #[error("{option} '{setting}' is invalid: {error}")]
+    Level {
+        option: &'static str,
+        setting: String,
+        error: LogLevelError,
+    },
+    #[error("--log.output: {0}")]
+    Output(LogDestinationError),
+    #[error(transparent)]
+    File(#[from] LogDestinationError),
+}
+
 /// Starts logging to all given outputs, or to stderr.
-pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) -> Result<LogControl, String> {
+pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) -> Result<LogControl, LogOptionError> {
     let levels = with_settings(TopicLevels::default(), "--log.level", specs)?;
     let mut outputs: Vec<Output> = outputs
         .iter()
@@ -45,6 +60,7 @@ pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) ->
     }
 
     let messages = LogMessages::default();
+    // of this output only the filter is used
     let all = Output::unfiltered(LogDestination::Stderr);
     let (filter, handle) = reload::Layer::new(all.filter(&levels));
     layers.push(MessageLayer(messages.clone()).with_filter(filter).boxed());
@@ -52,13 +68,14 @@ pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) ->
 
     // fails only if there is a subscriber already; the process installs one
     let _ = set_global_default(Registry::default().with(layers));
-    Ok(LogControl::new(levels, move |levels| {
+
+    let control = LogControl::new(levels, move |levels| {
         for (handle, output) in &handles {
             // fails only if the subscriber is gone; it lives as long as the process
             let _ = handle.reload(output.filter(levels));
         }
-    })
-    .with_messages(messages))
+    });
+    Ok(control.with_messages(messages))
 }
 
 /// Keeps the last messages for clients.
@@ -105,11 +122,14 @@ fn with_settings(
     mut levels: TopicLevels,
     option: &'static str,
     settings: &[impl AsRef<str>],
-) -> Result<TopicLevels, String> {
+) -> Result<TopicLevels, LogOptionError> {
     for setting in settings.iter().map(AsRef::as_ref) {
         match levels.apply_setting(setting) {
             Ok(()) | Err(LogLevelError::Topic { .. }) => {}
-            Err(error) => return Err(format!("{option} '{setting}' is invalid: {error}")),
+            Err(error) => {
+                let setting = setting.to_owned();
+                return Err(LogOptionError::Level { option, setting, error });
+            }
         }
     }
     Ok(levels)
@@ -127,6 +147,7 @@ struct Output {
 impl Output {
     fn unfiltered(destination: LogDestination) -> Self {
         let mut max_levels = TopicLevels::default();
+        // fails only for an unknown topic
         let _ = max_levels.set("all", LogLevel::Trace);
         Self {
             destination,
@@ -136,7 +157,7 @@ impl Output {
     }
 
     /// Parses a destination, optionally as `TOPIC=DEST` and followed by `;TOPIC=LEVEL,…`.
-    fn parse(text: &str) -> Result<Self, String> {
+    fn parse(text: &str) -> Result<Self, LogOptionError> {
         let (destination, settings) = text.split_once(';').unwrap_or((text, ""));
         let (topic, destination) = match destination.split_once('=') {
             Some((topic, rest)) if !rest.contains('=') && !topic.contains("://") => {
@@ -144,7 +165,8 @@ impl Output {
             }
             _ => (None, destination),
         };
-        let destination = LogDestination::parse(destination).map_err(|problem| format!("--log.output: {problem}"))?;
+
+        let destination = LogDestination::parse(destination).map_err(LogOptionError::Output)?;
         let settings: Vec<&str> = settings
             .split(',')
             .filter(|setting| !setting.trim().is_empty())
@@ -161,35 +183,34 @@ impl Output {
     /// The filter of this output for the given global levels. Openraft's log has the topic `replication`; its level
     /// `info`, the default, is too verbose and counts as `warning`.
     fn filter(&self, levels: &TopicLevels) -> Targets {
-        let level = |topic: &str| {
-            if self.topic.as_deref().is_some_and(|only| only != topic && only != "all") {
-                return LevelFilter::OFF;
-            }
-            level_filter(levels.level_of(topic).min(self.max_levels.level_of(topic)))
-        };
-        let raft = match level("replication") {
+        let raft = match self.level(levels, "replication") {
             LevelFilter::INFO => LevelFilter::WARN,
-            other => other,
+            level => level,
         };
         Targets::new()
             .with_default(raft)
-            .with_target("agencysh", level("general"))
-            .with_target("agencysh_emulator", level("agency"))
+            .with_target("agencysh", self.level(levels, "general"))
+            .with_target("agencysh_emulator", self.level(levels, "agency"))
     }
 
-    fn layer(&self) -> Result<BoxedLayer, String> {
+    fn level(&self, levels: &TopicLevels, topic: &str) -> LevelFilter {
+        if self.topic.as_deref().is_some_and(|only| only != topic && only != "all") {
+            return LevelFilter::OFF;
+        }
+        level_filter(levels.level_of(topic).min(self.max_levels.level_of(topic)))
+    }
+
+    fn layer(&self) -> Result<BoxedLayer, LogOptionError> {
         let layer = fmt::layer().with_ansi(false).with_target(false);
         Ok(match &self.destination {
             LogDestination::Stdout => layer.with_writer(io::stdout).boxed(),
             LogDestination::Stderr => layer.with_writer(io::stderr).boxed(),
             LogDestination::File(path) => {
-                let file = open_log_file(path)?;
-                layer
-                    .with_writer(Mutex::new(LogFile {
-                        path: path.clone(),
-                        file,
-                    }))
-                    .boxed()
+                let file = LogFile {
+                    path: path.clone(),
+                    file: open_log_file(path)?,
+                };
+                layer.with_writer(Mutex::new(file)).boxed()
             }
         })
     }
@@ -204,8 +225,10 @@ struct LogFile {
 impl LogFile {
     fn was_moved(&self) -> io::Result<bool> {
         let open = self.file.metadata()?;
-        let is_open = |found: Metadata| (found.dev(), found.ino()) == (open.dev(), open.ino());
-        Ok(!metadata(&self.path).is_ok_and(is_open))
+        let Ok(at_path) = metadata(&self.path) else {
+            return Ok(true);
+        };
+        Ok((at_path.dev(), at_path.ino()) != (open.dev(), open.ino()))
     }
 }
 
@@ -246,7 +269,6 @@ mod tests {
 
     #[test]
     fn outputs_are_filtered_by_topic_and_level() {
-        use tracing::Level;
         const AGENT: &str = "agencysh_emulator::agent";
         const OTHER: &str = "agencysh::cli";
 

@@ -1,4 +1,7 @@
 //! `arangod`: runs one emulated server, with arangod's options.
+//!
+//! `arguments` reads the command line and configuration files, `options` interprets them; `log` and `privileges` set up
+//! the process.
 
 mod arguments;
 mod log;
@@ -15,6 +18,7 @@ use std::time::Duration;
 use clap::ColorChoice;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use options::ArangodOptions;
+pub(super) use options::supported_command;
 
 use super::exit::ExitCode;
 use super::output;
@@ -50,6 +54,16 @@ fn usage_error<T>(message: impl Into<Box<dyn Error>>) -> StartResult<T> {
 /// Puts a text before an error and its causes.
 fn context<E: Error>(text: impl Display) -> impl FnOnce(E) -> String {
     move |error| format!("{text}: {}", with_causes(&error))
+}
+
+#[cfg(target_os = "linux")]
+fn move_to_background() -> StartResult<()> {
+    Ok(nix::unistd::daemon(true, false).map_err(context("--daemon: cannot fork"))?)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn move_to_background() -> StartResult<()> {
+    Err("--daemon is only available on Linux".into())
 }
 
 /// Runs a server until it is stopped.
@@ -125,7 +139,8 @@ impl ArangodRole {
             }
 
             (false, _) => usage_error(
-                "a role is needed: --agency.activate true, or --cluster.my-role DBSERVER or COORDINATOR; there is no single server",
+                "a role is needed: --agency.activate true, or --cluster.my-role DBSERVER or COORDINATOR; \
+                 there is no single server",
             ),
         }
     }
@@ -169,7 +184,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     let setup = setup(options, &role)?;
     if options.daemon {
         // before the first thread starts
-        nix::unistd::daemon(true, false).map_err(context("--daemon: cannot fork"))?;
+        move_to_background()?;
     }
 
     privileges::switch_user(options.uid.as_deref(), options.gid.as_deref())?;
@@ -200,6 +215,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     Ok(())
 }
 
+/// Starts the log, reads the secrets and binds the port: all that is done before the process gives up its privileges.
 fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetup> {
     let for_clients = [
         ("--ssl.cafile", options.ssl_cafile.is_some()),
@@ -218,7 +234,8 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetu
     let given = listen_endpoint(&options.server_endpoint);
     let Some((address, tls)) = parse_endpoint(given) else {
         return usage_error(format!(
-            "--server.endpoint '{given}' is not an endpoint to listen on, such as tcp://127.0.0.1:8531 or ssl://127.0.0.1:8531"
+            "--server.endpoint '{given}' is not an endpoint to listen on, \
+             such as tcp://127.0.0.1:8531 or ssl://127.0.0.1:8531"
         ));
     };
 
@@ -234,16 +251,17 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetu
     if options.server_endpoint.len() > 1 {
         tracing::warn!("the emulator listens on one endpoint only: {given}");
     }
-    let failed = |source| ListenError(address.to_owned(), source);
-    let listener = TcpListener::bind(address).map_err(failed)?;
-    let bound = listener.local_addr().map_err(failed)?;
+
+    let listen_error = |source| ListenError(address.to_owned(), source);
+    let listener = TcpListener::bind(address).map_err(listen_error)?;
+    let bound = listener.local_addr().map_err(listen_error)?;
     if certificate.is_none() && options.ssl_keyfile.is_some() {
         tracing::info!("--ssl.keyfile is ignored: {given} is not an ssl:// endpoint");
     }
 
     let advertised = role.address(options);
     if let Some(address) = advertised
-        && parse_endpoint(address).is_some_and(|(_, its_tls)| its_tls != tls)
+        && parse_endpoint(address).is_some_and(|(_, advertised_tls)| advertised_tls != tls)
     {
         tracing::warn!(
             "the advertised endpoint {address} and {given} differ in TLS: other servers cannot connect without a proxy"
@@ -262,13 +280,16 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetu
     })
 }
 
+/// A server without a database directory keeps its data in memory.
+fn storage(options: &ArangodOptions) -> Storage {
+    let directory = options.database_directory.clone();
+    directory.map_or(Storage::Memory, Storage::Disk)
+}
+
 fn agent(options: &ArangodOptions, setup: ServerSetup) -> AgentProcess {
     // id and pool are determined at the start
     let mut config = AgentConfig::new("", setup.endpoint, Vec::new());
-    config.storage = options
-        .database_directory
-        .clone()
-        .map_or(Storage::Memory, Storage::Disk);
+    config.storage = storage(options);
     config.authentication = setup.authentication;
     config.certificate = setup.certificate;
     config.min_ping = options.election_timeout_min;
@@ -289,17 +310,17 @@ fn agent(options: &ArangodOptions, setup: ServerSetup) -> AgentProcess {
         delay_failed_follower: options.supervision_delay_failed_follower,
         failed_leader_adds_follower: options.supervision_failed_leader_adds_follower,
     };
-    let (peers, size) = (options.agency_endpoint.clone(), options.agency_size);
-    let recovery_id = options.recovery_id.clone().filter(|id| !id.is_empty());
+
     AgentProcess {
         listener: setup.listener,
-        peers,
-        size,
-        recovery_id,
+        peers: options.agency_endpoint.clone(),
+        size: options.agency_size,
+        recovery_id: options.recovery_id.clone().filter(|id| !id.is_empty()),
         config,
     }
 }
 
+/// The accepted JWT secrets, of which the first signs; `None` if authentication is off.
 fn authentication(options: &ArangodOptions) -> Result<Option<JwtSecrets>, JwtSecretError> {
     if !options.server_authentication {
         return Ok(None);
@@ -313,7 +334,8 @@ fn authentication(options: &ArangodOptions) -> Result<Option<JwtSecrets>, JwtSec
         JwtSecret::from_folder(folder)?
     } else {
         tracing::warn!(
-            "no secret is configured, all requests will be rejected: set --server.jwt-secret-keyfile, or --server.authentication false"
+            "no secret is configured, all requests will be rejected: \
+             set --server.jwt-secret-keyfile, or --server.authentication false"
         );
         Vec::new()
     };
@@ -329,19 +351,24 @@ fn stop_with_parent() {
     let Some(lock) = parent_lock::from_environment() else {
         return;
     };
-    let watch = move || {
-        let Ok(_locked) = parent_lock::lock_after_parent_exit(&lock) else {
-            return;
-        };
-        tracing::warn!("the parent process has ended: shutting down");
-        let _ = nix::sys::signal::raise(nix::sys::signal::Signal::SIGTERM);
-        // the shutdown may wait for servers that have ended, too
-        std::thread::sleep(SHUTDOWN_TIMEOUT);
-        std::process::exit(i32::from(ExitCode::FAILED.0));
-    };
-    if let Err(error) = std::thread::Builder::new().name("parent-watch".to_owned()).spawn(watch) {
+
+    let watcher = std::thread::Builder::new().name("parent-watch".to_owned());
+    let spawned = watcher.spawn(move || {
+        if let Ok(_locked) = parent_lock::lock_after_parent_exit(&lock) {
+            tracing::warn!("the parent process has ended: shutting down");
+            shut_down();
+        }
+    });
+    if let Err(error) = spawned {
         tracing::warn!("this server may outlive its parent process: {error}");
     }
+}
+
+/// Starts an orderly shutdown, and exits if that takes too long: it may wait for servers that have ended, too.
+fn shut_down() -> ! {
+    let _ = nix::sys::signal::raise(nix::sys::signal::Signal::SIGTERM);
+    std::thread::sleep(SHUTDOWN_TIMEOUT);
+    std::process::exit(i32::from(ExitCode::FAILED.0))
 }
 
 /// Raises the limit of open files, and so of connections, as far as the system allows.
@@ -379,14 +406,10 @@ fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
     }
 
     let agents = options.cluster_agency_endpoint.iter();
+    let address = options.cluster_my_address.iter();
     let addresses = agents
         .map(|given| ("--cluster.agency-endpoint", given))
-        .chain(
-            options
-                .cluster_my_address
-                .iter()
-                .map(|given| ("--cluster.my-address", given)),
-        )
+        .chain(address.map(|given| ("--cluster.my-address", given)))
         .chain(advertised(options).map(|given| ("--cluster.my-advertised-endpoint", given)));
     for (option, given) in addresses {
         if parse_endpoint(given).is_none() {
@@ -399,7 +422,8 @@ fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
     let policy = creation_policy(options);
     if !policy.permits_replication_factor(policy.default_replication_factor) {
         return usage_error(
-            "--cluster.default-replication-factor must be between --cluster.min-replication-factor and --cluster.max-replication-factor",
+            "--cluster.default-replication-factor must be between --cluster.min-replication-factor \
+             and --cluster.max-replication-factor",
         );
     }
     if !matches!(options.failed_write_concern_status, 403 | 503) {
@@ -436,10 +460,7 @@ fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup
     let agency = options.cluster_agency_endpoint.clone();
     let mut config = MemberConfig::new(role, setup.endpoint, agency);
     config.advertised_endpoint = advertised(options).cloned().unwrap_or_default();
-    config.storage = options
-        .database_directory
-        .clone()
-        .map_or(Storage::Memory, Storage::Disk);
+    config.storage = storage(options);
     config.authentication = setup.authentication;
     config.certificate = setup.certificate;
     config.log = setup.log;
@@ -456,15 +477,15 @@ fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup
 mod tests {
     use super::*;
 
+    fn policy(arguments: &str) -> StartResult<CreationPolicy> {
+        let line = format!("--cluster.agency-endpoint tcp://a:1 {arguments}");
+        let (options, ignored) = options::parse(line.split_whitespace().map(OsString::from).collect())?;
+        assert_eq!(ignored, [""; 0]);
+        check_member_options(&options).map(|()| creation_policy(&options))
+    }
+
     #[test]
     fn options_for_new_collections_are_read_and_checked() {
-        let policy = |more: &str| {
-            let line = format!("--cluster.agency-endpoint tcp://a:1 {more}");
-            let (options, ignored) = options::parse(line.split_whitespace().map(OsString::from).collect())?;
-            assert_eq!(ignored, [""; 0]);
-            check_member_options(&options).map(|()| creation_policy(&options))
-        };
-
         assert_eq!(policy("").unwrap(), CreationPolicy::default());
         assert_eq!(
             policy("--cluster.min-replication-factor 2")

@@ -10,7 +10,7 @@ use clap::{Arg, ArgAction, Args, Command, FromArgMatches, value_parser};
 
 use super::StartResult;
 use super::arguments::{OptionNames, normalize_args};
-use crate::cli::options::parse_seconds;
+use crate::cli::seconds::parse_seconds;
 
 /// The options of arangod, one per line. The first line describes the table.
 const KNOWN_OPTIONS: &str = include_str!("known_options.txt");
@@ -217,30 +217,40 @@ fn with_boolean_value(arg: Arg) -> Arg {
     arg.value_parser(BoolishValueParser::new())
 }
 
+/// The command with the options that the emulator supports.
+pub(in crate::cli) fn supported_command() -> Command {
+    let configuration = Arg::new("configuration")
+        .short('c')
+        .long("configuration")
+        .value_name("FILE")
+        .help("Read options from this file; `none` for no file");
+    let command = Command::new("agencysh arangod")
+        .no_binary_name(true)
+        .override_usage("agencysh arangod [OPTIONS] [DATABASE-DIRECTORY]")
+        .max_term_width(100)
+        .args_override_self(true)
+        .arg(configuration);
+
+    ArangodOptions::augment_args(command)
+        // after `augment_args`, which sets the comment of `ArangodOptions`
+        .about("Run one emulated server: an agent, a DB-server or a coordinator")
+        .after_help(crate::cli::help::examples(super::EXAMPLES))
+        .mut_args(with_boolean_value)
+}
+
+fn may_omit_value(arg: &Arg) -> bool {
+    arg.get_num_args().is_some_and(|number| number.min_values() == 0)
+}
+
 /// Parses the arguments after `arangod`; returns the options and the names of ignored ones.
 pub(super) fn parse(args: Vec<OsString>) -> StartResult<(ArangodOptions, Vec<String>)> {
-    let mut command = ArangodOptions::augment_args(
-        Command::new("agencysh arangod")
-            .no_binary_name(true)
-            .override_usage("agencysh arangod [OPTIONS] [DATABASE-DIRECTORY]")
-            .max_term_width(100)
-            .args_override_self(true)
-            .arg(
-                Arg::new("configuration")
-                    .short('c')
-                    .long("configuration")
-                    .value_name("FILE")
-                    .help("Read options from this file; `none` for no file"),
-            ),
-    )
-    // after `augment_args`, which sets the comment of `ArangodOptions`
-    .about("Run one emulated server: an agent, a DB-server or a coordinator")
-    .after_help(crate::cli::help::examples(super::EXAMPLES))
-    .mut_args(with_boolean_value);
-    let may_omit_value = |arg: &Arg| arg.get_num_args().is_some_and(|number| number.min_values() == 0);
-    let supported = command.get_arguments();
-    let supported = supported.filter_map(|arg| Some((arg.get_long()?.to_owned(), may_omit_value(arg))));
-    let mut names: OptionNames = supported.collect();
+    let mut command = supported_command();
+    let mut names: OptionNames = command
+        .get_arguments()
+        .filter_map(|arg| Some((arg.get_long()?.to_owned(), may_omit_value(arg))))
+        .collect();
+
+    // arangod's other options are accepted as hidden arguments, so that its command lines work unchanged
     let mut ignored = Vec::new();
     for line in KNOWN_OPTIONS.lines().skip(1) {
         let (name, is_flag) = line.strip_suffix(" flag").map_or((line, false), |name| (name, true));

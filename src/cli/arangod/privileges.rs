@@ -2,40 +2,64 @@
 
 use nix::unistd::{Gid, Group, Uid, User, getegid, geteuid, setgid, setuid};
 
+/// The process cannot run as the user or group that an option names.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SwitchError {
+    #[error("{option}: there is no '{name}'")]
+    Unknown { option: &'static str, name: String },
+    #[error("{option}: cannot change to '{name}': {error}")]
+    Failed {
+        option: &'static str,
+        name: String,
+        error: nix::Error,
+    },
+}
+
 /// Changes to a group and a user, each given by name or number.
-pub(super) fn switch_user(user: Option<&str>, group: Option<&str>) -> Result<(), String> {
+pub(super) fn switch_user(user: Option<&str>, group: Option<&str>) -> Result<(), SwitchError> {
+    // the group comes first: an unprivileged user may not change it
     if let Some(name) = group {
-        let gid = name.parse().map(|number| Ok(Some(Gid::from_raw(number))));
-        let gid = gid.unwrap_or_else(|_| Ok(Group::from_name(name)?.map(|group| group.gid)));
-        switch(
-            "--gid",
-            name,
-            gid,
-            |gid| if gid == getegid() { Ok(()) } else { setgid(gid) },
-        )?;
+        switch("--gid", name, find_group(name), set_group)?;
     }
     if let Some(name) = user {
-        let uid = name.parse().map(|number| Ok(Some(Uid::from_raw(number))));
-        let uid = uid.unwrap_or_else(|_| Ok(User::from_name(name)?.map(|user| user.uid)));
-        switch(
-            "--uid",
-            name,
-            uid,
-            |uid| if uid == geteuid() { Ok(()) } else { setuid(uid) },
-        )?;
+        switch("--uid", name, find_user(name), set_user)?;
     }
     Ok(())
 }
 
+fn find_group(name: &str) -> nix::Result<Option<Gid>> {
+    match name.parse() {
+        Ok(number) => Ok(Some(Gid::from_raw(number))),
+        Err(_) => Ok(Group::from_name(name)?.map(|group| group.gid)),
+    }
+}
+
+fn find_user(name: &str) -> nix::Result<Option<Uid>> {
+    match name.parse() {
+        Ok(number) => Ok(Some(Uid::from_raw(number))),
+        Err(_) => Ok(User::from_name(name)?.map(|user| user.uid)),
+    }
+}
+
+fn set_group(gid: Gid) -> nix::Result<()> {
+    if gid == getegid() { Ok(()) } else { setgid(gid) }
+}
+
+fn set_user(uid: Uid) -> nix::Result<()> {
+    if uid == geteuid() { Ok(()) } else { setuid(uid) }
+}
+
+/// Sets the id that was looked up for `name`; errors name the option.
 fn switch<T>(
-    option: &str,
+    option: &'static str,
     name: &str,
     id: nix::Result<Option<T>>,
     set: impl FnOnce(T) -> nix::Result<()>,
-) -> Result<(), String> {
+) -> Result<(), SwitchError> {
+    let name = name.to_owned();
     match id.and_then(|id| id.map(set).transpose()) {
         Ok(Some(())) => Ok(()),
-        Ok(None) => Err(format!("{option}: there is no '{name}'")),
-        Err(error) => Err(format!("{option}: cannot change to '{name}': {error}")),
+        Ok(None) => Err(SwitchError::Unknown { option, name }),
+        Err(error) => Err(SwitchError::Failed { option, name, error }),
     }
 }

@@ -11,11 +11,10 @@ use serde_json::{Value, json};
 
 use super::help::examples;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
-use crate::agency::timestamp;
-use crate::agency::{Store, Value as Tree, absolute_path};
+use crate::agency::{Store, TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
 use crate::client::truncated;
 use crate::deadline::Stop;
-use crate::dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, TreeChange, diff_trees, dump_log_entries};
+use crate::dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
 use crate::natives::{escape_control_characters, from_json, with_causes};
 
 #[derive(Debug, Args)]
@@ -161,18 +160,18 @@ fn diff(options: &GlobalOptions, before: &Tree, after: &Tree) -> ExitCode {
     let changes = diff_trees(before, after, &never_stop).unwrap_or_default();
     let rows = serde_json::to_value(&changes).unwrap_or_default();
     let code = print(options, rows, || changes.iter().map(change_line).collect());
-    match (code, changes.is_empty()) {
-        (ExitCode::OK, false) => ExitCode::FINDINGS,
-        (code, _) => code,
+    if code == ExitCode::OK && !changes.is_empty() {
+        ExitCode::FINDINGS
+    } else {
+        code
     }
 }
 
 fn change_line(change: &TreeChange) -> String {
     let path = &change.path;
-    match (
-        change.before.as_ref().map(short_json),
-        change.after.as_ref().map(short_json),
-    ) {
+    let before = change.before.as_ref().map(short_json);
+    let after = change.after.as_ref().map(short_json);
+    match (before, after) {
         (Some(before), Some(after)) => format!("changed  {path}: {before} -> {after}"),
         (Some(before), None) => format!("removed  {path}: {before}"),
         (None, after) => format!("added    {path}: {}", after.unwrap_or_default()),
@@ -181,6 +180,7 @@ fn change_line(change: &TreeChange) -> String {
 
 /// A value as JSON, truncated.
 pub(super) fn short_json(value: &Tree) -> String {
+    // never fails: the value is JSON already
     truncated(&serde_json::to_string(value).unwrap_or_default(), MAX_VALUE_CHARS)
 }
 
@@ -224,14 +224,19 @@ fn entry_json(entry: &DumpLogEntry) -> Value {
 
 /// A row for each operation, with short values.
 fn operation_rows(entry: &DumpLogEntry) -> Vec<Value> {
-    let row = |operation: &LoggedOperation| {
-        json!({
-            "index": entry.index, "time": time(entry), "client_id": entry.client_id,
-            "op": operation.name, "path": operation.path,
-            "value": operation.value.as_ref().map(short_json),
-        })
-    };
-    entry.operations.iter().map(row).collect()
+    entry
+        .operations
+        .iter()
+        .map(|operation| operation_row(entry, operation))
+        .collect()
+}
+
+fn operation_row(entry: &DumpLogEntry, operation: &LoggedOperation) -> Value {
+    json!({
+        "index": entry.index, "time": time(entry), "client_id": entry.client_id,
+        "op": operation.name, "path": operation.path,
+        "value": operation.value.as_ref().map(short_json),
+    })
 }
 
 fn time(entry: &DumpLogEntry) -> Option<String> {
@@ -259,30 +264,31 @@ fn show_agents(options: &GlobalOptions, dump: &Dump) -> ExitCode {
         Some(manifest) => serde_json::to_value(manifest).unwrap_or_default(),
         None => serde_json::to_value(dump.agents()).unwrap_or_default(),
     };
-    print(options, value, || {
-        let mut lines = Vec::new();
-        if let Some(manifest) = dump.manifest() {
-            lines.push(format!("taken {}: {}", manifest.started, manifest.reason));
+    print(options, value, || agent_lines(dump))
+}
+
+fn agent_lines(dump: &Dump) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some(manifest) = dump.manifest() {
+        lines.push(format!("taken {}: {}", manifest.started, manifest.reason));
+    }
+
+    for agent in dump.agents() {
+        let id = agent.id.as_deref().unwrap_or("-");
+        let role = match agent.leader {
+            Some(true) => "leader",
+            Some(false) => "follower",
+            None => "-",
+        };
+        lines.push(format!(
+            "{:<10} {:<9} {role:<8} {id} {}",
+            agent.name, agent.state, agent.url
+        ));
+
+        lines.extend(agent.skipped.iter().map(|reason| format!("    {reason}")));
+        for error in &agent.errors {
+            lines.push(format!("    {}: {}", error.file, error.message));
         }
-        for agent in dump.agents() {
-            let id = agent.id.as_deref().unwrap_or("-");
-            let role = match agent.leader {
-                Some(true) => "leader",
-                Some(false) => "follower",
-                None => "-",
-            };
-            lines.push(format!(
-                "{:<10} {:<9} {role:<8} {id} {}",
-                agent.name, agent.state, agent.url
-            ));
-            lines.extend(agent.skipped.iter().map(|reason| format!("    {reason}")));
-            lines.extend(
-                agent
-                    .errors
-                    .iter()
-                    .map(|error| format!("    {}: {}", error.file, error.message)),
-            );
-        }
-        lines
-    })
+    }
+    lines
 }

@@ -1,11 +1,11 @@
 //! Takes a dump.
 
 use std::io::{IsTerminal, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::{ArchiveFormat, DumpArgs, report_error};
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
+use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::client::{AgencyClient, Agent, ClientOptions};
 use crate::cluster::Cluster;
 use crate::deadline::Deadline;
@@ -20,22 +20,19 @@ use crate::natives::escape_control_characters;
 const MEMBERS_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
-    let (client, known) = match options.connection.target()? {
-        Target::Running { agency, topology, .. } => {
-            (agency, topology.as_deref().map(topology_agents).unwrap_or_default())
-        }
-        _ => {
-            let problem = "dump needs a running agency: --endpoint URL or --topology FILE";
-            return Err(problem.to_owned());
-        }
+    let Target::Running { agency, topology, .. } = options.connection.target()? else {
+        let needed = "a running agency: --endpoint URL or --topology FILE";
+        return Err(UsageError::Needs("dump", needed));
     };
+    let known = topology.as_deref().map(topology_agents).unwrap_or_default();
     options.connection.announce_target();
 
     let dump_options = dump_options(options, args);
     let deadline = Deadline::default();
     let handle = deadline.clone();
     interrupt::on_first_ctrl_c(move || handle.interrupt());
-    Ok(match take(options, args, *client, known, &dump_options, &deadline) {
+
+    Ok(match take(options, args, *agency, known, &dump_options, &deadline) {
         Ok((dump, lacks_leader)) => match report(options, &dump) {
             ExitCode::OK if lacks_leader => ExitCode::UNREACHABLE,
             code => code,
@@ -67,33 +64,11 @@ fn take(
     } else {
         Vec::new()
     };
-    for Agent {
-        id,
-        endpoint,
-        is_leader,
-    } in &missing
-    {
-        let advice = if *is_leader {
-            "; it is the leader: forward its port"
-        } else {
-            ""
-        };
-        output::note(&format!(
-            "{id} ({endpoint}) is out of reach, and not in the dump{advice}"
-        ));
+    for agent in &missing {
+        note_out_of_reach(agent);
     }
+    select_agents(&mut agents, &args.agent)?;
 
-    let is_called = |agent: &DumpTarget, name: &str| agent.name == name || agent.id.as_deref() == Some(name);
-    for name in &args.agent {
-        if !agents.iter().any(|agent| is_called(agent, name)) {
-            let known = agents.iter().map(|agent| &*agent.name).collect::<Vec<_>>().join(", ");
-            return Err(DumpError::UnknownAgent {
-                agent: name.clone(),
-                known,
-            });
-        }
-    }
-    agents.retain(|agent| args.agent.is_empty() || args.agent.iter().any(|name| is_called(agent, name)));
     let secrets = options
         .connection
         .secrets()
@@ -110,10 +85,44 @@ fn take(
     Ok((dump?, missing.iter().any(|agent| agent.is_leader)))
 }
 
+fn note_out_of_reach(agent: &Agent) {
+    let advice = if agent.is_leader {
+        "; it is the leader: forward its port"
+    } else {
+        ""
+    };
+    output::note(&format!(
+        "{} ({}) is out of reach, and not in the dump{advice}",
+        agent.id, agent.endpoint
+    ));
+}
+
+/// Keeps the agents that `--agent` names, or all of them without that option.
+fn select_agents(agents: &mut Vec<DumpTarget>, names: &[String]) -> Result<(), DumpError> {
+    for name in names {
+        if !agents.iter().any(|agent| has_name(agent, name)) {
+            let known = agents.iter().map(|agent| &*agent.name).collect::<Vec<_>>().join(", ");
+            return Err(DumpError::UnknownAgent {
+                agent: name.clone(),
+                known,
+            });
+        }
+    }
+
+    agents.retain(|agent| names.is_empty() || names.iter().any(|name| has_name(agent, name)));
+    Ok(())
+}
+
+fn has_name(agent: &DumpTarget, name: &str) -> bool {
+    agent.name == name || agent.id.as_deref() == Some(name)
+}
+
 /// The agents that are not among the targets, because the endpoints are forwarded ports.
 fn agents_out_of_reach(client: &AgencyClient, targets: &[DumpTarget]) -> Vec<Agent> {
-    let is_given = |target: &DumpTarget| target.id.is_some() && client.endpoint_index(&target.url).is_some();
-    if !targets.iter().all(is_given) {
+    let are_all_given = targets
+        .iter()
+        .all(|target| target.id.is_some() && client.endpoint_index(&target.url).is_some());
+    if !are_all_given {
         return Vec::new();
     }
 
@@ -128,7 +137,6 @@ fn dump_options(options: &GlobalOptions, args: &DumpArgs) -> DumpOptions {
         ArchiveFormat::Gzip => DumpFormat::Gzip,
         ArchiveFormat::Folder => DumpFormat::Folder,
     };
-    let is_folder = |path: &PathBuf| path.is_dir() || path.as_os_str().to_string_lossy().ends_with('/');
     let destination = match &args.output {
         Some(path) if !is_folder(path) => DumpDestination::Exactly(path.clone()),
         folder => DumpDestination::Folder {
@@ -145,6 +153,11 @@ fn dump_options(options: &GlobalOptions, args: &DumpArgs) -> DumpOptions {
         total_timeout: options.deadline.unwrap_or(defaults.total_timeout),
         ..defaults
     }
+}
+
+/// Returns whether a path is a folder, or is meant to become one.
+fn is_folder(path: &Path) -> bool {
+    path.is_dir() || path.as_os_str().to_string_lossy().ends_with('/')
 }
 
 /// Prints the path of the dump and what is missing in it.
@@ -168,7 +181,7 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
 
     let mut errors = agents.iter().flat_map(|agent| &agent.errors);
     let mut files = agents.iter().flat_map(|agent| &agent.files);
-    if errors.any(|error| error.kind == "dump.timeout") {
+    if errors.any(agencysh_dump::ErrorRecord::is_timeout) {
         return fail(
             "the deadline has passed, the dump is incomplete",
             None,
@@ -228,7 +241,8 @@ impl Progress {
             return;
         }
         self.next_refresh = Instant::now() + REFRESH_INTERVAL;
-        let width = terminal_size::terminal_size_of(std::io::stderr()).map_or(80, |(width, _)| usize::from(width.0));
+
+        let width = output::stderr_columns();
         let line = escape_control_characters(&line(progress));
         let line: String = line.chars().take(width.saturating_sub(1)).collect();
         self.has_line = true;
@@ -261,15 +275,17 @@ fn megabytes(bytes: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::dump::DumpTarget;
 
-    #[test]
-    fn requested_agents_are_shown_with_their_responses() {
-        let agent = |name: &str, state| DumpTarget {
+    fn agent(name: &str, state: AgentProcessState) -> DumpTarget {
+        DumpTarget {
             name: name.to_owned(),
             state,
             ..DumpTarget::default()
-        };
+        }
+    }
+
+    #[test]
+    fn requested_agents_are_shown_with_their_responses() {
         let agents = [
             agent("a", AgentProcessState::Alive),
             agent("b", AgentProcessState::Suspended),

@@ -85,7 +85,8 @@ fn overview(program: &Command) -> StyledStr {
         let _ = write!(text, "{header}{}:{header:#}", group.heading);
         if group.has_summaries {
             for command in group.commands.iter().filter_map(|name| program.find_subcommand(name)) {
-                let (name, about) = (command.get_name(), command.get_about().unwrap_or_default());
+                let name = command.get_name();
+                let about = command.get_about().unwrap_or_default();
                 let _ = write!(text, "\n  {literal}{name:width$}{literal:#}  {about}");
             }
         } else {
@@ -104,15 +105,28 @@ fn overview(program: &Command) -> StyledStr {
     render(page, &format!("{footer}\n{}", topics_line(&TOPICS)))
 }
 
+/// The headings of the overview, each with the names of its commands.
+pub(super) fn command_groups() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
+    COMMAND_GROUPS.iter().map(|group| (group.heading, group.commands))
+}
+
+/// The long names of the shared options that the help of a command shows.
+pub(super) fn shared_option_names(command: &Command, path: &str) -> Vec<&'static str> {
+    let groups = option_groups(command, path).iter();
+    groups.flat_map(|group| group.shown).copied().collect()
+}
+
+fn option_groups(command: &Command, path: &str) -> &'static [OptionGroup] {
+    // a command such as `shard` only leads to its subcommands, which show their options
+    if command.is_subcommand_required_set() {
+        return &[];
+    }
+    catalog::used_options(path).unwrap_or_default()
+}
+
 /// The text of `agencysh PATH --help`.
 fn command_page(command: &Command, path: &str, shared: &[Arg]) -> StyledStr {
-    // a command such as `shard` only leads to its subcommands, which show their options
-    let groups: &[OptionGroup] = if command.is_subcommand_required_set() {
-        &[]
-    } else {
-        catalog::used_options(path).unwrap_or_default()
-    };
-
+    let groups = option_groups(command, path);
     let names = groups.iter().flat_map(|group| group.shown);
     let options = names.filter_map(|name| shared.iter().find(|arg| arg.get_long() == Some(name)));
     let options = options.enumerate().map(|(position, option)| {
@@ -231,13 +245,15 @@ pub(super) fn similar_command(word: &str) -> Option<String> {
     });
     let known: Vec<(&str, String)> = commands.chain(related).chain(subcommands).collect();
 
-    let words = || known.iter().map(|(known, _)| *known);
-    let found = words()
+    // an exact match wins, then a command with a typo, then any other word with a typo
+    let words = known.iter().map(|(known, _)| *known);
+    let best = words
+        .clone()
         .find(|known| *known == word)
         .or_else(|| nearest(&word, names.iter().copied()))
-        .or_else(|| nearest(&word, words()))?;
+        .or_else(|| nearest(&word, words))?;
     known
         .iter()
-        .find(|(known, _)| *known == found)
+        .find(|(known, _)| *known == best)
         .map(|(_, command)| command.clone())
 }

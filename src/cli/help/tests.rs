@@ -6,6 +6,8 @@ use super::catalog::USED_OPTIONS;
 use super::*;
 use crate::cli::argv;
 
+const SHELL_OPERATORS: [&str; 6] = ["|", "&", "&&", ">", "<", "<<<"];
+
 /// All commands and subcommands, with their paths.
 fn commands() -> Vec<(String, Command)> {
     let mut all = Vec::new();
@@ -31,8 +33,9 @@ fn command_lines(text: &str) -> Vec<Vec<String>> {
 
         let words = shlex::split(line).unwrap_or_else(|| panic!("a quote is not closed: {line}"));
         let words = words.into_iter().skip_while(|word| word != "agencysh");
-        let is_operator = |word: &str| ["|", "&", "&&", ">", "<", "<<<"].contains(&word);
-        let words: Vec<String> = words.take_while(|word| !is_operator(word)).collect();
+        let words: Vec<String> = words
+            .take_while(|word| !SHELL_OPERATORS.contains(&word.as_str()))
+            .collect();
         assert!(!words.is_empty(), "no command: {line}");
         all.push(words);
     }

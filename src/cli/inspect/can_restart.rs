@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use agencysh_doctor::words::{listed, names};
 use agencysh_doctor::{Verdict, can_restart};
-use agencysh_model::{AgentState, Snapshot};
+use agencysh_model::Snapshot;
 use clap::Args;
 use serde_json::json;
 
 use super::{ExitCode, Session, SourceOptions, usage_error};
 use crate::client::AgencyClient;
+use crate::dump::source::Source;
 use crate::natives::NativeResult;
-use crate::source::Source;
 
 /// Time in which a supervision with the default settings notices that a server has died.
-const DETECTION_TIME: Duration = Duration::from_secs(7);
+const DEFAULT_DETECTION_TIME: Duration = Duration::from_secs(7);
 
 const AFTER_HELP: &str = "Examples:
   agencysh can-restart DBServer0001
@@ -50,30 +50,12 @@ pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<
 
     let mut ids = Vec::new();
     for name in given {
-        let agent = snapshot
-            .agents
-            .agents
-            .iter()
-            .find(|agent| [&agent.id, &agent.endpoint].contains(&name));
-        match agent
-            .map(|agent| &*agent.id)
-            .or_else(|| snapshot.tree.find_server(name).map(|server| server.id))
-        {
-            Some(id) => ids.push(id),
-            // It may be in the part that was not read.
-            None if !snapshot.tree.is_whole() && snapshot.tree.known_servers().is_empty() => ids.push(name),
-            None => {
-                let servers = snapshot.tree.known_servers().into_iter().map(|server| server.name());
-                let known: Vec<&str> = servers
-                    .chain(snapshot.agents.agents.iter().map(|agent| &*agent.id))
-                    .collect();
-                session.note(&format!(
-                    "unknown server '{name}', expected one of {}",
-                    known.join(", ")
-                ));
-                return Ok(ExitCode::FAILED);
-            }
-        }
+        let Some(id) = find_id(&snapshot, name) else {
+            let known = known_names(&snapshot).join(", ");
+            session.note(&format!("unknown server '{name}', expected one of {known}"));
+            return Ok(ExitCode::FAILED);
+        };
+        ids.push(id);
     }
 
     let verdict = match &source {
@@ -88,6 +70,27 @@ pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<
         ExitCode::FINDINGS
     };
     Ok(session.report_gaps(&snapshot.gaps, code))
+}
+
+/// The id of an agent or another server.
+fn find_id<'a>(snapshot: &'a Snapshot, name: &'a str) -> Option<&'a str> {
+    let mut agents = snapshot.agents.agents.iter();
+    if let Some(agent) = agents.find(|agent| agent.id == name || agent.endpoint == name) {
+        return Some(&agent.id);
+    }
+    if let Some(server) = snapshot.tree.find_server(name) {
+        return Some(server.id);
+    }
+
+    // It may be in the part that was not read.
+    let lacks_servers = !snapshot.tree.is_whole() && snapshot.tree.known_servers().is_empty();
+    lacks_servers.then_some(name)
+}
+
+fn known_names(snapshot: &Snapshot) -> Vec<&str> {
+    let servers = snapshot.tree.known_servers().into_iter().map(|server| server.name());
+    let agents = snapshot.agents.agents.iter().map(|agent| &*agent.id);
+    servers.chain(agents).collect()
 }
 
 /// The verdict by the tree alone; a tree that may be stale allows no restart.
@@ -110,13 +113,14 @@ fn live_verdict(
     let by_records = recorded_verdict(snapshot, ids);
 
     // Others notice the death of an agent only when something is written.
-    let is_unasked = |agent: &&AgentState| agent.term.is_none() && agent.error.is_none();
     let unasked = agents
         .agents
         .iter()
-        .filter(is_unasked)
-        .find(|agent| !ids.contains(&&*agent.id));
-    if let Some(agent) = unasked.filter(|_| agents.is_indirect && ids.iter().any(is_agent)) {
+        .find(|agent| agent.term.is_none() && agent.error.is_none() && !ids.contains(&&*agent.id));
+    if let Some(agent) = unasked
+        && agents.is_indirect
+        && ids.iter().any(is_agent)
+    {
         let reason = format!(
             "{} cannot be asked from here; give an --endpoint for each agent",
             agent.id
@@ -157,18 +161,7 @@ fn verdict_of_supervision(
     snapshot: &Snapshot,
     ids: &[&str],
 ) -> NativeResult<Verdict> {
-    let setting = |key: &str| {
-        let config = &snapshot.agents.leader()?.config;
-        let seconds = config
-            .read::<f64>(&format!("/configuration/supervision {key}"))
-            .ok()??;
-        Duration::try_from_secs_f64(seconds).ok()
-    };
-    let configured = setting("ok threshold").zip(setting("frequency"));
-    let wait = configured.map_or(DETECTION_TIME, |(threshold, round)| {
-        threshold.saturating_add(round.saturating_mul(2))
-    });
-
+    let wait = detection_time(snapshot).unwrap_or(DEFAULT_DETECTION_TIME);
     session.note(&format!(
         "not all servers can be asked from here; waiting {:.0} s for the supervision to check them",
         wait.as_secs_f64()
@@ -182,12 +175,27 @@ fn verdict_of_supervision(
     })
 }
 
-fn report(session: &Session<'_>, who: &str, ids: &[&str], verdict: &Verdict) -> NativeResult<()> {
+/// Time in which the supervision notices that a server has died, according to the settings of the leader.
+fn detection_time(snapshot: &Snapshot) -> Option<Duration> {
+    let threshold = supervision_setting(snapshot, "ok threshold")?;
+    let round = supervision_setting(snapshot, "frequency")?;
+    Some(threshold.saturating_add(round.saturating_mul(2)))
+}
+
+fn supervision_setting(snapshot: &Snapshot, key: &str) -> Option<Duration> {
+    let config = &snapshot.agents.leader()?.config;
+    let seconds = config
+        .read::<f64>(&format!("/configuration/supervision {key}"))
+        .ok()??;
+    Duration::try_from_secs_f64(seconds).ok()
+}
+
+fn report(session: &Session<'_>, subject: &str, ids: &[&str], verdict: &Verdict) -> NativeResult<()> {
     let mut result = json!({ "servers": ids, "can_restart": *verdict == Verdict::Yes, "losses": [], "unknown": null });
     match verdict {
-        Verdict::Yes => session.say(&format!("{who} can restart")),
+        Verdict::Yes => session.say(&format!("{subject} can restart")),
         Verdict::No(obstacles) => {
-            session.say(&format!("{who} cannot restart without an outage:"));
+            session.say(&format!("{subject} cannot restart without an outage:"));
             session.say_some(
                 obstacles.iter().map(|obstacle| format!("  {}", obstacle.explanation)),
                 "obstacles",
@@ -196,7 +204,7 @@ fn report(session: &Session<'_>, who: &str, ids: &[&str], verdict: &Verdict) -> 
         }
 
         Verdict::Unknown(reason) => {
-            session.say_wrapped(&format!("no verdict about a restart of {who}: {reason}"), 4);
+            session.say_wrapped(&format!("no verdict about a restart of {subject}: {reason}"), 4);
             result["unknown"] = json!(reason);
         }
     }

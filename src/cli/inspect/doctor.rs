@@ -24,6 +24,9 @@ Exit codes:
     5  problems found, or not fixed
     6  the cluster has changed since it was read; nothing is written";
 
+const DUMP_IS_READ_ONLY: &str = "a dump cannot be repaired: use --fix without DUMP and --at, and with --endpoint of \
+    the running agency; to try the fix on a copy, start one with `agencysh cluster up --from DUMP`";
+
 /// Width of `    cause: `.
 const DETAIL_INDENT: usize = 11;
 
@@ -39,7 +42,7 @@ pub(in crate::cli) struct DoctorArgs {
     #[arg(long, value_name = "ID", value_parser = finding_id, conflicts_with = "fix")]
     only: Vec<String>,
     /// Fix the findings with this id in a live agency, after showing the change
-    #[arg(long, value_name = "ID", value_parser = finding_id, conflicts_with_all = ["file", "dump", "at"])]
+    #[arg(long, value_name = "ID", value_parser = finding_id)]
     fix: Vec<String>,
     #[command(flatten)]
     change: ChangeOptions,
@@ -62,7 +65,7 @@ impl From<MinimumSeverity> for Severity {
     }
 }
 
-fn finding_id(id: &str) -> Result<String, String> {
+fn finding_id(id: &str) -> Result<String, natives::UnknownFinding> {
     natives::check_finding_id(id).map(|()| id.to_owned())
 }
 
@@ -72,6 +75,9 @@ fn as_strs(ids: &[String]) -> Vec<&str> {
 
 pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<ExitCode> {
     if !args.fix.is_empty() {
+        if args.source.dump().is_some() || args.source.options.at.is_some() {
+            return Err(usage_error("fix", DUMP_IS_READ_ONLY));
+        }
         return run_fix(session, &as_strs(&args.fix), &args.change);
     }
     if args.change.yes || args.change.undo.is_some() {
@@ -91,9 +97,9 @@ pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<Exit
         session.note("only a part of the tree could be read; `agencysh doctor --only tree-incomplete` says which");
     }
     if session.is_text() {
-        show(session, &findings)
+        show(session, &findings);
     } else {
-        session.emit(json!(findings))?
+        session.emit(json!(findings))?;
     }
 
     let code = if findings.is_empty() {
@@ -118,7 +124,7 @@ fn show(session: &Session<'_>, findings: &[Finding]) {
         .collect();
     match findings.len() {
         0 => session.say("no problems found"),
-        all => session.say_wrapped(&format!("{}: {}", count(all, "finding"), impacts.join(", ")), 4),
+        total => session.say_wrapped(&format!("{}: {}", count(total, "finding"), impacts.join(", ")), 4),
     }
 }
 
@@ -177,6 +183,6 @@ fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> Nati
     Ok(match outcome {
         ChangeOutcome::Declined => ExitCode::FINDINGS,
         ChangeOutcome::Applied | ChangeOutcome::Unneeded if !remaining.is_empty() => ExitCode::FINDINGS,
-        other => other.exit_code(),
+        outcome => outcome.exit_code(),
     })
 }

@@ -4,9 +4,9 @@ use std::ops::{Bound, ControlFlow};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::detached::spawn_detached;
 use agencysh_doctor::{Event, EventFilter, EventRecorder, Severity};
 use agencysh_model::{Gap, Revision};
+use agencysh_os::detached::spawn_detached;
 use clap::Args;
 use serde_json::json;
 
@@ -14,8 +14,8 @@ use super::layout::date_and_time;
 use super::{SourceArgs, SourceOptions};
 use crate::cli::session::{Session, usage_error};
 use crate::cli::{ExitCode, OutputFormat};
+use crate::dump::source::{LogPosition, Moment, Source};
 use crate::natives::{self, NativeResult};
-use crate::source::{LogPosition, Moment, Source};
 
 const AFTER_HELP: &str = "Examples:
   agencysh events dump.zip
@@ -118,7 +118,7 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
     let mut printer = Printer { session, date: None };
     if session.is_text() {
         session.say(&history.extent());
-        printer.date = history.first_time.map(|time| date_and_clock(time)[0].clone());
+        printer.date = history.first_time.map(|time| date_and_clock(time).0);
     } else {
         session.note(&history.extent());
     }
@@ -134,7 +134,9 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
     } else if events.is_empty() {
         session.say("no events");
     } else {
-        events.iter().for_each(|event| printer.line(event));
+        for event in &events {
+            printer.line(event);
+        }
     }
 
     // Freeing a long log takes a fifth of the time of reading it; without a thread it is freed here.
@@ -142,27 +144,32 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
     Ok(session.report_gaps(&gap, ExitCode::OK))
 }
 
+/// Prints the events so far, then new ones as they become final, until the run is stopped.
 fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: Printer<'_>) -> NativeResult<ExitCode> {
     let History { mut recorder, last, .. } = history;
     let environment = printer.session.run.deadline.environment();
-    let mut latest = (last.as_ref().map(|last| last.index), environment.system_now());
-    let age = last.as_ref().and_then(|last| latest.1.duration_since(last.time?).ok());
+    let mut last_index = last.as_ref().map(|last| last.index);
+    let mut changed_at = environment.system_now();
+    let age = last
+        .as_ref()
+        .and_then(|last| changed_at.duration_since(last.time?).ok());
     printer.stream(&recorder.take_settled(filter, age.unwrap_or_default()))?;
-    let mut printed = Ok(());
 
     // An event becomes final through a time without changes, which the repeats of a revision measure.
+    let mut printed = Ok(());
     let followed = source.follow_with_repeats(last.unwrap_or_default(), &mut |change| {
         let now = environment.system_now();
         match change {
             Err(gap) => printer.session.note(&gap.to_string()),
-            Ok(revision) if latest.0 == Some(revision.index) || revision.index == 0 => {}
+            Ok(revision) if last_index == Some(revision.index) || revision.index == 0 => {}
             Ok(revision) => {
-                latest = (Some(revision.index), now);
+                last_index = Some(revision.index);
+                changed_at = now;
                 recorder.observe(revision);
             }
         }
 
-        let idle = now.duration_since(latest.1).unwrap_or_default();
+        let idle = now.duration_since(changed_at).unwrap_or_default();
         printed = printer.stream(&recorder.take_settled(filter, idle));
         if printed.is_ok() {
             ControlFlow::Continue(())
@@ -191,23 +198,8 @@ fn filter(session: &Session<'_>, args: &EventsArgs, source: &Source, history: &H
         filter.collections.extend(find_collections(&history.recorder, name)?);
     }
 
-    let position = |moment: Moment| -> NativeResult<LogPosition> {
-        let now = match (moment, source) {
-            (Moment::Index(_), _) if history.last.is_none() => {
-                return Err(usage_error("moment", "without a log there are no indexes; give a time"));
-            }
-            (Moment::Index(_) | Moment::Time(_), _) => None,
-            (_, Source::Live(client)) => Some(client.deadline().environment().system_now()),
-            (_, Source::Dump(_)) => source.snapshot()?.now,
-        };
-        let now = now.max(history.last.as_ref().and_then(|last| last.time));
-        Ok(moment.position(history.first_time, now.unwrap_or(SystemTime::UNIX_EPOCH)))
-    };
-    let (since, until) = (
-        args.since.map(position).transpose()?,
-        args.until.map(position).transpose()?,
-    );
-
+    let since = args.since.map(|moment| position(moment, source, history)).transpose()?;
+    let until = args.until.map(|moment| position(moment, source, history)).transpose()?;
     let has_time_limit = [since, until]
         .iter()
         .any(|limit| matches!(limit, Some(LogPosition::Time(_))));
@@ -236,6 +228,21 @@ fn filter(session: &Session<'_>, args: &EventsArgs, source: &Source, history: &H
     Ok(filter)
 }
 
+/// Resolves a moment such as `10m`, which counts back from the present or from the end of a dump.
+fn position(moment: Moment, source: &Source, history: &History) -> NativeResult<LogPosition> {
+    let now = match (moment, source) {
+        (Moment::Index(_), _) if history.last.is_none() => {
+            return Err(usage_error("moment", "without a log there are no indexes; give a time"));
+        }
+        (Moment::Index(_) | Moment::Time(_), _) => None,
+        (_, Source::Live(client)) => Some(client.deadline().environment().system_now()),
+        (_, Source::Dump(_)) => source.snapshot()?.now,
+    };
+
+    let now = now.max(history.last.as_ref().and_then(|last| last.time));
+    Ok(moment.position(history.first_time, now.unwrap_or(SystemTime::UNIX_EPOCH)))
+}
+
 /// The ids of the servers that have had a name at any time in the log; after a replacement there are several.
 fn find_servers(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String>> {
     // Commands print the same endpoint with `tcp://` and with `http://`.
@@ -261,22 +268,25 @@ fn without_scheme(name: &str) -> &str {
 /// The full names of the collections with a name, which may be in several databases.
 fn find_collections(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String>> {
     let known = recorder.collection_names();
-    let spelling = |full_name: &'_ String| -> String {
-        let short = full_name.split_once('/').filter(|_| !name.contains('/'));
-        short.map_or(full_name.as_str(), |(_, short)| short).to_owned()
-    };
-
-    let found: Vec<String> = known.iter().filter(|known| spelling(known) == name).cloned().collect();
-    if found.is_empty() {
-        let spellings: Vec<String> = known.iter().map(spelling).collect();
-        return Err(unknown(
-            "collection",
-            name,
-            spellings.iter().map(String::as_str),
-            "shards",
-        ));
+    let matching: Vec<String> = known
+        .iter()
+        .filter(|full_name| spelled_like(name, full_name) == name)
+        .cloned()
+        .collect();
+    if !matching.is_empty() {
+        return Ok(matching);
     }
-    Ok(found)
+
+    let spellings = known.iter().map(|full_name| spelled_like(name, full_name));
+    Err(unknown("collection", name, spellings, "shards"))
+}
+
+/// The name of a collection with its database only if `given` has one.
+fn spelled_like<'a>(given: &str, full_name: &'a str) -> &'a str {
+    match full_name.split_once('/') {
+        Some((_, short_name)) if !given.contains('/') => short_name,
+        _ => full_name,
+    }
 }
 
 fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a str>, command: &str) -> natives::NativeError {
@@ -286,12 +296,13 @@ fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a str>, com
 }
 
 /// Such as `2026-11-28` and `15:09:23`.
-fn date_and_clock(time: SystemTime) -> [String; 2] {
+fn date_and_clock(time: SystemTime) -> (String, String) {
     let both = date_and_time(time);
-    let (date, time) = both.split_once(' ').unwrap_or_default();
-    [date, time].map(str::to_owned)
+    let (date, clock) = both.split_once(' ').unwrap_or_default();
+    (date.to_owned(), clock.to_owned())
 }
 
+/// Prints events, with a line for the date whenever that changes.
 struct Printer<'a> {
     session: &'a Session<'a>,
     /// The day that was printed last.
@@ -301,7 +312,7 @@ struct Printer<'a> {
 impl Printer<'_> {
     fn line(&mut self, event: &Event) {
         let when = match event.time.map(date_and_clock) {
-            Some([date, time]) => {
+            Some((date, time)) => {
                 if self.date.as_ref() != Some(&date) {
                     self.session.say(&date);
                     self.date = Some(date);

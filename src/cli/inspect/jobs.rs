@@ -1,7 +1,6 @@
 //! `jobs`: the jobs of the supervision, and why they wait.
 
 use std::collections::HashMap;
-use std::time::SystemTime;
 
 use agencysh_doctor::words::count;
 use agencysh_doctor::{JobSummary, job_summaries};
@@ -84,13 +83,13 @@ fn list(
         };
         jobs.retain(|job| job.servers.iter().any(|server| server == id));
     }
-    let is_wanted = |wanted: &[String], value: &str| wanted.is_empty() || wanted.iter().any(|it| it == value);
     jobs.retain(|job| is_wanted(&args.state, &job.state) && is_wanted(&args.kind, &job.kind));
 
-    let (matching, mut numbers) = (jobs.len(), HashMap::new());
+    let matching = jobs.len();
+    let mut counts = HashMap::new();
     let limit = args.limit.or(session.is_text().then_some(DEFAULT_LIMIT));
     jobs.retain(|job| {
-        let number = numbers.entry(job.state.clone()).or_insert(0);
+        let number = counts.entry(job.state.clone()).or_insert(0);
         *number += 1;
         limit.is_none_or(|limit| *number <= limit)
     });
@@ -111,6 +110,11 @@ fn list(
     })
 }
 
+/// Returns whether a value passes a repeatable option; without the option all do.
+fn is_wanted(wanted: &[String], value: &str) -> bool {
+    wanted.is_empty() || wanted.iter().any(|choice| choice == value)
+}
+
 /// Open jobs get a paragraph each, the others a row.
 fn show_list(session: &Session<'_>, jobs: &[JobSummary], matching: usize) -> NativeResult<()> {
     let (open, ended): (Vec<_>, Vec<_>) = jobs.iter().partition(|job| job.waiting.is_some());
@@ -121,15 +125,9 @@ fn show_list(session: &Session<'_>, jobs: &[JobSummary], matching: usize) -> Nat
         }
     }
 
-    let row = |job: &&JobSummary| {
-        json!({
-            "id": job.id, "state": job.state, "kind": job.kind, "subject": job.subject,
-            "ended_(utc)": job.finished.map(date_and_time), "reason": job.reason,
-        })
-    };
     if !ended.is_empty() {
         let columns = ["id", "state", "ended_(utc)", "kind", "subject", "reason"];
-        session.say_table(&columns, ended.iter().map(row).collect())?;
+        session.say_table(&columns, ended.into_iter().map(ended_row).collect())?;
     }
 
     if matching == 0 {
@@ -141,15 +139,22 @@ fn show_list(session: &Session<'_>, jobs: &[JobSummary], matching: usize) -> Nat
     Ok(())
 }
 
+fn ended_row(job: &JobSummary) -> Json {
+    json!({
+        "id": job.id, "state": job.state, "kind": job.kind, "subject": job.subject,
+        "ended_(utc)": job.finished.map(date_and_time), "reason": job.reason,
+    })
+}
+
 fn show_job(session: &Session<'_>, job: &JobSummary) {
-    let since = |time: SystemTime| format!(" since {} UTC", date_and_time(time));
     let since = job
         .finished
         .or(job.started)
         .or(job.created)
-        .map(since)
+        .map(|time| format!(" since {} UTC", date_and_time(time)))
         .unwrap_or_default();
-    session.say_wrapped(&format!("job {}: {} {}", job.id, job.kind, job.subject), DETAIL_INDENT);
+    let title = format!("job {}: {} {}", job.id, job.kind, job.subject);
+    session.say_wrapped(title.trim_end(), DETAIL_INDENT);
     session.say(&format!("    state: {}{since}", job.state));
 
     for (label, text) in [

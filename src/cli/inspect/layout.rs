@@ -17,10 +17,10 @@ impl Session<'_> {
         if !self.is_text() {
             return Ok(());
         }
-        let is_used = |column: &&&str| rows.iter().any(|row| !row[**column].is_null());
+
         let columns = columns
             .iter()
-            .filter(is_used)
+            .filter(|column| rows.iter().any(|row| !row[**column].is_null()))
             .map(|column| (*column).to_owned())
             .collect();
 
@@ -32,8 +32,15 @@ impl Session<'_> {
     /// Says on stderr which of these paths a partial dump lacks. Returns whether it lacks any.
     pub(super) fn note_missing(&self, snapshot: &Snapshot, paths: &[&str]) -> bool {
         let tree = &snapshot.tree;
-        let is_missing = |path: &&str| !tree.is_whole() && !tree.node(*path).exists();
-        let missing: Vec<&str> = paths.iter().copied().filter(is_missing).collect();
+        if tree.is_whole() {
+            return false;
+        }
+
+        let missing: Vec<&str> = paths
+            .iter()
+            .copied()
+            .filter(|path| !tree.node(*path).exists())
+            .collect();
         if !missing.is_empty() {
             self.note(&format!(
                 "only a part of the tree was read; missing: {}",

@@ -14,6 +14,7 @@ mod source;
 mod status;
 
 use clap::Subcommand;
+
 pub(super) use source::{SourceArgs, SourceOptions};
 
 use super::ExitCode;

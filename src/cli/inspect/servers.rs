@@ -38,45 +38,52 @@ pub(in crate::cli) struct ServersArgs {
 
 pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<ExitCode> {
     let snapshot = session.source(&args.source)?.snapshot()?;
-    let is_wanted = |row: &Json| args.role.is_empty() || args.role.iter().any(|it| row["role"] == **it);
+    let is_wanted = |row: &Json| args.role.is_empty() || args.role.iter().any(|role| row["role"] == **role);
 
     let servers = server_health(&snapshot);
-    let agents = || {
-        snapshot
-            .agents
-            .agents
-            .iter()
-            .map(|agent| agent_record(&snapshot.agents, agent))
-    };
+    let agents = &snapshot.agents;
+    let agent_records: Vec<Json> = agents.agents.iter().map(|agent| agent_record(agents, agent)).collect();
     let records: Vec<Json> = servers
         .iter()
         .map(|server| json!(server))
-        .chain(agents())
+        .chain(agent_records.iter().cloned())
         .filter(is_wanted)
         .collect();
-    let rows = servers.iter().map(server_row).chain(agents().map(agent_row));
+    let rows = servers
+        .iter()
+        .map(server_row)
+        .chain(agent_records.into_iter().map(agent_row));
     let rows: Vec<Json> = rows.filter(is_wanted).collect();
 
     if rows.is_empty() {
         session.say("no servers");
     } else {
+        let counted: Vec<String> = ["shards", "logs"]
+            .into_iter()
+            .filter(|column| rows.iter().any(|row| !row[*column].is_null()))
+            .map(str::to_uppercase)
+            .collect();
         session.say_table(&COLUMNS, rows)?;
+        if session.is_text() && !counted.is_empty() {
+            session.note(&format!("{}: as leader + as follower", counted.join(", ")));
+        }
     }
 
     // An agent that cannot be asked through a forwarded port may well be working.
     let is_healthy = records
         .iter()
-        .all(|it| it["status"] == "GOOD" || it["status"] == "UNKNOWN");
+        .all(|record| record["status"] == "GOOD" || record["status"] == "UNKNOWN");
     session.emit(Json::Array(records))?;
 
-    let lacks_agents = snapshot.agents.agents.is_empty() && args.role.iter().any(|it| it == "agent");
+    let lacks_agents = snapshot.agents.agents.is_empty() && args.role.iter().any(|role| role == "agent");
     if lacks_agents {
         session.note("the state of the agents is not known; only a dump of agents has it, and only without --at");
     }
-    let lacks_health = args.role != ["agent"] && {
+    let mut lacks_health = false;
+    if args.role != ["agent"] {
         session.note_stale_health(&snapshot);
-        session.note_missing(&snapshot, &["Supervision/Health"])
-    };
+        lacks_health = session.note_missing(&snapshot, &["Supervision/Health"]);
+    }
 
     let is_known = !lacks_agents && !lacks_health;
     let code = if is_healthy && is_known {
@@ -87,10 +94,12 @@ pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<Exi
     Ok(session.report_gaps(&snapshot.gaps, code))
 }
 
+/// Leaders and followers, such as `3 + 5`; `None` if there are neither.
+fn counts(counts: ReplicaCounts) -> Option<String> {
+    (counts.led + counts.followed > 0).then(|| format!("{} + {}", counts.led, counts.followed))
+}
+
 fn server_row(server: &ServerHealth) -> Json {
-    let counts = |counts: ReplicaCounts| {
-        (counts.led + counts.followed > 0).then(|| format!("{} + {}", counts.led, counts.followed))
-    };
     let since = server.since.map(|time| format!("since {} UTC", date_and_time(time)));
     let notes: Vec<String> = since.into_iter().chain(server.notes.clone()).collect();
     json!({
@@ -106,7 +115,7 @@ fn agent_record(agents: &Agents, agent: &AgentState) -> Json {
         (Some(error), _) => ("BAD", format!("unreachable: {error}")),
         _ if agent.leading => ("GOOD", "leader".to_owned()),
         (None, Some(_)) if agent.leader_id == agents.leader_id => ("GOOD", "follower".to_owned()),
-        (None, Some(other)) => ("BAD", format!("responds, but follows {other} without a majority")),
+        (None, Some(leader)) => ("BAD", format!("responds, but follows {leader} without a majority")),
         (None, None) => ("BAD", "responds, but knows no leader".to_owned()),
     };
     json!({
@@ -116,6 +125,7 @@ fn agent_record(agents: &Agents, agent: &AgentState) -> Json {
     })
 }
 
+/// Turns the result of [`agent_record`] into a row of the table.
 fn agent_row(mut record: Json) -> Json {
     let mut notes = record["notes"][0].as_str().unwrap_or_default().to_owned();
     if let Some((term, index)) = record["term"].as_u64().zip(record["commit_index"].as_u64()) {

@@ -67,6 +67,16 @@ struct ServerLoad<'a> {
     degraded: usize,
 }
 
+impl<'a> ServerLoad<'a> {
+    fn new(server: &'a str, status: &'a str) -> Self {
+        Self {
+            server,
+            status,
+            ..Self::default()
+        }
+    }
+}
+
 /// Prints the selected collections of an overview.
 struct Listing<'a> {
     session: &'a Session<'a>,
@@ -82,21 +92,23 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
     select(session, &snapshot, &mut overview, args)?;
 
     let is_filtered = args.collection.is_some() || args.server.is_some();
-    let grouping = args.by.unwrap_or(if is_filtered {
-        Grouping::Shard
-    } else {
-        Grouping::Collection
-    });
+    let grouping = match args.by {
+        Some(grouping) => grouping,
+        None if is_filtered => Grouping::Shard,
+        None => Grouping::Collection,
+    };
+
     let is_named = args.collection.as_ref().is_some_and(|name| !name.ends_with('/'));
     let selected = overview.collections.len();
     if session.is_text() && !args.system && !is_named && grouping != Grouping::Server {
-        overview.collections.retain(|it| !it.is_system || it.harm.is_some());
+        overview
+            .collections
+            .retain(|collection| !collection.is_system || collection.harm.is_some());
     }
 
     let is_whole = snapshot.tree.is_whole();
-    let limit = args
-        .limit
-        .unwrap_or(if session.is_text() { DEFAULT_LIMIT } else { usize::MAX });
+    let default_limit = if session.is_text() { DEFAULT_LIMIT } else { usize::MAX };
+    let limit = args.limit.unwrap_or(default_limit);
     let unharmed = if is_whole { "ok" } else { "unknown" };
     let listing = Listing {
         session,
@@ -120,7 +132,8 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
     if !is_whole {
         session.note("only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which");
     }
-    let is_healthy = is_whole && overview.collections.iter().all(|it| it.harm.is_none());
+
+    let is_healthy = is_whole && overview.collections.iter().all(|collection| collection.harm.is_none());
     let code = if is_healthy { ExitCode::OK } else { ExitCode::FINDINGS };
     Ok(session.report_gaps(&snapshot.gaps, code))
 }
@@ -129,10 +142,13 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
 fn select(session: &Session<'_>, snapshot: &Snapshot, overview: &mut Overview, args: &ShardsArgs) -> NativeResult<()> {
     let collections = &mut overview.collections;
     if let Some(name) = &args.collection {
-        collections.retain(|it| {
-            it.name == *name
-                || name.strip_suffix('/') == Some(&it.database)
-                || it.name.split_once('/').is_some_and(|(_, own)| own == name)
+        collections.retain(|collection| {
+            collection.name == *name
+                || name.strip_suffix('/') == Some(&collection.database)
+                || collection
+                    .name
+                    .split_once('/')
+                    .is_some_and(|(_, short_name)| short_name == name)
         });
         if collections.is_empty() {
             let message = format!("unknown collection '{name}'; `agencysh shards --system` lists them");
@@ -143,10 +159,14 @@ fn select(session: &Session<'_>, snapshot: &Snapshot, overview: &mut Overview, a
     let Some(name) = &args.server else { return Ok(()) };
     let server = session.named_server(snapshot, name, Some(Role::DbServer))?.name();
     for collection in collections.iter_mut() {
-        let is_of_shard = collection.shards.iter().any(|it| it.problem == collection.problem);
+        let is_of_shard = collection
+            .shards
+            .iter()
+            .any(|shard| shard.problem == collection.problem);
         collection
             .shards
-            .retain(|shard| shard.replicas.iter().any(|it| it.server == server));
+            .retain(|shard| shard.replicas.iter().any(|replica| replica.server == server));
+        // the shard with the worst problem may just have been filtered out
         if is_of_shard {
             collection.problem = collection.shards.iter().filter_map(|shard| shard.problem).min();
             collection.harm = collection.problem.map(|index| overview.problems[index].finding.impact);
@@ -163,25 +183,10 @@ impl Listing<'_> {
         let all = &self.overview.collections;
         let shown = &all[..all.len().min(self.limit)];
         if !self.session.is_text() {
-            let record = |collection: &CollectionHealth| {
-                let mut record = self.with_cause(json!(collection), collection.problem);
-                let shards = collection.shards.iter();
-                record["shards"] = shards.map(|it| self.with_cause(json!(it), it.problem)).collect();
-                record
-            };
-            return self.session.emit(shown.iter().map(record).collect());
+            let records = shown.iter().map(|collection| self.collection_record(collection));
+            return self.session.emit(records.collect());
         }
 
-        let row = |collection: &CollectionHealth| {
-            let harmed = collection.shards.iter().filter(|shard| shard.harm.is_some()).count();
-            let factor = collection.replication_factor;
-            json!({
-                "collection": collection.name, "state": self.state(collection.harm, collection.problem),
-                "shards": collection.shards.len(), "harmed": (harmed > 0).then_some(harmed),
-                "replication_factor": if factor == Some(0) { json!("satellite") } else { json!(factor) },
-                "write_concern": collection.write_concern,
-            })
-        };
         let columns = [
             "collection",
             "state",
@@ -190,81 +195,68 @@ impl Listing<'_> {
             "replication_factor",
             "write_concern",
         ];
-        self.say_rows(
-            &columns,
-            shown.iter().map(row).collect(),
-            all.iter().map(|it| it.problem),
-        )
+        let rows = shown.iter().map(|collection| self.collection_row(collection)).collect();
+        self.say_rows(&columns, rows, all.iter().map(|collection| collection.problem))
+    }
+
+    fn collection_record(&self, collection: &CollectionHealth) -> Json {
+        let mut record = self.with_cause(json!(collection), collection.problem);
+        let shards = collection.shards.iter();
+        record["shards"] = shards
+            .map(|shard| self.with_cause(json!(shard), shard.problem))
+            .collect();
+        record
+    }
+
+    fn collection_row(&self, collection: &CollectionHealth) -> Json {
+        let harmed = collection.shards.iter().filter(|shard| shard.harm.is_some()).count();
+        let replication_factor = match collection.replication_factor {
+            Some(0) => json!("satellite"),
+            factor => json!(factor),
+        };
+        json!({
+            "collection": collection.name, "state": self.state(collection.harm, collection.problem),
+            "shards": collection.shards.len(), "harmed": (harmed > 0).then_some(harmed),
+            "replication_factor": replication_factor, "write_concern": collection.write_concern,
+        })
     }
 
     fn by_shard(&self) -> NativeResult<()> {
         let collections = self.overview.collections.iter();
-        let shards = collections.flat_map(|it| it.shards.iter().map(move |shard| (it, shard)));
+        let shards = collections.flat_map(|collection| collection.shards.iter().map(move |shard| (collection, shard)));
         let mut all: Vec<_> = shards.collect();
         all.sort_by_key(|(_, shard)| (shard.harm.is_none(), shard.harm));
 
-        let row = |&(collection, shard): &(&CollectionHealth, &ShardHealth)| {
-            if !self.session.is_text() {
-                let mut record = self.with_cause(json!(shard), shard.problem);
-                record["collection"] = json!(collection.name);
-                return record;
-            }
-            let followers: Vec<String> = shard.replicas.iter().skip(1).map(describe).collect();
-            json!({
-                "collection": collection.name, "shard": shard.name, "state": self.state(shard.harm, shard.problem),
-                "leader": shard.replicas.first().map(describe), "followers": followers.join(", "), "job": shard.job,
-            })
-        };
-        let rows: Vec<Json> = all.iter().take(self.limit).map(row).collect();
+        let shown = all.iter().take(self.limit);
         if !self.session.is_text() {
-            return self.session.emit(Json::Array(rows));
+            let records = shown.map(|(collection, shard)| self.shard_record(collection, shard));
+            return self.session.emit(records.collect());
         }
+
+        let rows = shown
+            .map(|(collection, shard)| self.shard_row(collection, shard))
+            .collect();
+
         let columns = ["collection", "shard", "state", "leader", "followers", "job"];
         self.say_rows(&columns, rows, all.iter().map(|(_, shard)| shard.problem))
     }
 
+    fn shard_record(&self, collection: &CollectionHealth, shard: &ShardHealth) -> Json {
+        let mut record = self.with_cause(json!(shard), shard.problem);
+        record["collection"] = json!(collection.name);
+        record
+    }
+
+    fn shard_row(&self, collection: &CollectionHealth, shard: &ShardHealth) -> Json {
+        let followers: Vec<String> = shard.replicas.iter().skip(1).map(describe).collect();
+        json!({
+            "collection": collection.name, "shard": shard.name, "state": self.state(shard.harm, shard.problem),
+            "leader": shard.replicas.first().map(describe), "followers": followers.join(", "), "job": shard.job,
+        })
+    }
+
     fn by_server(&self) -> NativeResult<()> {
-        let servers = self
-            .overview
-            .servers
-            .iter()
-            .filter(|it| it.role == Some(Role::DbServer));
-        let mut loads: HashMap<&str, ServerLoad<'_>> = servers
-            .map(|it| {
-                (
-                    &*it.name,
-                    ServerLoad {
-                        server: &it.name,
-                        status: &it.status,
-                        ..ServerLoad::default()
-                    },
-                )
-            })
-            .collect();
-
-        for shard in self
-            .overview
-            .collections
-            .iter()
-            .flat_map(|collection| &collection.shards)
-        {
-            for (position, Replica { server, state }) in shard.replicas.iter().enumerate() {
-                let removed = || ServerLoad {
-                    server,
-                    status: "removed",
-                    ..ServerLoad::default()
-                };
-                let load = loads.entry(server).or_insert_with(removed);
-                load.leaders += usize::from(position == 0);
-                load.followers += usize::from(position > 0);
-                load.not_in_sync += usize::from(matches!(state, ReplicaState::Behind | ReplicaState::Lost));
-                load.unavailable += usize::from(shard.harm == Some(Impact::Unavailable));
-                load.degraded += usize::from(shard.harm > Some(Impact::Unavailable));
-            }
-        }
-
-        let mut loads: Vec<_> = loads.into_values().collect();
-        loads.sort_by_key(|it| (it.unavailable == 0, it.status == "GOOD", it.not_in_sync == 0, it.server));
+        let loads = server_loads(self.overview);
         let rows: Vec<Json> = loads.iter().take(self.limit).map(|load| json!(load)).collect();
         if !self.session.is_text() {
             return self.session.emit(Json::Array(rows));
@@ -284,8 +276,10 @@ impl Listing<'_> {
 
     /// Such as `degraded [2]`, with the number of the problem below the table.
     fn state(&self, harm: Option<Impact>, problem: Option<usize>) -> String {
-        let harmed = |(harm, index): (Impact, usize)| format!("{} [{}]", harm.label(), index + 1);
-        harm.zip(problem).map_or_else(|| self.unharmed.to_owned(), harmed)
+        match harm.zip(problem) {
+            Some((harm, index)) => format!("{} [{}]", harm.label(), index + 1),
+            None => self.unharmed.to_owned(),
+        }
     }
 
     /// Replaces the index of a problem, which means nothing without the overview, by its id and cause.
@@ -310,7 +304,8 @@ impl Listing<'_> {
         }
 
         if !omitted.is_empty() {
-            let (more, harmed) = (omitted.len(), omitted.iter().flatten().count());
+            let more = omitted.len();
+            let harmed = omitted.iter().flatten().count();
             let harmed = if harmed > 0 {
                 format!(", {harmed} of them harmed")
             } else {
@@ -327,12 +322,47 @@ impl Listing<'_> {
             self.session.say("");
         }
         for index in numbers {
-            let (label, finding) = (format!("[{}] ", index + 1), &self.overview.problems[index].finding);
+            let label = format!("[{}] ", index + 1);
+            let finding = &self.overview.problems[index].finding;
             self.session
                 .say_wrapped(&format!("{label}{}", finding.cause), label.len());
         }
         Ok(())
     }
+}
+
+/// The replicas on each DB-server, the worst server first.
+fn server_loads(overview: &Overview) -> Vec<ServerLoad<'_>> {
+    let mut loads: HashMap<&str, ServerLoad<'_>> = overview
+        .servers
+        .iter()
+        .filter(|server| server.role == Some(Role::DbServer))
+        .map(|server| (&*server.name, ServerLoad::new(&server.name, &server.status)))
+        .collect();
+
+    for shard in overview.collections.iter().flat_map(|collection| &collection.shards) {
+        for (position, Replica { server, state }) in shard.replicas.iter().enumerate() {
+            let load = loads
+                .entry(server)
+                .or_insert_with(|| ServerLoad::new(server, "removed"));
+            load.leaders += usize::from(position == 0);
+            load.followers += usize::from(position > 0);
+            load.not_in_sync += usize::from(matches!(state, ReplicaState::Behind | ReplicaState::Lost));
+            load.unavailable += usize::from(shard.harm == Some(Impact::Unavailable));
+            load.degraded += usize::from(shard.harm > Some(Impact::Unavailable));
+        }
+    }
+
+    let mut loads: Vec<_> = loads.into_values().collect();
+    loads.sort_by_key(|load| {
+        (
+            load.unavailable == 0,
+            load.status == "GOOD",
+            load.not_in_sync == 0,
+            load.server,
+        )
+    });
+    loads
 }
 
 fn describe(replica: &Replica) -> String {

@@ -2,14 +2,14 @@
 
 use agencysh_doctor::words::count;
 use agencysh_doctor::{Subtree, TreeSize, tree_size};
-use agencysh_model::{Snapshot, Tree};
+use agencysh_model::{Snapshot, Tree, paths};
 use clap::Args;
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
 use super::{ExitCode, Session, SourceArgs};
+use crate::dump::source::Source;
 use crate::natives::NativeResult;
-use crate::source::Source;
 
 const AFTER_HELP: &str = "Sizes are those of compact JSON.
 
@@ -63,7 +63,7 @@ pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCo
 
     let snapshot = match &source {
         _ if args.path.is_some() => None,
-        Source::Live(client) => Some(client.snapshot(&["Plan/Version"])?),
+        Source::Live(client) => Some(client.snapshot(&[paths::PLAN_VERSION])?),
         dump => Some(dump.snapshot()?),
     };
     let log = snapshot.as_ref().and_then(log_length);
@@ -91,7 +91,7 @@ fn log_length(snapshot: &Snapshot) -> Option<LogLength> {
         .leader()
         .into_iter()
         .chain(&agents.agents)
-        .find(|it| it.commit_index.is_some())?;
+        .find(|agent| agent.commit_index.is_some())?;
     let keep_size = agent.config.number("/configuration/compaction keep size")?;
     let first = agent.config.number("/lastCompactionAt")?.saturating_sub(keep_size);
     let commit_index = agent.commit_index?;
@@ -110,34 +110,49 @@ fn show_log(session: &Session<'_>, log: &LogLength) {
 }
 
 fn show_subtrees(session: &Session<'_>, size: &TreeSize, omitted: &[Subtree]) -> NativeResult<()> {
-    let percent = |subtree: &Subtree| subtree.bytes * 100 / size.bytes.max(1);
-    let row = |subtree: &Subtree| {
-        json!({
-            "path": subtree.path, "size": bytes(subtree.bytes), "%": percent(subtree),
-            "entries": (subtree.entries > 0).then(|| count(subtree.entries, subtree.noun)),
-            "largest_child": subtree.largest.as_ref().map(|(key, size)| format!("{key} ({})", bytes(*size))),
-        })
-    };
     if !size.subtrees.is_empty() {
         session.say("");
         let columns = ["path", "size", "%", "entries", "largest_child"];
-        session.say_table(&columns, size.subtrees.iter().map(row).collect())?;
+        let rows = size.subtrees.iter().map(|subtree| subtree_row(subtree, size));
+        session.say_table(&columns, rows.collect())?;
     }
     if !omitted.is_empty() {
         let rest = bytes(omitted.iter().map(|subtree| subtree.bytes).sum());
         session.say(&format!("and {} more with {rest}", omitted.len()));
     }
 
+    if size.bytes >= MIN_ADVISED_BYTES {
+        show_advice(session, size);
+    }
+    Ok(())
+}
+
+/// The share of a subtree in the whole.
+fn percent(subtree: &Subtree, whole: &TreeSize) -> usize {
+    subtree.bytes * 100 / whole.bytes.max(1)
+}
+
+fn subtree_row(subtree: &Subtree, whole: &TreeSize) -> Json {
+    json!({
+        "path": subtree.path, "size": bytes(subtree.bytes), "%": percent(subtree, whole),
+        "entries": (subtree.entries > 0).then(|| count(subtree.entries, subtree.noun)),
+        "largest_child": subtree.largest.as_ref().map(|(key, size)| format!("{key} ({})", bytes(*size))),
+    })
+}
+
+/// Prints the advice for the large subtrees, each text once.
+fn show_advice(session: &Session<'_>, size: &TreeSize) {
     let mut given = Vec::new();
-    let is_large = |it: &&Subtree| size.bytes >= MIN_ADVISED_BYTES && percent(it) >= MIN_ADVISED_PERCENT;
-    for subtree in size.subtrees.iter().filter(is_large) {
-        if let Some(advice) = subtree.advice.filter(|advice| !given.contains(advice)) {
+    for subtree in &size.subtrees {
+        if percent(subtree, size) >= MIN_ADVISED_PERCENT
+            && let Some(advice) = subtree.advice
+            && !given.contains(&advice)
+        {
             session.say("");
             session.say_wrapped(&format!("{}: {advice}", subtree.path), 4);
             given.push(advice);
         }
     }
-    Ok(())
 }
 
 /// Such as `1.5 MB`.

@@ -7,8 +7,8 @@ use clap::Args;
 
 use crate::cli::ExitCode;
 use crate::cli::session::Session;
+use crate::dump::source::{Moment, Source};
 use crate::natives::{self, NativeResult};
-use crate::source::{Moment, Source};
 
 /// For commands without other positional arguments.
 #[derive(Clone, Debug, Default, Args)]
@@ -45,19 +45,14 @@ impl SourceOptions {
             (None, [others @ .., last]) if is_dump(last) => (Some(last.into()), others),
             _ => (None, arguments),
         };
-        (
-            SourceArgs {
-                file,
-                options: self.clone(),
-            },
-            others,
-        )
+        let options = self.clone();
+        (SourceArgs { file, options }, others)
     }
 }
 
 /// Returns whether an argument names a dump; names of servers, collections and jobs do not have these forms.
 fn is_dump(argument: &str) -> bool {
-    natives::is_dump_name(argument) || argument.contains(['/', '.']) && Path::new(argument).exists()
+    natives::is_dump_name(argument) || (argument.contains(['/', '.']) && Path::new(argument).exists())
 }
 
 impl Session<'_> {

@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use agencysh_doctor::words::{count, listed};
 use agencysh_doctor::{EventRecorder, Impact, JobSummary, Overview, Problem, overview};
-use agencysh_model::{Role, Snapshot};
+use agencysh_model::{Role, Snapshot, paths};
 use clap::Args;
 use serde_json::{Value as Json, json};
 
 use super::layout::{date_and_time, time_and_age};
 use super::{ExitCode, Session, SourceArgs};
+use crate::cli::output::CLEAR_SCREEN;
+use crate::dump::source::Source;
 use crate::natives::{NativeError, NativeResult};
-use crate::source::Source;
 
 const AFTER_HELP: &str = "Examples:
   agencysh status --endpoint http://127.0.0.1:8531
@@ -35,9 +36,6 @@ const DETAIL_INDENT: usize = 11;
 const SUMMARY_INDENT: usize = 13;
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
-
-/// Moves the cursor home, and erases the screen.
-const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -87,7 +85,8 @@ fn record_events(session: &Session<'_>, source: &Source) -> NativeResult<EventRe
 
 fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
     let redraws = session.is_text() && std::io::stdout().is_terminal();
-    let (mut shown, mut events) = (None, Vec::new());
+    let mut shown = None;
+    let mut events = Vec::new();
     loop {
         let read = source.snapshot().map_err(NativeError::from).map(|snapshot| {
             let overview = overview(&snapshot, &[]);
@@ -95,16 +94,12 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
         });
         session.run.deadline.check()?;
 
-        let state = read.as_ref().map_or(Json::Null, |(snapshot, it)| essence(snapshot, it));
-        let (is_first, has_changed) = (shown.is_none(), shown.as_ref() != Some(&state));
+        let state = read
+            .as_ref()
+            .map_or(Json::Null, |(snapshot, overview)| essence(snapshot, overview));
+        let is_first = shown.is_none();
+        let has_changed = shown.as_ref() != Some(&state);
         shown = Some(state);
-        let begin_report = || {
-            if redraws {
-                session.run.write(CLEAR_SCREEN);
-            } else if !is_first {
-                session.say("");
-            }
-        };
 
         match read {
             // A wrong endpoint or password does not mend itself.
@@ -112,7 +107,7 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
             _ if !has_changed && !redraws => {}
             Err(error) => {
                 let headline = format!("Cannot tell whether anything is unavailable: {}", error.message());
-                begin_report();
+                begin_report(session, redraws, is_first);
                 session.say(&headline);
                 session.emit(json!({ "headline": headline, "healthy": false }))?;
             }
@@ -121,7 +116,7 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
                     events = record_events(session, source)?.events().to_vec();
                 }
                 overview.date_problems(&snapshot, &events);
-                begin_report();
+                begin_report(session, redraws, is_first);
                 show(session, &snapshot, &overview)?;
                 session.report_gaps(&snapshot.gaps, ExitCode::OK);
             }
@@ -130,26 +125,37 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
     }
 }
 
+/// Separates a report of `--watch` from the one before it.
+fn begin_report(session: &Session<'_>, redraws: bool, is_first: bool) {
+    if redraws {
+        session.run.write(CLEAR_SCREEN);
+    } else if !is_first {
+        session.say("");
+    }
+}
+
 /// What counts as a change: the report without its ages and log indexes, which grow all the time.
 fn essence(snapshot: &Snapshot, overview: &Overview) -> Json {
     let findings = overview.problems.iter().map(|problem| &problem.finding);
-    let agents = snapshot.agents.agents.iter();
+    let findings: Json = findings
+        .map(|finding| json!([finding.id, finding.impact, finding.paths]))
+        .collect();
+    let agents: Json = snapshot.agents.agents.iter().map(|agent| agent.reachable).collect();
+    let servers: Json = overview
+        .servers
+        .iter()
+        .map(|server| json!([server.id, server.status]))
+        .collect();
+    let jobs: Json = open_jobs(overview).map(|job| json!([job.id, job.state])).collect();
+
     json!([
         overview.headline,
         overview.supervision,
         snapshot.agents.leader_id,
-        findings
-            .map(|finding| json!([finding.id, finding.impact, finding.paths]))
-            .collect::<Json>(),
-        agents.map(|agent| agent.reachable).collect::<Json>(),
-        overview
-            .servers
-            .iter()
-            .map(|server| json!([server.id, server.status]))
-            .collect::<Json>(),
-        open_jobs(overview)
-            .map(|job| json!([job.id, job.state]))
-            .collect::<Json>(),
+        findings,
+        agents,
+        servers,
+        jobs
     ])
 }
 
@@ -212,11 +218,9 @@ fn show_problem(session: &Session<'_>, snapshot: &Snapshot, problem: &Problem) {
 /// The lines about the agency, the servers, the collections and the jobs, each with its label.
 fn summary(snapshot: &Snapshot, overview: &Overview) -> Vec<(&'static str, String)> {
     let mut lines = Vec::new();
-    lines.extend(
-        overview
-            .time
-            .map(|time| ("as of", format!("{} UTC", date_and_time(time)))),
-    );
+    if let Some(time) = overview.time {
+        lines.push(("as of", format!("{} UTC", date_and_time(time))));
+    }
 
     // A dump of the tree alone has no agents.
     if !snapshot.agents.agents.is_empty() {
@@ -230,11 +234,11 @@ fn summary(snapshot: &Snapshot, overview: &Overview) -> Vec<(&'static str, Strin
 
     // A parent says what its sub-jobs wait for.
     let open: HashSet<&String> = open_jobs(overview).map(|job| &job.id).collect();
-    let is_open = |id: &String| open.contains(id);
-    let mut jobs = open_jobs(overview).filter(|job| !job.parent.as_ref().is_some_and(is_open));
+    let mut jobs = open_jobs(overview).filter(|job| !job.parent.as_ref().is_some_and(|id| open.contains(id)));
     for job in jobs.by_ref().take(MAX_JOBS) {
         let reason = job.waiting.as_deref().unwrap_or_default();
-        lines.push(("job", format!("{} {} {}: {reason}", job.id, job.kind, job.subject)));
+        let title = format!("{} {} {}", job.id, job.kind, job.subject);
+        lines.push(("job", format!("{}: {reason}", title.trim_end())));
     }
     if jobs.next().is_some() {
         lines.push((
@@ -280,12 +284,10 @@ fn servers_line(overview: &Overview, role: Role) -> Option<String> {
 
     let is_stale = overview.supervision.as_ref().is_some_and(|state| state != "running");
     let doubt = if is_stale { " when last checked" } else { "" };
-    let line = format!("{} of {} GOOD{doubt}", all.len() - others.len(), all.len());
-    let line = if others.is_empty() {
-        line
-    } else {
-        format!("{line}; {}", listed(others))
-    };
+    let mut line = format!("{} of {} GOOD{doubt}", all.len() - others.len(), all.len());
+    if !others.is_empty() {
+        line += &format!("; {}", listed(others));
+    }
     (!all.is_empty()).then_some(line)
 }
 
@@ -340,8 +342,8 @@ fn report(snapshot: &Snapshot, overview: &Overview) -> Json {
         "commit_index": leader.and_then(|leader| leader.commit_index),
         "agents": snapshot.agents.agents,
         "supervision": overview.supervision,
-        "plan_version": snapshot.tree.node("Plan/Version").number(),
-        "current_version": snapshot.tree.node("Current/Version").number(),
+        "plan_version": snapshot.tree.node(paths::PLAN_VERSION).number(),
+        "current_version": snapshot.tree.node(paths::CURRENT_VERSION).number(),
         "servers": servers,
         "harmed_collections": harm_counts(overview),
         "open_jobs": open_jobs(overview).collect::<Vec<_>>(),

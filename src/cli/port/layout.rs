@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use agencysh_port::script_path;
 
+use super::error::PortError;
 use crate::host::{absolute_file, shortest_path};
 
 /// The places of the scripts of one run of `port`. The paths of sources are canonical.
@@ -40,29 +41,21 @@ impl Layout {
     ///
     /// # Errors
     /// The script has no place below --output, or that of another one.
-    pub(super) fn script_path(&mut self, source: &Path, module_path: &[PathBuf]) -> Result<PathBuf, String> {
+    pub(super) fn script_path(&mut self, source: &Path, module_path: &[PathBuf]) -> Result<PathBuf, PortError> {
         let script = script_path(source);
         let path = match &self.output {
             None => shortest_path(&script),
             Some(output) => {
                 let bases = [&self.folders[..], module_path, &self.parents];
                 let relative = bases.iter().find_map(|folders| relative_to(folders, &script));
-                let remedy = "name a folder that contains this module, too";
-                below(
-                    output,
-                    relative.ok_or_else(|| format!("its script is outside of --output; {remedy}"))?,
-                )?
+                below(output, relative.ok_or(PortError::OutsideOfOutput)?)?
             }
         };
 
         let owner = self.sources.entry(path.clone()).or_insert_with(|| source.to_owned());
         if owner != source {
             let other = shortest_path(owner);
-            return Err(format!(
-                "'{}' is the script of '{}' already",
-                path.display(),
-                other.display()
-            ));
+            return Err(PortError::PathTaken { path, other });
         }
         Ok(path)
     }
@@ -70,8 +63,10 @@ impl Layout {
     /// Returns the folders below --output that have the scripts of the modules in `module_path`.
     pub(super) fn output_module_path(&self, module_path: &[PathBuf]) -> Vec<PathBuf> {
         let Some(output) = &self.output else { return Vec::new() };
-        let place = |folder: &PathBuf| output.join(relative_to(&self.folders, folder).unwrap_or(Path::new("")));
-        module_path.iter().map(place).collect()
+        module_path
+            .iter()
+            .map(|folder| output.join(relative_to(&self.folders, folder).unwrap_or(Path::new(""))))
+            .collect()
     }
 }
 
@@ -81,15 +76,12 @@ fn relative_to<'a>(folders: &[PathBuf], path: &'a Path) -> Option<&'a Path> {
 }
 
 /// Joins the paths, unless a link could lead out of `output`: the names of modules come from the sources.
-fn below(output: &Path, relative: &Path) -> Result<PathBuf, String> {
+fn below(output: &Path, relative: &Path) -> Result<PathBuf, PortError> {
     let mut path = output.to_owned();
     for name in relative {
         path.push(name);
         if path.is_symlink() {
-            let link = path.display();
-            return Err(format!(
-                "'{link}' is a symbolic link, which may lead out of --output; remove it"
-            ));
+            return Err(PortError::SymbolicLink(path));
         }
     }
     Ok(path)

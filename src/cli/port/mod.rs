@@ -3,25 +3,27 @@
 //! All files are translated, then written, then checked: a script can only be checked when its modules exist.
 //!
 //! * `layout`: where the scripts go
-//! * `report`: what is left to do by hand
+//! * `report`: what is left to do by hand; `error`: why a file gets no script
 
+mod error;
 mod layout;
 mod report;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use agencysh_port::{Finding, TranslatedFile, Translation};
 use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
+use error::PortError;
 use layout::Layout;
 
 use super::project::{ModuleSettings, Project};
 use super::script_files::files_below;
-use super::{CommandResult, ExitCode, GlobalOptions, options, output};
+use super::{CommandResult, ExitCode, GlobalOptions, UsageError, options, output};
 use crate::host::{Host, HostBuilder, SourceFiles, absolute_file, read_script, shortest_path};
-use crate::natives::with_causes;
 
 #[derive(Debug, Args)]
 pub(super) struct PortOptions {
@@ -55,7 +57,7 @@ struct PortedFile {
     source: PathBuf,
     lines: usize,
     /// The script, or why there is none.
-    script: Result<Script, String>,
+    script: Result<Script, PortError>,
     findings: Vec<Finding>,
 }
 
@@ -84,18 +86,16 @@ pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
 
     let mut written: Vec<Vec<PortedFile>> = Vec::new();
     for Batch { files, module_path, .. } in &mut batches {
-        written.push(
-            files
-                .drain(..)
-                .map(|file| write(file, args, &mut layout, module_path))
-                .collect(),
-        );
+        let ported = files.drain(..).map(|file| write(file, args, &mut layout, module_path));
+        written.push(ported.collect());
     }
 
     for (batch, files) in batches.into_iter().zip(&mut written) {
         let folders = layout.output_module_path(&batch.module_path);
         let host = options::build(batch.builder.prepend_module_folders(folders))?;
-        files.iter_mut().for_each(|file| file.check(&host));
+        for file in files {
+            file.check(&host);
+        }
     }
 
     let files: Vec<PortedFile> = written.into_iter().flatten().collect();
@@ -117,12 +117,16 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
     // all files of a folder have the same settings
     let mut of_folder: HashMap<Option<PathBuf>, ModuleSettings> = HashMap::new();
     for path in paths {
-        let found = files_below(path, "js").map_err(|error| format!("FILE: '{}': {error}", path.display()))?;
-        for file in found
-            .iter()
-            .map(|file| absolute_file(file))
-            .filter(|file| roots.insert(file.clone()))
-        {
+        let sources = files_below(path, "js").map_err(|error| {
+            let path = path.clone();
+            UsageError::option("FILE", PortError::Io { path, error })
+        })?;
+        for source in &sources {
+            let file = absolute_file(source);
+            if !roots.insert(file.clone()) {
+                continue;
+            }
+
             let folder = file.parent().map(Path::to_owned);
             if !of_folder.contains_key(&folder) {
                 of_folder.insert(folder.clone(), Project::of(&file, builder)?.modules);
@@ -139,7 +143,7 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
         let mut files = agencysh_port::translate(&own_roots, &search, &SourceFiles::new(&|_| Ok(())));
 
         // a file that is a root of another batch gets the settings of its own project
-        files.retain(|file| file.is_root || !roots.contains(&file.source) && modules.insert(file.source.clone()));
+        files.retain(|file| file.is_root || (!roots.contains(&file.source) && modules.insert(file.source.clone())));
         batches.push(Batch {
             builder,
             module_path: search.module_path,
@@ -158,31 +162,9 @@ fn write(file: TranslatedFile, args: &PortOptions, layout: &mut Layout, module_p
         result,
     } = file;
 
-    let outcome = result.map_err(|error| error.to_string()).and_then(|translation| {
-        if args.stdout {
-            if is_root {
-                output::write(&translation.text);
-            }
-            return Ok(new_script(None, translation));
-        }
-
-        let path = layout.script_path(&source, module_path)?;
-        let may_replace = args.force && (is_root || layout.is_in_given_folder(&source));
-        if path.exists() && !may_replace {
-            if is_root {
-                return Err(format!("'{}' exists already; --force overwrites it", path.display()));
-            }
-            return kept_script(&source, path, translation);
-        }
-
-        let folder = path.parent().filter(|folder| *folder != Path::new(""));
-        folder
-            .map_or(Ok(()), fs::create_dir_all)
-            .and_then(|()| fs::write(&path, &translation.text))
-            .map_err(|error| format!("'{}': {error}", path.display()))?;
-        Ok(new_script(Some(path), translation))
-    });
-
+    let outcome = result
+        .map_err(PortError::from)
+        .and_then(|translation| write_script(&source, is_root, translation, args, layout, module_path));
     let (script, findings) = match outcome {
         Ok((script, findings)) => (Ok(script), findings),
         Err(problem) => (Err(problem), Vec::new()),
@@ -195,42 +177,66 @@ fn write(file: TranslatedFile, args: &PortOptions, layout: &mut Layout, module_p
     }
 }
 
+fn write_script(
+    source: &Path,
+    is_root: bool,
+    translation: Translation,
+    args: &PortOptions,
+    layout: &mut Layout,
+    module_path: &[PathBuf],
+) -> Result<(Script, Vec<Finding>), PortError> {
+    if args.stdout {
+        if is_root {
+            output::write(&translation.text);
+        }
+        return Ok(new_script(None, translation));
+    }
+
+    let path = layout.script_path(source, module_path)?;
+    let may_replace = args.force && (is_root || layout.is_in_given_folder(source));
+    if path.exists() && !may_replace {
+        if is_root {
+            return Err(PortError::Exists(path));
+        }
+        return kept_script(source, path, translation);
+    }
+
+    match write_with_folders(&path, &translation.text) {
+        Ok(()) => Ok(new_script(Some(path), translation)),
+        Err(error) => Err(PortError::Io { path, error }),
+    }
+}
+
+fn write_with_folders(path: &Path, text: &str) -> std::io::Result<()> {
+    if let Some(folder) = path.parent().filter(|folder| *folder != Path::new("")) {
+        fs::create_dir_all(folder)?;
+    }
+    fs::write(path, text)
+}
+
 fn new_script(path: Option<PathBuf>, translation: Translation) -> (Script, Vec<Finding>) {
-    let Translation {
-        text,
-        findings,
-        source_lines,
-    } = translation;
-    (
-        Script {
-            path,
-            text,
-            source_lines,
-            status: ScriptStatus::Translated,
-        },
-        findings,
-    )
+    let script = Script {
+        path,
+        text: translation.text,
+        source_lines: translation.source_lines,
+        status: ScriptStatus::Translated,
+    };
+    (script, translation.findings)
 }
 
 /// Reads the existing script of a module. The findings of its source count until somebody has completed the script.
-fn kept_script(source: &Path, path: PathBuf, translation: Translation) -> Result<(Script, Vec<Finding>), String> {
+fn kept_script(source: &Path, path: PathBuf, translation: Translation) -> Result<(Script, Vec<Finding>), PortError> {
     if !path.is_file() {
-        return Err(format!("'{}' is not a regular file", path.display()));
+        return Err(PortError::NotAFile(path));
     }
-    let text = read_script(&path).map_err(|error| with_causes(&error))?;
+    let text = read_script(&path).map_err(PortError::Read)?;
 
     if text == translation.text {
-        let (script, findings) = new_script(Some(path), translation);
-        return Ok((
-            Script {
-                status: ScriptStatus::Kept,
-                ..script
-            },
-            findings,
-        ));
+        let (mut script, findings) = new_script(Some(path), translation);
+        script.status = ScriptStatus::Kept;
+        return Ok((script, findings));
     }
 
-    let modified = |file: &Path| file.metadata().and_then(|data| data.modified()).ok();
     let status = if modified(&path) < modified(source) {
         ScriptStatus::Outdated
     } else {
@@ -247,15 +253,18 @@ fn kept_script(source: &Path, path: PathBuf, translation: Translation) -> Result
         }],
         findings => findings,
     };
-    Ok((
-        Script {
-            path: Some(path),
-            text,
-            source_lines: Vec::new(),
-            status,
-        },
-        findings,
-    ))
+
+    let script = Script {
+        path: Some(path),
+        text,
+        source_lines: Vec::new(),
+        status,
+    };
+    Ok((script, findings))
+}
+
+fn modified(file: &Path) -> Option<SystemTime> {
+    file.metadata().and_then(|metadata| metadata.modified()).ok()
 }
 
 impl PortedFile {
@@ -268,7 +277,7 @@ impl PortedFile {
         let diagnostics = match host.diagnostics(path, &script.text) {
             Ok(diagnostics) => diagnostics,
             Err(error) => {
-                self.script = Err(format!("the script cannot be checked: {}", with_causes(&error)));
+                self.script = Err(PortError::Check(error));
                 return;
             }
         };

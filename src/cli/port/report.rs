@@ -45,11 +45,12 @@ pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[
     if format == OutputFormat::Json {
         let files: Vec<Value> = files.iter().map(file_json).collect();
         let text = output::json_text(&json!({ "summary": summary, "files": files }));
-        return if has_scripts_on_stdout {
-            output::eprintln(&text)
+        if has_scripts_on_stdout {
+            output::eprintln(&text);
         } else {
-            output::write(&format!("{text}\n"))
-        };
+            output::write(&format!("{text}\n"));
+        }
+        return;
     }
 
     // `run` refers to --stdout for the whole list
@@ -60,17 +61,18 @@ pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[
         vec![summary.line()],
     ]
     .concat();
-    let print = if has_scripts_on_stdout {
-        output::note
-    } else {
-        output::write_line
-    };
-    lines.iter().for_each(|line| print(line));
+    for line in &lines {
+        if has_scripts_on_stdout {
+            output::note(line);
+        } else {
+            output::write_line(line);
+        }
+    }
 }
 
 impl Summary {
     fn of(files: &[PortedFile]) -> Self {
-        let scripts = || files.iter().filter_map(|file| file.script.as_ref().ok());
+        let scripts: Vec<_> = files.iter().filter_map(|file| file.script.as_ref().ok()).collect();
         Self {
             files: files.len(),
             lines: files.iter().map(|file| file.lines).sum(),
@@ -78,8 +80,9 @@ impl Summary {
                 .iter()
                 .filter(|file| file.script.is_ok() && file.findings.is_empty())
                 .count(),
-            failed: files.len() - scripts().count(),
-            kept: scripts()
+            failed: files.len() - scripts.len(),
+            kept: scripts
+                .iter()
                 .filter(|script| script.status != ScriptStatus::Translated)
                 .count(),
             findings: files.iter().map(|file| file.findings.len()).sum(),
@@ -126,31 +129,31 @@ fn file_json(file: &PortedFile) -> Value {
         },
         "lines": file.lines,
         "findings": file.findings.iter().map(finding_json).collect::<Vec<_>>(),
-        "error": file.script.as_ref().err(),
+        "error": file.script.as_ref().err().map(ToString::to_string),
     })
 }
 
-/// Each finding once with its places, the most frequent first: one remedy often serves all of them.
-fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
+/// The places of each construct and advice, the most frequent first: one remedy often serves all of them.
+fn grouped_findings(files: &[PortedFile]) -> Vec<((&str, &str), Places<'_>)> {
     let mut groups: BTreeMap<(&str, &str), Places<'_>> = BTreeMap::new();
     for file in files {
-        for Finding {
-            line,
-            construct,
-            advice,
-        } in &file.findings
-        {
-            groups
-                .entry((construct, advice))
-                .or_default()
-                .push((&file.source, *line));
+        for finding in &file.findings {
+            let places = groups.entry((&finding.construct, &finding.advice)).or_default();
+            places.push((&file.source, finding.line));
         }
     }
 
     let mut groups: Vec<_> = groups.into_iter().collect();
-    groups.iter_mut().for_each(|(_, places)| places.sort_unstable());
+    for (_, places) in &mut groups {
+        places.sort_unstable();
+    }
     groups.sort_by_key(|(_, places)| (Reverse(places.len()), places.first().copied()));
+    groups
+}
 
+/// Each finding once, with its places.
+fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
+    let groups = grouped_findings(files);
     let (max_groups, max_places) = if is_shortened {
         (MAX_GROUPS, MAX_PLACES)
     } else {
@@ -163,11 +166,9 @@ fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
         let (shown, others) = places.split_at(max_places.min(places.len()));
         let mut shown = shown.iter().map(|(file, line)| format!("{}:{line}", file.display()));
 
-        lines.extend(
-            shown
-                .next()
-                .map(|first| format!("{first}: {construct} has no translation: {advice}")),
-        );
+        if let Some(first) = shown.next() {
+            lines.push(format!("{first}: {construct} has no translation: {advice}"));
+        }
         lines.extend(shown.map(|place| format!("  also at {place}")));
         if !others.is_empty() {
             lines.push(format!("  and {}", count_of(others)));

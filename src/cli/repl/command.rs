@@ -12,30 +12,114 @@ use crate::cli::output;
 use crate::cli::session::SessionCommand;
 use crate::host::stdlib;
 
-/// Name, argument and description for `:help`.
-const COMMANDS: &[(&str, &str, &str)] = &[
-    (
-        ":doc",
-        "[NAME]",
-        "the reference of a function or namespace, as `agencysh doc` shows it",
-    ),
-    (":help", "", "this list"),
-    (":load", "FILE", "runs a script as if it had been typed"),
-    (":page", "[CODE]", "shows the last value, or that of CODE, in $PAGER"),
-    (":save", "FILE", "writes all entries without an error into a new script"),
-    (
-        ":target",
-        "[URL]",
-        "endpoints and leader of the agency; with URL, connects to another one",
-    ),
-    (":time", "CODE", "runs CODE and shows how long it took"),
-    (":type", "CODE", "the type of the value of CODE"),
-    (":vars", "", "the variables and their values"),
+/// What a command does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Action {
+    Clear,
+    Doc,
+    Exit,
+    /// `help`
+    Help,
+    /// `:help`
+    ListCommands,
+    Load,
+    Page,
+    Save,
+    Target,
+    Time,
+    Type,
+    Vars,
+    /// Any other name with a colon: a command of the program, or a mistake.
+    Other,
+}
+
+impl Action {
+    /// Returns `None` if the name is no command, and so begins code.
+    fn of_name(name: &str) -> Option<Self> {
+        match name {
+            "clear" => Some(Self::Clear),
+            "exit" | "quit" => Some(Self::Exit),
+            "help" => Some(Self::Help),
+            _ if name.starts_with(':') => Some(find_spec(name).map_or(Self::Other, |spec| spec.action)),
+            _ => None,
+        }
+    }
+}
+
+/// A command of the REPL itself, as `:help` lists it.
+struct CommandSpec {
+    name: &'static str,
+    action: Action,
+    /// In brackets if it is optional.
+    argument: &'static str,
+    description: &'static str,
+}
+
+const COMMANDS: &[CommandSpec] = &[
+    CommandSpec {
+        name: ":doc",
+        action: Action::Doc,
+        argument: "[NAME]",
+        description: "the reference of a function or namespace, as `agencysh doc` shows it",
+    },
+    CommandSpec {
+        name: ":help",
+        action: Action::ListCommands,
+        argument: "",
+        description: "this list",
+    },
+    CommandSpec {
+        name: ":load",
+        action: Action::Load,
+        argument: "FILE",
+        description: "runs a script as if it had been typed",
+    },
+    CommandSpec {
+        name: ":page",
+        action: Action::Page,
+        argument: "[CODE]",
+        description: "shows the last value, or that of CODE, in $PAGER",
+    },
+    CommandSpec {
+        name: ":save",
+        action: Action::Save,
+        argument: "FILE",
+        description: "writes all entries without an error into a new script",
+    },
+    CommandSpec {
+        name: ":target",
+        action: Action::Target,
+        argument: "[URL]",
+        description: "endpoints and leader of the agency; with URL, connects to another one",
+    },
+    CommandSpec {
+        name: ":time",
+        action: Action::Time,
+        argument: "CODE",
+        description: "runs CODE and shows how long it took",
+    },
+    CommandSpec {
+        name: ":type",
+        action: Action::Type,
+        argument: "CODE",
+        description: "the type of the value of CODE",
+    },
+    CommandSpec {
+        name: ":vars",
+        action: Action::Vars,
+        argument: "",
+        description: "the variables and their values",
+    },
 ];
+
+fn find_spec(name: &str) -> Option<&'static CommandSpec> {
+    COMMANDS.iter().find(|spec| spec.name == name)
+}
 
 /// A command and its argument, which may be empty.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct ReplCommand<'a> {
+    pub(super) action: Action,
     pub(super) name: &'a str,
     pub(super) argument: &'a str,
 }
@@ -46,39 +130,40 @@ impl<'a> ReplCommand<'a> {
         let text = text.trim();
         let (name, argument) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
         let argument = argument.trim();
-        let is_command = match name {
-            "exit" | "quit" | "clear" => argument.is_empty(),
-            _ => name == "help" || name.starts_with(':'),
-        };
-        is_command.then_some(Self { name, argument })
+
+        let action = Action::of_name(name)?;
+        // `exit (5)` is a call
+        let is_code = matches!(action, Action::Exit | Action::Clear) && !argument.is_empty();
+        (!is_code).then_some(Self { action, name, argument })
     }
 
     pub(super) fn is_exit(&self) -> bool {
-        ["exit", "quit"].contains(&self.name)
+        self.action == Action::Exit
     }
 
     /// The code in the argument.
     pub(super) fn code(&self) -> Option<&'a str> {
-        [":page", ":time", ":type"]
-            .contains(&self.name)
-            .then_some(self.argument)
+        matches!(self.action, Action::Page | Action::Time | Action::Type).then_some(self.argument)
     }
 
     /// Name of the required argument, if it is missing.
     pub(super) fn missing_argument(&self) -> Option<&'static str> {
-        let (_, argument, _) = COMMANDS.iter().find(|(name, ..)| *name == self.name)?;
+        let argument = find_spec(self.name)?.argument;
         let is_required = !argument.is_empty() && !argument.starts_with('[');
-        (is_required && self.argument.is_empty()).then_some(*argument)
+        (is_required && self.argument.is_empty()).then_some(argument)
     }
 }
 
 /// The text of `:help`.
 pub(super) fn help_text() -> String {
-    let line = |(name, argument, description): &(&str, &str, &str)| {
-        format!("  {:<15} {description}\n", format!("{name} {argument}"))
-    };
     let commands = program_commands();
-    let own: String = COMMANDS.iter().map(line).collect();
+    let own: String = COMMANDS
+        .iter()
+        .map(|spec| {
+            let usage = format!("{} {}", spec.name, spec.argument);
+            format!("  {usage:<15} {}\n", spec.description)
+        })
+        .collect();
     format!(
         "{own}Commands of the program; `:NAME --help` explains one:\n  {}\n",
         commands.join(" ")
@@ -100,7 +185,7 @@ pub(super) fn program_commands() -> Vec<String> {
 fn names() -> Vec<String> {
     COMMANDS
         .iter()
-        .map(|(name, ..)| (*name).to_owned())
+        .map(|spec| spec.name.to_owned())
         .chain(program_commands())
         .collect()
 }
@@ -111,23 +196,24 @@ pub(super) fn nearest_command(name: &str) -> Option<String> {
     nearest(name, names.iter().map(String::as_str)).map(str::to_owned)
 }
 
+/// The commands that begin with a prefix.
 pub(super) fn matching(prefix: &str) -> Vec<String> {
     names().into_iter().filter(|name| name.starts_with(prefix)).collect()
 }
 
 /// The unfinished file name after `:load` and `:save`.
 pub(super) fn file_argument(before: &str) -> Option<&str> {
-    argument(before, &[":load", ":save"])
+    argument(before, &[Action::Load, Action::Save])
 }
 
 /// The unfinished name after `help` and `:doc`.
 pub(super) fn help_argument(before: &str) -> Option<&str> {
-    argument(before, &["help", ":doc", ":help"])
+    argument(before, &[Action::Help, Action::Doc, Action::ListCommands])
 }
 
-fn argument<'a>(before: &'a str, commands: &[&str]) -> Option<&'a str> {
+fn argument<'a>(before: &'a str, actions: &[Action]) -> Option<&'a str> {
     let (name, rest) = before.trim_start().split_once(' ')?;
-    commands.contains(&name).then(|| rest.trim_start())
+    actions.contains(&Action::of_name(name)?).then(|| rest.trim_start())
 }
 
 /// Writes the entries into a new script; fails if the file exists.
@@ -148,10 +234,10 @@ fn script(entries: &[String]) -> String {
         script.push_str(entry);
         if !entry.ends_with(';') {
             // a semicolon in a comment has no effect
-            let comment = tokenize(entry)
+            let ends_in_comment = tokenize(entry)
                 .last()
                 .is_some_and(|last| last.kind == TokenKind::Comment);
-            script.push_str(if comment { "\n;" } else { ";" });
+            script.push_str(if ends_in_comment { "\n;" } else { ";" });
         }
         script.push('\n');
     }
@@ -194,9 +280,9 @@ mod tests {
             (":tmie 1", Some((":tmie", "1")), None),
             ("let x = 1", None, None),
         ] {
-            let found = ReplCommand::parse(text);
-            assert_eq!(found.map(|one| (one.name, one.argument)), command, "{text}");
-            assert_eq!(found.and_then(|one| one.missing_argument()), missing, "{text}");
+            let parsed = ReplCommand::parse(text);
+            assert_eq!(parsed.map(|parsed| (parsed.name, parsed.argument)), command, "{text}");
+            assert_eq!(parsed.and_then(|parsed| parsed.missing_argument()), missing, "{text}");
         }
     }
 
@@ -206,11 +292,6 @@ mod tests {
         assert_eq!(nearest_command(":staus").as_deref(), Some(":status"));
         assert_eq!(nearest_command(":something"), None);
     }
-}
-
-#[cfg(test)]
-mod save_tests {
-    use super::*;
 
     #[test]
     fn entries_that_use_the_last_value_are_known() {

@@ -15,7 +15,7 @@ use crate::cli::doc;
 use crate::client::AgencyClient;
 use crate::host::{AgencyProbe, Session, stdlib};
 use crate::natives::language_reference::methods_by_type;
-use crate::natives::reference::{self, NativeDoc};
+use crate::natives::reference::{self, NativeDoc, Signature};
 use crate::natives::{escape_control_characters, open_tree};
 
 /// Names of the methods of each type, with the name of the type in signatures.
@@ -30,8 +30,18 @@ pub(super) fn candidate(name: impl Into<String>) -> Pair {
     }
 }
 
+/// A candidate that begins a call of a function.
 fn call(name: &str) -> Pair {
     candidate(format!("{name}("))
+}
+
+/// A candidate for a key of the agency below `parent`, inside a string literal.
+fn path_candidate(parent: &str, key: &ChildKey) -> Pair {
+    let name = format!("{}{}", key.name, if key.has_children { "/" } else { "" });
+    Pair {
+        replacement: format!("{parent}{}", escaped(&name)),
+        display: escape_control_characters(&name),
+    }
 }
 
 /// Sources of the completion candidates.
@@ -58,15 +68,17 @@ impl CompletionSources<'_> {
         };
 
         candidates.retain(|candidate| candidate.replacement.starts_with(prefix));
-        candidates.sort_by(|one, other| one.replacement.cmp(&other.replacement));
-        candidates.dedup_by(|one, other| one.replacement == other.replacement);
+        candidates.sort_by(|left, right| left.replacement.cmp(&right.replacement));
+        candidates.dedup_by(|left, right| left.replacement == right.replacement);
         candidates
     }
 
     fn module_items(&self, module: &str) -> Vec<Pair> {
         let functions = self.session.functions();
-        let imported = functions.iter().filter(|one| one.module.as_deref() == Some(module));
-        let mut items: Vec<Pair> = imported.map(|one| call(&one.name)).collect();
+        let imported = functions
+            .iter()
+            .filter(|function| function.module.as_deref() == Some(module));
+        let mut items: Vec<Pair> = imported.map(|function| call(&function.name)).collect();
         if items.is_empty() {
             let functions = doc::functions().iter();
             let functions = functions.filter(|doc| doc.namespace == module && !doc.is_method);
@@ -86,13 +98,14 @@ impl CompletionSources<'_> {
         let Some(value) = value_of(self.session, receiver) else {
             return Vec::new();
         };
-        let of = match self.session.type_name(&value) {
+        // some types have another name in signatures
+        let type_name = match self.session.type_name(&value) {
             "i64" => "integer",
             "f64" => "float",
             "timestamp" => "Instant",
             other => other,
         };
-        let methods = METHODS.get(of).into_iter().flatten();
+        let methods = METHODS.get(type_name).into_iter().flatten();
         let mut members: Vec<Pair> = methods.map(|name| call(name)).collect();
 
         if let Some(map) = open_tree(value.clone()).try_cast::<Map>() {
@@ -113,23 +126,19 @@ impl CompletionSources<'_> {
         let Some(client) = client else { return Vec::new() };
 
         let parent = prefix.rfind('/').map_or("", |slash| &prefix[..=slash]);
-        let children = self.paths.children(&client, &unescaped(parent));
-        let candidate = |(name, has_children): (String, bool)| {
-            let name = if has_children { format!("{name}/") } else { name };
-            let replacement = format!("{parent}{}", escape_control_characters(&escaped(&name)));
-            Pair {
-                replacement,
-                display: escape_control_characters(&name),
-            }
+        let Some(path) = unescaped(parent) else {
+            return Vec::new();
         };
-        children.into_iter().map(candidate).collect()
+
+        let children = self.paths.children(&client, &path);
+        children.iter().map(|key| path_candidate(parent, key)).collect()
     }
 
     /// Variables, functions, modules and keywords.
     fn names(&self, is_first: bool) -> Vec<Pair> {
         let variables = self.session.variables().into_iter();
         let functions = self.session.functions();
-        let own_functions = functions.iter().filter(|one| one.module.is_none());
+        let own_functions = functions.iter().filter(|function| function.module.is_none());
         let modules = doc::namespaces().iter().copied().chain(self.session.modules());
         let global_functions = ["print", "sleep", "exit", "type_of"].into_iter();
         let commands = ["clear", "exit", "help"].into_iter().filter(|_| is_first);
@@ -137,7 +146,7 @@ impl CompletionSources<'_> {
         variables
             .map(|(name, _)| candidate(name))
             .chain(Session::predefined_variables().map(candidate))
-            .chain(own_functions.map(|one| call(&one.name)))
+            .chain(own_functions.map(|function| call(&function.name)))
             .chain(modules.map(|name| candidate(format!("{name}::"))))
             .chain(KEYWORDS.iter().copied().map(candidate))
             .chain(global_functions.map(call))
@@ -174,15 +183,15 @@ fn predefined_name(receiver: &Receiver<'_>) -> Option<&'static str> {
 /// The methods of a value such as an `Agency` or a `Shard`, which the reference has under the name of its type.
 fn documented_methods(session: &Session, receiver: &Receiver<'_>) -> Vec<&'static NativeDoc> {
     let value = value_of(session, receiver);
-    let of = value.as_ref().map(|value| session.type_name(value));
+    let type_name = value.as_ref().map(|value| session.type_name(value));
     let docs = doc::functions().iter();
 
-    match (of, predefined_name(receiver)) {
+    match (type_name, predefined_name(receiver)) {
         (None | Some("Object"), Some(name @ ("arango" | "db"))) => docs
             .filter(|doc| doc.namespace.strip_prefix("arangosh/") == Some(name))
             .collect(),
-        (Some(of), _) | (None, Some(of)) => docs
-            .filter(|doc| doc.is_method && doc.namespace.eq_ignore_ascii_case(of))
+        (Some(type_name), _) | (None, Some(type_name)) => docs
+            .filter(|doc| doc.is_method && doc.namespace.eq_ignore_ascii_case(type_name))
             .collect(),
         (None, None) => Vec::new(),
     }
@@ -210,16 +219,20 @@ fn agency_methods() -> impl Iterator<Item = &'static NativeDoc> {
 
 /// Escapes a string for a literal in double quotes.
 fn escaped(name: &str) -> String {
-    name.replace('\\', "\\\\").replace('"', "\\\"")
+    escape_control_characters(&name.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
-fn unescaped(text: &str) -> String {
-    text.replace("\\\"", "\"").replace("\\\\", "\\")
+/// The inverse of [`escaped`], whose escape sequences are also those of JSON; `None` if `text` has another one.
+fn unescaped(text: &str) -> Option<String> {
+    serde_json::from_str(&format!("\"{text}\"")).ok()
 }
 
 /// Returns whether the first argument of an agency method is a path.
 fn takes_path(method: &str) -> bool {
-    agency_methods().any(|doc| doc.name == method && doc.signature.contains("(path"))
+    agency_methods()
+        .filter(|doc| doc.name == method)
+        .filter_map(|doc| doc.signature.parameters.first())
+        .any(|first| matches!(&*first.name, "path" | "paths"))
 }
 
 /// Returns whether a map key can be written after a dot.
@@ -238,36 +251,53 @@ pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 /// Lifetime of a cached response, also of a failed one.
 const CACHE_LIFETIME: Duration = Duration::from_secs(1);
 
-/// Names of children, and whether these have children, too.
-pub(super) type ChildKeys = Vec<(String, bool)>;
+/// A key below a path of the agency.
+#[derive(Clone, Debug)]
+struct ChildKey {
+    name: String,
+    has_children: bool,
+}
+
+#[derive(Debug)]
+struct CacheEntry {
+    fetched_at: Instant,
+    children: Vec<ChildKey>,
+}
 
 #[derive(Debug, Default)]
 pub(super) struct PathCache {
-    entries: RefCell<HashMap<String, (Instant, ChildKeys)>>,
+    entries: RefCell<HashMap<String, CacheEntry>>,
 }
 
 impl PathCache {
     /// The children of a path; empty if the agency does not respond in time.
-    pub(super) fn children(&self, client: &AgencyClient, path: &str) -> ChildKeys {
+    fn children(&self, client: &AgencyClient, path: &str) -> Vec<ChildKey> {
         let mut entries = self.entries.borrow_mut();
-        entries.retain(|_, (inserted, _)| inserted.elapsed() < CACHE_LIFETIME);
+        entries.retain(|_, entry| entry.fetched_at.elapsed() < CACHE_LIFETIME);
+
         let mut endpoints = client.endpoints();
         endpoints.sort();
         let key = format!("{} {path}", endpoints.join(" "));
-        let fetch = || (Instant::now(), fetch_children(client, path));
-        entries.entry(key).or_insert_with(fetch).1.clone()
+
+        let entry = entries.entry(key).or_insert_with(|| CacheEntry {
+            fetched_at: Instant::now(),
+            children: fetch_children(client, path),
+        });
+        entry.children.clone()
     }
 }
 
-fn fetch_children(client: &AgencyClient, path: &str) -> ChildKeys {
+fn fetch_children(client: &AgencyClient, path: &str) -> Vec<ChildKey> {
     // completion shows no errors
     let Ok(Some(Value::Object(members))) = client.get(path) else {
-        return ChildKeys::new();
+        return Vec::new();
     };
-    let has_children = |value: Value| value.as_object().is_some_and(|members| !members.is_empty());
     members
         .into_iter()
-        .map(|(name, value)| (name, has_children(value)))
+        .map(|(name, value)| ChildKey {
+            name,
+            has_children: value.as_object().is_some_and(|members| !members.is_empty()),
+        })
         .collect()
 }
 
@@ -275,25 +305,27 @@ fn fetch_children(client: &AgencyClient, path: &str) -> ChildKeys {
 pub(super) fn signature_hint(line: &str, session: &Session) -> Option<String> {
     let is_before_argument = line.trim_end().ends_with(['(', ',']);
     let (context, function, given) = unfinished_call(line).filter(|_| is_before_argument)?;
-    let (parameters, result) = signature(&context, function, session)?;
-    let missing: Vec<&str> = parameters.iter().skip(given).map(String::as_str).collect();
+    let Signature { parameters, result, .. } = signature(&context, function, session)?;
+
+    let missing: Vec<&str> = parameters.iter().skip(given).map(|next| &*next.label).collect();
     if missing.is_empty() && given > 0 {
         return None;
     }
     let space = if line.ends_with(',') { " " } else { "" };
+    let result = result.map(|result| format!(" -> {result}")).unwrap_or_default();
     Some(format!("{space}{}){result}", missing.join(", ")))
 }
 
-/// The parameters of a function, and the result type as `-> TYPE`.
-fn signature(context: &CursorContext<'_>, function: &str, session: &Session) -> Option<(Vec<String>, String)> {
+/// The signature of a function of the session, or else of a documented one.
+fn signature(context: &CursorContext<'_>, function: &str, session: &Session) -> Option<Signature> {
     let module = match context {
         CursorContext::ModuleItem { module } => Some(*module),
         _ => None,
     };
     let mut functions = session.functions().into_iter();
-    let own = functions.find(|one| one.name == function && one.module.as_deref() == module);
+    let own = functions.find(|own| own.name == function && own.module.as_deref() == module);
     if let Some(own) = own {
-        return Some((own.parameters, String::new()));
+        return Some(Signature::of_script_function(&own.name, &own.parameters));
     }
 
     let candidates = match context {
@@ -305,8 +337,17 @@ fn signature(context: &CursorContext<'_>, function: &str, session: &Session) -> 
     };
 
     let function = candidates.into_iter().find(|doc| doc.name == function)?;
-    let (_, rest) = function.signature.split_once('(')?;
-    let (parameters, result) = rest.rsplit_once(')')?;
-    let parameters = parameters.split(", ").filter(|one| !one.is_empty());
-    Some((parameters.map(str::to_owned).collect(), result.to_owned()))
+    Some(function.signature.clone())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn escaping_is_reversible() {
+        for key in ["Plan/", "a\"b", "a\\nb", "a\nb\t", "\u{1b}[0m\u{202e}"] {
+            assert_eq!(unescaped(&escaped(key)).as_deref(), Some(key));
+        }
+    }
 }

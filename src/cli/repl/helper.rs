@@ -51,11 +51,11 @@ impl Helper for LineHelper {}
 impl Validator for LineHelper {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
         let text = context.input();
-        let is_complete = ends_with_empty_lines(text)
-            || match ReplCommand::parse(text) {
-                Some(command) => command.code().is_none_or(|code| self.is_complete(code)),
-                None => self.is_complete(text),
-            };
+        let is_complete = match ReplCommand::parse(text) {
+            _ if ends_with_empty_lines(text) => true,
+            Some(command) => command.code().is_none_or(|code| self.is_complete(code)),
+            None => self.is_complete(text),
+        };
         Ok(if is_complete {
             ValidationResult::Valid(None)
         } else {
@@ -75,10 +75,8 @@ impl Completer for LineHelper {
         }
 
         if let Some(typed) = command::file_argument(before) {
-            return self
-                .files
-                .complete_path_unsorted(typed, typed.len())
-                .map(|(start, found)| (before.len() - typed.len() + start, found));
+            let (start, files) = self.files.complete_path_unsorted(typed, typed.len())?;
+            return Ok((before.len() - typed.len() + start, files));
         }
         if let Some(typed) = command::help_argument(before) {
             return Ok((before.len() - typed.len(), completion::help_topics(typed)));
@@ -132,8 +130,11 @@ impl Hinter for LineHelper {
 
 impl Highlighter for LineHelper {
     fn highlight<'l>(&self, line: &'l str, position: usize) -> Cow<'l, str> {
-        let is_edited = !self.is_entered.get();
-        let brackets = is_edited.then(|| tokens::bracket_pair(line, position)).flatten();
+        let brackets = if self.is_entered.get() {
+            None
+        } else {
+            tokens::bracket_pair(line, position)
+        };
         tokens::highlight(line, brackets, doc::namespaces()).into()
     }
 

@@ -20,6 +20,9 @@ const SECRET_WORDS: &[&str] = &["secret", "password", "passwd", "token", "jwt"];
 /// Shorter secrets would match harmless entries.
 const MIN_SECRET_LENGTH: usize = 4;
 
+/// File mode: readable and writable by the owner only.
+const OWNER_ONLY: u32 = 0o600;
+
 pub(super) struct History {
     /// `None` without a home folder, and after a write error.
     file: Option<PathBuf>,
@@ -37,13 +40,13 @@ impl History {
         if let Some(file) = &file {
             // created here, so that parallel sessions append instead of overwriting each other's first entry;
             // an error is reported with the first entry
-            let _ = File::options().append(true).create(true).mode(0o600).open(file);
+            let _ = File::options().append(true).create(true).mode(OWNER_ONLY).open(file);
             let _ = editor.load_history(file);
         }
 
         let secrets = secrets
             .into_iter()
-            .filter(|one| one.len() >= MIN_SECRET_LENGTH)
+            .filter(|secret| secret.len() >= MIN_SECRET_LENGTH)
             .collect();
         Self { file, secrets }
     }
@@ -63,7 +66,7 @@ impl History {
         let Some(file) = &self.file else { return };
         let appended = editor.append_history(file).and_then(|()| {
             // an existing file may be readable by others
-            Ok(std::fs::set_permissions(file, Permissions::from_mode(0o600))?)
+            Ok(std::fs::set_permissions(file, Permissions::from_mode(OWNER_ONLY))?)
         });
         if let Err(error) = appended {
             output::eprintln(&format!("cannot write the history '{}': {error}", file.display()));

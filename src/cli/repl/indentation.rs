@@ -39,7 +39,11 @@ impl ConditionalEventHandler for Indentation {
         }
 
         if let KeyCode::Char(bracket) = event.get(0)?.0 {
-            text.rsplit_once('\n').filter(|(_, line)| line.trim().is_empty())?;
+            // a closing bracket moves to the left only if it is the first character of a further line
+            let (_, line) = text.rsplit_once('\n')?;
+            if !line.trim().is_empty() {
+                return None;
+            }
             *lock(&self.replacement) = Some(format!("{}{bracket}", INDENT.repeat(depth(text)? - 1)));
             return Some(Cmd::Complete);
         }

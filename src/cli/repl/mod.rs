@@ -151,14 +151,14 @@ fn in_home(name: &str) -> Option<PathBuf> {
 
 /// Removes prompts from pasted sessions.
 fn without_prompts(text: &str) -> String {
-    let line = |line: &str| {
-        let pasted = line.strip_prefix("agencysh").and_then(|rest| rest.split_once("> "));
-        match pasted {
-            Some((words, code)) if words.is_empty() || words.starts_with(' ') => code.to_owned(),
-            _ => line.to_owned(),
-        }
-    };
-    text.split('\n').map(line).collect::<Vec<_>>().join("\n")
+    text.split('\n').map(without_prompt).collect::<Vec<_>>().join("\n")
+}
+
+fn without_prompt(line: &str) -> &str {
+    match line.strip_prefix("agencysh").and_then(|rest| rest.split_once("> ")) {
+        Some((words, code)) if words.is_empty() || words.starts_with(' ') => code,
+        _ => line,
+    }
 }
 
 #[cfg(test)]

@@ -1,16 +1,20 @@
 //! The prompt: target, leader and term. A background thread fetches them, so that the prompt never waits.
 
-use std::sync::mpsc::{self, Sender};
+use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh_client::lock;
+use agencysh_os::lock;
 
 use super::completion::REQUEST_TIMEOUT;
+use super::tokens::RESET;
 use crate::cli::connection::TargetSummary;
 use crate::client::{AgencyClient, Agent};
 use crate::host::AgencyProbe;
 use crate::natives::escape_control_characters;
+
+const BOLD_RED: &str = "\x1b[1;31m";
+const BOLD_GREEN: &str = "\x1b[1;32m";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 enum AgencyStatus {
@@ -38,19 +42,13 @@ impl Prompt {
     pub(super) fn new(template: Option<String>, target: TargetSummary, probe: AgencyProbe, color: bool) -> Self {
         let status = Arc::new(Mutex::new(AgencyStatus::NotConnected));
         let (refresh, requests) = mpsc::channel();
-        let (shared, summary) = (Arc::clone(&status), target.clone());
-        let poll = move || {
-            while requests.recv().is_ok() {
-                // one response serves all pending requests
-                while requests.try_recv().is_ok() {}
-                let status = fetch_status(&probe, &summary);
-                *lock(&shared) = status;
-            }
-        };
+        let shared = Arc::clone(&status);
+        let summary = target.clone();
+
         // without the thread the prompt shows the target only
         let thread = std::thread::Builder::new()
             .name("agencysh-prompt".to_owned())
-            .spawn(poll);
+            .spawn(move || refresh_status(&requests, &probe, &summary, &shared));
         let refresh = thread.is_ok().then_some(refresh);
 
         Self {
@@ -77,9 +75,10 @@ impl Prompt {
             Some(template) => self.expand(template, last),
             None => self.default_text(),
         };
-        let color = if has_failed { "\x1b[1;31m" } else { "\x1b[1;32m" };
+
+        let color = if has_failed { BOLD_RED } else { BOLD_GREEN };
         let colored = if self.color {
-            format!("{color}{plain}\x1b[0m")
+            format!("{color}{plain}{RESET}")
         } else {
             plain.clone()
         };
@@ -142,6 +141,16 @@ impl Prompt {
         }
 
         text
+    }
+}
+
+/// Fetches the status for each request, until the prompt is dropped.
+fn refresh_status(requests: &Receiver<()>, probe: &AgencyProbe, target: &TargetSummary, shared: &Mutex<AgencyStatus>) {
+    while requests.recv().is_ok() {
+        // one response serves all pending requests
+        while requests.try_recv().is_ok() {}
+        let status = fetch_status(probe, target);
+        *lock(shared) = status;
     }
 }
 

@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 
 use rhai::Dynamic;
 
-use super::command::{self, ReplCommand, expand_path, save_entries};
+use super::command::{self, Action, ReplCommand, expand_path, save_entries};
 use super::completion::REQUEST_TIMEOUT;
 use super::{prompt, show};
 use crate::cli::connection::TargetSummary;
-use crate::cli::{ExitCode, GlobalOptions, Reporter, doc, interrupt, output, script_commands, session};
+use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, output, script_commands, session};
 use crate::client::{AgencyClient, truncated};
 use crate::host::{AgencyProbe, RunResult, Session, Target, stdlib};
 use crate::natives::{self, DataHandle};
@@ -53,18 +53,16 @@ impl<'o> EntryRunner<'o> {
         probe: AgencyProbe,
         target: TargetSummary,
     ) -> Self {
-        let (reporter, color) = (options.reporter(), options.colors_stdout());
-        let (entries, code, last) = (Vec::new(), ExitCode::OK, Duration::ZERO);
         Self {
             options,
             session,
-            reporter,
+            reporter: options.reporter(),
             probe,
             target,
-            color,
-            entries,
-            code,
-            last,
+            color: options.colors_stdout(),
+            entries: Vec::new(),
+            code: ExitCode::OK,
+            last: Duration::ZERO,
         }
     }
 
@@ -91,27 +89,29 @@ impl<'o> EntryRunner<'o> {
     }
 
     fn command(&mut self, command: ReplCommand<'_>) -> ControlFlow<()> {
-        if command.is_exit() {
-            return ControlFlow::Break(());
+        // `exit` keeps the exit code of the previous entry
+        if !command.is_exit() {
+            self.code = ExitCode::OK;
         }
-        self.code = ExitCode::OK;
         if let Some(argument) = command.missing_argument() {
             self.fail(&format!("missing argument: {} {argument}", command.name), None);
             return ControlFlow::Continue(());
         }
-        match (command.name, command.argument) {
-            (":load", file) => {
+
+        match (command.action, command.argument) {
+            (Action::Exit, _) => return ControlFlow::Break(()),
+            (Action::Load, file) => {
                 let result = self.evaluate(|session| session.run_file(&expand_path(file)));
                 return self.finish(result, |runner, value| runner.show(value));
             }
-            (":page", "") => {
+            (Action::Page, "") => {
                 let last = self.session.borrow().variable("_").unwrap_or_default();
                 show::print_paged(&last, self.color);
             }
-            (":page", code) => {
+            (Action::Page, code) => {
                 return self.run_code(code, |runner, value| show::print_paged(value, runner.color));
             }
-            (":time", code) => {
+            (Action::Time, code) => {
                 let begin = Instant::now();
                 return self.run_code(code, |runner, value| {
                     let took = begin.elapsed();
@@ -119,44 +119,57 @@ impl<'o> EntryRunner<'o> {
                     output::eprintln(&format!("took {}", readable(took)));
                 });
             }
-            (":type", code) => {
+            (Action::Type, code) => {
                 return self.run_code(code, |runner, value| {
                     let session = runner.session.borrow();
                     output::write(&format!("{}\n", session.type_name(value)));
                 });
             }
-            ("clear", _) => output::write("\x1b[H\x1b[2J"),
-            (":doc", name) => self.code = doc::print(Some(name), ":doc"),
-            (":help", "") => output::write(&command::help_text()),
-            ("help" | ":help", name) => self.code = help(name),
-            (":save", file) => match save_entries(&self.entries, &expand_path(file)) {
-                Ok(()) => {}
-                Err(error) => self.fail(&format!("cannot write '{file}': {error}"), None),
-            },
-            (":target", "") => self.show_target(),
-            (":target", url) => match self.connect(url) {
-                Ok(()) => {
-                    self.show_target();
-                    // or else `agency.set(…)` would write to another agency than the prompt shows
-                    let agency = self.session.borrow().variable("agency");
-                    if agency.is_some_and(|agency| agency.is::<AgencyClient>()) {
-                        return self.run_code("let agency = agency::current();", |_, _| {});
-                    }
+            (Action::Clear, _) => output::write(output::CLEAR_SCREEN),
+            (Action::Doc, name) => self.code = doc::print(Some(name), ":doc"),
+            (Action::ListCommands, "") => output::write(&command::help_text()),
+            (Action::Help | Action::ListCommands, name) => self.code = help(name),
+            (Action::Save, file) => {
+                if let Err(error) = save_entries(&self.entries, &expand_path(file)) {
+                    self.fail(&format!("cannot write '{file}': {error}"), None);
                 }
-                Err(problem) => self.fail(&problem, None),
-            },
-            (":vars", "") => output::write(&self.variables()),
-            (name, arguments) => {
-                if command::program_commands().iter().any(|known| known == name) {
-                    self.code = self.run_program_command(&name[1..], arguments);
-                    return ControlFlow::Continue(());
-                }
-                let hint = match command::nearest_command(name) {
-                    Some(near) => format!("did you mean `{near}`?"),
-                    None => "`:help` lists all commands".to_owned(),
-                };
-                self.fail(&format!("unknown REPL command '{name}'"), Some(&hint));
             }
+            (Action::Target, "") => self.show_target(),
+            (Action::Target, url) => return self.change_target(url),
+            (Action::Vars, "") => output::write(&self.variables()),
+            (Action::Vars, _) => self.fail(&format!("{} takes no argument", command.name), None),
+            (Action::Other, arguments) => self.run_other_command(command.name, arguments),
+        }
+
+        ControlFlow::Continue(())
+    }
+
+    /// Runs a command of the program, or reports that there is none with this name.
+    fn run_other_command(&mut self, name: &str, arguments: &str) {
+        if command::program_commands().iter().any(|known| known == name) {
+            self.code = self.run_program_command(&name[1..], arguments);
+            return;
+        }
+
+        let hint = match command::nearest_command(name) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => "`:help` lists all commands".to_owned(),
+        };
+        self.fail(&format!("unknown REPL command '{name}'"), Some(&hint));
+    }
+
+    /// Runs `:target URL`.
+    fn change_target(&mut self, url: &str) -> ControlFlow<()> {
+        if let Err(error) = self.connect(url) {
+            self.fail(&error.to_string(), None);
+            return ControlFlow::Continue(());
+        }
+        self.show_target();
+
+        // or else `agency.set(…)` would write to another agency than the prompt shows
+        let agency = self.session.borrow().variable("agency");
+        if agency.is_some_and(|agency| agency.is::<AgencyClient>()) {
+            return self.run_code("let agency = agency::current();", |_, _| {});
         }
         ControlFlow::Continue(())
     }
@@ -205,7 +218,7 @@ impl<'o> EntryRunner<'o> {
             }
             Err(error) => {
                 self.code = ExitCode::FAILED;
-                if error.kind() == "run.interrupted" {
+                if error.is_interrupted() {
                     // the terminal has printed ^C in this line
                     output::eprintln("");
                 }
@@ -242,13 +255,13 @@ impl<'o> EntryRunner<'o> {
     }
 
     /// Connects the session to the agents at an endpoint.
-    fn connect(&mut self, url: &str) -> Result<(), String> {
+    fn connect(&mut self, url: &str) -> Result<(), UsageError> {
         let Target::Running { agency, .. } = self.options.connection.target_from_url(url)? else {
-            return Err("`:target` needs the endpoint of an agent".to_owned());
+            return Err(UsageError::Needs("`:target`", "the endpoint of an agent"));
         };
 
         let connected = self.session.borrow_mut().connect(*agency);
-        connected.map_err(|error| natives::with_causes(&error))?;
+        connected.map_err(UsageError::of)?;
         self.target = TargetSummary {
             endpoint: Some(url.to_owned()),
             user: self.target.user.take(),
@@ -279,29 +292,33 @@ impl<'o> EntryRunner<'o> {
         let Some(name) = target.name.as_ref().or(target.endpoint.as_ref()) else {
             return output::write("no target\n");
         };
-        let mut lines = format!("target:    {name}\n");
-        match self.probe.client(REQUEST_TIMEOUT) {
-            None => lines.push_str("not started yet: the first use in a script starts it\n"),
-            Some(client) => {
-                let mut endpoints = client.endpoints();
-                endpoints.sort();
-                lines.push_str(&format!("endpoints: {}\n", endpoints.join(" ")));
-                lines.push_str(&match client.leader_and_term() {
-                    Err(error) => {
-                        let reason = natives::escape_control_characters(&natives::with_causes(&error));
-                        format!("no response: {reason}\n")
-                    }
-                    Ok((leader, term)) => {
-                        let name = |leader| prompt::leader_name(&leader, &client, target);
-                        let leader = leader.map_or_else(|| "none".to_owned(), name);
-                        let term = term.map_or_else(String::new, |term| term.to_string());
-                        format!("leader:    {leader}\nterm:      {term}\n")
-                    }
-                });
-            }
-        }
-        output::write(&lines);
+
+        let details = match self.probe.client(REQUEST_TIMEOUT) {
+            None => "not started yet: the first use in a script starts it\n".to_owned(),
+            Some(client) => agency_lines(&client, target),
+        };
+        output::write(&format!("target:    {name}\n{details}"));
     }
+}
+
+/// The lines of `:target` about a running agency.
+fn agency_lines(client: &AgencyClient, target: &TargetSummary) -> String {
+    let mut endpoints = client.endpoints();
+    endpoints.sort();
+
+    let status = match client.leader_and_term() {
+        Err(error) => {
+            let reason = natives::escape_control_characters(&natives::with_causes(&error));
+            format!("no response: {reason}\n")
+        }
+        Ok((leader, term)) => {
+            let leader = leader.map(|leader| prompt::leader_name(&leader, client, target));
+            let leader = leader.as_deref().unwrap_or("none");
+            let term = term.map_or_else(String::new, |term| term.to_string());
+            format!("leader:    {leader}\nterm:      {term}\n")
+        }
+    };
+    format!("endpoints: {}\n{status}", endpoints.join(" "))
 }
 
 /// Returns whether the value prints as its type name only, such as an agency.
@@ -317,8 +334,7 @@ fn help(name: &str) -> ExitCode {
             output::write(HELP);
             ExitCode::OK
         }
-        // `natives` is the former name
-        "functions" | "natives" => doc::print(None, ""),
+        "functions" => doc::print(None, ""),
         name => doc::print(Some(name), "help functions"),
     }
 }
@@ -326,10 +342,12 @@ fn help(name: &str) -> ExitCode {
 /// Formats a duration with a suitable unit.
 fn readable(duration: Duration) -> String {
     let seconds = duration.as_secs_f64();
-    match seconds {
-        _ if seconds < 1e-3 => format!("{:.1} µs", seconds * 1e6),
-        _ if seconds < 1.0 => format!("{:.2} ms", seconds * 1e3),
-        _ => format!("{seconds:.3} s"),
+    if seconds < 1e-3 {
+        format!("{:.1} µs", seconds * 1e6)
+    } else if seconds < 1.0 {
+        format!("{:.2} ms", seconds * 1e3)
+    } else {
+        format!("{seconds:.3} s")
     }
 }
 

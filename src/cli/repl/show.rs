@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use rhai::Dynamic;
 
-use super::tokens::{TokenKind, colorize};
+use super::tokens::{Token, TokenKind, colorize};
 use crate::cli::output;
 use crate::natives;
 
@@ -17,6 +17,9 @@ const RESERVED_LINES: usize = 4;
 
 /// Maximum length of a line in characters.
 const MAX_LINE_CHARS: usize = 2000;
+
+/// Exit code of `sh` if the program does not exist.
+const COMMAND_NOT_FOUND: i32 = 127;
 
 const KEY: &str = "\x1b[1;34m";
 const STRING: &str = "\x1b[1;35m";
@@ -48,28 +51,29 @@ pub(super) fn print_paged(value: &Dynamic, color: bool) {
         // fails when the user quits the pager early
         let _ = input.write_all(text.as_bytes());
     }
-    // exit code of `sh` if the program does not exist
-    if child.wait().is_ok_and(|status| status.code() == Some(127)) {
+
+    if child
+        .wait()
+        .is_ok_and(|status| status.code() == Some(COMMAND_NOT_FOUND))
+    {
         output::write(&text);
     }
 }
 
 /// The first lines of a text, and a description of the rest.
 fn truncate(text: &str, max_lines: usize) -> (String, Option<String>) {
+    let mut lines = Vec::new();
     let mut omitted_bytes = 0;
-    let short = |line: &str| {
-        let end = line
-            .char_indices()
-            .nth(MAX_LINE_CHARS)
-            .map_or(line.len(), |(end, _)| end);
-        omitted_bytes += line.len() - end;
-        if end < line.len() {
-            format!("{}…", &line[..end])
-        } else {
-            line.to_owned()
+    for line in text.lines().take(max_lines) {
+        match line.char_indices().nth(MAX_LINE_CHARS) {
+            Some((end, _)) => {
+                omitted_bytes += line.len() - end;
+                lines.push(format!("{}…", &line[..end]));
+            }
+            None => lines.push(line.to_owned()),
         }
-    };
-    let lines: Vec<String> = text.lines().take(max_lines).map(short).collect();
+    }
+
     let omitted = match (text.lines().count() - lines.len(), omitted_bytes) {
         (0, 0) => None,
         (0, bytes) => Some(format!("{bytes} more bytes")),
@@ -89,20 +93,19 @@ fn max_lines() -> usize {
 /// Colours a printed value like arangosh.
 pub(super) fn highlight_json(text: &str) -> String {
     colorize(text, |tokens, index| {
-        let is_key = || {
-            let mut next = tokens[index + 1..]
-                .iter()
-                .filter(|next| next.kind != TokenKind::Whitespace);
-            next.next().is_some_and(|next| next.text(text) == ":")
-        };
         match (tokens[index].kind, tokens[index].text(text)) {
-            (TokenKind::String, _) if is_key() => Some(KEY),
+            (TokenKind::String, _) if begins_with_colon(&tokens[index + 1..], text) => Some(KEY),
             (TokenKind::String, _) => Some(STRING),
             (TokenKind::Number, _) | (TokenKind::Operator, "-") => Some(NUMBER),
             (TokenKind::Word, "true" | "false" | "null") => Some(LITERAL),
             _ => None,
         }
     })
+}
+
+fn begins_with_colon(tokens: &[Token], text: &str) -> bool {
+    let first = tokens.iter().find(|token| token.kind != TokenKind::Whitespace);
+    first.is_some_and(|token| token.text(text) == ":")
 }
 
 #[cfg(test)]

@@ -39,7 +39,7 @@ pub(super) fn highlight(text: &str, brackets: Option<(usize, usize)>, modules: &
             TokenKind::String => Some(STRING),
             TokenKind::Comment => Some(FAINT),
             TokenKind::Open | TokenKind::Close => {
-                let is_matched = brackets.is_some_and(|(a, b)| [a, b].contains(&token.start));
+                let is_matched = brackets.is_some_and(|(first, second)| [first, second].contains(&token.start));
                 is_matched.then_some(BRACKET)
             }
             _ => None,
@@ -57,20 +57,25 @@ pub(super) fn bracket_pair(text: &str, cursor: usize) -> Option<(usize, usize)> 
     let index = tokens.iter().position(|token| {
         matches!(token.kind, TokenKind::Open | TokenKind::Close) && (token.start == cursor || token.end == cursor)
     })?;
+
+    let counterpart = match tokens[index].kind {
+        TokenKind::Open => first_balanced(tokens[index..].iter()),
+        _ => first_balanced(tokens[..=index].iter().rev()),
+    };
+    Some((tokens[index].start, counterpart?.start))
+}
+
+/// The first token after which as many brackets are closed as opened.
+fn first_balanced<'a>(mut tokens: impl Iterator<Item = &'a Token>) -> Option<&'a Token> {
     let mut depth = 0_i32;
-    let mut is_balanced = |token: &&Token| {
+    tokens.find(|token| {
         match token.kind {
             TokenKind::Open => depth += 1,
             TokenKind::Close => depth -= 1,
             _ => {}
         }
         depth == 0
-    };
-    let counterpart = match tokens[index].kind {
-        TokenKind::Open => tokens[index..].iter().find(&mut is_balanced),
-        _ => tokens[..=index].iter().rev().find(&mut is_balanced),
-    };
-    Some((tokens[index].start, counterpart?.start))
+    })
 }
 
 #[cfg(test)]

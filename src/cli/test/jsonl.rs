@@ -5,7 +5,7 @@ use std::io::Write;
 
 use agencysh_testing::reports::jsonl;
 
-use super::report::{ReportOption, checked_path};
+use super::report::{ReportError, ReportOption, checked_path};
 use crate::cli::output;
 use crate::host::testing::{Event, Observer, TestRun};
 use crate::natives::NativeContext;
@@ -17,8 +17,8 @@ pub(super) struct JsonLines {
 }
 
 impl JsonLines {
-    /// Creates the file of the option, or returns a message for the user.
-    pub(super) fn open(option: &ReportOption, restrictions: &NativeContext) -> Result<Self, String> {
+    /// Creates the file of the option.
+    pub(super) fn open(option: &ReportOption, restrictions: &NativeContext) -> Result<Self, ReportError> {
         let Some(path) = &option.file else {
             return Ok(Self { file: None });
         };
@@ -27,7 +27,10 @@ impl JsonLines {
             path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
             File::create(path)
         });
-        let file = file.map_err(|error| format!("'{}': {error}", path.display()))?;
+        let file = file.map_err(|error| ReportError::File {
+            path: path.clone(),
+            error,
+        })?;
         Ok(Self { file: Some(file) })
     }
 

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use super::report::{checked_path, write_file};
+use crate::cli::UsageError;
 use crate::host::testing::{TestRun, Verdict};
 use crate::natives::NativeContext;
 
@@ -22,12 +23,15 @@ fn load(folder: &Path) -> io::Result<BTreeSet<String>> {
     Ok(serde_json::from_value(failed)?)
 }
 
-/// The failed tests and files, or a message for the user.
-pub(super) fn read(folder: &Path) -> Result<BTreeSet<String>, String> {
+/// The failed tests and files.
+pub(super) fn read(folder: &Path) -> Result<BTreeSet<String>, UsageError> {
     let path = path(folder);
-    load(folder).map_err(|error| match error.kind() {
-        io::ErrorKind::NotFound => format!("no failed tests: there is no '{}'", path.display()),
-        _ => format!("'{}': {error}", path.display()),
+    load(folder).map_err(|error| {
+        let problem = match error.kind() {
+            io::ErrorKind::NotFound => format!("no failed tests: there is no '{}'", path.display()),
+            _ => format!("'{}': {error}", path.display()),
+        };
+        UsageError::option("--failed", problem)
     })
 }
 
@@ -49,6 +53,7 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
                 Verdict::Passed | Verdict::Flaky => passed_now.insert(name),
                 Verdict::Skipped => continue,
             };
+            // a file whose tests have run has no entry of its own, unless it has failed outside of them again
             passed_now.insert(file.name());
         }
         if file.failures_outside_tests().next().is_some() {
@@ -59,13 +64,16 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
     // a test that failed in one of several rounds has failed
     failed.retain(|name| !passed_now.contains(name));
     failed.append(&mut failed_now);
-    match failed.is_empty() {
-        true if existed => std::fs::remove_file(path(folder)),
-        true => Ok(()),
-        false => write_file(
+
+    if !failed.is_empty() {
+        write_file(
             &path(folder),
             &format!("{:#}\n", json!({"failed": failed})),
             restrictions,
-        ),
+        )
+    } else if existed {
+        std::fs::remove_file(path(folder))
+    } else {
+        Ok(())
     }
 }

@@ -7,17 +7,17 @@ use crate::host::testing::FileResult;
 pub(super) fn print(options: &GlobalOptions, files: &[FileResult]) -> ExitCode {
     let mut count = 0;
     for file in files {
-        file.failures
-            .iter()
-            .for_each(|failure| options.reporter().script_error(&failure.error));
+        for failure in &file.failures {
+            options.reporter().script_error(&failure.error);
+        }
 
         if let Some(reason) = &file.skip_reason {
             output::note(&format!("note: {} is skipped: {reason}", file.name()));
             continue;
         }
-        file.tests
-            .iter()
-            .for_each(|test| output::write_line(&format!("{}::{}", file.name(), test.name)));
+        for test in &file.tests {
+            output::write_line(&format!("{}::{}", file.name(), test.name));
+        }
         count += file.tests.len();
     }
 

@@ -17,20 +17,21 @@ mod text;
 
 use std::path::{Path, PathBuf};
 
+use super::project::Project;
+use super::watch::FileWatch;
+use super::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
+use crate::host::HostBuilder;
+use crate::host::testing::{
+    Event, FileResult, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget,
+};
+use crate::natives::{NativeContext, with_causes};
 use jsonl::JsonLines;
-pub(super) use options::TestArgs;
 use paths::TestPaths;
 use repeat::RepeatCommand;
 use report::ReportFormat;
 use text::TextReport;
 
-use super::project::Project;
-use super::watch::FileWatch;
-use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
-use crate::host::HostBuilder;
-use crate::host::testing::{
-    Event, FileResult, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget,
-};
+pub(super) use options::TestArgs;
 
 /// Reports that are written while the tests run.
 struct LiveReports {
@@ -41,7 +42,9 @@ struct LiveReports {
 impl Observer for LiveReports {
     fn on_event(&self, event: Event<'_>) {
         self.text.on_event(event);
-        self.jsonl.iter().for_each(|report| report.on_event(event));
+        for report in &self.jsonl {
+            report.on_event(event);
+        }
     }
 }
 
@@ -61,7 +64,10 @@ pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
         let builder = options
             .builder()?
             .on_import(move |importer, file| imports.add_import(importer, file));
-        files.iter().for_each(|file| watch.add_project_files(file));
+        for file in &files {
+            watch.add_project_files(file);
+        }
+
         let selection = args.selection(&paths, &files, failed.as_ref());
         run_files(options, args, &paths, builder, servers.clone(), &files, &selection)?;
 
@@ -94,6 +100,7 @@ fn run_files(
     let cancel = runner.cancel_handle();
     let handler = cancel.clone();
     interrupt::on_first_ctrl_c(move || handler.cancel());
+    // with --watch, Ctrl-C may have come between two runs
     if interrupt::is_pressed() {
         cancel.cancel();
     }
@@ -110,33 +117,13 @@ fn run_files(
         });
     }
 
-    if let Some(folder) = &args.legacy_reports {
-        let argv: Vec<String> = std::env::args().skip(1).collect();
-        report::write_initial_legacy(folder, &argv.join(" "), restrictions)
-            .map_err(|error| format!("--legacy-reports: '{}': {error}", folder.display()))?;
-    }
-    let jsonl = args.report.iter().filter(|report| report.format == ReportFormat::Jsonl);
-    let jsonl: Result<Vec<JsonLines>, String> = jsonl.map(|report| JsonLines::open(report, restrictions)).collect();
-    let jsonl = jsonl.map_err(|problem| format!("--report: {problem}"))?;
-    // a report on stdout must not be mixed with readable text
-    let to_stderr = args.report.iter().any(|report| report.file.is_none());
-    let repeat = RepeatCommand::new(args, args.failed || paths.names_tests(), options.connection.seed);
-    let text = TextReport::new(options, args, repeat, to_stderr);
-    let reports = LiveReports { text, jsonl };
-
+    let reports = begin_reports(options, args, paths, restrictions)?;
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 
-    reports.jsonl.iter().for_each(|report| report.end(&run));
-    let mut problems: Vec<String> = args
-        .report
-        .iter()
-        .filter_map(|report| report.write(&run, restrictions).err())
-        .collect();
-    let legacy = args
-        .legacy_reports
-        .iter()
-        .filter_map(|folder| report::write_legacy(folder, &run, restrictions).err());
-    problems.extend(legacy.map(|error| error.to_string()));
+    for report in &reports.jsonl {
+        report.end(&run);
+    }
+    let problems = write_reports(args, &run, restrictions);
     let updated = last_failed::update(&args.output_directory, &run, restrictions);
 
     reports.text.summary(&run);
@@ -157,6 +144,46 @@ fn run_files(
     })
 }
 
+/// Creates the reports that are written before and during the run.
+fn begin_reports(
+    options: &GlobalOptions,
+    args: &TestArgs,
+    paths: &TestPaths,
+    restrictions: &NativeContext,
+) -> CommandResult<LiveReports> {
+    if let Some(folder) = &args.legacy_reports {
+        let argv: Vec<String> = std::env::args().skip(1).collect();
+        report::write_initial_legacy(folder, &argv.join(" "), restrictions)
+            .map_err(|error| UsageError::option("--legacy-reports", format!("'{}': {error}", folder.display())))?;
+    }
+
+    let jsonl = args.report.iter().filter(|report| report.format == ReportFormat::Jsonl);
+    let jsonl: Result<Vec<JsonLines>, _> = jsonl.map(|report| JsonLines::open(report, restrictions)).collect();
+    let jsonl = jsonl.map_err(|problem| UsageError::option("--report", problem))?;
+
+    // a report on stdout must not be mixed with readable text
+    let to_stderr = args.report.iter().any(|report| report.file.is_none());
+    let repeat = RepeatCommand::new(args, args.failed || paths.names_tests(), options.connection.seed);
+    let text = TextReport::new(options, args, repeat, to_stderr);
+    Ok(LiveReports { text, jsonl })
+}
+
+/// Writes the reports of a finished run, and returns a message for each that fails.
+fn write_reports(args: &TestArgs, run: &TestRun, restrictions: &NativeContext) -> Vec<String> {
+    let mut problems = Vec::new();
+    for report in &args.report {
+        if let Err(error) = report.write(run, restrictions) {
+            problems.push(with_causes(&error));
+        }
+    }
+    if let Some(folder) = &args.legacy_reports
+        && let Err(error) = report::write_legacy(folder, run, restrictions)
+    {
+        problems.push(error.to_string());
+    }
+    problems
+}
+
 /// Reports each `FILE::TEST` that does not exist, and returns whether there is any.
 fn report_missing_tests(
     options: &GlobalOptions,
@@ -170,9 +197,9 @@ fn report_missing_tests(
     }
 
     let messages = paths.missing_tests(files, results);
-    messages
-        .iter()
-        .for_each(|message| options.reporter().message(message, None));
+    for message in &messages {
+        options.reporter().message(message, None);
+    }
     !messages.is_empty()
 }
 

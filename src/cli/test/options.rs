@@ -10,11 +10,12 @@ use clap::Args;
 use super::last_failed;
 use super::paths::TestPaths;
 use super::report::ReportOption;
-use crate::cli::CommandResult;
-use crate::cli::options::{GlobalOptions, parse_seconds};
+use crate::cli::options::GlobalOptions;
+use crate::cli::seconds::parse_seconds;
+use crate::cli::{CommandResult, UsageError};
 use crate::cluster::BackendKind;
 use crate::host::testing::{
-    FileTags, Glob, IdleClusters, LaunchOverrides, Selection, TestSettings, TestShard, TestTarget,
+    CheckNameError, FileTags, Glob, IdleClusters, LaunchOverrides, Selection, TestSettings, TestShard, TestTarget,
     validate_isolation_check,
 };
 
@@ -116,19 +117,26 @@ pub(super) enum BackendChoice {
     Processes,
 }
 
-fn parse_check(name: &str) -> Result<String, String> {
+fn parse_check(name: &str) -> Result<String, CheckNameError> {
     validate_isolation_check(name).map(|()| name.to_owned())
 }
 
 /// The intersection of two sets of `FILE::TEST`, in which `FILE` stands for all its tests.
-fn common_tests(one: &BTreeSet<String>, other: &BTreeSet<String>) -> BTreeSet<String> {
-    let is_in = |name: &str, set: &BTreeSet<String>| {
-        set.contains(name) || name.match_indices("::").any(|(at, _)| set.contains(&name[..at]))
-    };
-    one.union(other)
-        .filter(|name| is_in(name, one) && is_in(name, other))
+fn common_tests(left: &BTreeSet<String>, right: &BTreeSet<String>) -> BTreeSet<String> {
+    left.union(right)
+        .filter(|name| contains_test(left, name) && contains_test(right, name))
         .cloned()
         .collect()
+}
+
+/// Returns whether a set has a test or its file. A path may contain the separator, too.
+fn contains_test(set: &BTreeSet<String>, name: &str) -> bool {
+    set.contains(name) || name.match_indices("::").any(|(at, _)| set.contains(&name[..at]))
+}
+
+/// Accepts tags as they stand in file names, such as `-slow`.
+fn without_dashes(tags: &[String]) -> Vec<String> {
+    tags.iter().map(|tag| tag.trim_start_matches('-').to_owned()).collect()
 }
 
 impl TestArgs {
@@ -139,7 +147,9 @@ impl TestArgs {
             // tests write and remove keys, so only the command line selects running servers
             if connection.has_arangosh_options && self.backend.is_none() {
                 let remedy = "--server.endpoint URL, or --embedded for servers of their own";
-                return Err(format!("with options of arangosh, tests need {remedy}"));
+                return Err(UsageError::Other(format!(
+                    "with options of arangosh, tests need {remedy}"
+                )));
             }
             if let Some(assignment) = connection.target_variable() {
                 let remedy = "--endpoint or --topology runs them on running servers";
@@ -148,7 +158,7 @@ impl TestArgs {
         } else if let Some(target) = connection.existing_target()? {
             return match self.backend {
                 None => Ok(TestTarget::Existing(target)),
-                Some(_) => Err("--backend cannot be used with an existing target".to_owned()),
+                Some(_) => Err(UsageError::Conflict("--backend", "an existing target")),
             };
         }
 
@@ -160,7 +170,7 @@ impl TestArgs {
             None => connection.backend(),
         };
         if arangod.is_some() && backend.is_some_and(BackendKind::is_in_process) {
-            return Err("--arangod needs --backend processes".to_owned());
+            return Err(UsageError::Needs("--arangod", "--backend processes"));
         }
 
         let backend = backend.or(arangod.is_some().then_some(BackendKind::Processes));
@@ -176,11 +186,9 @@ impl TestArgs {
 
     /// The tests and files for `--failed`; `None` without that option.
     pub(super) fn last_failed(&self) -> CommandResult<Option<BTreeSet<String>>> {
-        let failed = self
-            .failed
+        self.failed
             .then(|| last_failed::read(&self.output_directory))
-            .transpose();
-        failed.map_err(|problem| format!("--failed: {problem}"))
+            .transpose()
     }
 
     /// Returns whether options may exclude a test that the arguments name.
@@ -201,12 +209,9 @@ impl TestArgs {
             (named, failed) => named.or(failed.cloned()),
         };
 
-        let tags = |tags: &[String]| -> Vec<String> {
-            tags.iter().map(|tag| tag.trim_start_matches('-').to_owned()).collect()
-        };
         let file_tags = FileTags {
-            skipped: tags(&self.skip),
-            only: tags(&self.only),
+            skipped: without_dashes(&self.skip),
+            only: without_dashes(&self.only),
         };
         let named = paths.named_files();
         Selection {

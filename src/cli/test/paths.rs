@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use agencysh_runtime::nearest;
 
-use crate::cli::CommandResult;
+use crate::cli::{CommandResult, UsageError};
 use crate::host::testing::{FileResult, find_files, list_tests};
 use crate::natives::with_causes;
 
@@ -26,18 +26,18 @@ impl TestPaths {
                 entries: vec![(PathBuf::from("."), None)],
             });
         }
-        Ok(Self {
-            entries: arguments
-                .iter()
-                .map(|argument| entry(argument))
-                .collect::<Result<_, _>>()?,
-        })
+
+        let entries = arguments
+            .iter()
+            .map(|argument| entry(argument))
+            .collect::<Result<_, _>>()?;
+        Ok(Self { entries })
     }
 
     /// The test files.
     pub(super) fn files(&self) -> CommandResult<Vec<PathBuf>> {
         let paths: Vec<PathBuf> = self.entries.iter().map(|(path, _)| path.clone()).collect();
-        find_files(&paths).map_err(|error| format!("PATH: {}", with_causes(&error)))
+        find_files(&paths).map_err(|error| UsageError::option("PATH", with_causes(&error)))
     }
 
     /// The files that were not found in a folder.
@@ -66,12 +66,12 @@ impl TestPaths {
         let whole: BTreeSet<PathBuf> = find_files(&whole)
             .unwrap_or_default()
             .iter()
-            .map(|file| real(file))
+            .map(|file| canonical(file))
             .collect();
 
         let mut only = BTreeSet::new();
         for file in files {
-            if whole.contains(&real(file)) {
+            if whole.contains(&canonical(file)) {
                 only.insert(file.display().to_string());
             }
             only.extend(self.tests_in(file).map(|test| format!("{}::{test}", file.display())));
@@ -89,9 +89,11 @@ impl TestPaths {
                 continue;
             }
 
-            let has_result =
-                |name: &str| result.is_some_and(|result| result.tests.iter().any(|test| test.name == name));
-            for name in self.tests_in(file).filter(|name| !has_result(name)) {
+            let tests = result.map_or(&[][..], |result| &result.tests);
+            for name in self
+                .tests_in(file)
+                .filter(|name| tests.iter().all(|test| test.name != *name))
+            {
                 let functions = list_tests(file).unwrap_or_default();
                 let remedy = match nearest(name, functions.iter().map(|(name, _)| name)) {
                     Some(near) => format!("did you mean '{near}'?"),
@@ -106,10 +108,10 @@ impl TestPaths {
 
     /// The tests that are named in a file, however its path is spelled.
     fn tests_in(&self, file: &Path) -> impl Iterator<Item = &str> {
-        let file = real(file);
+        let file = canonical(file);
         self.entries
             .iter()
-            .filter_map(move |(path, test)| test.as_deref().filter(|_| real(path) == file))
+            .filter_map(move |(path, test)| test.as_deref().filter(|_| canonical(path) == file))
     }
 }
 
@@ -128,18 +130,19 @@ fn entry(argument: &Path) -> CommandResult<(PathBuf, Option<String>)> {
         return Ok((file.to_owned(), Some(test.to_owned())));
     }
     if let Some((file, _)) = text.split_once("::") {
-        return Err(format!("PATH: there is no file '{file}'"));
+        return Err(UsageError::option("PATH", format!("there is no file '{file}'")));
     }
 
     if !text.contains(['/', '.']) {
         let option = shlex::try_join(["--filter", &text]).unwrap_or_default();
-        return Err(format!(
-            "PATH: there is no file or folder '{text}'; `{option}` selects tests by name"
+        return Err(UsageError::option(
+            "PATH",
+            format!("there is no file or folder '{text}'; `{option}` selects tests by name"),
         ));
     }
     Ok((argument.to_owned(), None))
 }
 
-fn real(path: &Path) -> PathBuf {
+fn canonical(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }

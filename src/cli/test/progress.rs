@@ -67,7 +67,9 @@ impl Progress {
 
     /// The counts, and what has been running longest; `None` if there is nothing to show.
     pub(super) fn line(&self, now: Instant) -> Option<String> {
-        self.began.filter(|began| now - *began >= MIN_DURATION)?;
+        if now - self.began? < MIN_DURATION {
+            return None;
+        }
         let longest = self.running.iter().min_by_key(|running| running.since)?;
 
         let failed = if self.failed > 0 {

@@ -45,7 +45,8 @@ impl RepeatCommand {
         while let Some(argument) = arguments.next() {
             let option = argument.split('=').next().unwrap_or_default();
             let is_secret = SECRET_OPTIONS.contains(&option);
-            if is_secret || SELECTING_OPTIONS.contains(&option) || option == "--filter" && names_tests {
+            if is_secret || SELECTING_OPTIONS.contains(&option) || (option == "--filter" && names_tests) {
+                // without `=`, the value is the next argument
                 if option == argument {
                     arguments.next();
                 }
@@ -119,10 +120,9 @@ impl RepeatCommand {
     }
 
     fn command(&self, mut own: Vec<String>, seed: Option<u64>) -> String {
-        own.extend(
-            seed.into_iter()
-                .flat_map(|seed| ["--seed".to_owned(), seed.to_string()]),
-        );
+        if let Some(seed) = seed {
+            own.extend(["--seed".to_owned(), seed.to_string()]);
+        }
         shlex::try_join(self.words.iter().chain(&own).map(String::as_str)).unwrap_or_default()
     }
 }

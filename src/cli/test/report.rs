@@ -32,24 +32,42 @@ pub(super) struct ReportOption {
     pub(super) file: Option<PathBuf>,
 }
 
-impl FromStr for ReportOption {
-    type Err = String;
+/// A text that is no [`ReportOption`].
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ParseReportError {
+    #[error("expected a file name after =")]
+    NoFile,
+    #[error("'{0}' is not junit, tap, jsonl or github")]
+    UnknownFormat(String),
+}
 
-    fn from_str(text: &str) -> Result<Self, String> {
+/// Why a report was not written.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ReportError {
+    #[error(transparent)]
+    Xml(#[from] junit::SerializeError),
+    #[error("'{}': {error}", .path.display())]
+    File { path: PathBuf, error: io::Error },
+}
+
+impl FromStr for ReportOption {
+    type Err = ParseReportError;
+
+    fn from_str(text: &str) -> Result<Self, ParseReportError> {
         let (format, file) = match text.split_once('=') {
-            Some((_, "")) => return Err("expected a file name after =".to_owned()),
+            Some((_, "")) => return Err(ParseReportError::NoFile),
             Some((format, file)) => (format, Some(PathBuf::from(file))),
             None => (text, None),
         };
-        let format = ReportFormat::from_str(format, false)
-            .map_err(|_| format!("'{format}' is not junit, tap, jsonl or github"))?;
+        let format =
+            ReportFormat::from_str(format, false).map_err(|_| ParseReportError::UnknownFormat(format.to_owned()))?;
         Ok(Self { format, file })
     }
 }
 
 impl ReportOption {
-    /// Writes the report of a finished run, or returns a message for the user.
-    pub(super) fn write(&self, run: &TestRun, restrictions: &NativeContext) -> Result<(), String> {
+    /// Writes the report of a finished run.
+    pub(super) fn write(&self, run: &TestRun, restrictions: &NativeContext) -> Result<(), ReportError> {
         let text = match self.format {
             ReportFormat::Junit => junit::report(run, render)?,
             ReportFormat::Tap => tap::report(run, render),
@@ -60,7 +78,11 @@ impl ReportOption {
             output::write(&text);
             return Ok(());
         };
-        write_file(file, &text, restrictions).map_err(|error| format!("'{}': {error}", file.display()))
+
+        write_file(file, &text, restrictions).map_err(|error| ReportError::File {
+            path: file.clone(),
+            error,
+        })
     }
 }
 

@@ -1,17 +1,16 @@
 //! Readable test results: a line per test while they run, and a summary at the end.
 
-use std::fmt::Write;
 use std::io::{IsTerminal, stderr, stdout};
 use std::sync::Mutex;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use agencysh_client::lock;
+use agencysh_os::lock;
 
 use super::TestArgs;
 use super::progress::Progress;
 use super::repeat::RepeatCommand;
-use crate::cli::output::plural;
+use crate::cli::output::{ansi, plural};
 use crate::cli::{GlobalOptions, Reporter, output};
 use crate::host::testing::{
     ClusterEvent, Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Verdict,
@@ -69,14 +68,14 @@ impl TextReport {
         }
 
         let result = std::thread::scope(|scope| {
+            // nothing is sent: dropping the sender ends the thread
             let (_running, ended) = channel::<()>();
             scope.spawn(move || {
                 while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                     let progress = lock(&self.progress);
-                    progress
-                        .line(Instant::now())
-                        .iter()
-                        .for_each(|line| output::show_status(line));
+                    if let Some(line) = progress.line(Instant::now()) {
+                        output::show_status(&line);
+                    }
                 }
             });
             run()
@@ -87,26 +86,29 @@ impl TextReport {
 
     fn write(&self, text: &str) {
         let _guard = lock(&self.progress);
-        match (self.to_stderr, text.strip_suffix('\n')) {
-            (_, None) => {}
-            (true, Some(text)) => output::eprintln(text),
-            (false, Some(_)) => output::write(text),
+        let Some(without_newline) = text.strip_suffix('\n') else {
+            return;
+        };
+        if self.to_stderr {
+            output::eprintln(without_newline);
+        } else {
+            output::write(text);
         }
     }
 
     fn label(&self, verdict: Verdict) -> String {
         let (label, color) = match verdict {
-            Verdict::Passed => ("ok     ", 32),
-            Verdict::Flaky => ("FLAKY  ", 33),
-            Verdict::Failed => ("FAILED ", 31),
-            Verdict::Skipped => ("skipped", 33),
+            Verdict::Passed => ("ok     ", ansi::GREEN),
+            Verdict::Flaky => ("FLAKY  ", ansi::YELLOW),
+            Verdict::Failed => ("FAILED ", ansi::RED),
+            Verdict::Skipped => ("skipped", ansi::YELLOW),
         };
         self.painted(label, color)
     }
 
     fn painted(&self, text: &str, color: u8) -> String {
         if self.is_colored {
-            format!("\x1b[{color}m{text}\x1b[0m")
+            ansi::paint(color, text)
         } else {
             text.to_owned()
         }
@@ -173,40 +175,22 @@ impl TextReport {
     /// Writes failed and slow tests, the commands that repeat the failed ones, and the totals.
     pub(super) fn summary(&self, run: &TestRun) {
         let mut text = String::new();
-        let failed: Vec<String> = failed(run).collect();
+        let failed = failed(run);
         if !failed.is_empty() {
             text += "\nfailures:\n";
-            failed.iter().for_each(|name| text += &format!("    {name}\n"));
+            for name in &failed {
+                text += &format!("    {name}\n");
+            }
         }
         text += &slow_tests(run);
         text += &self.repeat.section(run);
 
-        let verdicts = [Verdict::Passed, Verdict::Flaky, Verdict::Failed, Verdict::Skipped];
-        let mut parts: Vec<String> = verdicts
-            .into_iter()
-            .filter(|verdict| *verdict == Verdict::Passed || run.count(*verdict) > 0)
-            .map(|verdict| format!("{} {}", run.count(verdict), verdict.name()))
-            .collect();
-        let others = run.failures() - run.count(Verdict::Failed);
-        if others > 0 {
-            parts.push(format!("{others} failed outside of tests"));
-        }
-        let stopped = match run.stopped {
-            Some(StopReason::Interrupted) => ", interrupted",
-            Some(StopReason::Deadline) => ", stopped by the deadline",
-            Some(StopReason::FailFast) => ", stopped at the first failure",
-            None => "",
+        let color = if run.succeeded() && run.has_run_tests() {
+            ansi::GREEN
+        } else {
+            ansi::RED
         };
-        let color = if run.succeeded() && run.has_run_tests() { 32 } else { 31 };
-        let line = match run.tests() + others {
-            0 => "no tests found".to_owned(),
-            _ if run.succeeded() && !run.has_run_tests() => {
-                format!("no test has run: {} skipped", run.tests())
-            }
-            _ => format!("{}: {}", plural(run.tests(), "test"), parts.join(", ")),
-        };
-        let line = format!("{line} in {:.2} s{stopped}", run.duration.as_secs_f64());
-        let _ = write!(text, "\n{}\n", self.painted(&line, color));
+        text += &format!("\n{}\n", self.painted(&totals(run), color));
         self.write(&text);
     }
 }
@@ -228,17 +212,48 @@ impl Observer for TextReport {
     }
 }
 
+/// The last line of the summary.
+fn totals(run: &TestRun) -> String {
+    let verdicts = [Verdict::Passed, Verdict::Flaky, Verdict::Failed, Verdict::Skipped];
+    let mut parts: Vec<String> = verdicts
+        .into_iter()
+        .filter(|verdict| *verdict == Verdict::Passed || run.count(*verdict) > 0)
+        .map(|verdict| format!("{} {}", run.count(verdict), verdict.name()))
+        .collect();
+    let outside_tests = run.failures() - run.count(Verdict::Failed);
+    if outside_tests > 0 {
+        parts.push(format!("{outside_tests} failed outside of tests"));
+    }
+
+    let counts = if run.tests() + outside_tests == 0 {
+        "no tests found".to_owned()
+    } else if run.succeeded() && !run.has_run_tests() {
+        format!("no test has run: {} skipped", run.tests())
+    } else {
+        format!("{}: {}", plural(run.tests(), "test"), parts.join(", "))
+    };
+    let stopped = match run.stopped {
+        Some(StopReason::Interrupted) => ", interrupted",
+        Some(StopReason::Deadline) => ", stopped by the deadline",
+        Some(StopReason::FailFast) => ", stopped at the first failure",
+        None => "",
+    };
+    format!("{counts} in {:.2} s{stopped}", run.duration.as_secs_f64())
+}
+
 /// Names of the failed tests and files.
-fn failed(run: &TestRun) -> impl Iterator<Item = String> {
-    run.files.iter().flat_map(|file| {
-        let tests = file.tests.iter().filter(|test| test.verdict == Verdict::Failed);
+fn failed(run: &TestRun) -> Vec<String> {
+    let mut names = Vec::new();
+    for file in &run.files {
         let name = file.display_name();
-        let tests: Vec<String> = tests.map(|test| format!("{name}::{}", test.name)).collect();
-        let own = file
-            .failures_outside_tests()
-            .map(|failure| format!("{name} ({})", failure.phase));
-        tests.into_iter().chain(own).collect::<Vec<_>>()
-    })
+        let tests = file.tests.iter().filter(|test| test.verdict == Verdict::Failed);
+        names.extend(tests.map(|test| format!("{name}::{}", test.name)));
+        names.extend(
+            file.failures_outside_tests()
+                .map(|failure| format!("{name} ({})", failure.phase)),
+        );
+    }
+    names
 }
 
 /// The list of slow tests; empty if there are none.
@@ -256,7 +271,8 @@ fn slow_tests(run: &TestRun) -> String {
     if all.is_empty() {
         return String::new();
     }
-    all.sort_by(|one, other| other.cmp(one));
+
+    all.sort_by(|left, right| right.cmp(left));
     let lines = all.iter().take(MAX_SLOW_TESTS);
     let lines = lines.map(|(took, name)| format!("    {:>7.2} s  {name}\n", took.as_secs_f64()));
     format!("\nslowest:\n{}", lines.collect::<String>())

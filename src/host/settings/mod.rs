@@ -6,21 +6,25 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-pub use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
-use serde::{Deserialize, Deserializer};
-use serde_json::{Map, Value, json};
+use serde::Deserialize;
+use serde_json::{Map, Value};
+use serde_path_to_error::Segment;
 
-use super::target::SharedTargetSettings;
-use super::{HostBuilder, Limits, PermissionError, Target};
-use crate::auth::{JwtSecret, JwtSecretError};
+use super::target_settings::SharedTargetSettings;
+use super::{HostBuilder, Limits, SettingsError, Target};
+use crate::auth::JwtSecret;
 use crate::client::{ClientAuth, ClientOptions};
 #[cfg(feature = "emulator")]
-use crate::cluster::{LaunchError, LaunchOptions};
-use crate::http::{Endpoint, EndpointError, TlsOptions};
+use crate::cluster::LaunchOptions;
+use crate::cluster::{Topology, TopologyEndpoint};
+use crate::http::{Endpoint, TlsOptions};
 use crate::natives::NativeContextBuilder;
 use crate::natives::log::LogLevels;
 
-/// Configuration of a [`Host`](super::Host) as a JSON object with these members, which are all optional. Durations are in seconds.
+pub use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
+
+/// Configuration of a [`Host`](super::Host) as a JSON object with these members, which are all optional. Durations are
+/// in seconds.
 ///
 /// ```
 /// use agencysh::host::HostSettings;
@@ -101,7 +105,7 @@ impl HostSettings {
     pub fn from_json(object: &Value) -> Result<Self, SettingsError> {
         // serde would also accept an array with the values in the order of the fields
         match object {
-            Value::Object(members) => Self::deserialize(members).map_err(|source| malformed(members, source)),
+            Value::Object(members) => serde_path_to_error::deserialize(members).map_err(malformed),
             _ => Err(SettingsError::Invalid("the settings must be a JSON object".to_owned())),
         }
     }
@@ -120,7 +124,10 @@ impl HostSettings {
 
         let builder = HostBuilder {
             target: self.target()?,
-            timeout: self.deadline.map(|limit| seconds("deadline", limit)).transpose()?,
+            timeout: self
+                .deadline
+                .map(|limit| positive_seconds("deadline", limit))
+                .transpose()?,
             target_settings: SharedTargetSettings {
                 operation_timeout: self.operation_timeout()?,
                 database: self.database,
@@ -146,7 +153,7 @@ impl HostSettings {
     }
 
     fn operation_timeout(&self) -> Result<Option<Duration>, SettingsError> {
-        self.timeout.map(|limit| seconds("timeout", limit)).transpose()
+        self.timeout.map(|limit| positive_seconds("timeout", limit)).transpose()
     }
 
     pub(crate) fn target(&self) -> Result<Target, SettingsError> {
@@ -156,7 +163,7 @@ impl HostSettings {
             ("endpoints", self.endpoints.is_some()),
             ("topology", self.topology.is_some()),
         ];
-        Self::at_most_one(given).map_err(SettingsError::Invalid)?;
+        Self::at_most_one(given)?;
         self.check_needs()?;
 
         #[cfg(not(feature = "emulator"))]
@@ -191,26 +198,21 @@ impl HostSettings {
         let Some(file) = &self.topology else {
             return Ok(Target::None);
         };
-        let TopologyFile {
-            agents,
-            coordinators,
-            jwt_secret_file,
-            ca_file,
-        } = TopologyFile::read(file).map_err(|source| SettingsError::Topology {
+
+        let topology = read_topology(file).map_err(|source| SettingsError::Topology {
             path: file.clone(),
             source,
         })?;
-        let agents = agents.into_iter().map(|agent| agent.endpoint).collect();
+        let agents = topology.agents.into_iter().map(|agent| agent.endpoint).collect();
         Ok(Target::Running {
-            agency: Box::new(self.client(agents, jwt_secret_file, ca_file)?),
-            coordinator: coordinators.into_iter().next().map(|first| first.endpoint),
+            agency: Box::new(self.client(agents, topology.jwt_secret_file, topology.ca_file)?),
+            coordinator: topology.coordinators.into_iter().next().map(|first| first.endpoint),
             topology: Some(file.clone()),
         })
     }
 
     /// Fails if a setting would have no effect.
     fn check_needs(&self) -> Result<(), SettingsError> {
-        let missing = |setting, needed| Err(SettingsError::Invalid(format!("{setting} needs {needed}")));
         if self.coordinator.is_some() && self.endpoints.is_none() {
             return missing("coordinator", "endpoints");
         }
@@ -228,17 +230,16 @@ impl HostSettings {
         }
 
         if self.password.is_some() && self.username.is_none() {
-            missing("password", "username")
-        } else {
-            Ok(())
+            return missing("password", "username");
         }
+        Ok(())
     }
 
     /// Fails if more than one of these settings or options is given.
-    pub(crate) fn at_most_one<const N: usize>(given: [(&str, bool); N]) -> Result<(), String> {
+    pub(crate) fn at_most_one<const N: usize>(given: [(&str, bool); N]) -> Result<(), SettingsError> {
         let mut names = given.into_iter().filter(|(_, given)| *given).map(|(name, _)| name);
         match (names.next(), names.next()) {
-            (Some(first), Some(second)) => Err(format!("{first} cannot be used with {second}")),
+            (Some(first), Some(second)) => Err(SettingsError::Invalid(format!("{first} cannot be used with {second}"))),
             _ => Ok(()),
         }
     }
@@ -268,7 +269,9 @@ impl HostSettings {
         tls.check().map_err(SettingsError::Authorities)?;
 
         let defaults = ClientOptions::default();
-        let connect = self.connect_timeout.map(|limit| seconds("connect_timeout", limit));
+        let connect = self
+            .connect_timeout
+            .map(|limit| positive_seconds("connect_timeout", limit));
         Ok(ClientOptions {
             endpoints,
             auth: self.auth(secret_file)?,
@@ -280,7 +283,7 @@ impl HostSettings {
     }
 
     fn auth(&self, secret_file: Option<PathBuf>) -> Result<ClientAuth, SettingsError> {
-        Self::at_most_one(self.credentials()).map_err(SettingsError::Invalid)?;
+        Self::at_most_one(self.credentials())?;
         if let Some(token) = &self.jwt_token {
             return Ok(ClientAuth::Token(token.clone()));
         }
@@ -302,113 +305,47 @@ impl HostSettings {
     }
 }
 
-/// A topology file, as far as clients need it; also available without the emulator.
-#[derive(Deserialize)]
-struct TopologyFile {
-    agents: Vec<TopologyServer>,
-    #[serde(default)]
-    coordinators: Vec<TopologyServer>,
-    jwt_secret_file: Option<PathBuf>,
-    ca_file: Option<PathBuf>,
+/// The error for a setting that has no effect without another one.
+fn missing(setting: &str, needed: &str) -> Result<(), SettingsError> {
+    Err(SettingsError::Invalid(format!("{setting} needs {needed}")))
 }
 
-#[derive(Deserialize)]
-struct TopologyServer {
-    #[serde(deserialize_with = "parse_endpoint")]
-    endpoint: Endpoint,
-}
-
-fn parse_endpoint<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Endpoint, D::Error> {
-    Endpoint::parse(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
-}
-
-impl TopologyFile {
-    fn read(file: &Path) -> Result<Self, Box<dyn std::error::Error + Send + Sync>> {
-        let text = std::fs::read(file)?;
-        let topology: Self = serde_json::from_slice(text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&text))?;
-        if topology.agents.is_empty() {
-            Err("it lists no agents".into())
-        } else {
-            Ok(topology)
-        }
+/// Reads a topology file, as far as clients need it.
+fn read_topology(file: &Path) -> Result<Topology<TopologyEndpoint>, Box<dyn std::error::Error + Send + Sync>> {
+    let topology = Topology::parse(&std::fs::read(file)?)?;
+    if topology.agents.is_empty() {
+        return Err("it lists no agents".into());
     }
+    Ok(topology)
 }
 
-/// Finds the setting that causes an error, by reading each one alone.
-fn malformed(members: &Map<String, Value>, source: serde_json::Error) -> SettingsError {
-    let culprit = members.iter().find_map(|(name, value)| {
-        let problem = |value: Value| HostSettings::deserialize(json!({name: value})).err();
-        let whole = problem(value.clone())?;
-        let inner = value.as_object().into_iter().flatten().find_map(|(inner, value)| {
-            problem(json!({inner: value})).map(|source| (format!("{name}.{inner}"), source))
-        });
-        Some(inner.unwrap_or_else(|| (name.clone(), whole)))
+/// Names the setting that has caused an error, such as `limits.output`. An array counts as one setting.
+fn malformed(error: serde_path_to_error::Error<serde_json::Error>) -> SettingsError {
+    let keys = error.path().iter().map_while(|segment| match segment {
+        Segment::Map { key } => Some(key.as_str()),
+        _ => None,
     });
-    // any error of all settings together is also an error of one
-    let (setting, source) = culprit.unwrap_or_else(|| ("settings".to_owned(), source));
-    SettingsError::Malformed { setting, source }
+
+    SettingsError::Malformed {
+        setting: keys.collect::<Vec<_>>().join("."),
+        source: error.into_inner(),
+    }
 }
 
 fn endpoint(setting: &'static str, text: &str) -> Result<Endpoint, SettingsError> {
     Endpoint::parse(text).map_err(|source| SettingsError::Endpoint { setting, source })
 }
 
-fn seconds(setting: &'static str, value: f64) -> Result<Duration, SettingsError> {
+/// Converts a time limit that a program in another language has given in seconds.
+///
+/// # Errors
+/// It is not above 0, or not finite; the message begins with `setting`.
+pub fn positive_seconds(setting: &str, value: f64) -> Result<Duration, SettingsError> {
     match Duration::try_from_secs_f64(value) {
         Ok(duration) if !duration.is_zero() => Ok(duration),
         _ => {
             let message = format!("{setting}: {value} is not a number of seconds above 0");
             Err(SettingsError::Invalid(message))
-        }
-    }
-}
-
-/// Errors in [`HostSettings`](super::HostSettings).
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-#[allow(missing_docs, reason = "the messages name the fields")]
-pub enum SettingsError {
-    /// A setting is unknown or has the wrong type; names of nested settings contain dots.
-    #[error("invalid setting '{setting}'")]
-    Malformed { setting: String, source: serde_json::Error },
-    /// A setting has an invalid value or no effect, or two of them cannot be used together.
-    #[error("{0}")]
-    Invalid(String),
-    /// An endpoint is invalid.
-    #[error("{setting} contains an invalid endpoint")]
-    Endpoint {
-        setting: &'static str,
-        source: EndpointError,
-    },
-    /// The topology file cannot be read, is malformed, or lists no agents.
-    #[error("cannot use the topology file '{}'", .path.display())]
-    Topology {
-        path: PathBuf,
-        source: Box<dyn std::error::Error + Send + Sync>,
-    },
-    /// The JWT secret is invalid.
-    #[error("cannot use the JWT secret")]
-    JwtSecret(#[from] JwtSecretError),
-    /// The cluster options are invalid.
-    #[cfg(feature = "emulator")]
-    #[error("invalid cluster options in 'launch'")]
-    Launch(#[from] LaunchError),
-    /// The certificates in `ca_file` cannot be read.
-    #[error("cannot use ca_file")]
-    Authorities(#[source] crate::http::HttpError),
-    /// A permission is invalid.
-    #[error("invalid permissions")]
-    Permission(#[from] PermissionError),
-}
-
-impl SettingsError {
-    /// Error kind, such as `host.settings`.
-    pub fn kind(&self) -> &'static str {
-        match self {
-            Self::Topology { .. } => "cluster.topology",
-            #[cfg(feature = "emulator")]
-            Self::Launch(error) => error.kind(),
-            _ => "host.settings",
         }
     }
 }

@@ -1,10 +1,12 @@
 //! Permissions and limits of scripts as JSON.
 
-use serde::de::{DeserializeOwned, Error};
-use serde::{Deserialize, Deserializer};
-use serde_json::Value;
+use std::fmt;
 
-use super::super::{Limits, Permission, PermissionError, Permissions};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error, MapAccess, Unexpected, Visitor};
+use serde::{Deserialize, Deserializer};
+
+use crate::host::{Limits, Permission, PermissionError, Permissions};
 use crate::natives::check_variable;
 
 /// Permissions of scripts: `"all"`, `"none"`, or an object that lists the granted ones.
@@ -57,28 +59,49 @@ impl Default for AllowList {
 
 impl<'de> Deserialize<'de> for PermissionSettings {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        match Value::deserialize(deserializer)? {
-            Value::String(name) if name == "all" => Ok(Self::All),
-            Value::String(name) if name == "none" => Ok(Self::None),
-            value => from_object(value, "\"all\", \"none\" or an object").map(Self::Some),
+        deserializer.deserialize_any(PermissionsVisitor)
+    }
+}
+
+/// Reads permissions directly: an untagged enum would buffer them, and errors would lose their path.
+struct PermissionsVisitor;
+
+impl<'de> Visitor<'de> for PermissionsVisitor {
+    type Value = PermissionSettings;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(r#""all", "none" or an object"#)
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Self::Value, E> {
+        match name {
+            "all" => Ok(PermissionSettings::All),
+            "none" => Ok(PermissionSettings::None),
+            _ => Err(E::invalid_value(Unexpected::Str(name), &self)),
         }
     }
-}
 
-/// Reads limits; those that are null have their defaults.
-pub(super) fn limits<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Limits, D::Error> {
-    let mut limits = Value::deserialize(deserializer)?;
-    if let Value::Object(members) = &mut limits {
-        members.retain(|_, limit| !limit.is_null());
+    fn visit_map<A: MapAccess<'de>>(self, members: A) -> Result<Self::Value, A::Error> {
+        GrantedPermissions::deserialize(MapAccessDeserializer::new(members)).map(PermissionSettings::Some)
     }
-    from_object(limits, "an object")
 }
 
-/// Derived implementations would also accept an array with the values of the fields in their order.
-fn from_object<T: DeserializeOwned, E: Error>(value: Value, expected: &str) -> Result<T, E> {
-    match value {
-        Value::Object(_) => serde_json::from_value(value).map_err(E::custom),
-        value => Err(E::custom(format!("invalid value: {value}, expected {expected}"))),
+/// Reads limits from an object. The derived implementation would also accept an array of the fields in their order.
+pub(super) fn limits<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Limits, D::Error> {
+    deserializer.deserialize_map(LimitsVisitor)
+}
+
+struct LimitsVisitor;
+
+impl<'de> Visitor<'de> for LimitsVisitor {
+    type Value = Limits;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, members: A) -> Result<Limits, A::Error> {
+        Limits::deserialize(MapAccessDeserializer::new(members))
     }
 }
 
@@ -92,12 +115,9 @@ impl PermissionSettings {
 
         let mut permissions = Permissions::none();
         for (is_granted, permission) in [
-            (matches!(granted.files, AllowList::Any(true)), Permission::Files),
-            (matches!(granted.network, AllowList::Any(true)), Permission::Network),
-            (
-                matches!(granted.environment, AllowList::Any(true)),
-                Permission::Environment,
-            ),
+            (granted.files.is_all(), Permission::Files),
+            (granted.network.is_all(), Permission::Network),
+            (granted.environment.is_all(), Permission::Environment),
             (granted.ports, Permission::Ports),
             (granted.processes, Permission::Processes),
         ] {
@@ -126,6 +146,10 @@ impl PermissionSettings {
 }
 
 impl AllowList {
+    fn is_all(&self) -> bool {
+        matches!(self, Self::Any(true))
+    }
+
     fn list(&self) -> &[String] {
         match self {
             Self::Any(_) => &[],

@@ -1,4 +1,7 @@
 //! Test scripts as a test program for `cargo test`.
+//!
+//! The crate `libtest-mimic` does not fit. It schedules each test on its own, whereas the tests of a file run in order
+//! and share its servers and fixtures. It also takes only one filter, and cannot write to the caller's output.
 
 use std::error::Error;
 use std::io::{self, Write};
@@ -6,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Mutex;
 
-use agencysh_client::lock;
+use agencysh_os::lock;
 use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, Verdict};
 
 use super::harness_options::HarnessOptions;
@@ -99,8 +102,11 @@ impl Harness {
         let options = HarnessOptions::parse(arguments)?;
         let all = self.find()?;
         let total = all.len();
-        let is_selected = |(file, test): &(PathBuf, String)| options.selects(&self.name(file, test));
-        let selected: Vec<_> = all.into_iter().filter(is_selected).collect();
+        let selected: Vec<_> = all
+            .into_iter()
+            .filter(|(file, test)| options.selects(&self.name(file, test)))
+            .collect();
+
         if options.list {
             for (file, test) in &selected {
                 writeln!(output, "{}: test", self.name(file, test))?;
@@ -116,19 +122,20 @@ impl Harness {
 
         let mut settings = self.settings.clone();
         settings.jobs = options.threads.unwrap_or(settings.jobs);
-        let key = |(file, test): &(PathBuf, String)| format!("{}::{test}", file.to_string_lossy());
-        let only = Some(selected.iter().map(key).collect());
+        let names = selected
+            .iter()
+            .map(|(file, test)| format!("{}::{test}", file.to_string_lossy()));
         let selection = Selection {
-            only,
+            only: Some(names.collect()),
             ..Selection::default()
         };
         let mut files: Vec<PathBuf> = selected.into_iter().map(|(file, _)| file).collect();
         files.dedup();
-        let show_output = options.show_output;
+
         let reporter = HarnessReporter {
             output: Mutex::new(output),
             harness: self,
-            show_output,
+            show_output: options.show_output,
         };
         let host = self.builder.clone().build()?;
         let run = host.tests(&files, settings, &selection, &reporter)?;
@@ -138,7 +145,8 @@ impl Harness {
         let passed = run.count(Verdict::Passed) + run.count(Verdict::Flaky);
         writeln!(
             output,
-            "\ntest result: {verdict}. {passed} passed; {} failed; {} ignored; 0 measured; {} filtered out; finished in {:.2}s\n",
+            "\ntest result: {verdict}. {passed} passed; {} failed; {} ignored; 0 measured; {} filtered out; \
+             finished in {:.2}s\n",
             run.failures(),
             run.count(Verdict::Skipped),
             filtered_out,
@@ -150,14 +158,14 @@ impl Harness {
     /// All tests with their files. A file that cannot be read is listed with an empty name of the test.
     fn find(&self) -> Result<Vec<(PathBuf, String)>, HostError> {
         let hosts = TestRunner::new(self.builder.clone(), TestTarget::default(), self.settings.clone());
-        let mut found = Vec::new();
+        let mut all = Vec::new();
         for file in find_files(std::slice::from_ref(&self.folder))? {
             match hosts.runner().test_names(&file) {
-                Ok(tests) => found.extend(tests.into_iter().map(|test| (file.clone(), test))),
-                Err(_) => found.push((file, String::new())),
+                Ok(tests) => all.extend(tests.into_iter().map(|test| (file.clone(), test))),
+                Err(_) => all.push((file, String::new())),
             }
         }
-        Ok(found)
+        Ok(all)
     }
 
     /// Name of a test for Cargo.
@@ -228,7 +236,11 @@ impl Observer for HarnessReporter<'_> {
 }
 
 fn failure_text(failure: &Failure) -> String {
-    let sections: String = failure.sections.iter().map(|one| indented(&one.to_string())).collect();
+    let sections: String = failure
+        .sections
+        .iter()
+        .map(|section| indented(&section.to_string()))
+        .collect();
     format!(
         "  in {}:\n{}{sections}",
         failure.phase,

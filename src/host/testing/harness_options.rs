@@ -14,10 +14,20 @@ pub(super) struct HarnessOptions {
     pub(super) threads: Option<usize>,
 }
 
+/// A command line that the test program does not accept.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum HarnessOptionError {
+    #[error("unknown option '{0}'")]
+    Unknown(String),
+    #[error("{0} needs a value")]
+    NoValue(String),
+    #[error("--test-threads {0}: not a number of threads")]
+    InvalidThreads(String),
+}
+
 impl HarnessOptions {
-    /// # Errors
-    /// Error message.
-    pub(super) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Self, String> {
+    /// Parses the arguments after the name of the program.
+    pub(super) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Self, HarnessOptionError> {
         let mut options = Self::default();
         let mut arguments = arguments.into_iter();
         while let Some(argument) = arguments.next() {
@@ -27,7 +37,7 @@ impl HarnessOptions {
             };
             let mut value = || {
                 let value = value.clone().or_else(|| arguments.next());
-                value.ok_or_else(|| format!("{name} needs a value"))
+                value.ok_or_else(|| HarnessOptionError::NoValue(name.clone()))
             };
 
             match name.as_str() {
@@ -42,10 +52,9 @@ impl HarnessOptions {
                 "--test-threads" => {
                     let text = value()?;
                     let threads = text.parse().ok().filter(|threads| *threads > 0);
-                    let problem = || format!("--test-threads {text}: not a number of threads");
-                    options.threads = Some(threads.ok_or_else(problem)?);
+                    options.threads = Some(threads.ok_or(HarnessOptionError::InvalidThreads(text))?);
                 }
-                _ if name.starts_with('-') => return Err(format!("unknown option '{name}'")),
+                _ if name.starts_with('-') => return Err(HarnessOptionError::Unknown(name)),
                 _ => options.filters.push(name),
             }
         }
@@ -55,16 +64,18 @@ impl HarnessOptions {
 
     /// Returns whether the filters select the test with this name.
     pub(super) fn selects(&self, name: &str) -> bool {
-        let matches = |filter: &String| {
-            if self.exact {
-                name == filter
-            } else {
-                name.contains(filter.as_str())
-            }
-        };
+        let matches = |filter: &String| self.matches(name, filter);
         !self.only_ignored
             && (self.filters.is_empty() || self.filters.iter().any(matches))
             && !self.skips.iter().any(matches)
+    }
+
+    fn matches(&self, name: &str, filter: &str) -> bool {
+        if self.exact {
+            name == filter
+        } else {
+            name.contains(filter)
+        }
     }
 }
 
@@ -72,7 +83,7 @@ impl HarnessOptions {
 mod tests {
     use super::*;
 
-    fn parse(words: &[&str]) -> Result<HarnessOptions, String> {
+    fn parse(words: &[&str]) -> Result<HarnessOptions, HarnessOptionError> {
         HarnessOptions::parse(words.iter().map(ToString::to_string))
     }
 
@@ -91,9 +102,9 @@ mod tests {
             (&["--ignored"], [false, false, false]),
             (&["--include-ignored", "-q", "--color", "never"], [true, true, true]),
         ] {
-            let words = parse(words).unwrap();
+            let options = parse(words).unwrap();
             assert_eq!(
-                ["a::one", "a::one_more", "a::two"].map(|name| words.selects(name)),
+                ["a::one", "a::one_more", "a::two"].map(|name| options.selects(name)),
                 wanted
             );
         }
@@ -106,7 +117,7 @@ mod tests {
             (&["--skip"], "--skip needs a value"),
             (&["--test-threads", "0"], "--test-threads 0: not a number of threads"),
         ] {
-            assert_eq!(parse(words).unwrap_err(), error);
+            assert_eq!(parse(words).unwrap_err().to_string(), error);
         }
     }
 }

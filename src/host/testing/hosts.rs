@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::lock;
+use agencysh_os::lock;
 use agencysh_runtime::script::translation::is_javascript;
 use agencysh_testing::{ClusterRequirements, Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
 use rhai::{AST, EvalAltResult, Position};
@@ -73,7 +73,8 @@ struct RecordingHost {
 impl RecordingHost {
     fn build(builder: HostBuilder) -> HostResult<Self> {
         let output = Arc::new(Mutex::new(String::new()));
-        let (printed, logged) = (Arc::clone(&output), Arc::clone(&output));
+        let printed = Arc::clone(&output);
+        let logged = Arc::clone(&output);
         let builder = builder
             .output(move |text| lock(&printed).push_str(text))
             .log_sink(move |record| lock(&logged).push_str(&format!("{}\n", record.line())));
@@ -97,7 +98,8 @@ impl ScriptHost for RecordingHost {
     }
 
     fn run(&self, code: Code<'_>, timeout: Duration) -> HostResult<Completion> {
-        let (host, timeout) = (&self.host, Some(timeout));
+        let host = &self.host;
+        let timeout = Some(timeout);
         let result = match code {
             Code::File(path, text) => {
                 // the host needs the modules and the lines that belong to a translation

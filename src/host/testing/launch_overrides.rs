@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
-use agencysh_client::lock;
+use agencysh_os::lock;
 
 use super::{ClusterRequirements, ServerRequest};
 use crate::cluster::{BackendKind, Cluster, LaunchOptions, OnCrash};
@@ -58,7 +58,8 @@ impl LaunchOverrides {
             && options.backend == BackendKind::Simulated
             && request.needs_network
         {
-            (options.backend, options.seed) = (BackendKind::Embedded, None);
+            options.backend = BackendKind::Embedded;
+            options.seed = None;
         }
         Ok(target)
     }
@@ -120,6 +121,7 @@ impl LaunchOverrides {
             .check()
             .map_err(|error| NativeError::internal(SKIPPED_KIND, error.to_string()))?;
 
+        // the backend of the overrides is not the file's choice, so it needs no permission
         if self.backend.is_some() {
             chosen.backend = BackendKind::Embedded;
         }
@@ -140,7 +142,7 @@ impl IdleClusters {
         let mut clusters = lock(&self.0);
         let oldest = (clusters.len() == MAX_IDLE_CLUSTERS).then(|| clusters.remove(0));
         clusters.push((options, cluster));
-        // its servers may need some time to stop
+        // the servers of the oldest may need some time to stop, so the lock is released first
         drop(clusters);
         drop(oldest);
     }

@@ -2,11 +2,10 @@
 //!
 //! The runner is the crate `agencysh-testing`, whose types are exported here. This module gives it hosts and clusters:
 //!
-//! * `runner`, `hosts`, `cancel`: a run, its hosts, and its cancellation
+//! * `runner`, `hosts`: a run and its hosts
 //! * `cluster_source`, `launch_overrides`: the cluster that a file gets
 //! * `harness`, `harness_options`: test programs for `cargo test`
 
-mod cancel;
 mod cluster_source;
 mod harness;
 mod harness_options;
@@ -16,10 +15,11 @@ mod launch_overrides;
 mod runner;
 
 pub use agencysh_testing::*;
-pub use cancel::TestRunCancelHandle;
 pub use cluster_source::TestTarget;
 pub use harness::Harness;
 pub use hosts::list_tests;
 #[cfg(feature = "emulator")]
 pub use launch_overrides::{IdleClusters, LaunchOverrides};
 pub use runner::{FileSettings, TestRunner};
+
+pub use super::interrupt::TestRunCancelHandle;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use agencysh_testing::{Observer, Runner, Selection, TestRun, TestSettings};
 use serde_json::{Map, Value};
 
-use super::cancel::TestRunCancelHandle;
+use super::TestRunCancelHandle;
 use super::cluster_source::TestTarget;
 use crate::environment::random_seed;
 use crate::host::HostBuilder;
@@ -35,14 +35,13 @@ impl TestRunner {
     /// have its [seed](HostBuilder::seed), or a random one, in the first round, and the next seeds in later ones.
     pub fn new(builder: HostBuilder, target: TestTarget, settings: TestSettings) -> Self {
         let seed = builder.context.seed.unwrap_or_else(random_seed);
-        let (file_settings, cancel) = (HashMap::new(), TestRunCancelHandle::default());
         Self {
             builder,
-            file_settings,
+            file_settings: HashMap::new(),
             target,
             settings,
             seed,
-            cancel,
+            cancel: TestRunCancelHandle::default(),
         }
     }
 

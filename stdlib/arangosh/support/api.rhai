@@ -75,6 +75,7 @@ fn source_text(code) {
     code
 }
 
+/// Replaces each `{name}` in a path by that member of `target`, and prefixes the database.
 private fn path_of(target, template) {
     let pieces = template.split("{");
     let path = pieces.shift();
@@ -82,6 +83,7 @@ private fn path_of(target, template) {
         let name_and_rest = piece.split("}");
         path += values::encoded(target[name_and_rest[0]]) + name_and_rest[1];
     }
+
     if target._dbName == () { path } else { requests::database_path(target._dbName) + path }
 }
 

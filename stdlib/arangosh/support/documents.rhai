@@ -66,6 +66,7 @@ fn change(collection, method, selector, data, options) {
     if !ignores_revisions {
         parts.headers += precondition(selector);
     }
+
     unless_silent(api::send(target, method + " /_api/document/{_name}/{key}", parts), options)
 }
 
@@ -111,6 +112,7 @@ fn example_query(collection, example, ending, bind_vars) {
         text += ` == @value${position}`;
         bind_vars[`value${position}`] = example[attribute] ?? js::NULL;
     }
+
     js::object(#{ query: `${text} ${ending}`, bindVars: bind_vars })
 }
 
@@ -126,6 +128,7 @@ private fn target_of(collection, selector) {
     if segments.len() == 2 && segments[0] != collection._name {
         throw api::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
     }
+
     js::assign(js::create(collection), #{ key: segments[-1] })
 }
 
@@ -141,6 +144,7 @@ private fn headers_of(options) {
 
 private fn unless_silent(response, options) { if js::truthy(options.silent) { true } else { response } }
 
+/// The documents of a write for a list of selectors, each with the key and revision of its selector.
 private fn with_identities(selectors, documents) {
     if !js::is_list(documents) || documents.len != selectors.len {
         throw api::error(errors::ARANGO_DOCUMENT_TYPE_INVALID, "there must be one document for each selector");

@@ -27,11 +27,13 @@ fn variables() {
 fn apply() {
     let variables = variables();
     let names = js::keys(variables);
+
     for name in env::all().keys() {
         if !js::includes(names, name) {
             env::remove(name);
         }
     }
+
     for name in names {
         env::set(name, js::text(variables[name]));
     }

@@ -79,6 +79,7 @@ fn crash(instance) {
     if !instance_manager::has_fail_points(servers::current(), instance) {
         throw errors::of_kind("cluster.unsupported", `${instance.name} has no failure points, and is not ours to kill`);
     }
+
     responds(instance, "PUT", "/_admin/debug/crash");
     wait::wait_for(|| !responds(instance, "GET", "/_api/version"), #{ label: `${instance.name} has ended` });
 }
@@ -87,6 +88,7 @@ private fn clear_now(instance, point) {
     if_supported(|| instance_manager::clear_fail_at(servers::current(), point, #{ server: instance }));
 }
 
+/// Calls a function; the result is `()` if the server has no failure points.
 private fn if_supported(action) {
     try {
         return action.call();

@@ -1,4 +1,4 @@
-//! What the modules for the kinds of named graphs share.
+//! Shared by the modules for the kinds of named graphs: creation, and handles.
 //!
 //! ```rhai
 //! import "arangosh/support/graphs" as graphs;

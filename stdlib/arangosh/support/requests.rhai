@@ -17,6 +17,7 @@ fn raw(method, path, body, headers) {
     // only JSON text has the members of objects in the server's order
     let headers = #{ accept: "application/json" } + values::headers(headers);
     let body = if type_of(body) in ["()", "string", "blob"] { body } else { js::stringify(body) };
+
     let response = switch method {
         "GET" => arango::get_raw(path, headers),
         "HEAD" => arango::head_raw(path, headers),
@@ -26,6 +27,7 @@ fn raw(method, path, body, headers) {
         "POST" => arango::post_raw(path, body, headers),
         "PUT" => arango::put_raw(path, body, headers),
     };
+    // there is no status without a response; `check` throws the transport error
     if response.code == 0 {
         arango::check(response);
     }

@@ -151,9 +151,9 @@ fn structure() {
 /// Adopts the cluster of the agent or coordinator that the run is connected to.
 private fn adopt() {
     let is_agent = arango::role() == "AGENT";
-    let found = #{ agents: [], dbservers: [], coordinators: [] };
+    let members = #{ agents: [], dbservers: [], coordinators: [] };
     let health = if is_agent {
-        found.agents = agency::current().agents().map(|agent| #{ endpoint: agent.endpoint, id: agent.id });
+        members.agents = agency::current().agents().map(|agent| #{ endpoint: agent.endpoint, id: agent.id });
         agency::current().get("Supervision/Health") ?? #{}
     } else {
         js::plain(requests::send("GET", "/_admin/cluster/health").Health)
@@ -165,10 +165,10 @@ private fn adopt() {
             "CRDN" => "coordinators",
             _ => "dbservers",
         };
-        found[group].push(#{ endpoint: health[id].Endpoint, id: id });
+        members[group].push(#{ endpoint: health[id].Endpoint, id: id });
     }
 
     // only the run's own client has its credentials
-    let cluster = cluster::adopt(found);
+    let cluster = cluster::adopt(members);
     #{ cluster: cluster, agency: if is_agent { agency::current() } else { cluster::agency(cluster) } }
 }

@@ -49,13 +49,8 @@ let strange = js::object(#{
     "new": 5,
 });
 js::print_line(
-    js::add(strange["a-b"], strange["with space"]),
-    strange[3],
-    strange["3"],
-    strange.class,
-    strange["default"],
-    strange["new"],
-    strange["match"]
+    js::add(strange["a-b"], strange["with space"]), strange[3], strange["3"],
+    strange.class, strange["default"], strange["new"], strange["match"]
 );
 
 let tools = js::object(#{

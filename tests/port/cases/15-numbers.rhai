@@ -19,13 +19,8 @@ js::print_line(js::min(3, 1, 2), js::max(3, 1, 2), js::pow(2, 10), js::sqrt(81),
 print((1234.5678).toFixed(2), (2).toFixed(1));
 
 js::print_line(
-    js::parse_int("42"),
-    js::parse_int("42abc"),
-    js::parse_int("ff", 16),
-    js::parse_int("007", 10),
-    js::parse_float("2.50"),
-    js::number("8"),
-    js::number("8.5")
+    js::parse_int("42"), js::parse_int("42abc"), js::parse_int("ff", 16), js::parse_int("007", 10),
+    js::parse_float("2.50"), js::number("8"), js::number("8.5")
 );
 print(js::is_nan(js::parse_int("abc")), js::is_integer(5), js::is_integer(5.5), js::is_nan(js::number("x")));
 

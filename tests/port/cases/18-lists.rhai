@@ -37,10 +37,8 @@ let list = js::list([1, 2, 3, 4, 5]);
 js::print_line(list.slice(1, 3), list.slice(-2), list.concat([6], 7), list.join("-"), list.length);
 print(list.indexOf(3), list.indexOf(9), list.includes(2), list.lastIndexOf(5));
 js::print_line(
-    list.find(|n| js::greater(n, 3)),
-    list.find(|n| js::greater(n, 9)) == (),
-    list.findIndex(|n| js::greater(n, 3)),
-    list.findIndex(|n| js::greater(n, 9))
+    list.find(|n| js::greater(n, 3)), list.find(|n| js::greater(n, 9)) == (),
+    list.findIndex(|n| js::greater(n, 3)), list.findIndex(|n| js::greater(n, 9))
 );
 print(
     list.some(|n| js::greater(n, 4)),

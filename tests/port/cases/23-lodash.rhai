@@ -44,10 +44,8 @@ js::print_line(
     js::index_of(["x", "y"], "z")
 );
 js::print_line(
-    js::uniq([2, 1, 2]),
-    js::difference([1, 2, 3], [2], [3]),
-    js::without(["a", "b", "a"], "a"),
-    js::intersection([1, 2, 3], [3, 2])
+    js::uniq([2, 1, 2]), js::difference([1, 2, 3], [2], [3]),
+    js::without(["a", "b", "a"], "a"), js::intersection([1, 2, 3], [3, 2])
 );
 js::print_line(
     js::union([1, 2], [2, 3]),

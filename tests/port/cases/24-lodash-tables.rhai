@@ -7,8 +7,7 @@ let shards = js::list([
 
 js::print_line(js::map(shards, "size"), js::map(#{ a: 1, b: 2 }, |value, key| js::add(key, value)));
 print(
-    js::filter(shards, #{ leader: "A" }).length,
-    js::filter(shards, |s| js::greater(s.size, 15)).length,
+    js::filter(shards, #{ leader: "A" }).length, js::filter(shards, |s| js::greater(s.size, 15)).length,
     js::reject(shards, #{ leader: "A" }).length
 );
 js::print_line(js::find(shards, #{ leader: "C" }).collection, js::find_index(shards, |s| js::identical(s.size, 20)));

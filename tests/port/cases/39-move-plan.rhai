@@ -58,11 +58,8 @@ fn moveLeader(shard, from, to) {
     global::load[to].leaders = js::increment(global::load[to].leaders);
     js::object(#{
         data: #{
-            collection: shard.collection,
-            database: shard.database,
-            fromServer: from,
-            shard: shard.shard,
-            toServer: to,
+            collection: shard.collection, database: shard.database, fromServer: from,
+            shard: shard.shard, toServer: to,
         },
         success: true,
     })

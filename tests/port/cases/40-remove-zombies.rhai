@@ -8,7 +8,8 @@ let info = js::object();
 helper::extractCollections(info, dump);
 
 fn lookUp(path) {
-    js::split(path, "/").filter(|p| p).reduce(|node, part| if node == () { () } else { node[part] }, global::dump)
+    js::split(path, "/").filter(|p| p)
+        .reduce(|node, part| if node == () { () } else { node[part] }, global::dump)
 }
 
 fn httpWrapper(method, url, body) {

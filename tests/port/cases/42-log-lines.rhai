@@ -86,9 +86,8 @@ for key in js::keys(perPath).sort(|a, b| js::sub(perPath[b].sum, perPath[a].sum)
     let count = parts.count;
     let longest = parts.longest;
     let sum = parts.sum;
-    print(
-        `${key.padEnd(20)} ${js::text(count)} ${js::mul(js::div(sum, count), 1000).toFixed(0).padStart(5)} ms, at most ${js::mul(longest, 1000).toFixed(1)}`
-    );
+    print(`${key.padEnd(20)} ${js::text(count)} ${js::mul(js::div(sum, count), 1000).toFixed(0).padStart(5)} ms, `
+        + `at most ${js::mul(longest, 1000).toFixed(1)}`);
 }
 const quiet = js::regex(#"(^|\W)(INFO|DEBUG)\W"#);
 print(js::split(buffer, "\n").filter(|line| if line != "" { !quiet.test(line) } else { line }).length);

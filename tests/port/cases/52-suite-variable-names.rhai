@@ -1,4 +1,5 @@
-// A suite changes a variable of its own, and the names that a translation might give to the holder of such variables are taken.
+// A suite changes a variable of its own, and the names that a translation might give to the holder of such variables
+// are taken.
 
 import "arangosh/jsunity" as jsunity;
 

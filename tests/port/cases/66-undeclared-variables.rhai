@@ -1,4 +1,5 @@
-// Without 'use strict', assigning to a name that is not declared makes a global. Here the name is also declared in another block.
+// Without 'use strict', assigning to a name that is not declared makes a global. Here the name is also declared in
+// another block.
 
 fn label(box) {
     if js::truthy(box.small) {

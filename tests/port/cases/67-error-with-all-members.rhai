@@ -1,4 +1,5 @@
-// An ArangoError is made from an object as servers send it, with `error: true`. `agencysh check` has to accept the translation, too.
+// An ArangoError is made from an object as servers send it, with `error: true`. `agencysh check` has to accept the
+// translation, too.
 
 try {
     throw js::arango_error(#{ code: 409, error: true, errorMessage: "the seat is taken", errorNum: 1200 });

@@ -1,4 +1,5 @@
-// assertTrue and assertFalse take any value by its truthiness. assertEqual compares flat texts of keys and values: types and nesting do not count.
+// assertTrue and assertFalse take any value by its truthiness. assertEqual compares flat texts of keys and values:
+// types and nesting do not count.
 
 import "arangosh/jsunity" as jsunity;
 

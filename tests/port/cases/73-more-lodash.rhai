@@ -8,9 +8,7 @@ js::print_line(
     js::find_last_index(cards, |c| c == "king")
 );
 js::print_line(
-    js::intersection_with(cards, ["ten", "ace"]),
-    js::take_while(cards, |c| c != "queen"),
-    js::fill(js::apply(js::builtin("Array"), (), [2]), "x"),
-    js::floor_to(2.7)
+    js::intersection_with(cards, ["ten", "ace"]), js::take_while(cards, |c| c != "queen"),
+    js::fill(js::apply(js::builtin("Array"), (), [2]), "x"), js::floor_to(2.7)
 );
 js::print_line(js::entries_of(#{ a: 1 }), cards.filter(js::builtin("lodash.identity")).length);

@@ -1,4 +1,5 @@
-// Modules of a project are required by their name below a module folder, not by a relative path. The folder is ./lib (AGENCYSH_MODULE_PATH).
+// Modules of a project are required by their name below a module folder, not by a relative path. The folder is ./lib
+// (AGENCYSH_MODULE_PATH).
 
 import "@arangodb/testutils/scales" as scales;
 

@@ -1,4 +1,5 @@
-// A runner loads such a file twice: with getOptions true, to learn the options of the servers, and with false, to run it.
+// A runner loads such a file twice: with getOptions true, to learn the options of the servers, and with false, to run
+// it.
 
 if false == true {
     return js::object(#{ "log.level": "info" });

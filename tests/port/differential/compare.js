@@ -47,6 +47,7 @@ async function translate(agencysh, root, names) {
     if (names.length === 1) {
       return new Map([[names[0], { error: stderr }]]);
     }
+    // halves the batch until the program that crashes the translator is alone
     const half = names.length >> 1;
     const first = await translate(agencysh, root, names.slice(0, half));
     return new Map([...first, ...await translate(agencysh, root, names.slice(half))]);

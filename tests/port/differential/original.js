@@ -72,6 +72,8 @@ function sizeOf(value, ancestors) {
 }
 
 const START = new vm.Script('start()');
+
+// These scripts make the guard see the differences that docs/porting.md lists.
 const FORBID_FUNCTION_TEXT = new vm.Script('Function.prototype.toString = () => violate();');
 const OBSERVE_MISSING_MEMBERS = new vm.Script(`
   for (const { prototype } of [Boolean, Function, Number, String]) {
@@ -93,6 +95,7 @@ const FORBID_RHAI_METHODS = new vm.Script(`
       },
     });
   }`);
+
 const NEW_MODULE = new vm.Script('({ exports: {} })');
 
 /** Runs `main.js` as a CommonJS module. */

@@ -41,6 +41,7 @@ function parseOptions() {
     }
     return Number(values[name]);
   };
+
   const [program] = positionals;
   return {
     agencysh: program.includes(path.sep) ? path.resolve(program) : program,
@@ -133,11 +134,13 @@ async function main() {
   }
 
   const results = await testSeeds(options);
-  const [same, reported, stopped, different] =
-    ['same', 'reported', 'stopped', 'different'].map((verdict) => results.filter((result) => result.verdict === verdict));
+  const verdicts = ['same', 'reported', 'stopped', 'different'];
+  const groups = verdicts.map((verdict) => results.filter((result) => result.verdict === verdict));
+  const [, reported, stopped, different] = groups;
+
   printByReason([...reported, ...stopped], MAX_REPORTED_SEEDS_SHOWN);
   printByReason(different, Infinity);
-  console.log(`${same.length} same, ${reported.length} reported, ${stopped.length} stopped, ${different.length} different`);
+  console.log(verdicts.map((verdict, index) => `${groups[index].length} ${verdict}`).join(', '));
 
   const shrunk = different.slice(0, options.shrinkCount);
   await inParallel(shrunk, options.jobs, ({ seed }) => shrinkSeed(options.agencysh, seed));

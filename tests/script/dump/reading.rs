@@ -4,28 +4,32 @@ use std::io::Write;
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use agencysh::agency::{Value, json};
+use agencysh::agency::{Value, diff_trees, json};
 use agencysh::client::ClientAuth;
-use agencysh::dump::{Dump, DumpFormat, DumpOptions, diff_trees, dump_log_entries};
+use agencysh::dump::{Dump, DumpFormat, DumpOptions, dump_log_entries};
 use serde_json::Value as Json;
 
 use crate::dump::support::{agent, client, mock_agent, options, take};
 use crate::files::recorded;
 
-fn go_on() -> ControlFlow<()> {
+fn keep_going() -> ControlFlow<()> {
     ControlFlow::Continue(())
 }
 
 fn open(path: &Path) -> Dump {
-    Dump::open(path, &go_on).unwrap()
+    Dump::open(path, &keep_going).unwrap()
 }
 
-fn kind(path: &Path) -> &'static str {
-    Dump::open(path, &go_on).unwrap_err().kind()
+fn open_error_kind(path: &Path) -> &'static str {
+    Dump::open(path, &keep_going).unwrap_err().kind()
 }
 
 fn parsed(text: &str) -> Value {
-    json::parse_lenient(text.as_bytes(), &go_on).unwrap()
+    json::parse_lenient(text.as_bytes(), &keep_going).unwrap()
+}
+
+fn json_text(value: Option<&Value>) -> Option<String> {
+    value.map(|value| Json::from(value).to_string())
 }
 
 const STATE: &str = r#"{"index":1,"term":2,"agency":{"arango":{"a":1}},
@@ -66,7 +70,7 @@ fn all_dump_formats_are_read() {
         assert_eq!(dump.agent(None).unwrap().name, "two");
 
         for agent in ["one", "B", "11", &follower.url] {
-            let tree = dump.tree(Some(agent), &go_on).unwrap();
+            let tree = dump.tree(Some(agent), &keep_going).unwrap();
             assert_eq!(
                 Json::from(&tree),
                 serde_json::json!({ "arango": { "a": 0 } }),
@@ -75,16 +79,21 @@ fn all_dump_formats_are_read() {
         }
 
         assert_eq!(
-            dump.tree(None, &go_on).map(Json::from).unwrap(),
+            dump.tree(None, &keep_going).map(Json::from).unwrap(),
             serde_json::json!({ "arango": { "a": 1 } })
         );
         assert_eq!(
-            dump.log(Some("one"), &go_on).unwrap().as_array().map(<[Value]>::len),
+            dump.log(Some("one"), &keep_going)
+                .unwrap()
+                .as_array()
+                .map(<[Value]>::len),
             Some(1)
         );
-        let config = dump.config(None, &go_on).map(Json::from).unwrap();
+
+        let config = dump.config(None, &keep_going).map(Json::from).unwrap();
         assert_eq!(config["configuration"]["id"], "A");
-        let error = dump.tree(Some("three"), &go_on).unwrap_err();
+
+        let error = dump.tree(Some("three"), &keep_going).unwrap_err();
         assert_eq!(error.kind(), "agency.unknown_agent");
         assert!(error.to_string().contains("one, two"), "{error}");
     }
@@ -103,10 +112,13 @@ fn dumps_without_a_manifest_are_read() {
     let dump = open(folder.path());
     assert!(dump.manifest().is_none());
     assert_eq!(dump.agents().len(), 3);
-    assert_eq!(dump.tree(None, &go_on).map(Json::from).unwrap()["arango"]["a"], 8);
-    assert_eq!(dump.tree(Some("A"), &go_on).map(Json::from).unwrap()["arango"]["a"], 7);
-    assert_eq!(dump.log(Some("8"), &go_on).unwrap_err().kind(), "dump.missing");
-    assert_eq!(dump.log(Some("9"), &go_on).unwrap_err().kind(), "dump.malformed");
+    assert_eq!(dump.tree(None, &keep_going).map(Json::from).unwrap()["arango"]["a"], 8);
+    assert_eq!(
+        dump.tree(Some("A"), &keep_going).map(Json::from).unwrap()["arango"]["a"],
+        7
+    );
+    assert_eq!(dump.log(Some("8"), &keep_going).unwrap_err().kind(), "dump.missing");
+    assert_eq!(dump.log(Some("9"), &keep_going).unwrap_err().kind(), "dump.malformed");
 }
 
 #[test]
@@ -124,9 +136,12 @@ fn a_recorded_state_is_a_dump_as_well() {
     for path in [plain, packed] {
         let dump = open(&path);
         assert!(dump.agents().is_empty());
-        assert_eq!(dump.tree(None, &go_on).map(Json::from).unwrap()["arango"]["a"], 1);
-        assert_eq!(dump.log(None, &go_on).unwrap().as_array().map(<[Value]>::len), Some(1));
-        assert_eq!(dump.config(None, &go_on).unwrap_err().kind(), "dump.missing");
+        assert_eq!(dump.tree(None, &keep_going).map(Json::from).unwrap()["arango"]["a"], 1);
+        assert_eq!(
+            dump.log(None, &keep_going).unwrap().as_array().map(<[Value]>::len),
+            Some(1)
+        );
+        assert_eq!(dump.config(None, &keep_going).unwrap_err().kind(), "dump.missing");
     }
 }
 
@@ -145,7 +160,7 @@ fn trees_are_found_in_any_wrapper() {
         "\u{feff}{\"arango\":{\"Plan\":{\"Version\":3}}}",
     ] {
         std::fs::write(&path, text).unwrap();
-        let tree = open(&path).tree(None, &go_on).map(Json::from).unwrap();
+        let tree = open(&path).tree(None, &keep_going).map(Json::from).unwrap();
         assert_eq!(tree["arango"]["Plan"]["Version"], 3, "{text}");
     }
 }
@@ -173,7 +188,8 @@ fn archives_may_have_a_folder_or_a_single_response() {
             archive.write_all(content.as_bytes()).unwrap();
         }
         archive.finish().unwrap();
-        let tree = open(&path).tree(None, &go_on).map(Json::from).unwrap();
+
+        let tree = open(&path).tree(None, &keep_going).map(Json::from).unwrap();
         assert_eq!(tree, serde_json::json!({"arango": {"a": 7}}), "{names:?}");
     }
 }
@@ -186,40 +202,50 @@ fn other_files_are_rejected_with_the_reason() {
         std::fs::write(&path, content).unwrap();
         path
     };
-    assert_eq!(kind(&folder.path().join("nothing")), "dump.unreadable");
-    assert_eq!(kind(&file("empty", b"")), "dump.malformed");
-    assert_eq!(kind(&file("number", b"7")), "dump.malformed");
-    assert_eq!(kind(&file("cut.zip", b"PK\x03\x04rubbish")), "dump.malformed");
-    assert_eq!(kind(&file("cut.gz", b"\x1f\x8brubbish")), "dump.malformed");
-    assert_eq!(kind(&file("text", b"hello")), "dump.malformed");
+
+    assert_eq!(open_error_kind(&folder.path().join("nothing")), "dump.unreadable");
+    assert_eq!(open_error_kind(&file("empty", b"")), "dump.malformed");
+    assert_eq!(open_error_kind(&file("number", b"7")), "dump.malformed");
+    assert_eq!(
+        open_error_kind(&file("cut.zip", b"PK\x03\x04rubbish")),
+        "dump.malformed"
+    );
+    assert_eq!(open_error_kind(&file("cut.gz", b"\x1f\x8brubbish")), "dump.malformed");
+    assert_eq!(open_error_kind(&file("text", b"hello")), "dump.malformed");
+
     let other = folder.path().join("other");
     std::fs::create_dir(&other).unwrap();
-    assert_eq!(kind(&other), "dump.malformed");
+    assert_eq!(open_error_kind(&other), "dump.malformed");
 }
 
 #[test]
 fn differences_have_a_path_and_both_values() {
     let before = parsed(r#"{"a":{"x":1,"y":[1,2],"gone":null},"same":{"k":1}}"#);
     let after = parsed(r#"{"a":{"x":1.0,"y":[2,1],"new":{}},"same":{"k":1}}"#);
-    let found = diff_trees(&before, &after, &go_on).unwrap();
-    let found: Vec<_> = found
+
+    let changes = diff_trees(&before, &after, &keep_going).unwrap();
+    let changes: Vec<_> = changes
         .iter()
         .map(|change| {
-            let text = |side: &Option<Value>| side.as_ref().map(|side| Json::from(side).to_string());
-            (&*change.path, text(&change.before), text(&change.after))
+            (
+                &*change.path,
+                json_text(change.before.as_ref()),
+                json_text(change.after.as_ref()),
+            )
         })
         .collect();
     let text = |text: &str| Some(text.to_owned());
     assert_eq!(
-        found,
+        changes,
         [
             ("/a/gone", text("null"), None),
             ("/a/new", None, text("{}")),
             ("/a/y", text("[1,2]"), text("[2,1]")),
         ]
     );
-    let found = diff_trees(&parsed("1"), &parsed("2"), &go_on).unwrap();
-    assert_eq!(found[0].path, "/");
+
+    let changes = diff_trees(&parsed("1"), &parsed("2"), &keep_going).unwrap();
+    assert_eq!(changes[0].path, "/");
     assert!(diff_trees(&before, &after, &|| ControlFlow::Break(())).is_err());
 }
 
@@ -236,25 +262,19 @@ fn log_entries_have_index_time_client_and_operations_below_a_path() {
     );
 
     let lines = dump_log_entries(&log, "/arango/Plan/x");
-    let found: Vec<_> = lines
+    let summaries: Vec<_> = lines
         .iter()
         .map(|line| {
             let operations: Vec<_> = line
                 .operations
                 .iter()
-                .map(|one| {
-                    (
-                        &*one.path,
-                        &*one.name,
-                        one.value.as_ref().map(|value| Json::from(value).to_string()),
-                    )
-                })
+                .map(|operation| (&*operation.path, &*operation.name, json_text(operation.value.as_ref())))
                 .collect();
             (line.index, line.millis, &*line.client_id, operations)
         })
         .collect();
     assert_eq!(
-        found,
+        summaries,
         [
             (
                 1,
@@ -271,6 +291,7 @@ fn log_entries_have_index_time_client_and_operations_below_a_path() {
 }
 
 #[test]
+#[ignore = "needs recorded dumps in AGENCYSH_DATA"]
 fn recorded_dumps_are_read() {
     for (name, entries) in [
         ("agency_dump.3.6.json", Some(188)),
@@ -278,16 +299,17 @@ fn recorded_dumps_are_read() {
         ("agency_dump.3.10.json", None),
         ("sync.source.json", Some(1507)),
     ] {
-        let Some(path) = recorded(name) else { return };
+        let path = recorded(name);
         let dump = open(&path);
-        let tree = dump.tree(None, &go_on).unwrap();
+        let tree = dump.tree(None, &keep_going).unwrap();
         assert!(
             tree.get("arango")
                 .and_then(|root| root.get("Plan")?.get("Version"))
                 .is_some(),
             "{name}"
         );
-        let log = dump.log(None, &go_on);
+
+        let log = dump.log(None, &keep_going);
         assert_eq!(
             log.as_ref().ok().and_then(|log| log.as_array().map(<[Value]>::len)),
             entries,
@@ -296,16 +318,14 @@ fn recorded_dumps_are_read() {
 
         if let Ok(log) = log {
             let lines = dump_log_entries(&log, "/arango/Plan/Version");
-            assert!(
-                lines
-                    .iter()
-                    .any(|line| line.operations.iter().any(|one| one.name == "increment"))
-            );
+            let mut operations = lines.iter().flat_map(|line| &line.operations);
+            assert!(operations.any(|operation| operation.name == "increment"));
             assert!(lines.iter().all(|line| line.millis.is_some()), "{name}");
         }
     }
-    let Some(path) = recorded("config.json") else { return };
-    let config = open(&path).config(None, &go_on).unwrap();
+
+    let path = recorded("config.json");
+    let config = open(&path).config(None, &keep_going).unwrap();
     assert_eq!(Json::from(config)["term"], 0);
 }
 
@@ -319,7 +339,7 @@ fn a_folder_with_one_dump_is_that_dump_and_a_byte_order_mark_is_skipped() {
     assert_eq!(open(folder.path()).manifest().unwrap(), &first.manifest);
 
     take(&client, &agents, &options(folder.path())).unwrap();
-    let error = Dump::open(folder.path(), &go_on).unwrap_err().to_string();
+    let error = Dump::open(folder.path(), &keep_going).unwrap_err().to_string();
     assert!(
         error.contains("a folder of 2 dumps") && error.contains(".zip"),
         "{error}"
@@ -327,6 +347,6 @@ fn a_folder_with_one_dump_is_that_dump_and_a_byte_order_mark_is_skipped() {
 
     let file = folder.path().join("tree.json");
     std::fs::write(&file, "\u{feff}{\"arango\":{\"Plan\":{\"Version\":7}}}").unwrap();
-    let tree = open(&file).tree(None, &go_on).map(Json::from).unwrap();
+    let tree = open(&file).tree(None, &keep_going).map(Json::from).unwrap();
     assert_eq!(tree["arango"]["Plan"]["Version"], 7);
 }

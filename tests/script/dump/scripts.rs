@@ -20,8 +20,7 @@ fn run(host: &Host, folder: &tempfile::TempDir, url: &str, script: &str) -> Resu
         "let dir = {:?}; let a = agency::connect(#{{ endpoints: [{url:?}] }});\n{script}",
         folder.path().to_string_lossy()
     );
-    let outcome = host.run_str("test", &text, &[] as &[&str]);
-    match outcome {
+    match host.run_str("test", &text, &[] as &[&str]) {
         Ok(outcome) => Ok(outcome.value.to_string()),
         Err(error) => Err(format!("{}: {error}", error.kind())),
     }
@@ -31,7 +30,7 @@ fn run(host: &Host, folder: &tempfile::TempDir, url: &str, script: &str) -> Resu
 fn m72_a_dump_is_created_after_the_scripts_deadline_which_stays_in_force() {
     let server = mock_agent("{}", "{}", "{}");
     let folder = tempfile::tempdir().unwrap();
-    let found = run(
+    let result = run(
         &host().build().unwrap(),
         &folder,
         &server.url,
@@ -46,7 +45,7 @@ fn m72_a_dump_is_created_after_the_scripts_deadline_which_stays_in_force() {
         `${kind} ${taken.files.len()} ${passed}`
         "#,
     );
-    assert_eq!(found.unwrap(), "deadline.script 4 true");
+    assert_eq!(result.unwrap(), "deadline.script 4 true");
     assert_eq!(file_names(folder.path()), ["agencydump_0.zip"]);
 }
 
@@ -59,9 +58,10 @@ fn m72_a_dump_takes_at_most_a_tenth_of_the_test_timeout() {
         let taken = dump::if_not_yet(a, "forced", #{ output: dir, one_test_timeout: 50 });
         `${taken.errors.len()} ${taken.errors[0].kind}`
     "#;
-    let found = run(&network.host().build().unwrap(), &folder, &silent.url, script).unwrap();
+
+    let result = run(&network.host().build().unwrap(), &folder, &silent.url, script).unwrap();
     assert_eq!(network.elapsed(), Duration::from_secs(5));
-    assert!(found.starts_with("3 "), "{found}");
+    assert!(result.starts_with("3 "), "{result}");
     assert_eq!(file_names(folder.path()), ["agencydump_0.zip"]);
 }
 
@@ -82,7 +82,9 @@ fn m73_a_disabled_dump_sends_and_writes_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let script = r#"
         let off = #{ output: dir, dump_agency_on_error: false };
-        [dump::if_not_yet(a, "shutdown", off), dump::if_not_yet(a, "forced", off), dump::if_not_yet(a, "test_failed", off),
+        [dump::if_not_yet(a, "shutdown", off),
+         dump::if_not_yet(a, "forced", off),
+         dump::if_not_yet(a, "test_failed", off),
          dump::if_not_yet(a, "shutdown", #{ output: dir, dump_agency_on_shutdown: false })] == [(), (), (), ()]
     "#;
     assert_eq!(
@@ -126,8 +128,9 @@ fn m70_dumps_of_two_clusters_have_different_names() {
          second.archive == `${dir}/agencydump_${other.number}.zip`,
          third.archive == `${dir}/agencydump_${other.number}_1.zip`]
     "#;
-    let found = run(&host, &folder, "http://127.0.0.1:1", script).unwrap();
-    assert_eq!(found, "[true, true, true]");
+
+    let result = run(&host, &folder, "http://127.0.0.1:1", script).unwrap();
+    assert_eq!(result, "[true, true, true]");
     assert_eq!(file_names(folder.path()).len(), 3);
 }
 
@@ -142,8 +145,9 @@ fn m71_crashed_agents_are_skipped_with_the_reason() {
         let agents = dump::open(taken.archive).agents();
         `${taken.skipped[0].agent} ${agents[1].state} ${agents[1].exit} ${taken.errors.len()} ${taken.files.len()}`
     "#;
-    let found = run(&host, &folder, "http://127.0.0.1:1", script).unwrap();
-    assert_eq!(found, "agent2 dead signal 9 0 7");
+
+    let result = run(&host, &folder, "http://127.0.0.1:1", script).unwrap();
+    assert_eq!(result, "agent2 dead signal 9 0 7");
 }
 
 #[test]

@@ -74,34 +74,46 @@ fn respond_as_agent(request: &ReceivedRequest, config: &str, state: &str, tree: 
 /// Returns the files in a dump of any format.
 pub(crate) fn files(archive: &Path, format: DumpFormat) -> BTreeMap<String, String> {
     match format {
-        DumpFormat::Zip => {
-            let mut zip = zip::ZipArchive::new(std::fs::File::open(archive).unwrap()).unwrap();
-            (0..zip.len())
-                .map(|index| {
-                    let mut file = zip.by_index(index).unwrap();
-                    let mut text = String::new();
-                    file.read_to_string(&mut text).unwrap();
-                    (file.name().unwrap().into_owned(), text)
-                })
-                .collect()
-        }
-        DumpFormat::Gzip => {
-            let file = std::fs::File::open(archive).unwrap();
-            let whole: serde_json::Value = serde_json::from_reader(flate2::read::MultiGzDecoder::new(file)).unwrap();
-            let members = whole.as_object().unwrap().iter();
-            let text = |value: &serde_json::Value| match value {
-                serde_json::Value::String(text) => text.clone(),
-                other => other.to_string(),
-            };
-            members.map(|(name, value)| (name.clone(), text(value))).collect()
-        }
-        DumpFormat::Folder => std::fs::read_dir(archive)
-            .unwrap()
-            .map(|entry| {
-                let entry = entry.unwrap();
-                let text = std::fs::read_to_string(entry.path()).unwrap();
-                (entry.file_name().into_string().unwrap(), text)
-            })
-            .collect(),
+        DumpFormat::Zip => files_in_zip(archive),
+        DumpFormat::Gzip => files_in_gzip(archive),
+        DumpFormat::Folder => files_in_folder(archive),
     }
+}
+
+fn files_in_zip(archive: &Path) -> BTreeMap<String, String> {
+    let mut zip = zip::ZipArchive::new(std::fs::File::open(archive).unwrap()).unwrap();
+    (0..zip.len())
+        .map(|index| {
+            let mut file = zip.by_index(index).unwrap();
+            let mut text = String::new();
+            file.read_to_string(&mut text).unwrap();
+            (file.name().unwrap().into_owned(), text)
+        })
+        .collect()
+}
+
+/// The archive is one JSON object with a member for each file; a file that is not JSON is a string.
+fn files_in_gzip(archive: &Path) -> BTreeMap<String, String> {
+    let file = std::fs::File::open(archive).unwrap();
+    let members: BTreeMap<String, serde_json::Value> =
+        serde_json::from_reader(flate2::read::MultiGzDecoder::new(file)).unwrap();
+
+    members
+        .into_iter()
+        .map(|(name, content)| match content {
+            serde_json::Value::String(text) => (name, text),
+            value => (name, value.to_string()),
+        })
+        .collect()
+}
+
+fn files_in_folder(folder: &Path) -> BTreeMap<String, String> {
+    std::fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| {
+            let entry = entry.unwrap();
+            let text = std::fs::read_to_string(entry.path()).unwrap();
+            (entry.file_name().into_string().unwrap(), text)
+        })
+        .collect()
 }

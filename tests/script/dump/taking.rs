@@ -15,13 +15,19 @@ use serde_json::Value;
 use crate::dump::support::{agent, client, files, mock_agent, options, take};
 use crate::files::file_names;
 use crate::mock_network::MockNetwork;
-use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond};
+use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
 use crate::wait::with_doubled_timeout;
 
 const FORMATS: [DumpFormat; 3] = [DumpFormat::Zip, DumpFormat::Gzip, DumpFormat::Folder];
 
 fn parse(text: &str) -> Value {
     serde_json::from_str(text).unwrap()
+}
+
+/// The kinds of the errors in an agent's entry of the manifest.
+fn error_kinds(agent: &Value) -> Vec<&str> {
+    let errors = agent["errors"].as_array().unwrap();
+    errors.iter().map(|error| error["kind"].as_str().unwrap()).collect()
 }
 
 #[test]
@@ -113,10 +119,10 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
         assert_eq!(taken.responding_agents, 3, "{:?}", taken.manifest);
 
         let files = files(&taken.archive, format);
-        let mut found: Vec<&str> = files.keys().map(|name| &**name).collect();
-        found.sort_unstable();
+        let mut names: Vec<&str> = files.keys().map(|name| &**name).collect();
+        names.sort_unstable();
         assert_eq!(
-            found,
+            names,
             [
                 "agencyConfig_2.txt",
                 "agencyConfig_3.error.json",
@@ -142,17 +148,10 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
         let manifest = parse(&files["manifest.json"]);
         assert_eq!(manifest["reason"], "why not");
         let agents = manifest["agents"].as_array().unwrap();
-        let kinds = |index: usize| {
-            let errors = agents[index]["errors"].as_array().unwrap();
-            errors
-                .iter()
-                .map(|error| error["kind"].as_str().unwrap())
-                .collect::<Vec<_>>()
-        };
-        assert_eq!(kinds(0), ["http.unreachable"; 3]);
-        assert_eq!(kinds(1), ["agency.bad_answer"; 3]);
-        assert_eq!(kinds(2), ["agency.refused"; 3]);
-        assert_eq!(kinds(3), ["http.truncated"; 3]);
+        assert_eq!(error_kinds(&agents[0]), ["http.unreachable"; 3]);
+        assert_eq!(error_kinds(&agents[1]), ["agency.bad_answer"; 3]);
+        assert_eq!(error_kinds(&agents[2]), ["agency.refused"; 3]);
+        assert_eq!(error_kinds(&agents[3]), ["http.truncated"; 3]);
         assert_eq!(
             (&agents[4]["state"], &agents[4]["exit"]),
             (&"dead".into(), &"signal 9".into())
@@ -161,17 +160,18 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
     }
 }
 
+/// Starts an agent that claims to be the leader, but redirects reads.
+fn deposed_leader(stores_status: u16) -> MockServer {
+    MockServer::start(move |request| match &*request.target {
+        "/_api/agency/config" => json(200, r#"{"leaderId":"A","configuration":{"id":"A"}}"#),
+        "/_api/agency/read" => redirect(307, "http://127.0.0.1:1/"),
+        _ => json(stores_status, r#"{"read_db":[{"a":1}]}"#),
+    })
+}
+
 #[test]
 fn an_agent_that_loses_leadership_is_dumped_from_its_store() {
-    let config = r#"{"leaderId":"A","configuration":{"id":"A"}}"#;
-    let handler = |stores: u16| {
-        move |request: &ReceivedRequest| match &*request.target {
-            "/_api/agency/config" => json(200, config),
-            "/_api/agency/read" => redirect(307, "http://127.0.0.1:1/"),
-            _ => json(stores, r#"{"read_db":[{"a":1}]}"#),
-        }
-    };
-    let (losing, failing) = (MockServer::start(handler(200)), MockServer::start(handler(500)));
+    let (losing, failing) = (deposed_leader(200), deposed_leader(500));
     let client = client(&losing.url, ClientAuth::None);
     let agents = [agent("losing", None, &losing.url), agent("failing", None, &failing.url)];
     let folder = tempfile::tempdir().unwrap();
@@ -228,9 +228,10 @@ fn m70_a_dump_never_replaces_another_one() {
                 .collect();
             threads.into_iter().map(|thread| thread.join().unwrap()).collect()
         });
-        let ending = format.file_suffix();
+
+        let suffix = format.file_suffix();
         let expected = ["agencydump_1", "agencydump_1_1", "agencydump_1_2", "agencydump_1_3"];
-        let expected: Vec<String> = expected.iter().map(|name| format!("{name}{ending}")).collect();
+        let expected: Vec<String> = expected.iter().map(|name| format!("{name}{suffix}")).collect();
         assert_eq!(file_names(folder.path()), expected);
 
         for taken in taken {
@@ -311,6 +312,16 @@ fn m27_a_redirect_is_a_response() {
     assert_eq!(parse(&files["agencyState_a.error.json"])["status"], 307);
 }
 
+/// Whether all requests to the first two agents have timed out, and the third agent is complete.
+fn only_the_last_agent_responded(dump: &CompletedDump) -> bool {
+    let records = &dump.manifest.agents;
+    let timed_out = records[..2].iter().all(|record| {
+        let mut kinds = record.errors.iter().map(|error| &*error.kind);
+        record.errors.len() == 3 && kinds.all(|kind| matches!(kind, "dump.timeout" | "http.timeout"))
+    });
+    timed_out && records[2].files.len() == 3
+}
+
 #[test]
 fn m72_unresponsive_agents_are_limited_by_the_total_timeout() {
     let silent = MockServer::start(|_| MockResponse::Hang);
@@ -335,19 +346,9 @@ fn m72_unresponsive_agents_are_limited_by_the_total_timeout() {
         assert!(begin.elapsed() < Duration::from_secs(15), "{:?}", begin.elapsed());
         taken
     };
-    let is_as_expected = |taken: &CompletedDump| {
-        let records = &taken.manifest.agents;
-        let timed_out = records[..2].iter().all(|record| {
-            let errors = &record.errors;
-            errors.len() == 3
-                && errors
-                    .iter()
-                    .all(|error| matches!(&*error.kind, "dump.timeout" | "http.timeout"))
-        });
-        timed_out && records[2].files.len() == 3
-    };
-    let taken = with_doubled_timeout(400, attempt, is_as_expected);
-    assert!(is_as_expected(&taken), "{:?}", taken.manifest);
+
+    let taken = with_doubled_timeout(400, attempt, only_the_last_agent_responded);
+    assert!(only_the_last_agent_responded(&taken), "{:?}", taken.manifest);
 }
 
 #[test]
@@ -386,14 +387,23 @@ fn a_cancelled_dump_leaves_no_files() {
         };
         let agents = [agent("a", None, &silent.url)];
         let before = silent.requests().len();
-        let is_over = || {
+        let interrupt_after_request = || {
             if silent.requests().len() > before {
                 Err(Stop::Interrupted)
             } else {
                 Ok(())
             }
         };
-        let error = dump_agency(&client, &agents, Vec::new(), &options, &is_over, &mut |_| {}).unwrap_err();
+
+        let result = dump_agency(
+            &client,
+            &agents,
+            Vec::new(),
+            &options,
+            &interrupt_after_request,
+            &mut |_| {},
+        );
+        let error = result.unwrap_err();
         assert!(
             matches!(error, agencysh::dump::DumpError::Stopped(Stop::Interrupted)),
             "{error:?}"

@@ -1,4 +1,4 @@
-//! H22: downloads are written completely or not at all.
+//! H22: downloads are written completely or not at all (host-natives.md).
 
 use std::path::Path;
 
@@ -29,9 +29,9 @@ fn h22_a_failed_download_keeps_the_existing_file() {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("old"), "old").unwrap();
         for name in ["old", "new"] {
-            let found = eval_response(&server.url, &download(directory.path(), name, "overwrite: true"));
-            assert_eq!(text(&found, "transport_error"), "closed", "{found:?}");
-            assert!(!found.contains_key("body"));
+            let response = eval_response(&server.url, &download(directory.path(), name, "overwrite: true"));
+            assert_eq!(text(&response, "transport_error"), "closed", "{response:?}");
+            assert!(!response.contains_key("body"));
         }
         assert_eq!(file_names(directory.path()), ["old"]);
         assert_eq!(std::fs::read(directory.path().join("old")).unwrap(), b"old");
@@ -52,8 +52,9 @@ fn h22_directories_and_links_count_as_existing_files() {
             "{name}"
         );
     }
-    let into = download(directory.path(), "directory", "overwrite: true");
-    assert_eq!(raised(&server.url, &into).0, 15);
+
+    let onto_directory = download(directory.path(), "directory", "overwrite: true");
+    assert_eq!(raised(&server.url, &onto_directory).0, 15);
     assert!(server.requests().is_empty(), "no request without a writable file");
     assert_eq!(file_names(directory.path()), ["directory", "link"]);
 }
@@ -62,16 +63,17 @@ fn h22_directories_and_links_count_as_existing_files() {
 fn h22_a_file_created_during_the_download_is_not_replaced() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("file");
-    let other = path.clone();
+    let same_path = path.clone();
     let server = MockServer::start(move |_| {
-        std::fs::write(&other, "theirs").unwrap();
+        std::fs::write(&same_path, "theirs").unwrap();
         respond(200, &[], "ours")
     });
 
     assert_eq!(raised(&server.url, &download(directory.path(), "file", "")).0, 16);
     assert_eq!(std::fs::read(&path).unwrap(), b"theirs");
-    let found: Map = eval_response(&server.url, &download(directory.path(), "file", "overwrite: true"));
-    assert_eq!(found["code"].as_int(), Ok(200));
+
+    let response: Map = eval_response(&server.url, &download(directory.path(), "file", "overwrite: true"));
+    assert_eq!(response["code"].as_int(), Ok(200));
     assert_eq!(std::fs::read(&path).unwrap(), b"ours");
     assert_eq!(file_names(directory.path()), ["file"]);
 }
@@ -97,13 +99,14 @@ fn h22_a_replaced_file_keeps_its_mode_and_a_link_its_target() {
 fn h22_the_body_of_an_error_is_stored_on_request() {
     let server = MockServer::start(|_| respond(503, &[], "why"));
     let directory = tempfile::tempdir().unwrap();
-    let found = eval_response(&server.url, &download(directory.path(), "file", "body_on_error: true"));
-    assert_eq!(found["code"].as_int(), Ok(503));
+    let response = eval_response(&server.url, &download(directory.path(), "file", "body_on_error: true"));
+    assert_eq!(response["code"].as_int(), Ok(503));
     assert_eq!(std::fs::read(directory.path().join("file")).unwrap(), b"why");
 }
 
 #[test]
 fn h22_large_bodies_are_identical_with_every_framing() {
+    // a multiplicative hash, so that misplaced parts of the body do not look alike
     let body: Vec<u8> = (0..3_000_000_u32)
         .map(|n| (n.wrapping_mul(2_654_435_761) >> 24) as u8)
         .collect();
@@ -135,9 +138,12 @@ fn h22_large_bodies_are_identical_with_every_framing() {
     });
 
     let directory = tempfile::tempdir().unwrap();
-    for way in ["length", "close", "chunked"] {
-        let call = download(directory.path(), way, "").replace("url,", &format!("url + `/{way}`,"));
+    for framing in ["length", "close", "chunked"] {
+        let call = download(directory.path(), framing, "").replace("url,", &format!("url + `/{framing}`,"));
         assert_eq!(eval_response(&server.url, &call)["code"].as_int(), Ok(200));
-        assert!(std::fs::read(directory.path().join(way)).unwrap() == body, "{way}");
+        assert!(
+            std::fs::read(directory.path().join(framing)).unwrap() == body,
+            "{framing}"
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! H24: requests to servers that hang return at most 50 ms after a deadline or an interrupt.
+//! H24: requests to servers that hang return at most 50 ms after a deadline or an interrupt (host-natives.md).
 
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -76,7 +76,8 @@ impl Caller {
             self.directory.path().join("file").to_string_lossy().into_owned(),
         );
         if script.contains("body") {
-            scope.push("body", Blob::from(vec![b'x'; 16 << 20]));
+            // just more than a socket buffers (4 MiB): the time to copy the body counts towards the delay
+            scope.push("body", Blob::from(vec![b'x'; 5 << 20]));
         }
 
         let ast = self.engine.compile_with_scope(&scope, script).unwrap();
@@ -86,9 +87,9 @@ impl Caller {
                 (StopCause::RunDeadline | StopCause::Interrupt, Err(error)) => {
                     assert!(matches!(*error, EvalAltResult::ErrorTerminated(..)), "{error}");
                 }
-                (StopCause::ScriptDeadline | StopCause::InterruptAsDeadline, Ok(found)) => {
-                    assert_eq!(found["code"].as_int(), Ok(500), "{found:?}");
-                    assert_eq!(found["transport_error"].to_string(), "timeout", "{found:?}");
+                (StopCause::ScriptDeadline | StopCause::InterruptAsDeadline, Ok(response)) => {
+                    assert_eq!(response["code"].as_int(), Ok(500), "{response:?}");
+                    assert_eq!(response["transport_error"].to_string(), "timeout", "{response:?}");
                 }
                 // on a busy machine the deadline may have passed before the request
                 (StopCause::ScriptDeadline | StopCause::InterruptAsDeadline, Err(error))
@@ -96,6 +97,7 @@ impl Caller {
                 (_, other) => panic!("{script} by {cause:?}: {other:?}"),
             }
         });
+        // a stopped download leaves no file
         assert_eq!(std::fs::read_dir(self.directory.path()).unwrap().count(), 0, "{script}");
     }
 
@@ -147,7 +149,8 @@ fn h24_a_slow_body_does_not_extend_the_timeout() {
 
 #[test]
 fn h24_endless_headers_and_bodies() {
-    let (caller, short) = (Caller::new(), Duration::from_millis(2));
+    let caller = Caller::new();
+    let short = Duration::from_millis(2);
     for url in [
         trickle(b"HTTP/1.1 200 OK\r\n", b"X-A: b\r\n", short),
         trickle(b"", b"HTTP/1.1 100 Continue\r\n\r\n", short),

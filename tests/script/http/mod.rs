@@ -15,6 +15,7 @@ use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respo
 use crate::tls::start_tls;
 use crate::wait::{assert_eq_with_doubled_timeout, with_doubled_timeout};
 
+/// Evaluates a script with `url` in scope. The error is the map that the script would catch.
 fn run_within(deadline: Deadline, url: &str, script: &str) -> Result<Dynamic, Map> {
     let mut engine = Engine::new();
     register(&mut engine, NativeContext::builder().deadline(deadline).build());
@@ -36,6 +37,7 @@ fn eval_response(url: &str, script: &str) -> Map {
     run(url, script).cast::<Map>()
 }
 
+/// Runs a script that must fail, and returns the number and the name of its error.
 fn raised(url: &str, script: &str) -> (i64, String) {
     let error = run_within(Deadline::default(), url, script).unwrap_err();
     (error["error_num"].as_int().unwrap_or(0), error["name"].to_string())
@@ -51,17 +53,19 @@ fn assert_times_out(url: &str, script: &str, part: &str) {
     let attempt = |limit: Duration| {
         let script = script.replace("LIMIT", &limit.as_secs_f64().to_string());
         let begin = Instant::now();
-        let found = run_within(Deadline::default(), url, &script).map(Dynamic::cast::<Map>);
-        (found, limit, begin.elapsed())
+        let response = run_within(Deadline::default(), url, &script).map(Dynamic::cast::<Map>);
+        (response, limit, begin.elapsed())
     };
-    let is_timeout = |found: &Map| {
-        text(found, "transport_error") == "timeout"
-            && found["code"].as_int() == Ok(500)
-            && text(found, "message").contains(part)
+
+    let is_timeout = |response: &Map| {
+        text(response, "transport_error") == "timeout"
+            && response["code"].as_int() == Ok(500)
+            && text(response, "message").contains(part)
     };
-    let (found, limit, elapsed) =
+
+    let (response, limit, elapsed) =
         with_doubled_timeout(300, attempt, |outcome| outcome.0.as_ref().is_ok_and(is_timeout));
-    assert!(found.as_ref().is_ok_and(is_timeout), "{script}: {found:?}");
+    assert!(response.as_ref().is_ok_and(is_timeout), "{script}: {response:?}");
     assert!(elapsed >= limit - Duration::from_millis(10), "{script}: {elapsed:?}");
     // less than the default timeout of 10 s
     assert!(elapsed < limit + Duration::from_secs(8), "{script}: {elapsed:?}");
@@ -74,34 +78,31 @@ fn h1_h2_h3_responses_have_all_members_for_every_status() {
         "/204" => MockResponse::Raw(b"HTTP/1.1 204 No Content\r\n\r\n".to_vec()),
         _ => respond(200, &[], ""),
     });
-    let found = eval_response(&server.url, "http::get(url + `/404`)");
+
+    let response = eval_response(&server.url, "http::get(url + `/404`)");
     assert_eq!(
-        (found["code"].as_int().unwrap(), text(&found, "body")),
+        (response["code"].as_int().unwrap(), text(&response, "body")),
         (404, "gone".to_owned())
     );
-    assert_eq!(found["headers"].as_map_ref().unwrap()["x-a"].to_string(), "b");
-    assert!(found["transport_error"].is_unit());
+    assert_eq!(response["headers"].as_map_ref().unwrap()["x-a"].to_string(), "b");
+    assert!(response["transport_error"].is_unit());
     assert!(eval_response(&server.url, "http::get(url + `/404`, #{ body_on_error: false })")["body"].is_unit());
 
     for path in ["/204", "/200"] {
-        assert_eq!(
-            text(
-                &eval_response(&format!("{}{path}", server.url), "http::get(url)"),
-                "body"
-            ),
-            ""
-        );
+        let response = eval_response(&format!("{}{path}", server.url), "http::get(url)");
+        assert_eq!(text(&response, "body"), "");
     }
 }
 
 #[test]
 fn h4_a_closed_port_is_code_500_with_the_system_error() {
-    let found = eval_response(&closed_port(), "http::get(url)");
+    let response = eval_response(&closed_port(), "http::get(url)");
     assert_eq!(
-        (found["code"].as_int().unwrap(), text(&found, "transport_error")),
+        (response["code"].as_int().unwrap(), text(&response, "transport_error")),
         (500, "connect".to_owned())
     );
-    let message = text(&found, "message");
+
+    let message = text(&response, "message");
     assert!(
         message.contains("Could not connect to 'http+tcp://127.0.0.1:"),
         "{message}"
@@ -110,7 +111,7 @@ fn h4_a_closed_port_is_code_500_with_the_system_error() {
         message.contains(&format!("failed with #{}", nix::errno::Errno::ECONNREFUSED as i32)),
         "{message}"
     );
-    assert!(found["body"].is_unit() && found["headers"].as_map_ref().unwrap().is_empty());
+    assert!(response["body"].is_unit() && response["headers"].as_map_ref().unwrap().is_empty());
 }
 
 #[test]
@@ -127,16 +128,16 @@ fn h5_a_timeout_is_code_500() {
 fn h6_h7_closed_and_reset_connections_have_different_messages() {
     let closing = MockServer::start(|_| MockResponse::RawClose(Vec::new()));
     for script in ["http::get(url)", "http::post(url, `x`)"] {
-        let found = eval_response(&closing.url, script);
-        assert_eq!(text(&found, "message"), "Connection closed by remote");
-        assert_eq!(text(&found, "transport_error"), "closed");
+        let response = eval_response(&closing.url, script);
+        assert_eq!(text(&response, "message"), "Connection closed by remote");
+        assert_eq!(text(&response, "transport_error"), "closed");
     }
     assert_eq!(closing.requests().len(), 2);
 
     let resetting = MockServer::start(|_| MockResponse::Reset);
-    let found = eval_response(&resetting.url, "http::get(url)");
-    assert!(text(&found, "message").contains("Connection reset by peer"));
-    assert_eq!(text(&found, "transport_error"), "read");
+    let response = eval_response(&resetting.url, "http::get(url)");
+    assert!(text(&response, "message").contains("Connection reset by peer"));
+    assert_eq!(text(&response, "transport_error"), "read");
 }
 
 #[test]
@@ -146,8 +147,8 @@ fn h6_a_request_on_a_reused_connection_is_not_retried() {
         _ => MockResponse::RawClose(Vec::new()),
     });
     for call in ["http::get(url)", "http::post(url, `x`)"] {
-        let found = eval_response(&server.url, &format!("http::get(url + `/first`); {call}"));
-        assert_eq!(text(&found, "message"), "Connection closed by remote");
+        let response = eval_response(&server.url, &format!("http::get(url + `/first`); {call}"));
+        assert_eq!(text(&response, "message"), "Connection closed by remote");
     }
 
     let connections: Vec<_> = server.requests().iter().map(|request| request.connection).collect();
@@ -158,9 +159,9 @@ fn h6_a_request_on_a_reused_connection_is_not_retried() {
 fn h8_a_timeout_of_zero_is_code_504_without_a_connection() {
     let server = MockServer::start(|_| respond(200, &[], ""));
     for timeout in ["0", "0.0", "-1", "-0.5"] {
-        let found = eval_response(&server.url, &format!("http::get(url, #{{ timeout: {timeout} }})"));
+        let response = eval_response(&server.url, &format!("http::get(url, #{{ timeout: {timeout} }})"));
         assert_eq!(
-            (found["code"].as_int().unwrap(), text(&found, "message")),
+            (response["code"].as_int().unwrap(), text(&response, "message")),
             (504, "Request timeout reached".to_owned())
         );
     }
@@ -170,20 +171,13 @@ fn h8_a_timeout_of_zero_is_code_504_without_a_connection() {
 #[test]
 fn h10_h12_the_number_of_redirects_is_limited() {
     let server = MockServer::start(|_| redirect(307, "/again"));
-    assert_eq!(
-        run(
-            &server.url,
-            "http::get(url, #{ follow_redirects: false }).headers.location"
-        )
-        .to_string(),
-        "/again"
-    );
-    assert_eq!(
-        run(&server.url, "http::get(url, #{ max_redirects: 0 }).code")
-            .as_int()
-            .unwrap(),
-        307
-    );
+
+    let script = "http::get(url, #{ follow_redirects: false }).headers.location";
+    assert_eq!(run(&server.url, script).to_string(), "/again");
+
+    let code = run(&server.url, "http::get(url, #{ max_redirects: 0 }).code");
+    assert_eq!(code.as_int().unwrap(), 307);
+
     assert_eq!(raised(&server.url, "http::get(url, #{ max_redirects: 2 })").0, 4);
     assert_eq!(server.requests().len(), 5);
 }
@@ -226,23 +220,27 @@ fn h18_blobs_hold_the_exact_bytes() {
     assert_eq!(run(&server.url, "http::get(url).body").to_string(), "\u{fffd}\0");
 }
 
+fn velocypack_response(body: &[u8]) -> MockResponse {
+    let head = format!(
+        "HTTP/1.1 200 OK\r\nContent-Type: application/x-velocypack\r\nContent-Length: {}\r\n\r\n",
+        body.len()
+    );
+    MockResponse::Raw([head.as_bytes(), body].concat())
+}
+
 #[test]
 fn h19_velocypack_is_converted_to_json() {
     let value = serde_json::json!({ "a": [1, 1.0, null], "b": "ü" });
     let expected = value.to_string();
-    let packed = |body: &[u8]| {
-        let head = "HTTP/1.1 200 OK\r\nContent-Type: application/x-velocypack\r\nContent-Length: ";
-        let head = format!("{head}{}\r\n\r\n", body.len());
-        MockResponse::Raw([head.as_bytes(), body].concat())
-    };
     let server = MockServer::start(move |request| match request.target.as_str() {
-        "/empty" => packed(b""),
-        "/broken" => packed(b"\x13\x04\x31"),
-        _ => packed(&agencysh::vpack::encode(&value.clone().into())),
+        "/empty" => velocypack_response(b""),
+        "/broken" => velocypack_response(b"\x13\x04\x31"),
+        _ => velocypack_response(&agencysh::vpack::encode(&value.clone().into())),
     });
-    let found = eval_response(&server.url, "http::get(url)");
-    assert_eq!(found["body"].to_string(), expected);
-    let headers = found["headers"].as_map_ref().unwrap();
+
+    let response = eval_response(&server.url, "http::get(url)");
+    assert_eq!(response["body"].to_string(), expected);
+    let headers = response["headers"].as_map_ref().unwrap();
     assert_eq!(headers["content-type"].to_string(), "application/x-velocypack");
 
     let blob = run(&server.url, "http::get(url, #{ as_blob: true }).body");
@@ -258,12 +256,12 @@ fn h19_velocypack_is_converted_to_json() {
     std::fs::remove_file(&path).unwrap();
     let download = download.replace("url,", "url + `/broken`,").replace(".code", "");
     for script in ["http::get(url + `/broken`)", &download] {
-        let found = eval_response(&server.url, script);
+        let response = eval_response(&server.url, script);
         assert_eq!(
-            (found["code"].as_int().unwrap(), text(&found, "transport_error")),
+            (response["code"].as_int().unwrap(), text(&response, "transport_error")),
             (500, "protocol".to_owned())
         );
-        assert!(found["message"].to_string().contains("is truncated"), "{found:?}");
+        assert!(response["message"].to_string().contains("is truncated"), "{response:?}");
     }
     assert!(!path.exists());
 }
@@ -273,11 +271,7 @@ fn h19_large_velocypack_is_converted_to_json() {
     let value = serde_json::Value::from(vec!["0123456789"; 200_000]);
     let expected = value.to_string();
     let packed = agencysh::vpack::encode(&value.into());
-    let server = MockServer::start(move |_| {
-        let head = "HTTP/1.1 200 OK\r\nContent-Type: application/x-velocypack\r\nContent-Length: ";
-        let head = format!("{head}{}\r\n\r\n", packed.len());
-        MockResponse::Raw([head.as_bytes(), &packed].concat())
-    });
+    let server = MockServer::start(move |_| velocypack_response(&packed));
     assert!(text(&eval_response(&server.url, "http::get(url)"), "body") == expected);
 
     let directory = tempfile::tempdir().unwrap();
@@ -304,12 +298,9 @@ fn h22_downloads_are_written_completely_or_not_at_all() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("file");
     let script = |call: &str| call.replace("PATH", &format!("`{}`", path.display()));
-    assert_eq!(
-        run(&server.url, &script("http::download(url + `/404`, PATH).code"))
-            .as_int()
-            .unwrap(),
-        404
-    );
+
+    let code = run(&server.url, &script("http::download(url + `/404`, PATH).code"));
+    assert_eq!(code.as_int().unwrap(), 404);
     assert!(!path.exists());
 
     let _ = run(&server.url, &script("http::download(url, PATH)"));
@@ -325,8 +316,8 @@ fn h22_downloads_are_written_completely_or_not_at_all() {
 fn h23_a_self_signed_server_works_unless_certificates_are_verified() {
     let url = start_tls(|_| respond(200, &[], "hi"));
     assert_eq!(run(&url, "http::get(url).body").to_string(), "hi");
-    let found = eval_response(&url, "http::get(url, #{ verify_certificates: true })");
-    assert_eq!(text(&found, "transport_error"), "tls", "{found:?}");
+    let response = eval_response(&url, "http::get(url, #{ verify_certificates: true })");
+    assert_eq!(text(&response, "transport_error"), "tls", "{response:?}");
 }
 
 #[test]
@@ -349,42 +340,46 @@ fn arango_verifies_certificates_according_to_the_options_of_the_run() {
         .permissions(Permissions::all())
         .build()
         .unwrap();
-    let found = host
+    let error = host
         .eval("let r = arango::get_raw(`/x`); [r.error_num, r.error_message]")
         .unwrap();
-    let found = found.to_json().unwrap();
-    assert_eq!(found[0], 2001);
-    assert!(found[1].as_str().unwrap().contains("SSL"), "{found}");
-    let script = format!("let said = ``; try {{ arango::reconnect(`{url}`) }} catch (e) {{ said = e.message; }} said");
-    let said = host.eval(&script).unwrap().value.to_string();
-    assert!(said.contains("SSL"), "{said}");
+    let error = error.to_json().unwrap();
+    assert_eq!(error[0], 2001);
+    assert!(error[1].as_str().unwrap().contains("SSL"), "{error}");
+
+    let script = format!("let text = ``; try {{ arango::reconnect(`{url}`) }} catch (e) {{ text = e.message; }} text");
+    let text = host.eval(&script).unwrap().value.to_string();
+    assert!(text.contains("SSL"), "{text}");
 }
 
 #[test]
 fn a_token_for_https_is_not_sent_after_a_redirect_to_http() {
     let plain = MockServer::start(|_| respond(200, &[], "hi"));
-    let to = plain.url.clone();
-    let secure = start_tls(move |_| redirect(307, &to));
-    let found = eval_response(&secure, "http::get(url, #{ jwt: `T` })");
-    assert_eq!(text(&found, "transport_error"), "tls", "{found:?}");
-    assert!(text(&found, "message").contains("must lead to https://"), "{found:?}");
+    let location = plain.url.clone();
+    let secure = start_tls(move |_| redirect(307, &location));
+    let response = eval_response(&secure, "http::get(url, #{ jwt: `T` })");
+    assert_eq!(text(&response, "transport_error"), "tls", "{response:?}");
+    assert!(
+        text(&response, "message").contains("must lead to https://"),
+        "{response:?}"
+    );
     assert!(plain.requests().is_empty());
 }
 
 #[test]
 fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
     let plain = start_endless("HTTP/1.1 400 Bad Request\r\n\r\n", b"x", Duration::from_millis(3));
-    let found = eval_response(&plain.replace("http://", "https://"), "http::get(url)");
-    assert_eq!(text(&found, "transport_error"), "tls", "{found:?}");
+    let response = eval_response(&plain.replace("http://", "https://"), "http::get(url)");
+    assert_eq!(text(&response, "transport_error"), "tls", "{response:?}");
     assert!(
-        text(&found, "message").contains("SSL: the server does not speak TLS"),
-        "{found:?}"
+        text(&response, "message").contains("SSL: the server does not speak TLS"),
+        "{response:?}"
     );
 
     let secure = start_tls(|_| respond(200, &[], "hi"));
-    let found = eval_response(&secure.replace("https://", "http://"), "http::get(url)");
-    assert_eq!(text(&found, "transport_error"), "protocol", "{found:?}");
-    assert!(text(&found, "message").contains("requires TLS"), "{found:?}");
+    let response = eval_response(&secure.replace("https://", "http://"), "http::get(url)");
+    assert_eq!(text(&response, "transport_error"), "protocol", "{response:?}");
+    assert!(text(&response, "message").contains("requires TLS"), "{response:?}");
 }
 
 #[test]
@@ -394,9 +389,11 @@ fn h24_d4_the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
     let attempt = |timeout: Duration| {
         deadline.set_script_timeout(Some(timeout));
         let begin = Instant::now();
-        let found = run_within(deadline.clone(), &server.url, "http::get(url, #{ timeout: 60 })");
+        let response = run_within(deadline.clone(), &server.url, "http::get(url, #{ timeout: 60 })");
         assert!(begin.elapsed() < Duration::from_secs(30));
-        found.ok().map(|found| text(&found.cast::<Map>(), "transport_error"))
+        response
+            .ok()
+            .map(|response| text(&response.cast::<Map>(), "transport_error"))
     };
     assert_eq_with_doubled_timeout(200, attempt, Some("timeout".to_owned()));
 
@@ -417,29 +414,30 @@ fn h25_every_framing_is_read_and_large_bodies_are_rejected() {
     });
 
     for path in ["/chunked", "/close"] {
-        let found = eval_response(&format!("{}{path}", server.url), "http::get(url)");
-        assert_eq!(text(&found, "body"), "abcde");
+        let response = eval_response(&format!("{}{path}", server.url), "http::get(url)");
+        assert_eq!(text(&response, "body"), "abcde");
     }
-    let found = eval_response(&server.url, "http::head(url)");
+
+    let response = eval_response(&server.url, "http::head(url)");
     assert_eq!(
-        (found["code"].as_int().unwrap(), text(&found, "body")),
+        (response["code"].as_int().unwrap(), text(&response, "body")),
         (200, String::new())
     );
 
     for script in ["http::get(url)", "http::get(url, #{ as_blob: true })"] {
-        let found = eval_response(&server.url, script);
-        assert_eq!(text(&found, "transport_error"), "too_large", "{found:?}");
-        assert!(text(&found, "message").contains("max packet size"), "{found:?}");
+        let response = eval_response(&server.url, script);
+        assert_eq!(text(&response, "transport_error"), "too_large", "{response:?}");
+        assert!(text(&response, "message").contains("max packet size"), "{response:?}");
     }
 }
 
 #[test]
 fn h1_header_names_are_lower_case_and_the_last_duplicate_counts() {
     let server = MockServer::start(|_| respond(200, &[("X-One", "a"), ("x-ONE", "b")], ""));
-    let found = eval_response(&server.url, "http::get(url)");
-    assert_eq!(text(&found, "message"), "OK");
-    assert_eq!(found["headers"].as_map_ref().unwrap()["x-one"].to_string(), "b");
-    assert_eq!(text(&found, "url"), server.url);
+    let response = eval_response(&server.url, "http::get(url)");
+    assert_eq!(text(&response, "message"), "OK");
+    assert_eq!(response["headers"].as_map_ref().unwrap()["x-one"].to_string(), "b");
+    assert_eq!(text(&response, "url"), server.url);
 }
 
 #[test]
@@ -479,10 +477,11 @@ fn agency_errors_have_kind_number_and_status() {
 #[test]
 fn errors_in_callbacks_are_unchanged() {
     let server = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
-    let script =
-        "try { agency::connect(#{ endpoints: url }).update(`x`, |old| { throw `mine ${old}` }) } catch (e) { e }";
-    let script = format!("let found = (); {}; found", script.replace("{ e }", "{ found = e; }"));
-    assert_eq!(run(&server.url, &script).to_string(), "mine 1");
+    let script = "let caught = ();
+        try { agency::connect(#{ endpoints: url }).update(`x`, |old| { throw `mine ${old}` }) }
+        catch (e) { caught = e; };
+        caught";
+    assert_eq!(run(&server.url, script).to_string(), "mine 1");
 }
 
 /// A server that sends `head`, then repeats `chunk` at intervals.
@@ -541,12 +540,12 @@ fn h9_only_301_302_and_307_are_followed_with_method_and_body() {
             "/end" => respond(200, &[], "here"),
             _ => redirect(status, "/end"),
         });
-        let found = eval_response(&server.url, "http::put(url + `/a`, `x`)");
+        let response = eval_response(&server.url, "http::put(url + `/a`, `x`)");
         let code = if followed { 200 } else { i64::from(status) };
-        assert_eq!(found["code"].as_int().unwrap(), code);
+        assert_eq!(response["code"].as_int().unwrap(), code);
         let last = server.requests().pop().unwrap();
         assert_eq!((last.method.as_str(), last.body.as_str()), ("PUT", "x"));
-        assert_eq!(text(&found, "url").ends_with("/end"), followed);
+        assert_eq!(text(&response, "url").ends_with("/end"), followed);
     }
 }
 
@@ -575,8 +574,8 @@ fn h13_a_relative_location_is_resolved_against_the_last_url() {
         "/a/b/c" => redirect(302, "../d?x=1"),
         _ => respond(200, &[], ""),
     });
-    let found = text(&eval_response(&server.url, "http::get(url + `/a/b/c`)"), "url");
-    assert_eq!(found, format!("{}/a/d?x=1", server.url));
+    let last_url = text(&eval_response(&server.url, "http::get(url + `/a/b/c`)"), "url");
+    assert_eq!(last_url, format!("{}/a/d?x=1", server.url));
 }
 
 #[test]
@@ -615,9 +614,9 @@ fn h15_content_length_follows_the_method() {
 fn h16_a_user_in_the_url_becomes_basic_credentials() {
     let server = MockServer::start(|_| json(200, "{}"));
     let url = server.url.replace("http://", "http://r%6Fot:pw@");
-    let found = eval_response(&url, "http::get(url)");
+    let response = eval_response(&url, "http::get(url)");
     assert_eq!(
-        text(&found, "url"),
+        text(&response, "url"),
         server.url,
         "the URL in the response has no password"
     );
@@ -630,7 +629,6 @@ fn h16_a_user_in_the_url_becomes_basic_credentials() {
 
 #[test]
 fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
-    use std::io::Write as _;
     let mut zlib = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
     zlib.write_all(b"packed").unwrap();
     let mut bare = flate2::write::DeflateEncoder::new(Vec::new(), flate2::Compression::fast());
@@ -647,10 +645,10 @@ fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
 
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("file");
-        let found = eval_response(&server.url, &format!("http::download(url, `{}`)", path.display()));
+        let response = eval_response(&server.url, &format!("http::download(url, `{}`)", path.display()));
         assert_eq!(std::fs::read(&path).unwrap(), b"packed");
         assert_eq!(
-            found["headers"].as_map_ref().unwrap()["content-encoding"].to_string(),
+            response["headers"].as_map_ref().unwrap()["content-encoding"].to_string(),
             "deflate"
         );
         assert_eq!(run(&server.url, "http::get(url).body").to_string(), "packed");
@@ -662,7 +660,7 @@ fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
         let agents: Vec<_> = server
             .requests()
             .iter()
-            .map(|one| one.header("user-agent").unwrap().to_owned())
+            .map(|request| request.header("user-agent").unwrap().to_owned())
             .collect();
         assert!(agents[0].starts_with("agencysh"));
         assert_eq!(agents[2], "me");
@@ -672,12 +670,12 @@ fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
 #[test]
 fn a_failed_request_has_its_url_and_a_failed_download_no_body() {
     let url = closed_port();
-    let found = eval_response(&url, "http::get(url + `/x`)");
-    assert_eq!(text(&found, "url"), format!("{url}/x"));
+    let response = eval_response(&url, "http::get(url + `/x`)");
+    assert_eq!(text(&response, "url"), format!("{url}/x"));
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("file");
-    let found = eval_response(&url, &format!("http::download(url, `{}`)", path.display()));
-    assert!(!found.contains_key("body") && !path.exists());
+    let response = eval_response(&url, &format!("http::download(url, `{}`)", path.display()));
+    assert!(!response.contains_key("body") && !path.exists());
     assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0);
 }
 

@@ -1,4 +1,4 @@
-//! A1-A12, H21.
+//! A1 to A12, H21: requests and connections of `arango::` (host-natives.md).
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -33,12 +33,9 @@ pub(crate) fn server(handler: impl Fn(&ReceivedRequest) -> MockResponse + Send +
 
 /// Returns all requests except those for login and version.
 pub(crate) fn api_requests(server: &MockServer) -> Vec<ReceivedRequest> {
-    let first = |request: &ReceivedRequest| request.target == "/_open/auth" || request.target.contains("/_api/version");
-    server
-        .requests()
-        .into_iter()
-        .filter(|request| !first(request))
-        .collect()
+    let mut requests = server.requests();
+    requests.retain(|request| request.target != "/_open/auth" && !request.target.contains("/_api/version"));
+    requests
 }
 
 /// Returns an engine connected to `server`.
@@ -56,7 +53,7 @@ fn int(map: &Map, key: &str) -> i64 {
     map[key].as_int().unwrap()
 }
 
-fn packed(status: u16, body: &serde_json::Value) -> MockResponse {
+fn velocypack_response(status: u16, body: &serde_json::Value) -> MockResponse {
     let body = agencysh::vpack::encode(&body.clone().into());
     let head = format!(
         "HTTP/1.1 {status} X\r\nContent-Type: application/x-velocypack\r\nContent-Length: {}\r\n\r\n",
@@ -70,22 +67,24 @@ fn a1_a_raw_response_has_the_parsed_and_the_original_body() {
     let value = json!({"a": [1, 2.5, null]});
     let sent = value.clone();
     let server = server(move |request| match request.target.as_str() {
-        "/_db/_system/packed" => packed(200, &sent),
+        "/_db/_system/packed" => velocypack_response(200, &sent),
         "/_db/_system/text" => respond(200, &[("Content-Type", "text/plain")], "words"),
         "/_db/_system/empty" => respond(200, &[], ""),
         _ => respond_json(200, &sent.to_string()),
     });
 
     let engine = connected_engine(&server);
-    let found = map(&engine, "arango::post_raw(`/json`, ())");
-    assert_eq!((int(&found, "code"), found["error"].as_bool()), (200, Ok(false)));
-    assert_eq!(found["body"].to_string(), value.to_string());
-    assert!(!found.contains_key("error_num") && !found.contains_key("error_message"));
-    let headers = found["headers"].as_map_ref().unwrap()["content-type"].to_string();
-    assert!(headers.starts_with("application/json"), "{headers}");
-    let found = map(&engine, "arango::post_raw(`/packed`, ())");
+    let response = map(&engine, "arango::post_raw(`/json`, ())");
+    assert_eq!((int(&response, "code"), response["error"].as_bool()), (200, Ok(false)));
+    assert_eq!(response["body"].to_string(), value.to_string());
+    assert!(!response.contains_key("error_num") && !response.contains_key("error_message"));
+    let content_type = response["headers"].as_map_ref().unwrap()["content-type"].to_string();
+    assert!(content_type.starts_with("application/json"), "{content_type}");
+
+    let response = map(&engine, "arango::post_raw(`/packed`, ())");
     let bytes = agencysh::vpack::encode(&value.into());
-    assert_eq!(found["body"].clone().into_blob().unwrap(), bytes);
+    assert_eq!(response["body"].clone().into_blob().unwrap(), bytes);
+
     for path in ["/json", "/packed"] {
         engine.assert_true(&format!(
             "json::equal(arango::post_raw(`{path}`, ()).parsed_body, #{{ a: [1, 2.5, ()] }})"
@@ -107,12 +106,13 @@ fn a2_an_error_body_sets_number_and_message_without_an_exception() {
         _ => respond_json(412, CONFLICT),
     });
     let engine = connected_engine(&server);
-    let found = map(&engine, "arango::put_raw(`/x`, #{ a: 1 })");
-    assert_eq!((int(&found, "code"), int(&found, "error_num")), (412, 1200));
-    assert_eq!(found["error"].as_bool(), Ok(true));
-    assert_eq!(found["error_message"].to_string(), "conflict");
+
+    let response = map(&engine, "arango::put_raw(`/x`, #{ a: 1 })");
+    assert_eq!((int(&response, "code"), int(&response, "error_num")), (412, 1200));
+    assert_eq!(response["error"].as_bool(), Ok(true));
+    assert_eq!(response["error_message"].to_string(), "conflict");
     assert_eq!(
-        int(found["parsed_body"].as_map_ref().as_deref().unwrap(), "errorNum"),
+        int(response["parsed_body"].as_map_ref().as_deref().unwrap(), "errorNum"),
         1200
     );
     engine.assert_true("let r = arango::head_raw(`/bare`); r.error && r.error_num == 503");
@@ -178,7 +178,7 @@ fn respond_once(listener: TcpListener) -> JoinHandle<()> {
         stream.shutdown(Shutdown::Write).unwrap();
         let address = listener.local_addr().unwrap();
         drop(listener);
-        crate::wait::wait_until("the port is closed", || TcpStream::connect(address).is_err());
+        wait_until("the port is closed", || TcpStream::connect(address).is_err());
     })
 }
 
@@ -189,10 +189,12 @@ fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
     let engine = TestEngine::new();
     engine.exec(&format!("arango::reconnect(`tcp://{address}`, #{{ jwt: `T` }})"));
     first.join().unwrap();
-    let found = map(&engine, "arango::get_raw(`/x`)");
-    assert_eq!((int(&found, "code"), int(&found, "error_num")), (0, 2001));
-    assert_eq!(found["error"].as_bool(), Ok(true));
-    let message = found["error_message"].to_string();
+
+    let response = map(&engine, "arango::get_raw(`/x`)");
+    assert_eq!((int(&response, "code"), int(&response, "error_num")), (0, 2001));
+    assert_eq!(response["error"].as_bool(), Ok(true));
+
+    let message = response["error_message"].to_string();
     let refused = format!("failed with #{}", nix::errno::Errno::ECONNREFUSED as i32);
     assert!(
         message.contains("Could not connect to") && message.contains(&refused),
@@ -231,7 +233,10 @@ fn a5_a_request_is_retried_only_before_it_was_sent() {
 
     let requests = api_requests(&server);
     assert_eq!(
-        requests.iter().map(|one| one.target.as_str()).collect::<Vec<_>>(),
+        requests
+            .iter()
+            .map(|request| request.target.as_str())
+            .collect::<Vec<_>>(),
         ["/_db/_system/last", "/_db/_system/next"]
     );
     assert_ne!(requests[0].connection, requests[1].connection);
@@ -244,9 +249,13 @@ fn a5_a_request_is_retried_only_before_it_was_sent() {
         // on a reused connection
         engine.assert_true("arango::get_raw(`/warm`).code == 200");
         let before = api_requests(&server).len();
-        let found = map(&engine, &format!("arango::{verb}"));
-        assert_eq!((int(&found, "code"), int(&found, "error_num")), (0, 2001), "{verb}");
-        assert_eq!(found["error_message"].to_string(), "Connection closed by remote");
+        let response = map(&engine, &format!("arango::{verb}"));
+        assert_eq!(
+            (int(&response, "code"), int(&response, "error_num")),
+            (0, 2001),
+            "{verb}"
+        );
+        assert_eq!(response["error_message"].to_string(), "Connection closed by remote");
         assert_eq!(api_requests(&server).len(), before + 1, "{verb}");
     }
 }
@@ -370,7 +379,8 @@ fn a8_without_a_server_the_first_request_raises_2001() {
     let host = Host::builder().build().unwrap();
     let outcome = host.eval(
         "let seen = [];
-         for f in [|| arango::get(`/x`), || arango::post_raw(`/x`, 1), || arango::handle(), || arango::endpoint(), || arango::version()] {
+         for f in [|| arango::get(`/x`), || arango::post_raw(`/x`, 1), || arango::handle(), || arango::endpoint(),
+                   || arango::version()] {
              try { f.call(); } catch (e) { seen.push(e.error_num); seen.push(e.kind); }
          }
          arango::set_timeout(5); arango::set_force_json(true); arango::set_compress(true);
@@ -397,7 +407,7 @@ fn a9_strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     );
 
     let requests = api_requests(&server);
-    let sent = |at: usize| (requests[at].header("content-type"), requests[at].body.as_str());
+    let sent = |index: usize| (requests[index].header("content-type"), requests[index].body.as_str());
     assert_eq!(sent(0), (Some("application/json"), "{ \"a\" :1}"));
     assert_eq!(requests[0].header("accept"), Some("application/x-velocypack"));
     assert_eq!(sent(1).0, Some("application/x-velocypack"));
@@ -477,13 +487,17 @@ fn a11_a_slow_request_is_408_after_the_timeout() {
         let raw = map(&engine, "arango::get_raw(`/x`)");
         assert!(begin.elapsed() < Duration::from_secs(30), "{:?}", begin.elapsed());
         let parsed = map(&engine, "arango::post(`/x`, 1)");
-        [raw, parsed].map(|found| (int(&found, "code"), int(&found, "error_num")))
+        [raw, parsed].map(|response| (int(&response, "code"), int(&response, "error_num")))
     };
     assert_eq_with_doubled_timeout(200, attempt, [(0, 408), (500, 408)]);
 
     engine.assert_true("arango::set_timeout(0); arango::timeout() == 86400.0");
-    for odd in ["-1", "0.0 / 0.0", "`1`"] {
-        assert_eq!(engine.error_num(&format!("arango::set_timeout({odd})")), 10, "{odd}");
+    for invalid in ["-1", "0.0 / 0.0", "`1`"] {
+        assert_eq!(
+            engine.error_num(&format!("arango::set_timeout({invalid})")),
+            10,
+            "{invalid}"
+        );
     }
 }
 
@@ -532,8 +546,8 @@ fn h21_a_path_is_sent_to_the_current_server_without_its_credentials() {
     let second = server(|_| respond_json(200, "2"));
     let engine = connected_engine(&first);
     engine.assert_true(&format!(
-        "let one = http::get(`/a?b=c`); arango::reconnect(`{}`); let two = http::post(`/d`, `x`);
-         one.body == `1` && two.body == `2` && one.url == `{}/a?b=c`",
+        "let get = http::get(`/a?b=c`); arango::reconnect(`{}`); let post = http::post(`/d`, `x`);
+         get.body == `1` && post.body == `2` && get.url == `{}/a?b=c`",
         second.url, first.url
     ));
 

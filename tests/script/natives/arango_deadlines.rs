@@ -1,4 +1,4 @@
-//! D4 for `arango`: functions that check the deadline, and the end of blocked requests.
+//! D4 for `arango`: functions that check the deadline, and the end of blocked requests (host-natives.md).
 
 use std::time::{Duration, Instant};
 

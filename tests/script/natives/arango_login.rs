@@ -1,4 +1,4 @@
-//! Authentication of connections, which never ask for a password (A12).
+//! Authentication of connections, which never ask for a password (A12) (host-natives.md).
 
 use std::time::{Duration, Instant};
 
@@ -14,20 +14,20 @@ use crate::server::{MockResponse, MockServer, ReceivedRequest, json as respond_j
 use crate::wait::assert_eq_with_doubled_timeout;
 
 /// Starts a server with this response to logins.
-fn with_tokens(status: u16, body: String) -> MockServer {
+fn login_server(status: u16, body: String) -> MockServer {
     MockServer::start(move |request| match request.target.as_str() {
         "/_open/auth" => respond_json(status, &body),
         _ => respond_json(200, "1"),
     })
 }
 
-fn proofs(server: &MockServer) -> Vec<String> {
-    let proof = |request: ReceivedRequest| request.header("authorization").unwrap_or("none").to_owned();
+/// The `Authorization` headers of all requests except logins.
+fn authorizations(server: &MockServer) -> Vec<String> {
     server
         .requests()
         .into_iter()
         .filter(|request| request.target != "/_open/auth")
-        .map(proof)
+        .map(|request| request.header("authorization").unwrap_or("none").to_owned())
         .collect()
 }
 
@@ -41,13 +41,14 @@ fn logins(server: &MockServer) -> Vec<ReceivedRequest> {
 
 #[test]
 fn a_user_logs_in_once_for_a_token() {
-    let server = with_tokens(200, json!({"jwt": "a.b.c"}).to_string());
+    let server = login_server(200, json!({"jwt": "a.b.c"}).to_string());
     let engine = TestEngine::new();
     engine.exec(&format!(
         "arango::reconnect(`{}`, #{{ username: `u`, password: `p` }}); arango::get(`/x`); arango::post(`/x`, 1)",
         server.url
     ));
-    assert_eq!(proofs(&server), ["bearer a.b.c"; 3]);
+    assert_eq!(authorizations(&server), ["bearer a.b.c"; 3]);
+
     let logins = logins(&server);
     assert_eq!(logins.len(), 1);
     assert_eq!(
@@ -60,10 +61,10 @@ fn a_user_logs_in_once_for_a_token() {
 #[test]
 fn a_server_without_tokens_gets_user_and_password() {
     for status in [404, 501] {
-        let server = with_tokens(status, "{}".to_owned());
+        let server = login_server(status, "{}".to_owned());
         let engine = connected_engine(&server);
         engine.exec("arango::get(`/x`)");
-        assert_eq!(proofs(&server), ["Basic cm9vdDo="; 2], "{status}");
+        assert_eq!(authorizations(&server), ["Basic cm9vdDo="; 2], "{status}");
         assert_eq!(logins(&server).len(), 1);
     }
 }
@@ -71,7 +72,7 @@ fn a_server_without_tokens_gets_user_and_password() {
 #[test]
 fn a_rejected_login_fails_a_reconnect_and_is_the_response_to_a_request() {
     let body = json!({"error": true, "code": 401, "errorNum": 401, "errorMessage": "wrong password"});
-    let server = with_tokens(401, body.to_string());
+    let server = login_server(401, body.to_string());
     let error = TestEngine::new().error(&format!("arango::reconnect(`{}`)", server.url));
     assert_eq!((error["error_num"].as_int(), error["code"].as_int()), (Ok(10), Ok(401)));
     assert_eq!(
@@ -85,14 +86,17 @@ fn a_rejected_login_fails_a_reconnect_and_is_the_response_to_a_request() {
     };
     let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], auth);
     let host = Host::builder().target(target).build().unwrap();
-    let found = host.eval("let r = arango::get_raw(`/x`); [r.code, r.error_message, arango::user()]");
-    assert_eq!(found.unwrap().to_json().unwrap(), json!([401, "wrong password", "u"]));
-    assert!(proofs(&server).is_empty(), "no request is sent without credentials");
+    let outcome = host.eval("let r = arango::get_raw(`/x`); [r.code, r.error_message, arango::user()]");
+    assert_eq!(outcome.unwrap().to_json().unwrap(), json!([401, "wrong password", "u"]));
+    assert!(
+        authorizations(&server).is_empty(),
+        "no request is sent without credentials"
+    );
 }
 
 #[test]
 fn a_login_response_without_a_token_is_an_error() {
-    let server = with_tokens(200, "{}".to_owned());
+    let server = login_server(200, "{}".to_owned());
     let error = TestEngine::new().error(&format!("arango::reconnect(`{}`)", server.url));
     assert_eq!(error["kind"].to_string(), "arango.transport");
     assert!(error["message"].to_string().contains("returned no token"), "{error:?}");
@@ -123,18 +127,14 @@ fn a_secret_signs_tokens_of_arangosh() {
         vec![Endpoint::parse(&server.url).unwrap()],
         ClientAuth::secret(JwtSecret::new(b"s3cret").unwrap()),
     );
-    drop(
-        Host::builder()
-            .target(target)
-            .build()
-            .unwrap()
-            .eval("arango::get(`/y`)")
-            .unwrap(),
-    );
+    let host = Host::builder().target(target).build().unwrap();
+    host.eval("arango::get(`/y`)").unwrap();
+
     assert!(logins(&server).is_empty());
-    assert_eq!(proofs(&server).len(), 3);
-    for proof in proofs(&server) {
-        let token = proof.strip_prefix("bearer ").unwrap();
+    assert_eq!(authorizations(&server).len(), 3);
+
+    for authorization in authorizations(&server) {
+        let token = authorization.strip_prefix("bearer ").unwrap();
         let claims = verify(token, &[JwtSecret::new(b"s3cret").unwrap()]).unwrap();
         assert_eq!(claims.server_id, "arangosh");
     }
@@ -155,12 +155,12 @@ fn a_token_takes_precedence_over_a_secret_and_headers_over_all() {
          arango::get(`/x`, #{{ Authorization: `own` }})",
         server.url
     ));
-    assert_eq!(proofs(&server), ["bearer T", "own"]);
+    assert_eq!(authorizations(&server), ["bearer T", "own"]);
 }
 
 #[test]
 fn a12_a_missing_password_is_empty() {
-    let server = with_tokens(200, json!({"jwt": "a.b.c"}).to_string());
+    let server = login_server(200, json!({"jwt": "a.b.c"}).to_string());
     connected_engine(&server).exec("arango::get(`/x`)");
     assert_eq!(logins(&server)[0].body, r#"{"username":"root","password":""}"#);
 }
@@ -178,11 +178,11 @@ fn a_hanging_login_ends_at_the_timeout_of_the_request() {
     let attempt = |timeout: Duration| {
         let seconds = timeout.as_secs_f64();
         let begin = Instant::now();
-        let found = host.eval(&format!(
+        let outcome = host.eval(&format!(
             "arango::set_timeout({seconds}); arango::get_raw(`/x`).error_num"
         ));
         assert!(begin.elapsed() < Duration::from_secs(30), "{:?}", begin.elapsed());
-        found.unwrap().to_json().unwrap()
+        outcome.unwrap().to_json().unwrap()
     };
     assert_eq_with_doubled_timeout(200, attempt, json!(408));
 }

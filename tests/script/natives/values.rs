@@ -47,7 +47,12 @@ const OPERATIONS: [&str; 41] = [
     "json::parse(json::stringify(v)) == v",
 ];
 
-const TREE: &str = r#"#{ Version: 7, list: [1, 2.5, (), true, "x", #{ deep: [[]] }], empty: #{}, shards: #{ s1: ["A", "B"], s2: ["B"] } }"#;
+const TREE: &str = r#"#{
+    Version: 7,
+    list: [1, 2.5, (), true, "x", #{ deep: [[]] }],
+    empty: #{},
+    shards: #{ s1: ["A", "B"], s2: ["B"] }
+}"#;
 
 #[test]
 fn operations_give_the_same_for_small_and_large_responses_and_for_maps() {
@@ -70,9 +75,10 @@ fn operations_give_the_same_for_small_and_large_responses_and_for_maps() {
            results.map(|result| result.to_string())"#,
         operations.join(", ")
     );
-    let found = host.eval(&script).unwrap().value.into_typed_array::<String>().unwrap();
-    for (other, origin) in found[1..].iter().zip(["small", "large", "large tree"]) {
-        assert_eq!(*other, found[0], "{origin}");
+
+    let results = host.eval(&script).unwrap().value.into_typed_array::<String>().unwrap();
+    for (result, origin) in results[1..].iter().zip(["small", "large", "large tree"]) {
+        assert_eq!(*result, results[0], "{origin}");
     }
-    assert!(found[0].starts_with("[\"map\", 5, false, ["), "{}", found[0]);
+    assert!(results[0].starts_with("[\"map\", 5, false, ["), "{}", results[0]);
 }

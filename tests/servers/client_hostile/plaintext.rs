@@ -72,11 +72,22 @@ fn credentials_are_forwarded_to_another_https_server() {
     assert_eq!(receiver.recv().unwrap().unwrap(), "bearer T");
 }
 
+/// A client with a token that accepts any certificate.
+fn connect(urls: &[&str]) -> AgencyClient {
+    let options = ClientOptions {
+        endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
+        auth: ClientAuth::Token("T".to_owned()),
+        tls: INSECURE,
+        ..ClientOptions::default()
+    };
+    AgencyClient::new(options, Deadline::default()).unwrap()
+}
+
 #[test]
 fn tokens_for_agents_with_tls_are_not_sent_to_agents_without() {
     let plain = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
     let address = plain.url.trim_start_matches("http://").to_owned();
-    let to = plain.url.clone();
+    let plain_url = plain.url.clone();
     let secure = start_tls(move |request| {
         if request.target.ends_with("/config") {
             json(
@@ -84,23 +95,15 @@ fn tokens_for_agents_with_tls_are_not_sent_to_agents_without() {
                 &format!(r#"{{"leaderId":"A","configuration":{{"pool":{{"A":"tcp://{address}"}}}}}}"#),
             )
         } else {
-            redirect(307, &format!("{to}{}", request.target))
+            redirect(307, &format!("{plain_url}{}", request.target))
         }
     });
-    let connect = |urls: &[&str]| {
-        let options = ClientOptions {
-            endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
-            auth: ClientAuth::Token("T".to_owned()),
-            tls: INSECURE,
-            ..ClientOptions::default()
-        };
-        AgencyClient::new(options, Deadline::default()).unwrap()
-    };
+
     let calls: [fn(&AgencyClient) -> ClientError; 4] = [
-        |one| one.get("x").unwrap_err(),
-        |one| one.set("x", value!(1)).unwrap_err(),
-        |one| one.leader().unwrap_err(),
-        |one| one.state(Some("A")).unwrap_err(),
+        |client| client.get("x").unwrap_err(),
+        |client| client.set("x", value!(1)).unwrap_err(),
+        |client| client.leader().unwrap_err(),
+        |client| client.state(Some("A")).unwrap_err(),
     ];
 
     for url in [secure.clone(), secure.replace("https://", "ssl://")] {

@@ -8,9 +8,9 @@ use agencysh::http::{HttpClient, HttpError, HttpOptions, Request};
 
 use super::*;
 
-const LIMIT: u64 = 1 << 20;
+const MAX_BODY_BYTES: u64 = 1 << 20;
 
-type MakeReply = Box<dyn Fn() -> MockResponse + Send + Sync>;
+type MakeResponse = Box<dyn Fn() -> MockResponse + Send + Sync>;
 
 fn head(headers: &str) -> Vec<u8> {
     format!("HTTP/1.1 200 OK\r\n{headers}\r\n").into_bytes()
@@ -29,61 +29,54 @@ fn packed(encoding: &str) -> MockResponse {
         encoder.write_all(&zeros).unwrap();
         encoder.finish().unwrap()
     };
-    assert!((body.len() as u64) < LIMIT);
+    assert!((body.len() as u64) < MAX_BODY_BYTES);
+
     let headers = format!("Content-Encoding: {encoding}\r\nContent-Length: {}\r\n", body.len());
     MockResponse::Raw([head(&headers), body].concat())
 }
 
+/// A response whose body repeats `chunk` forever.
+fn endless_body(headers: &str, chunk: &[u8]) -> MakeResponse {
+    let (head, chunk) = (head(headers), chunk.to_vec());
+    Box::new(move || MockResponse::Endless(head.clone(), chunk.clone()))
+}
+
+/// A response that repeats `chunk` forever after its status line.
+fn endless_head(chunk: &'static [u8]) -> MakeResponse {
+    Box::new(move || MockResponse::Endless(b"HTTP/1.1 200 OK\r\n".to_vec(), chunk.to_vec()))
+}
+
+/// A response with a body of three bytes that claims this length.
+fn with_length(length: &str) -> MakeResponse {
+    let head = head(&format!("Content-Length: {length}\r\n"));
+    Box::new(move || MockResponse::RawClose([&head[..], b"[1]"].concat()))
+}
+
 #[test]
 fn every_response_has_limits_for_memory_and_time() {
-    let endless = |headers: &str, chunk: &[u8]| {
-        let (head, chunk) = (head(headers), chunk.to_vec());
-        move || MockResponse::Endless(head.clone(), chunk.clone())
-    };
-    let raw = |headers: &str| {
-        let head = head(headers);
-        move || MockResponse::RawClose([&head[..], b"[1]"].concat())
-    };
     let chunked = "Transfer-Encoding: chunked\r\n";
-    let headers = |chunk: &'static [u8]| move || MockResponse::Endless(b"HTTP/1.1 200 OK\r\n".to_vec(), chunk.to_vec());
-    let cases: Vec<(&str, &str, MakeReply)> = vec![
-        ("body", "http.too_large", Box::new(endless("", b"a"))),
-        ("chunks", "http.too_large", Box::new(endless(chunked, b"4\r\naaaa\r\n"))),
+    let cases: Vec<(&str, &str, MakeResponse)> = vec![
+        ("body", "http.too_large", endless_body("", b"a")),
+        ("chunks", "http.too_large", endless_body(chunked, b"4\r\naaaa\r\n")),
         ("gzip", "http.too_large", Box::new(|| packed("gzip"))),
         ("deflate", "http.too_large", Box::new(|| packed("deflate"))),
-        (
-            "stated length",
-            "http.too_large",
-            Box::new(raw("Content-Length: 1048577\r\n")),
-        ),
-        (
-            "length beyond the body",
-            "http.truncated",
-            Box::new(raw("Content-Length: 99\r\n")),
-        ),
-        (
-            "length of 30 digits",
-            "http.protocol",
-            Box::new(raw(&format!("Content-Length: {}\r\n", "9".repeat(30)))),
-        ),
-        (
-            "negative length",
-            "http.protocol",
-            Box::new(raw("Content-Length: -1\r\n")),
-        ),
-        ("size of a chunk", "http.protocol", Box::new(endless(chunked, b"1"))),
+        ("stated length", "http.too_large", with_length("1048577")),
+        ("length beyond the body", "http.truncated", with_length("99")),
+        ("length of 30 digits", "http.protocol", with_length(&"9".repeat(30))),
+        ("negative length", "http.protocol", with_length("-1")),
+        ("size of a chunk", "http.protocol", endless_body(chunked, b"1")),
         (
             "trailer line",
             "http.protocol",
-            Box::new(endless(&format!("{chunked}\r\n0\r\nX: "), b"a")),
+            endless_body(&format!("{chunked}\r\n0\r\nX: "), b"a"),
         ),
         (
             "trailers",
             "http.timeout",
-            Box::new(endless(&format!("{chunked}\r\n0"), b"X: a\r\n")),
+            endless_body(&format!("{chunked}\r\n0"), b"X: a\r\n"),
         ),
-        ("headers", "http.protocol", Box::new(headers(b"X: a\r\n"))),
-        ("header line", "http.protocol", Box::new(headers(b"X"))),
+        ("headers", "http.protocol", endless_head(b"X: a\r\n")),
+        ("header line", "http.protocol", endless_head(b"X")),
         (
             "status 100",
             "http.protocol",
@@ -94,10 +87,10 @@ fn every_response_has_limits_for_memory_and_time() {
 
     for (what, kind, respond) in cases {
         let server = MockServer::start(move |_| respond());
-        let timeout = if kind == "http.timeout" { 200 } else { 30_000 };
+        let timeout_millis = if kind == "http.timeout" { 200 } else { 30_000 };
         let request = Request::new("GET", &server.url)
-            .timeout(Duration::from_millis(timeout))
-            .max_body_bytes(LIMIT);
+            .timeout(Duration::from_millis(timeout_millis))
+            .max_body_bytes(MAX_BODY_BYTES);
         let error = client.send(request, &Deadline::default()).unwrap_err();
         assert_eq!(error.kind(), kind, "{what}: {error}");
     }
@@ -109,18 +102,29 @@ fn the_response_to_a_redirected_request_has_the_same_limits() {
         MockResponse::Endless(b"HTTP/1.1 307 Moved\r\nLocation: /x\r\n\r\n".to_vec(), b"a".to_vec())
     });
     let client = HttpClient::new(HttpOptions::default()).unwrap();
-    let request = Request::new("GET", &server.url).max_redirects(3).max_body_bytes(LIMIT);
+    let request = Request::new("GET", &server.url)
+        .max_redirects(3)
+        .max_body_bytes(MAX_BODY_BYTES);
     let error = client.send(request, &Deadline::default()).unwrap_err();
-    assert!(matches!(error, HttpError::TooLarge { limit: LIMIT, .. }), "{error:?}");
+    assert!(
+        matches!(
+            error,
+            HttpError::TooLarge {
+                limit: MAX_BODY_BYTES,
+                ..
+            }
+        ),
+        "{error:?}"
+    );
 }
 
 #[test]
 fn agency_responses_have_a_size_limit() {
     let calls: [fn(&AgencyClient) -> ClientError; 4] = [
-        |one| one.get("x").unwrap_err(),
-        |one| one.read_into(&["x"], PhantomData::<serde_json::Value>).unwrap_err(),
-        |one| one.state(None).unwrap_err(),
-        |one| one.health().unwrap_err(),
+        |client| client.get("x").unwrap_err(),
+        |client| client.read_into(&["x"], PhantomData::<serde_json::Value>).unwrap_err(),
+        |client| client.state(None).unwrap_err(),
+        |client| client.health().unwrap_err(),
     ];
 
     // 256 MiB and one byte

@@ -1,5 +1,5 @@
 //! DS2 to DS4: placement and waits when collections are created and dropped. DS49 to DS53 and DS64: moves of shards.
-//! DS57 to DS61: the routes with which tests inspect and disturb servers. Metrics of members.
+//! DS57 to DS61: the routes with which tests inspect and disturb servers. Metrics of members (documents.md).
 
 use std::time::Duration;
 
@@ -65,10 +65,10 @@ fn ds4_dropping_does_not_wait_for_a_suspended_server() {
 
     cluster.control.suspend(&servers[0]).unwrap();
     for path in ["/_db/e/_api/collection/c", "/_api/database/e"] {
-        let (dropped, taken) = timed(|| cluster.send_to_coordinator("DELETE", path, None));
+        let (dropped, elapsed) = timed(|| cluster.send_to_coordinator("DELETE", path, None));
         assert!(
-            dropped.status == 200 && taken < Duration::from_secs(2),
-            "{dropped:?} {taken:?}"
+            dropped.status == 200 && elapsed < Duration::from_secs(2),
+            "{dropped:?} {elapsed:?}"
         );
     }
 
@@ -87,9 +87,8 @@ fn cluster_for_moves() -> (TestCluster, String, [String; 3]) {
         .find(|id| !servers.contains(id))
         .unwrap();
 
-    let planned = planned(&cluster, &shard);
-    let id = |position: usize| planned[position].as_str().unwrap().to_owned();
-    (cluster, shard, [id(0), id(1), spare])
+    let planned: Vec<String> = serde_json::from_value(planned(&cluster, &shard)).unwrap();
+    (cluster, shard, [planned[0].clone(), planned[1].clone(), spare])
 }
 
 fn planned(cluster: &TestCluster, shard: &str) -> Value {
@@ -149,7 +148,7 @@ fn ds49_ds53_a_move_waits_for_the_copy_and_is_cancelled_when_the_maintenance_end
 }
 
 #[test]
-fn ds51_ds64_a_shard_moves_back_only_after_its_leader_has_dropped_the_former_follower() {
+fn ds38_ds51_ds64_a_shard_moves_back_only_after_its_leader_has_dropped_the_former_follower() {
     let (cluster, shard, [leader, follower, spare]) = cluster_for_moves();
     let point = format!("{FAIL_AT}/Maintenance::doNotRemoveUnPlannedFollowers");
     cluster.send_to(&leader, "PUT", &point, None);
@@ -168,13 +167,13 @@ fn ds53_a_resigned_leadership_returns_after_a_failure_with_delayed_failover() {
     let (cluster, shard, [leader, follower, _]) = cluster_for_moves();
     let delays = json!({"delayFailedFollower": 120, "delayAddFollower": 120});
     cluster.send_to(&cluster.agency_leader(), "PUT", "/_api/agency/config", Some(delays));
-    let id = post(
+
+    let job = post(
         &cluster,
         "resignLeadership",
         json!({"server": leader, "undoMoves": true}),
-    )["id"]
-        .take();
-    wait_job(&cluster, &id, "Finished");
+    );
+    wait_job(&cluster, &job["id"], "Finished");
 
     cluster.control.suspend(&leader).unwrap();
     cluster.wait_status(&leader, "FAILED");
@@ -189,7 +188,7 @@ fn ds53_a_resigned_leadership_returns_after_a_failure_with_delayed_failover() {
 }
 
 #[test]
-fn ds53_the_cluster_shrinks_from_the_greatest_id_and_grows_again() {
+fn ds3_ds53_the_cluster_shrinks_from_the_greatest_id_and_grows_again() {
     let cluster = TestCluster::with_members(4, 1);
     create(
         &cluster,
@@ -240,7 +239,7 @@ fn ds61_each_server_has_its_own_failure_points() {
 #[test]
 fn ds61_a_crash_ends_one_server_and_its_failure_points() {
     let cluster = TestCluster::with_members(1, 1);
-    for (before, server) in one_of_each_role(&cluster).iter().enumerate() {
+    for (earlier_crashes, server) in one_of_each_role(&cluster).iter().enumerate() {
         cluster.send_to(server, "PUT", &format!("{FAIL_AT}/point"), None);
         let timeout = Duration::from_secs(5);
         let response = cluster
@@ -248,8 +247,11 @@ fn ds61_a_crash_ends_one_server_and_its_failure_points() {
             .request(server, "PUT", "/_admin/debug/crash", None, timeout);
         assert!(response.is_err(), "{response:?}");
 
-        let crashes = cluster.control.crashes();
-        assert_eq!((crashes.len(), crashes[before].exit.signal), (before + 1, Some(9)));
+        let crashes = cluster.control.crashes().unwrap();
+        assert_eq!(
+            (crashes.len(), crashes[earlier_crashes].exit.signal),
+            (earlier_crashes + 1, Some(9))
+        );
 
         cluster.control.restart(server).unwrap();
         assert_eq!(
@@ -271,21 +273,24 @@ fn c8_only_coordinators_administer_the_cluster() {
     }
 }
 
+/// The value of the metric `arangodb_{name}` of a server.
+fn read_metric(cluster: &TestCluster, server: &str, name: &str) -> u64 {
+    let timeout = Duration::from_secs(5);
+    let response = cluster
+        .control
+        .request(server, "GET", "/_admin/metrics/v2", None, timeout);
+    let text = String::from_utf8(response.unwrap().body.to_vec()).unwrap();
+
+    let prefix = format!("arangodb_{name}{{");
+    let line = text.lines().find(|line| line.starts_with(&prefix)).unwrap();
+    line.rsplit_once(' ').unwrap().1.parse().unwrap()
+}
+
 #[test]
 fn a_db_server_has_metrics_of_shards_and_heartbeats() {
     let cluster = TestCluster::with_members(1, 1);
     let [agent, server, _] = one_of_each_role(&cluster);
-    let metric = |name: &str| {
-        let response = cluster
-            .control
-            .request(&server, "GET", "/_admin/metrics/v2", None, Duration::from_secs(5));
-        let text = String::from_utf8(response.unwrap().body.to_vec()).unwrap();
-        let line = text
-            .lines()
-            .find(|line| line.starts_with(&format!("arangodb_{name}{{")))
-            .unwrap();
-        line.rsplit_once(' ').unwrap().1.parse::<u64>().unwrap()
-    };
+    let metric = |name| read_metric(&cluster, &server, name);
 
     let before = metric("shards_leader_number");
     create(&cluster, "_system", json!({"numberOfShards": 3}));

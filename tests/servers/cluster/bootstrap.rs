@@ -1,4 +1,5 @@
-//! S1 to S3: registration of servers, and unique ids. DS1: the system collections of `_system`.
+//! S1 to S3: registration of servers, and unique ids. DS1: the system collections of `_system` (cluster-model.md,
+//! documents.md).
 
 use std::collections::BTreeSet;
 
@@ -12,11 +13,13 @@ fn s1_every_server_is_registered_and_good() {
     let cluster = TestCluster::with_members(3, 1);
     let tree = cluster.tree();
     assert_eq!(tree["Supervision"]["State"]["Mode"], "Normal");
-    let all = [
+
+    let roles = [
         ("DBServers", cluster.dbservers()),
         ("Coordinators", cluster.coordinators()),
     ];
-    for (list, servers) in all {
+
+    for (list, servers) in roles {
         for id in servers {
             assert_eq!(tree["Plan"][list][&id], "none", "{id}");
             assert_eq!(tree["Current"][list][&id], "none", "{id}");
@@ -56,7 +59,7 @@ fn s2_no_id_is_returned_twice() {
     ids.extend(
         creations
             .into_iter()
-            .map(|made| made.join().unwrap().result()["id"].as_u64().unwrap()),
+            .map(|creation| creation.join().unwrap().result()["id"].as_u64().unwrap()),
     );
 
     assert_eq!(BTreeSet::from_iter(&ids).len(), ids.len());

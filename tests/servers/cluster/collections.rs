@@ -1,4 +1,4 @@
-//! S52 to S56: collections, collection groups and their shards.
+//! S52 to S56: collections, collection groups and their shards (cluster-model.md).
 
 use std::collections::BTreeSet;
 
@@ -11,10 +11,10 @@ fn api(rest: &str) -> String {
 }
 
 /// Creates a collection and returns its id.
-fn collection(cluster: &TestCluster, body: Value) -> String {
-    let made = cluster.send_to_coordinator("POST", &api(""), Some(body));
-    assert_eq!(made.status, 200, "{made:?}");
-    made.body["id"].as_str().unwrap().to_owned()
+fn create_collection(cluster: &TestCluster, body: Value) -> String {
+    let created = cluster.send_to_coordinator("POST", &api(""), Some(body));
+    assert_eq!(created.status, 200, "{created:?}");
+    created.body["id"].as_str().unwrap().to_owned()
 }
 
 /// Returns the collection in Plan.
@@ -42,6 +42,19 @@ fn logs_of<'a>(cluster: &'a TestCluster, id: &str) -> Vec<ReplicatedLog<'a>> {
     ids.map(|id| ReplicatedLog { cluster, id }).collect()
 }
 
+fn shard_ids(cluster: &TestCluster, id: &str) -> BTreeSet<String> {
+    let plan = planned(cluster, id);
+    plan["shards"].as_object().unwrap().keys().cloned().collect()
+}
+
+/// Whether `server` leads a shard of the collection `id` in both Plan and Current.
+fn leads_shard(cluster: &TestCluster, id: &str, shard: &str, server: &str) -> bool {
+    let path = format!("Current/Collections/{DATABASE}/{id}/{shard}/servers");
+    let current = cluster.client.get(&path).unwrap().unwrap_or_default();
+    let plan = planned(cluster, id);
+    plan["shards"][shard][0] == server && current[0] == server
+}
+
 fn unique(cluster: &TestCluster, name: &str) -> String {
     format!("{name}{}", cluster.unique())
 }
@@ -52,7 +65,8 @@ fn s52_a_collection_has_a_group_logs_and_shards() {
     let body = json!({
         "name": unique(&cluster, "c"), "numberOfShards": 3, "replicationFactor": 2, "writeConcern": 1,
     });
-    let id = collection(&cluster, body);
+    let id = create_collection(&cluster, body);
+
     let plan = planned(&cluster, &id);
     let shards: Vec<&str> = plan["shardsR2"]
         .as_array()
@@ -89,29 +103,20 @@ fn s52_a_collection_has_a_group_logs_and_shards() {
 fn s53_shards_follow_the_leaders_of_their_logs() {
     let cluster = TestCluster::with_members(3, 1);
     let body = json!({ "name": "c", "numberOfShards": 1, "replicationFactor": 3, "writeConcern": 2 });
-    let id = collection(&cluster, body);
+    let id = create_collection(&cluster, body);
     let shard = planned(&cluster, &id)["shardsR2"][0].as_str().unwrap().to_owned();
     let log = logs_of(&cluster, &id).remove(0);
     let before = log.wait_established();
     let leader = log.leader();
-    let first = || {
-        let path = format!("Current/Collections/{DATABASE}/{id}/{shard}/servers");
-        let current = cluster.client.get(&path).unwrap().unwrap_or_default();
-        let plan = planned(&cluster, &id)["shards"][&shard].clone();
-        (
-            plan[0].as_str().map(str::to_owned),
-            current[0].as_str().map(str::to_owned),
-        )
-    };
     assert_eq!(before.target["leader"], json!(leader));
 
     cluster.control.suspend(&leader).unwrap();
     let state = log.wait("another leader", |state| {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
     });
-    let second = state.leader().map(str::to_owned);
+    let successor = state.leader().unwrap();
     wait_until("the new leader of the shard", || {
-        first() == (second.clone(), second.clone())
+        leads_shard(&cluster, &id, &shard, successor)
     });
 
     cluster.control.resume(&leader).unwrap();
@@ -119,9 +124,8 @@ fn s53_shards_follow_the_leaders_of_their_logs() {
         state.leader() == Some(&*leader) && state.is_established()
     });
     assert_eq!(state.term(), before.term() + 3);
-    let back = Some(leader);
     wait_until("the former leader of the shard", || {
-        first() == (back.clone(), back.clone())
+        leads_shard(&cluster, &id, &shard, &leader)
     });
 }
 
@@ -131,7 +135,7 @@ fn s54_the_replication_factor_of_a_group_is_changed() {
     let body = json!({
         "name": unique(&cluster, "c"), "numberOfShards": 2, "replicationFactor": 2, "writeConcern": 1,
     });
-    let id = collection(&cluster, body);
+    let id = create_collection(&cluster, body);
     let group = planned(&cluster, &id)["groupId"].to_string();
     let path = format!("Target/CollectionGroups/{DATABASE}/{group}");
 
@@ -163,11 +167,12 @@ fn s54_the_replication_factor_of_a_group_is_changed() {
 fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
     let cluster = TestCluster::with_members(3, 1);
     let (first, second) = (unique(&cluster, "c"), unique(&cluster, "c"));
-    let id = collection(
+    let id = create_collection(
         &cluster,
         json!({ "name": first, "numberOfShards": 2, "replicationFactor": 2 }),
     );
-    let other = collection(&cluster, json!({ "name": second, "distributeShardsLike": first }));
+    let other = create_collection(&cluster, json!({ "name": second, "distributeShardsLike": first }));
+
     let logs: Vec<u64> = logs_of(&cluster, &id).iter().map(|log| log.id).collect();
     assert_eq!(
         logs_of(&cluster, &other).iter().map(|log| log.id).collect::<Vec<_>>(),
@@ -176,15 +181,8 @@ fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
 
     let group = planned(&cluster, &id)["groupId"].clone();
     assert_eq!(planned(&cluster, &other)["groupId"], group);
-    let shards = |id: &str| -> BTreeSet<String> {
-        planned(&cluster, id)["shards"]
-            .as_object()
-            .unwrap()
-            .keys()
-            .cloned()
-            .collect()
-    };
-    assert!(shards(&id).is_disjoint(&shards(&other)));
+    assert!(shard_ids(&cluster, &id).is_disjoint(&shard_ids(&cluster, &other)));
+
     for name in [&second, &first] {
         let dropped = cluster.send_to_coordinator("DELETE", &api(&format!("/{name}")), None);
         assert_eq!(dropped.status, 200, "{dropped:?}");
@@ -192,13 +190,12 @@ fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
 
     let key = group.to_string();
     cluster.wait("removal of group and logs", |tree| {
-        let gone = |part: &str| {
+        let is_gone = ["Target", "Plan", "Current"].into_iter().all(|part| {
+            let remaining_logs = &tree[part]["ReplicatedLogs"][DATABASE];
             tree[part]["CollectionGroups"][DATABASE].get(&key).is_none()
-                && logs
-                    .iter()
-                    .all(|id| tree[part]["ReplicatedLogs"][DATABASE].get(id.to_string()).is_none())
-        };
-        (gone("Target") && gone("Plan") && gone("Current")).then_some(())
+                && logs.iter().all(|id| remaining_logs.get(id.to_string()).is_none())
+        });
+        is_gone.then_some(())
     });
 }
 
@@ -210,7 +207,8 @@ fn s56_the_hidden_collections_of_a_smart_edge_collection_have_the_shards() {
         "name": name, "type": 3, "isSmart": true, "numberOfShards": 2, "replicationFactor": 2,
         "shardKeys": ["_key:"],
     });
-    let id = collection(&cluster, body);
+    let id = create_collection(&cluster, body);
+
     let visible = planned(&cluster, &id);
     assert!(
         visible["shards"].as_object().is_none_or(|shards| shards.is_empty()),

@@ -1,4 +1,4 @@
-//! S57 to S61: log entries, and the log API of coordinators.
+//! S57 to S61: log entries, and the log API of coordinators (cluster-model.md).
 
 use std::collections::BTreeSet;
 
@@ -11,6 +11,23 @@ fn entries(log: &ReplicatedLog<'_>) -> Vec<Value> {
         .cluster
         .send_to_coordinator("GET", &log.url("/head?limit=100"), None);
     response.result().as_array().unwrap().clone()
+}
+
+/// The number of servers that have acknowledged an insert.
+fn quorum_size(result: &Value) -> usize {
+    result["result"]["quorum"]["quorum"].as_array().unwrap().len()
+}
+
+/// Whether `safeRebootIds` has exactly the participants of the target, each with its current reboot id.
+fn has_safe_reboot_ids(log: &ReplicatedLog<'_>) -> bool {
+    let state = log.state();
+    let safe = state.current["safeRebootIds"].as_object().cloned().unwrap_or_default();
+    let known: serde_json::Map<String, Value> = state
+        .target_participants()
+        .into_iter()
+        .map(|id| (id.clone(), json!(log.cluster.reboot_id(&id))))
+        .collect();
+    safe == known
 }
 
 #[test]
@@ -32,11 +49,12 @@ fn s57_a_new_log_has_one_entry_and_flags_append_configurations() {
 
     let follower = log.follower();
     log.edit_and_wait(|target| target["participants"][&follower] = json!({ "allowedAsLeader": false }));
-    let now = entries(&log);
-    assert_eq!(now.len(), 2, "{now:?}");
-    let meta = &now[1]["meta"];
+    let updated = entries(&log);
+    assert_eq!(updated.len(), 2, "{updated:?}");
+
+    let meta = &updated[1]["meta"];
     assert_eq!(
-        (&now[1]["logIndex"], &meta["type"]),
+        (&updated[1]["logIndex"], &meta["type"]),
         (&json!(2), &json!("UpdateInnerTermConfig"))
     );
     assert_eq!(meta["participants"]["generation"], 2);
@@ -51,7 +69,6 @@ fn s58_an_insert_returns_the_quorum() {
     let log = cluster.create_log(&cluster.dbservers(), |target| {
         target["config"]["softWriteConcern"] = json!(3)
     });
-    let all = |response: &Value| response["result"]["quorum"]["quorum"].as_array().unwrap().len();
     log.wait("write concern 3", |state| {
         state.effective_write_concern() == 3 && state.is_established()
     });
@@ -63,7 +80,8 @@ fn s58_an_insert_returns_the_quorum() {
         result["result"]["commitIndex"].as_u64() >= result["index"].as_u64(),
         "{result}"
     );
-    assert_eq!(all(result), 3);
+    assert_eq!(quorum_size(result), 3);
+
     let follower = log.follower();
     cluster.control.suspend(&follower).unwrap();
     cluster.wait_status(&follower, "FAILED");
@@ -80,7 +98,7 @@ fn s58_an_insert_returns_the_quorum() {
         state.effective_write_concern() == 3 && state.is_established()
     });
     let inserted = log.insert(json!({ "n": 3 }));
-    assert_eq!(all(inserted.result()), 3);
+    assert_eq!(quorum_size(inserted.result()), 3);
 }
 
 #[test]
@@ -116,8 +134,9 @@ fn s59_committed_entries_survive_a_term_without_leader() {
         let entry = cluster.send_to_coordinator("GET", &log.url(&format!("/entry/{index}")), None);
         assert_eq!(entry.result()["payload"], payload, "{entry:?}");
     }
-    let none = cluster.send_to_coordinator("GET", &log.url("/entry/1000"), None);
-    assert_eq!(none.status, 404, "{none:?}");
+
+    let missing = cluster.send_to_coordinator("GET", &log.url("/entry/1000"), None);
+    assert_eq!(missing.status, 404, "{missing:?}");
 }
 
 #[test]
@@ -125,31 +144,25 @@ fn s60_a_log_is_ready_when_the_create_request_returns() {
     let cluster = TestCluster::with_members(4, 1);
     let path = format!("/_db/{DATABASE}/_api/log");
     let body = json!({ "config": { "writeConcern": 2, "softWriteConcern": 2, "waitForSync": false } });
-    let made = cluster.send_to_coordinator("POST", &path, Some(body));
+    let created = cluster.send_to_coordinator("POST", &path, Some(body));
+
     let log = ReplicatedLog {
         cluster: &cluster,
-        id: made.result()["id"].as_u64().unwrap(),
+        id: created.result()["id"].as_u64().unwrap(),
     };
     let state = log.state();
     assert!(state.is_established());
-    let servers: BTreeSet<String> = made.result()["servers"]
+
+    let servers: BTreeSet<String> = created.result()["servers"]
         .as_array()
         .unwrap()
         .iter()
         .map(|id| id.as_str().unwrap().to_owned())
         .collect();
     assert_eq!((servers.len(), &servers), (3, &state.participants()));
-    let safe = || {
-        let state = log.state();
-        let safe = state.current["safeRebootIds"].as_object().cloned().unwrap_or_default();
-        let known: serde_json::Map<String, Value> = state
-            .target_participants()
-            .into_iter()
-            .map(|id| (id.clone(), json!(cluster.reboot_id(&id))))
-            .collect();
-        safe == known
-    };
-    wait_until("reboot ids of all participants", &safe);
+
+    wait_until("reboot ids of all participants", || has_safe_reboot_ids(&log));
+
     // they are updated when a participant is replaced
     let old = log.follower();
     let new = cluster
@@ -167,7 +180,7 @@ fn s60_a_log_is_ready_when_the_create_request_returns() {
     log.wait("replacement of the participant", |state| {
         state.participants() == state.target_participants() && state.is_established()
     });
-    wait_until("reboot ids of the new participants", safe);
+    wait_until("reboot ids of the new participants", || has_safe_reboot_ids(&log));
 }
 
 #[test]
@@ -224,9 +237,9 @@ fn c4_12_deeply_nested_entries_are_read_as_they_were_written() {
 
     let inserted = log.insert(nested(180));
     let index = inserted.result()["index"].as_u64().unwrap();
-    for what in ["/tail?limit=1".to_owned(), format!("/entry/{index}")] {
-        let status = cluster.send_to_coordinator("GET", &log.url(&what), None).status;
-        assert_eq!(status, 200, "{what}");
+    for rest in ["/tail?limit=1".to_owned(), format!("/entry/{index}")] {
+        let status = cluster.send_to_coordinator("GET", &log.url(&rest), None).status;
+        assert_eq!(status, 200, "{rest}");
     }
     assert_eq!(log.insert(nested(181)).status, 400);
 }

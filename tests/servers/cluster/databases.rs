@@ -25,6 +25,7 @@ const DATABASE_PATHS: [&str; 14] = [
     "Plan/Views",
 ];
 
+/// Sends a request that must succeed; null is no body.
 fn request(cluster: &TestCluster, method: &str, path: &str, body: Value) -> JsonResponse {
     let body = (!body.is_null()).then_some(body);
     let response = cluster.send_to_coordinator(method, path, body);
@@ -33,7 +34,7 @@ fn request(cluster: &TestCluster, method: &str, path: &str, body: Value) -> Json
 }
 
 /// Returns the servers of each shard, the leader first.
-fn rows(cluster: &TestCluster, collection: &str) -> Vec<Vec<String>> {
+fn shard_servers(cluster: &TestCluster, collection: &str) -> Vec<Vec<String>> {
     let shown = request(
         cluster,
         "GET",
@@ -51,13 +52,14 @@ fn create_and_drop(version: &str) {
     let cluster = TestCluster::with_members(3, 1);
     let name = format!("v{version}-{}", cluster.unique());
     let options = json!({ "replicationVersion": version, "replicationFactor": 2 });
-    let made = request(
+    let created = request(
         &cluster,
         "POST",
         "/_api/database",
         json!({ "name": name, "options": options }),
     );
-    assert_eq!((made.status, made.result()), (201, &json!(true)));
+    assert_eq!((created.status, created.result()), (201, &json!(true)));
+
     let twice = cluster.send_to_coordinator("POST", "/_api/database", Some(json!({ "name": name })));
     twice.assert_error(409, 1207);
     let names = request(&cluster, "GET", "/_api/database", Value::Null);
@@ -70,14 +72,14 @@ fn create_and_drop(version: &str) {
     let collections = format!("{database}/collection");
     let system = request(&cluster, "GET", &collections, Value::Null);
     assert_eq!(system.result().as_array().unwrap().len(), 8, "{system:?}");
-    let prototype = rows(&cluster, &format!("{collections}/_graphs"));
+    let prototype = shard_servers(&cluster, &format!("{collections}/_graphs"));
     assert_eq!((prototype.len(), prototype[0].len()), (1, 2));
-    assert_eq!(rows(&cluster, &format!("{collections}/_jobs")), prototype);
+    assert_eq!(shard_servers(&cluster, &format!("{collections}/_jobs")), prototype);
 
     let body = json!({ "name": "c", "numberOfShards": 3, "replicationFactor": 2 });
-    let made = request(&cluster, "POST", &collections, body);
-    let id = made.body["id"].as_str().unwrap();
-    let shards = rows(&cluster, &format!("{collections}/c"));
+    let created = request(&cluster, "POST", &collections, body);
+    let id = created.body["id"].as_str().unwrap();
+    let shards = shard_servers(&cluster, &format!("{collections}/c"));
     assert!(
         shards.len() == 3 && shards.iter().all(|servers| servers.len() == 2),
         "{shards:?}"
@@ -94,8 +96,8 @@ fn create_and_drop(version: &str) {
         (&json!(3), &json!(true))
     );
     wait_until("three replicas of each shard", || {
-        let rows = rows(&cluster, &format!("{collections}/c"));
-        rows.iter().all(|servers| servers.len() == 3)
+        let shards = shard_servers(&cluster, &format!("{collections}/c"));
+        shards.iter().all(|servers| servers.len() == 3)
     });
 
     request(&cluster, "DELETE", &format!("{collections}/c"), Value::Null);
@@ -108,8 +110,9 @@ fn create_and_drop(version: &str) {
         .send_to_coordinator("GET", &collections, None)
         .assert_error(404, 1228);
     wait_until("removal of the database", || {
-        let left = |path: &&str| cluster.client.exists(&format!("{path}/{name}")).unwrap();
-        !DATABASE_PATHS.iter().any(left)
+        DATABASE_PATHS
+            .iter()
+            .all(|path| !cluster.client.exists(&format!("{path}/{name}")).unwrap())
     });
 }
 

@@ -1,4 +1,4 @@
-//! The HTTP API of documents: DS5 to DS21.
+//! The HTTP API of documents: DS5 to DS21 (documents.md).
 
 use std::time::Duration;
 
@@ -53,6 +53,7 @@ impl<'a> Collection<'a> {
         self.cluster.send_to_coordinator(method, &path, body)
     }
 
+    /// A request about its documents with one more header, and a body that need not be JSON.
     fn with_header(&self, method: &str, rest: &str, header: (&str, &str), body: &str) -> Response {
         let url = self.cluster.control.find("coordinator1").unwrap().url + self.path(rest).as_str();
         let request = Request::new(method, url)
@@ -83,7 +84,7 @@ fn header<'a>(response: &'a Response, name: &str) -> &'a str {
     response
         .headers
         .iter()
-        .find(|(own, _)| own == name)
+        .find(|(key, _)| key == name)
         .map_or("", |(_, value)| value)
 }
 
@@ -98,11 +99,12 @@ fn error_numbers(response: &JsonResponse) -> Value {
 }
 
 #[test]
-fn ds8_a_document_is_inserted_read_replaced_updated_and_removed() {
+fn ds5_ds7_ds8_ds11_a_document_is_inserted_read_replaced_updated_and_removed() {
     with_both_versions(&json!({ "numberOfShards": 3, "replicationFactor": 2 }), |c| {
         let content = json!({ "n": 9_007_199_254_740_993_u64, "x": 1.5, "list": [null, {}] });
         let mut body = content.clone();
-        (body["_id"], body["_rev"]) = (json!("other/1"), json!("mine"));
+        body["_id"] = json!("other/1");
+        body["_rev"] = json!("mine");
         let inserted = c.send("POST", "", body);
         let (key, first) = (inserted.body["_key"].as_str().unwrap(), &inserted.body["_rev"]);
         assert_eq!(
@@ -112,11 +114,8 @@ fn ds8_a_document_is_inserted_read_replaced_updated_and_removed() {
         assert_eq!((inserted.status, c.content(key)), (202, content));
         assert_ne!(first, "mine");
 
-        let next = c.send("POST", "", json!({})).body["_key"]
-            .as_str()
-            .unwrap()
-            .parse::<u64>()
-            .unwrap();
+        let next = c.send("POST", "", json!({}));
+        let next: u64 = next.body["_key"].as_str().unwrap().parse().unwrap();
         assert!(next > key.parse::<u64>().unwrap());
 
         let path = format!("/{key}");
@@ -130,13 +129,8 @@ fn ds8_a_document_is_inserted_read_replaced_updated_and_removed() {
             (201, first, json!({ "a": 1 }))
         );
 
-        let updated = c
-            .send(
-                "PATCH",
-                &format!("{path}?returnOld=true&returnNew=true"),
-                json!({ "b": 2 }),
-            )
-            .body;
+        let returning_both = format!("{path}?returnOld=true&returnNew=true");
+        let updated = c.send("PATCH", &returning_both, json!({ "b": 2 })).body;
         assert_eq!(
             (&updated["old"]["_rev"], &updated["new"]["a"]),
             (&replaced.body["_rev"], &json!(1))
@@ -152,7 +146,7 @@ fn ds8_a_document_is_inserted_read_replaced_updated_and_removed() {
 }
 
 #[test]
-fn ds9_invalid_documents_are_refused() {
+fn ds6_ds9_invalid_documents_are_refused() {
     let cluster = TestCluster::with_members(1, 1);
     let c = Collection::create(&cluster, "_system", json!({}));
     c.send("POST", "", json!({ "_key": "a" }));
@@ -267,7 +261,7 @@ fn ds13_a_revision_is_a_precondition() {
 }
 
 #[test]
-fn ds15_a_list_keeps_its_order_across_shards_and_errors() {
+fn ds14_ds15_a_list_keeps_its_order_across_shards_and_errors() {
     with_both_versions(&json!({ "numberOfShards": 4, "replicationFactor": 2 }), |c| {
         let keys: Vec<String> = (0..40).rev().map(|number| format!("k{number}")).collect();
         let inserted = c.send("POST", "", keys.iter().map(|key| json!({ "_key": key })).collect());
@@ -321,21 +315,16 @@ fn ds15_a_conflict_in_a_list_has_no_meta() {
 }
 
 #[test]
-fn ds18_documents_are_spread_evenly() {
+fn ds16_ds18_documents_are_spread_evenly() {
     let cluster = TestCluster::with_members(2, 1);
     let c = Collection::create(&cluster, "_system", json!({ "numberOfShards": 4 }));
     c.send("POST", "?silent=true", json!(vec![json!({}); 4000]));
 
     let counts = c.manage("GET", "count?details=true", None).body["count"].take();
-    let is_even = |count: &Value| (900..1100).contains(&count.as_u64().unwrap());
-    assert_eq!(
-        counts
-            .as_object()
-            .unwrap()
-            .values()
-            .filter(|count| is_even(count))
-            .count(),
-        4,
+    let mut per_shard = counts.as_object().unwrap().values();
+    assert_eq!(per_shard.len(), 4, "{counts}");
+    assert!(
+        per_shard.all(|count| (900..1100).contains(&count.as_u64().unwrap())),
         "{counts}"
     );
 }

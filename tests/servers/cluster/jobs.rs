@@ -1,4 +1,4 @@
-//! S41 to S47: agency jobs.
+//! S41 to S47: agency jobs (cluster-model.md).
 
 use agencysh::client::Transaction;
 use serde_json::{Value, json};
@@ -16,10 +16,13 @@ fn job(tree: &Value, id: &str) -> Option<(&'static str, Value)> {
 
 fn wait_job(cluster: &TestCluster, id: &str, state: &str) -> Value {
     cluster.wait(&format!("job {id} is {state}"), |tree| {
-        job(tree, id).filter(|(at, _)| *at == state).map(|(_, job)| job)
+        job(tree, id)
+            .filter(|(current, _)| *current == state)
+            .map(|(_, job)| job)
     })
 }
 
+/// Creates a job `reconfigureReplicatedLog`, and returns its id.
 fn reconfigure(log: &ReplicatedLog<'_>, log_id: Value, operations: &Value) -> String {
     let cluster = log.cluster;
     let id = cluster.unique().to_string();
@@ -27,9 +30,7 @@ fn reconfigure(log: &ReplicatedLog<'_>, log_id: Value, operations: &Value) -> St
         "type": "reconfigureReplicatedLog", "jobId": id, "database": DATABASE, "logId": log_id,
         "operations": operations,
     });
-    cluster.write(Transaction::new(json!({
-        format!("/arango/Target/ToDo/{id}"): { "op": "set", "new": job },
-    })));
+    cluster.write(Transaction::new().set(format!("/arango/Target/ToDo/{id}"), job));
     id
 }
 
@@ -132,7 +133,10 @@ fn s45_resign_leadership_is_undone_afterwards() {
     let logs: Vec<_> = (0..2)
         .map(|_| cluster.create_log(&servers, |target| target["leader"] = json!(servers[0])))
         .collect();
-    logs.iter().for_each(|log| drop(log.wait_established()));
+    for log in &logs {
+        log.wait_established();
+    }
+
     let body = json!({ "server": servers[0] });
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/resignLeadership", Some(body));
     assert_eq!(response.status, 202, "{response:?}");
@@ -198,10 +202,10 @@ fn s46_a_server_is_cleaned_out() {
 fn s47_jobs_for_unknown_servers_fail_and_those_for_unhealthy_ones_wait() {
     let cluster = TestCluster::with_members(3, 1);
     let server = cluster.dbservers()[0].clone();
-    for call in ["cleanOutServer", "resignLeadership"] {
+    for job_type in ["cleanOutServer", "resignLeadership"] {
         let id = cluster.unique().to_string();
         let job = json!({
-            "type": call, "jobId": id, "server": "PRMR-unknown", "creator": "CRDN-test",
+            "type": job_type, "jobId": id, "server": "PRMR-unknown", "creator": "CRDN-test",
             "timeCreated": "2026-01-01T00:00:00Z",
         });
         cluster.client.set(&format!("Target/ToDo/{id}"), job).unwrap();

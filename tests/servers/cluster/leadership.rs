@@ -1,8 +1,9 @@
-//! S14 to S20: leaders and elections.
+//! S14 to S20: leaders and elections (cluster-model.md).
 
 use serde_json::json;
 
-use crate::cluster::support::{Baseline, LogState, TestCluster, names};
+use crate::cluster::recorder::Recorder;
+use crate::cluster::support::{Baseline, TestCluster, names};
 
 #[test]
 fn s14_a_new_leader_in_target_takes_over() {
@@ -64,7 +65,8 @@ fn s16_a_term_without_a_leader_causes_an_election() {
     let log = cluster.create_log(&servers, |_| {});
     log.wait_established();
     let before = Baseline::new(&log.state());
-    let recorder = crate::cluster::recorder::Recorder::start(&cluster.client);
+    let recorder = Recorder::start(&cluster.client);
+
     log.empty_term();
     let state = log.wait("a new leader", |state| state.term() >= 3 && state.is_established());
     assert_eq!(before.changes_to(&state), (2, 1, names(&["LeaderElection"])));
@@ -128,10 +130,12 @@ fn s18_an_excluded_server_is_never_elected() {
     }
 
     let state = log.wait_established();
-    let election = state.current["actions"].as_array().unwrap().iter().rev();
-    let election = election
-        .map(|one| &one["desc"])
-        .find(|desc| desc["type"] == "LeaderElectionAction");
+    let actions = state.current["actions"].as_array().unwrap();
+    let election = actions
+        .iter()
+        .rev()
+        .map(|action| &action["desc"])
+        .find(|description| description["type"] == "LeaderElectionAction");
     let details = &election.unwrap()["election"]["details"];
     assert_eq!(
         (&details[&servers[0]]["code"], &details[&servers[2]]["code"]),
@@ -183,6 +187,6 @@ fn s20_a_leader_stays_after_losing_allowed_as_leader() {
         target["participants"][&leader] = json!({ "allowedAsLeader": false });
     });
     assert_eq!((state.leader(), state.term()), (Some(&*leader), before.term()));
-    let flags = |state: &LogState| state.plan["participantsConfig"]["participants"][&leader]["allowedAsLeader"].clone();
-    assert_eq!(flags(&state), false);
+    let flags = &state.plan["participantsConfig"]["participants"][&leader];
+    assert_eq!(flags["allowedAsLeader"], false);
 }

@@ -1,9 +1,9 @@
-//! S4 to S13: creation and removal of replicated logs.
+//! S4 to S13: creation and removal of replicated logs (cluster-model.md).
 
 use agencysh::client::Transaction;
 use serde_json::{Value, json};
 
-use crate::cluster::support::{DATABASE, LogState, TestCluster, names, wait_for};
+use crate::cluster::support::{DATABASE, LogState, ReplicatedLog, TestCluster, names, wait_for};
 use crate::simulated;
 
 #[test]
@@ -49,10 +49,10 @@ fn s6_the_target_version_is_reported_when_it_is_reached() {
     let state = log.edit_and_wait(|_| {});
     assert_eq!(state.current["supervision"]["targetVersion"], 2);
 
-    let silent = cluster.request_log(&cluster.dbservers(), |target| {
+    let unversioned = cluster.request_log(&cluster.dbservers(), |target| {
         target.as_object_mut().unwrap().remove("version");
     });
-    let state = silent.wait_established();
+    let state = unversioned.wait_established();
     assert!(state.current["supervision"].get("targetVersion").is_none(), "{state:?}");
 }
 
@@ -75,7 +75,7 @@ fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
     let updates = state
         .trace()
         .iter()
-        .filter(|one| *one == "UpdateEffectiveAndAssumedWriteConcern")
+        .filter(|action| *action == "UpdateEffectiveAndAssumedWriteConcern")
         .count();
     assert_eq!(state.generation(), 1 + updates as u64);
     assert!(updates == 0 || updates == 2, "{:?}", state.trace());
@@ -126,33 +126,41 @@ fn s9_an_unknown_leader_in_target_causes_an_election_and_a_report() {
     assert!(state.current["supervision"].get("StatusReport").is_none());
 }
 
+/// Writes a log on all DB-servers to Plan, without a target.
+fn plan_log<'a>(cluster: &'a TestCluster, leader: Option<&str>) -> ReplicatedLog<'a> {
+    let id = cluster.unique();
+    let mut term = json!({ "term": 1 });
+    if let Some(leader) = leader {
+        term["leader"] = json!({ "serverId": leader, "rebootId": cluster.reboot_id(leader) });
+    }
+
+    let participants: serde_json::Map<String, Value> = cluster
+        .dbservers()
+        .into_iter()
+        .map(|server| (server, json!({})))
+        .collect();
+    let plan = json!({
+        "id": id, "currentTerm": term, "participantsConfig": {
+            "generation": 1, "participants": participants,
+            "config": { "effectiveWriteConcern": 2, "waitForSync": false },
+        },
+        "properties": { "implementation": { "type": "black-hole", "parameters": {} } },
+    });
+
+    let log = ReplicatedLog { cluster, id };
+    cluster.write(
+        Transaction::new()
+            .set(log.path("Plan"), plan)
+            .increment("/arango/Plan/Version"),
+    );
+    log
+}
+
 #[test]
 fn s10_a_log_without_target_is_executed_and_not_supervised() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
-    let plan = |leader: Option<&str>| {
-        let id = cluster.unique();
-        let mut term = json!({ "term": 1 });
-        if let Some(leader) = leader {
-            term["leader"] = json!({ "serverId": leader, "rebootId": cluster.reboot_id(leader) });
-        }
-        let participants: serde_json::Map<String, Value> =
-            servers.iter().map(|server| (server.clone(), json!({}))).collect();
-        let plan = json!({
-            "id": id, "currentTerm": term, "participantsConfig": {
-                "generation": 1, "participants": participants,
-                "config": { "effectiveWriteConcern": 2, "waitForSync": false },
-            },
-            "properties": { "implementation": { "type": "black-hole", "parameters": {} } },
-        });
-        let log = crate::cluster::support::ReplicatedLog { cluster: &cluster, id };
-        cluster.write(Transaction::new(json!({
-            log.path("Plan"): { "op": "set", "new": plan },
-            "/arango/Plan/Version": { "op": "increment" },
-        })));
-        log
-    };
-    let log = plan(Some(&servers[0]));
+    let log = plan_log(&cluster, Some(&servers[0]));
     let state = log.wait_established();
     assert_eq!(state.current.get("supervision"), None);
 
@@ -164,9 +172,12 @@ fn s10_a_log_without_target_is_executed_and_not_supervised() {
     ]);
     let state = log.wait("a commit", LogState::is_established);
     assert_eq!(state.generation(), 2);
-    cluster.write(Transaction::new(json!({
-        log.path("Plan"): { "op": "delete" }, "/arango/Plan/Version": { "op": "increment" },
-    })));
+
+    cluster.write(
+        Transaction::new()
+            .delete(log.path("Plan"))
+            .increment("/arango/Plan/Version"),
+    );
     for server in &servers {
         wait_for("removal of the log from the server", || {
             let response = cluster.send_to(server, "GET", &log.url("/local-status"), None);
@@ -175,12 +186,16 @@ fn s10_a_log_without_target_is_executed_and_not_supervised() {
     }
     assert_ne!(log.state().current["localStatus"], Value::Null);
 
-    let leaderless = plan(None);
+    let leaderless = plan_log(&cluster, None);
     leaderless.wait("all participants without a leader", |state| {
         servers
             .iter()
             .all(|id| state.current["localStatus"][id]["state"] == "Connecting")
     });
+}
+
+fn is_removed(state: &LogState) -> bool {
+    state.target.is_null() && state.plan.is_null() && state.current.is_null()
 }
 
 #[test]
@@ -192,8 +207,7 @@ fn s11_deleting_a_target_removes_the_log_for_good() {
     let before = versions(&cluster.tree());
 
     cluster.client.remove(&log.path("Target")).unwrap();
-    let gone = |state: &LogState| state.target.is_null() && state.plan.is_null() && state.current.is_null();
-    log.wait("removal of the log", gone);
+    log.wait("removal of the log", is_removed);
     let after = versions(&cluster.tree());
     assert!(
         before.iter().zip(after).all(|(before, after)| *before < after),
@@ -203,7 +217,7 @@ fn s11_deleting_a_target_removes_the_log_for_good() {
     // late reports do not restore it
     let other = cluster.create_log(&cluster.dbservers(), |_| {});
     other.wait_established();
-    assert!(gone(&log.state()));
+    assert!(is_removed(&log.state()));
 }
 
 #[test]
@@ -217,26 +231,25 @@ fn s12_a_log_is_deleted_immediately_by_a_request() {
             (200, &json!(false)),
             "{response:?}"
         );
-        let state = log.state();
-        assert!(state.target.is_null() && state.plan.is_null() && state.current.is_null());
+        assert!(is_removed(&log.state()));
     }
 }
 
 #[test]
 fn s13_an_invalid_target_is_skipped_and_other_logs_are_not_affected() {
     let cluster = TestCluster::with_members(3, 0);
-    let odd = cluster.request_log(&cluster.dbservers(), |target| {
+    let invalid = cluster.request_log(&cluster.dbservers(), |target| {
         target["config"]["replicationFactor"] = json!(3)
     });
-    let ids = [json!("text"), json!(null), json!([1]), json!({ "id": "x" })];
-    for value in ids {
+    let invalid_targets = [json!("text"), json!(null), json!([1]), json!({ "id": "x" })];
+    for value in invalid_targets {
         let path = format!("Target/ReplicatedLogs/{DATABASE}/{}", cluster.unique());
         cluster.client.set(&path, value).unwrap();
     }
 
     let good = cluster.create_log(&cluster.dbservers(), |_| {});
     good.wait_established();
-    let state = odd.state();
+    let state = invalid.state();
     assert!(state.plan.is_null() && state.current.is_null(), "{state:?}");
 }
 
@@ -250,13 +263,13 @@ fn s6_targets_are_reached_despite_leader_changes_of_the_agency() {
         let versions: Vec<u64> = logs
             .iter()
             .enumerate()
-            .map(|(at, log)| log.edit_target(|target| target["leader"] = json!(servers[(at + round) % 3])))
+            .map(|(index, log)| log.edit_target(|target| target["leader"] = json!(servers[(index + round) % 3])))
             .collect();
 
         cluster.control.stop(&cluster.agency_leader()).unwrap();
-        for (at, (log, version)) in logs.iter().zip(versions).enumerate() {
+        for (index, (log, version)) in logs.iter().zip(versions).enumerate() {
             log.wait_converged(version);
-            assert_eq!(log.wait_established().leader(), Some(&*servers[(at + round) % 3]));
+            assert_eq!(log.wait_established().leader(), Some(&*servers[(index + round) % 3]));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! A simulated cluster: the statements S1 to S61, checked in the agency and on the servers.
+//! A simulated cluster: the statements S1 to S61, checked in the agency and on the servers (cluster-model.md).
 
 mod administration;
 mod bootstrap;

@@ -1,4 +1,4 @@
-//! S32 to S40: participants, flags and configuration.
+//! S32 to S40: participants, flags and configuration (cluster-model.md).
 
 use std::collections::BTreeSet;
 
@@ -9,6 +9,13 @@ use crate::cluster::support::{Baseline, LogState, TestCluster, names};
 
 fn committed_flags(state: &LogState, server: &str) -> Value {
     state.current["leader"]["committedParticipantsConfig"]["participants"][server].clone()
+}
+
+/// Whether Plan has the participants of the target, and the target's version is reached.
+fn has_reached_target(state: &LogState) -> bool {
+    state.participants() == state.target_participants()
+        && state.is_established()
+        && state.current["supervision"]["targetVersion"] == state.target["version"]
 }
 
 #[test]
@@ -60,19 +67,18 @@ fn s34_a_leader_is_removed() {
     log.edit_target(|target| {
         target["participants"].as_object_mut().unwrap().remove(&leader);
     });
-    let state = log.wait("the target", |state| {
-        state.participants() == state.target_participants()
-            && state.is_established()
-            && state.current["supervision"]["targetVersion"] == state.target["version"]
-    });
+    let state = log.wait("the target", has_reached_target);
     let (terms, _, trace) = before.changes_to(&state);
     assert_eq!(
         (terms, &trace[..2]),
         (1, &names(&["UpdateParticipantFlags", "SwitchLeader"])[..])
     );
-    let forced = |flags: &Value| flags["forced"] == true;
+
     let participants = state.plan["participantsConfig"]["participants"].as_object().unwrap();
-    assert!(!participants.values().any(forced), "{participants:?}");
+    assert!(
+        !participants.values().any(|flags| flags["forced"] == true),
+        "{participants:?}"
+    );
 }
 
 #[test]
@@ -90,11 +96,8 @@ fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
             .collect::<serde_json::Map<_, _>>()
             .into();
     });
-    log.wait("the new participants", |state| {
-        state.participants() == state.target_participants()
-            && state.is_established()
-            && state.current["supervision"]["targetVersion"] == state.target["version"]
-    });
+    log.wait("the new participants", has_reached_target);
+
     let values = recorder.values(&format!("{}/participantsConfig", log.path("Plan")));
     for config in &values {
         let participants: BTreeSet<&String> = config["participants"].as_object().unwrap().keys().collect();
@@ -104,7 +107,7 @@ fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
 
     let sizes: Vec<usize> = values
         .iter()
-        .map(|one| one["participants"].as_object().unwrap().len())
+        .map(|config| config["participants"].as_object().unwrap().len())
         .collect();
     assert_eq!(
         (sizes[0], *sizes.iter().max().unwrap(), *sizes.last().unwrap()),
@@ -153,7 +156,8 @@ fn s38_the_write_concern_is_increased_and_decreased() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
-    let concern = |of: u64| json!({ "writeConcern": of, "softWriteConcern": of, "waitForSync": false });
+    let concern = |number: u64| json!({ "writeConcern": number, "softWriteConcern": number, "waitForSync": false });
+
     let version = log.edit_target(|target| target["config"] = concern(3));
     let assumed = |state: &LogState| state.current["supervision"]["assumedWriteConcern"].clone();
     let state = log.wait("write concern 3", |state| {
@@ -165,13 +169,9 @@ fn s38_the_write_concern_is_increased_and_decreased() {
         "ConvergedToTarget",
     ];
     assert_eq!(before.changes_to(&state), (0, 1, names(&expected)));
-    let action = &state.current["actions"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .rev()
-        .nth(2)
-        .unwrap()["desc"];
+
+    let actions = state.current["actions"].as_array().unwrap();
+    let action = &actions[actions.len() - expected.len()]["desc"];
     assert_eq!(
         (&action["newEffectiveWriteConcern"], &action["newAssumedWriteConcern"]),
         (&json!(3), &json!(2))
@@ -206,8 +206,8 @@ fn s39_wait_for_sync_is_enabled_and_disabled() {
     let assumed = |state: &LogState| state.current["supervision"]["assumedWaitForSync"].clone();
 
     let state = log.edit_and_wait(|target| target["config"]["waitForSync"] = json!(true));
-    let state = log.wait("the assumed value", |now| {
-        assumed(now) == true && now.generation() == state.generation()
+    let state = log.wait("the assumed value", |latest| {
+        assumed(latest) == true && latest.generation() == state.generation()
     });
     let (terms, generations, trace) = before.changes_to(&state);
     assert_eq!((terms, generations, &trace[0]), (0, 1, &"UpdateWaitForSync".to_owned()));

@@ -42,17 +42,19 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
     let agents = cluster.ids(Role::Agent);
     let old = cluster.agency_leader();
     let companion = agents.iter().find(|id| **id != old).unwrap();
-    let many: Vec<&String> = agents.iter().filter(|id| **id != old && *id != companion).collect();
+    let majority: Vec<&String> = agents.iter().filter(|id| **id != old && *id != companion).collect();
+
     partition(&cluster, &[&[&old, companion]]);
     assert_eq!(write_to(&cluster, &old, "lost"), 503, "acknowledged without a majority");
 
     wait_until("another leader of the majority", || {
-        let leader = leader_of(&cluster, many[0]);
-        let agreed = many.iter().all(|agent| leader_of(&cluster, agent) == leader);
-        agreed && many.contains(&&leader)
+        let leader = leader_of(&cluster, majority[0]);
+        let agreed = majority.iter().all(|agent| leader_of(&cluster, agent) == leader);
+        agreed && majority.contains(&&leader)
     });
     assert_eq!(leader_of(&cluster, &old), "");
-    let new = leader_of(&cluster, many[0]);
+
+    let new = leader_of(&cluster, majority[0]);
     assert_eq!(write_to(&cluster, &new, "kept"), 200);
     assert_eq!(stored(&cluster, &old), Value::Null);
 
@@ -67,34 +69,33 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
     cluster.control.heal().unwrap();
     wait_until("all agents in sync", || {
         let leader = leader_of(&cluster, &old);
-        let agreed =
+        let is_in_sync =
             |agent: &String| leader_of(&cluster, agent) == leader && stored(&cluster, agent) == json!({ "kept": 1 });
-        !leader.is_empty() && agents.iter().all(agreed)
+        !leader.is_empty() && agents.iter().all(is_in_sync)
     });
     assert_eq!(cluster.client.get("Test").unwrap(), Some(json!({ "kept": 1 })));
 }
 
-/// Increments a counter until `ends` is set. Returns the numbers of acknowledged and of failed increments.
-async fn count(client: AsyncAgencyClient, path: String, ends: Arc<AtomicBool>) -> (u64, u64) {
-    let (mut sure, mut unsure) = (0, 0);
-    while !ends.load(Ordering::SeqCst) {
-        match client
-            .write(&[Transaction::single(&path, json!({ "op": "increment" }))])
-            .await
-        {
-            Ok(_) => sure += 1,
-            Err(_) => unsure += 1,
+/// Increments a counter until `stop` is set. Returns the numbers of acknowledged and of failed increments.
+async fn count(client: AsyncAgencyClient, path: String, stop: Arc<AtomicBool>) -> (u64, u64) {
+    let (mut acknowledged, mut failed) = (0, 0);
+    while !stop.load(Ordering::SeqCst) {
+        match client.write(&[Transaction::new().increment(&path)]).await {
+            Ok(_) => acknowledged += 1,
+            Err(_) => failed += 1,
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    (sure, unsure)
+    (acknowledged, failed)
 }
 
 #[test]
 fn acknowledged_writes_survive_random_partitions() {
     const ROUNDS: usize = 12;
     let cluster = TestCluster::start(simulated::options(3, 0, 0));
-    let (ends, ids) = (Arc::new(AtomicBool::new(false)), cluster.ids(Role::Agent));
+    let ids = cluster.ids(Role::Agent);
+    let stop = Arc::new(AtomicBool::new(false));
+    // a client for each timeout, with a counter named after it
     let counting = [100, 1000, 3000].map(|millis| {
         let urls = cluster.control.agent_urls().unwrap();
         let endpoints = urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
@@ -106,7 +107,7 @@ fn acknowledged_writes_survive_random_partitions() {
         let client = AsyncAgencyClient::new(options, simulated::transport()).unwrap();
         (
             millis,
-            Task::spawn(count(client, format!("/arango/Test/{millis}"), Arc::clone(&ends))),
+            Task::spawn(count(client, format!("/arango/Test/{millis}"), Arc::clone(&stop))),
         )
     });
 
@@ -120,15 +121,18 @@ fn acknowledged_writes_survive_random_partitions() {
         // some partitions are too short for an election
         sleep(Duration::from_millis([50, 400, 1500][round % 3]));
     }
-    ends.store(true, Ordering::SeqCst);
+    stop.store(true, Ordering::SeqCst);
 
     let counts = counting.map(|(millis, task)| (millis, task.join()));
-    assert!(counts.iter().any(|(_, (_, unsure))| *unsure > 0), "{counts:?}");
+    assert!(counts.iter().any(|(_, (_, failed))| *failed > 0), "{counts:?}");
     let test = cluster.client.get("Test").unwrap().unwrap();
-    for (millis, (sure, unsure)) in counts {
+    for (millis, (acknowledged, failed)) in counts {
         let counted = test[millis.to_string()].as_u64().unwrap();
-        let message = format!("{counted}: {sure} acknowledged, {unsure} not");
-        assert!(sure > 0 && (sure..=sure + unsure).contains(&counted), "{message}");
+        let message = format!("{counted}: {acknowledged} acknowledged, {failed} not");
+        assert!(
+            acknowledged > 0 && (acknowledged..=acknowledged + failed).contains(&counted),
+            "{message}"
+        );
     }
 }
 
@@ -136,7 +140,7 @@ fn acknowledged_writes_survive_random_partitions() {
 fn a_dbserver_partitioned_from_the_agents_fails_and_recovers() {
     let cluster = TestCluster::with_members(2, 0);
     let server = cluster.dbservers()[0].clone();
-    let known = || {
+    let own_reboot_id = || {
         let response = cluster.send_to(&server, "GET", "/_admin/status", None);
         response.body["serverInfo"]["rebootId"].clone()
     };
@@ -153,10 +157,10 @@ fn a_dbserver_partitioned_from_the_agents_fails_and_recovers() {
     assert_eq!(cluster.status(&cluster.dbservers()[1]), "GOOD");
 
     // it still responds to clients, with an outdated state
-    assert_eq!(known(), json!(1));
+    assert_eq!(own_reboot_id(), json!(1));
     cluster.control.heal().unwrap();
     cluster.wait_status(&server, "GOOD");
-    wait_until("the updated state", || known().as_u64() >= Some(9));
+    wait_until("the updated state", || own_reboot_id().as_u64() >= Some(9));
 }
 
 #[test]
@@ -251,7 +255,8 @@ fn invalid_partitions_are_rejected() {
     let cluster = TestCluster::with_members(2, 0);
     let server = cluster.dbservers()[0].clone();
     partition(&cluster, &[&["dbserver1"]]);
-    let rejected = |named: &[&[&str]]| cluster.control.partition(named).unwrap_err();
+    let rejected = |groups: &[&[&str]]| cluster.control.partition(groups).unwrap_err();
+
     let error = rejected(&[&["dbserver2"], &["dbserver7"]]);
     assert!(
         matches!(&error, ClusterError::UnknownServer { name, .. } if name == "dbserver7"),
@@ -262,7 +267,8 @@ fn invalid_partitions_are_rejected() {
     assert_eq!(error.to_string(), "'dbserver2' is named twice");
     cluster.wait_status(&server, "FAILED");
     assert_eq!(cluster.status(&cluster.dbservers()[1]), "GOOD");
-    // a single group changes nothing
+
+    // a partition without groups replaces the earlier one, and empty groups separate nothing
     partition(&cluster, &[]);
     cluster.wait_status(&server, "GOOD");
     partition(&cluster, &[&[], &[]]);

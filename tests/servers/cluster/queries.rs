@@ -1,5 +1,5 @@
-//! DS22 to DS31 and DS47: cursors, and queries on the documents of a cluster.
-//! The language has its tests in `crates/aql`.
+//! DS22 to DS31 and DS47: cursors, and queries on the documents of a cluster. The language has its tests in
+//! `crates/aql` (documents.md).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -114,13 +114,11 @@ fn ds24_ds25_a_query_reads_all_shards_and_reports_what_it_did() {
     });
     let mut response = create_cursor(&cluster, body);
     assert_eq!(response.result(), &json!([28, null]));
-    assert!(
-        response.body["extra"]["stats"]["executionTime"]
-            .take()
-            .as_f64()
-            .unwrap()
-            > 0.0
-    );
+
+    // taken out, as it differs from run to run
+    let execution_time = response.body["extra"]["stats"]["executionTime"].take();
+    assert!(execution_time.as_f64().unwrap() > 0.0);
+
     let stats = json!({
         "writesExecuted": 0, "writesIgnored": 0, "scannedFull": 30, "scannedIndex": 0, "filtered": 10,
         "fullCount": 20, "executionTime": null,
@@ -128,8 +126,10 @@ fn ds24_ds25_a_query_reads_all_shards_and_reports_what_it_did() {
     let warnings = json!([{ "code": 1562, "message": "division by zero" }]);
     assert_eq!(response.body["extra"], json!({ "stats": stats, "warnings": warnings }));
 
-    let any = |_| rows(&cluster, "FOR d IN c SORT RAND() LIMIT 1 RETURN d._id").to_string();
-    assert!((0..10).map(any).collect::<BTreeSet<_>>().len() > 3);
+    let random_picks: BTreeSet<String> = (0..10)
+        .map(|_| rows(&cluster, "FOR d IN c SORT RAND() LIMIT 1 RETURN d._id").to_string())
+        .collect();
+    assert!(random_picks.len() > 3);
 }
 
 #[test]

@@ -1,9 +1,11 @@
-//! S21 to S23: new reboot ids.
+//! S21 to S23: new reboot ids (cluster-model.md).
 
 use serde_json::json;
 
+use crate::cluster::recorder::Recorder;
 use crate::cluster::support::{Baseline, TestCluster, names};
 
+/// Increments the reboot id of a server in the agency, and returns the new one.
 fn bump(cluster: &TestCluster, server: &str) -> u64 {
     cluster
         .client
@@ -18,7 +20,8 @@ fn s21_a_leader_with_a_new_reboot_id_loses_its_term() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let leader = log.leader();
-    let number = bump(&cluster, &leader);
+
+    let reboot_id = bump(&cluster, &leader);
     let state = log.wait("a new leader", |state| state.term() >= 3 && state.is_established());
     let (terms, generations, trace) = before.changes_to(&state);
     assert_eq!((terms, generations), (2, 1));
@@ -31,7 +34,7 @@ fn s21_a_leader_with_a_new_reboot_id_loses_its_term() {
     );
 
     let state = log.wait_established();
-    assert_eq!(state.current["localStatus"][&leader]["rebootId"], number);
+    assert_eq!(state.current["localStatus"][&leader]["rebootId"], reboot_id);
 }
 
 #[test]
@@ -40,12 +43,13 @@ fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let follower = log.follower();
-    let recorder = crate::cluster::recorder::Recorder::start(&cluster.client);
-    let number = bump(&cluster, &follower);
+    let recorder = Recorder::start(&cluster.client);
+
+    let reboot_id = bump(&cluster, &follower);
     let state = log.wait("the new safe reboot id", |state| {
-        state.current["safeRebootIds"][&follower] == number
+        state.current["safeRebootIds"][&follower] == reboot_id
             && state.is_operational(&follower)
-            && state.current["localStatus"][&follower]["rebootId"] == number
+            && state.current["localStatus"][&follower]["rebootId"] == reboot_id
     });
     assert_eq!(before.changes_to(&state), (0, 0, names(&[])));
 

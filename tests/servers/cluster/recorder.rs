@@ -7,6 +7,7 @@ use agencysh::agency::value::Value as Node;
 use agencysh::emulator::agent::store::Store;
 use serde_json::Value;
 
+/// Keeps the tree at its start, and replays the agency's log from there on demand.
 pub(crate) struct Recorder<'a> {
     client: &'a AgencyClient,
     index: u64,
@@ -15,6 +16,7 @@ pub(crate) struct Recorder<'a> {
 
 impl<'a> Recorder<'a> {
     pub(crate) fn start(client: &'a AgencyClient) -> Self {
+        // a poll from index 0 returns a snapshot
         let poll = client.poll(0, Duration::ZERO).unwrap();
         let tree = Store::from_value(Node::from(poll.snapshot.unwrap()));
         Self {
@@ -31,8 +33,8 @@ impl<'a> Recorder<'a> {
 
         let poll = self.client.poll(self.index + 1, Duration::from_millis(10)).unwrap();
         assert!(poll.snapshot.is_none(), "the log has been compacted");
-        for item in poll.log {
-            let Node::Object(operations) = Node::from(item.operations) else {
+        for entry in poll.log {
+            let Node::Object(operations) = Node::from(entry.operations) else {
                 continue;
             };
             store.apply(&operations).unwrap();
@@ -40,13 +42,13 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Returns all values of a path in order, `null` for none, without duplicates.
+    /// Returns all values of a path in order, `null` for none, without consecutive duplicates.
     pub(crate) fn values(&self, path: &str) -> Vec<Value> {
         let mut values = Vec::new();
         self.replay(|store| {
-            let now = store.get(path).map_or(Value::Null, Value::from);
-            if values.last() != Some(&now) {
-                values.push(now);
+            let value = store.get(path).map_or(Value::Null, Value::from);
+            if values.last() != Some(&value) {
+                values.push(value);
             }
         });
         values

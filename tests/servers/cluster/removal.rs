@@ -1,4 +1,4 @@
-//! S48 to S51: removal of servers.
+//! S48 to S51: removal of servers (cluster-model.md).
 
 use serde_json::{Value, json};
 
@@ -26,20 +26,18 @@ fn s48_a_running_server_is_not_removed_and_an_unknown_one_is_404() {
     let body = json!("PRMR-unknown");
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
     assert_eq!(response.status, 404);
-    assert_eq!(
-        cluster
-            .send_to_coordinator("GET", "/_admin/cluster/removeServer", None)
-            .status,
-        405
-    );
+
+    let response = cluster.send_to_coordinator("GET", "/_admin/cluster/removeServer", None);
+    assert_eq!(response.status, 405);
+
     for body in [json!(1), json!({}), json!([])] {
         let response = cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
         assert_eq!(response.status, 400, "{response:?}");
     }
 
     // 59 attempts, with a second between them
-    let (status, taken) = timed(|| remove(&cluster, &cluster.dbservers()[0]));
-    assert_eq!((status, taken.as_secs()), (412, 58));
+    let (status, elapsed) = timed(|| remove(&cluster, &cluster.dbservers()[0]));
+    assert_eq!((status, elapsed.as_secs()), (412, 58));
     assert_eq!(cluster.status(&cluster.dbservers()[0]), "GOOD");
 }
 
@@ -69,7 +67,7 @@ fn s49_a_failed_server_is_removed_with_all_its_keys() {
 
     assert!(tree["Target"]["RemovedServers"][&servers[0]].is_string());
     assert_eq!(remove(&cluster, &servers[0]), 404);
-    // a log without target still names it
+
     let state = log.state();
     assert!(state.target_participants().contains(&servers[0]));
     assert_eq!(
@@ -127,28 +125,27 @@ fn s51_a_removed_coordinator_is_not_an_endpoint() {
     wait_until("one remaining endpoint", || endpoints() == 1);
 }
 
+/// The target of the only log in [`DATABASE`].
+fn log_target(tree: &Value) -> Option<&Value> {
+    tree["Target"]["ReplicatedLogs"][DATABASE].as_object()?.values().next()
+}
+
 #[test]
 fn s49_logs_of_a_group_replace_a_removed_server() {
     let cluster = TestCluster::with_members(4, 1);
     let body = json!({ "name": "c", "numberOfShards": 1, "replicationFactor": 3, "writeConcern": 2 });
-    let made = cluster.send_to_coordinator("POST", &format!("/_db/{DATABASE}/_api/collection"), Some(body));
-    assert_eq!(made.status, 200, "{made:?}");
-    let target = |tree: &Value| -> Option<Value> {
-        tree["Target"]["ReplicatedLogs"][DATABASE]
-            .as_object()?
-            .values()
-            .next()
-            .cloned()
-    };
-    let log = target(&cluster.tree()).unwrap();
+    let created = cluster.send_to_coordinator("POST", &format!("/_db/{DATABASE}/_api/collection"), Some(body));
+    assert_eq!(created.status, 200, "{created:?}");
+
+    let tree = cluster.tree();
+    let log = log_target(&tree).unwrap();
     let members = log["participants"].as_object().unwrap();
     let follower = members.keys().find(|id| log["leader"] != **id).unwrap();
     stop(&cluster, follower);
     assert_eq!(remove(&cluster, follower), 200);
 
     cluster.wait("replacement of the server", |tree| {
-        let now = target(tree)?;
-        let participants = now["participants"].as_object()?;
+        let participants = log_target(tree)?["participants"].as_object()?;
         (participants.len() == 3 && !participants.contains_key(follower)).then_some(())
     });
 }

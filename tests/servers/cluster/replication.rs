@@ -1,4 +1,4 @@
-//! Documents survive failovers and moves: DS32 to DS56, DS62 to DS64.
+//! Documents survive failovers and moves: DS32 to DS56, DS62 to DS64 (documents.md).
 
 use std::time::Duration;
 
@@ -21,6 +21,7 @@ fn replicated(cluster: &TestCluster, factor: u64, write_concern: u64) -> Collect
 
 /// For a collection with one shard.
 impl Collection<'_> {
+    /// The entry of the collection in `Plan` or `Current`.
     fn read(&self, part: &str) -> Value {
         self.cluster
             .client
@@ -30,20 +31,15 @@ impl Collection<'_> {
     }
 
     fn shard(&self) -> String {
-        self.read("Plan")["shards"]
-            .as_object()
-            .unwrap()
-            .keys()
-            .next()
-            .unwrap()
-            .clone()
+        let plan = self.read("Plan");
+        plan["shards"].as_object().unwrap().keys().next().unwrap().clone()
     }
 
     fn planned(&self) -> Vec<String> {
         serde_json::from_value(self.read("Plan")["shards"][self.shard()].take()).unwrap()
     }
 
-    /// `servers` or `failoverCandidates`.
+    /// The list `servers` or `failoverCandidates` of the shard in Current.
     fn listed(&self, list: &str) -> Vec<String> {
         serde_json::from_value(self.read("Current")[self.shard()][list].take()).unwrap()
     }
@@ -77,6 +73,7 @@ impl Collection<'_> {
     #[track_caller]
     fn assert_replicated(&self, count: u64) {
         wait_until("all planned servers are in sync", || {
+            // the leader comes first; the order of the followers does not matter
             let (mut planned, mut in_sync) = (self.planned(), self.listed("servers"));
             planned[1..].sort();
             in_sync[1..].sort();
@@ -112,30 +109,26 @@ impl Collection<'_> {
             .is_some()
     }
 
+    /// Sets (`PUT`) or removes (`DELETE`) a failure point.
     fn failure_point(&self, method: &str, server: &str, name: &str) {
-        assert_eq!(
-            self.cluster
-                .send_to(server, method, &format!("/_admin/debug/failat/{name}"), None)
-                .status,
-            200
-        );
+        let path = format!("/_admin/debug/failat/{name}");
+        assert_eq!(self.cluster.send_to(server, method, &path, None).status, 200);
     }
 }
 
 #[test]
-fn ds33_a_write_is_on_all_followers_when_it_is_acknowledged() {
+fn ds17_ds32_ds33_a_write_is_on_all_followers_when_it_is_acknowledged() {
     let cluster = TestCluster::with_members(4, 1);
     let c = replicated(&cluster, 3, 1);
     let servers = c.planned();
-    cluster
-        .control
-        .inject(Fault::Delay {
-            server: servers[2].clone(),
-            delay: SECOND,
-        })
-        .unwrap();
+    let slow_follower = Fault::Delay {
+        server: servers[2].clone(),
+        delay: SECOND,
+    };
+    cluster.control.inject(slow_follower).unwrap();
 
-    assert!(timed(|| c.insert("a")).1 > SECOND);
+    let ((), elapsed) = timed(|| c.insert("a"));
+    assert!(elapsed > SECOND);
     for server in &servers {
         assert_eq!(c.of_copy(server, "count"), 1);
     }
@@ -160,7 +153,7 @@ fn ds34_a_short_suspension_delays_a_write_but_no_read_and_drops_nobody() {
 }
 
 #[test]
-fn ds35_a_failed_follower_is_dropped_before_the_response_and_catches_up() {
+fn ds35_ds36_a_failed_follower_is_dropped_before_the_response_and_catches_up() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 2, 1);
     let servers = c.planned();
@@ -199,7 +192,7 @@ fn ds35_without_the_agency_a_write_that_must_drop_a_follower_waits() {
 }
 
 #[test]
-fn ds39_writes_are_refused_below_the_write_concern() {
+fn ds39_ds56_writes_are_refused_below_the_write_concern() {
     for database in ["_system", crate::cluster::support::DATABASE] {
         let cluster = TestCluster::with_members(2, 1);
         let c = Collection::create(&cluster, database, json!({ "replicationFactor": 2, "writeConcern": 2 }));
@@ -223,9 +216,9 @@ fn ds39_a_new_leader_does_not_wait_for_ever_for_its_followers() {
     let cluster = TestCluster::with_members(3, 1);
     let c = replicated(&cluster, 3, 2);
     let servers = c.planned();
-    servers
-        .iter()
-        .for_each(|server| c.failure_point("PUT", server, "SynchronizeShard::disable"));
+    for server in &servers {
+        c.failure_point("PUT", server, "SynchronizeShard::disable");
+    }
     cluster.control.suspend(&servers[0]).unwrap();
     wait_until("another server leads", || c.listed("servers")[0] != servers[0]);
 
@@ -238,9 +231,9 @@ fn ds40_former_candidates_stay_until_the_first_write() {
     let cluster = TestCluster::with_members(3, 1);
     let c = replicated(&cluster, 3, 1);
     let servers = c.planned();
-    servers
-        .iter()
-        .for_each(|server| c.failure_point("PUT", server, "SynchronizeShard::disable"));
+    for server in &servers {
+        c.failure_point("PUT", server, "SynchronizeShard::disable");
+    }
     cluster.control.suspend(&servers[0]).unwrap();
     wait_until("another server leads", || c.listed("servers")[0] != servers[0]);
 
@@ -256,13 +249,14 @@ fn ds40_former_candidates_stay_until_the_first_write() {
 }
 
 #[test]
-fn ds42_a_write_is_held_during_a_failover_and_the_old_leader_cannot_repeat_it() {
+fn ds37_ds42_ds44_a_write_is_held_during_a_failover_and_the_old_leader_cannot_repeat_it() {
     with_both_versions(&json!({ "replicationFactor": 3 }), |c| {
         let leader = c.planned().remove(0);
         c.insert("before");
         c.cluster.control.suspend(&leader).unwrap();
 
-        assert!(timed(|| c.insert("held")).1 > 9 * SECOND);
+        let ((), elapsed) = timed(|| c.insert("held"));
+        assert!(elapsed > 9 * SECOND);
         assert_eq!(c.send("DELETE", "/held", Value::Null).status, 202);
 
         c.cluster.control.resume(&leader).unwrap();
@@ -273,16 +267,16 @@ fn ds42_a_write_is_held_during_a_failover_and_the_old_leader_cannot_repeat_it() 
 }
 
 #[test]
-fn ds43_killed_servers_keep_their_documents() {
+fn ds43_ds55_killed_servers_keep_their_documents() {
     with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
         c.insert("a");
         let servers = c.planned();
-        servers
-            .iter()
-            .for_each(|server| c.cluster.control.kill(server).unwrap());
-        servers
-            .iter()
-            .for_each(|server| c.cluster.control.restart(server).unwrap());
+        for server in &servers {
+            c.cluster.control.kill(server).unwrap();
+        }
+        for server in &servers {
+            c.cluster.control.restart(server).unwrap();
+        }
 
         c.insert("b");
         c.assert_replicated(2);
@@ -304,14 +298,11 @@ fn a_power_failure_loses_only_writes_without_wait_for_sync() {
 #[test]
 fn ds46_a_write_whose_response_is_lost_takes_effect_once() {
     with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
-        let server = c.planned().remove(0);
-        c.cluster
-            .control
-            .inject(Fault::LoseResponses {
-                server,
-                probability: 0.5,
-            })
-            .unwrap();
+        let lossy_leader = Fault::LoseResponses {
+            server: c.planned().remove(0),
+            probability: 0.5,
+        };
+        c.cluster.control.inject(lossy_leader).unwrap();
 
         for _ in 0..20 {
             c.insert("a");
@@ -332,7 +323,7 @@ fn ds48_without_a_leader_a_request_ends_with_an_error() {
 }
 
 #[test]
-fn ds45_documents_follow_a_moved_leader_without_an_error() {
+fn ds41_ds45_ds54_documents_follow_a_moved_leader_without_an_error() {
     with_both_versions(&json!({ "replicationFactor": 2, "writeConcern": 2 }), |c| {
         let (from, to) = (c.planned().remove(0), c.spare_server());
         let job = c.start_move(&from, &to);
@@ -353,7 +344,7 @@ fn ds45_documents_follow_a_moved_leader_without_an_error() {
 }
 
 #[test]
-fn ds49_a_move_waits_until_the_new_server_has_the_documents() {
+fn ds49_ds50_a_move_waits_until_the_new_server_has_the_documents() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 1, 1);
     c.send("POST", "?silent=true", json!(vec![json!({}); 20_000]));
@@ -365,14 +356,14 @@ fn ds49_a_move_waits_until_the_new_server_has_the_documents() {
     assert!(c.job_is(&job, "Pending"));
 
     c.failure_point("DELETE", &to, "SynchronizeShard::disable");
-    let copy = timed(|| wait_until("it is in sync", || c.listed("servers").contains(&to))).1;
-    assert!(copy >= SECOND / 2, "{copy:?}");
+    let ((), elapsed) = timed(|| wait_until("the new server is in sync", || c.listed("servers").contains(&to)));
+    assert!(elapsed >= SECOND / 2, "{elapsed:?}");
     wait_until("the job has finished", || c.job_is(&job, "Finished"));
     c.assert_replicated(20_000);
 }
 
 #[test]
-fn ds63_a_failure_point_fails_a_write_on_a_leader_and_drops_a_follower() {
+fn ds62_ds63_a_failure_point_fails_a_write_on_a_leader_and_drops_a_follower() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 2, 1);
     let servers = c.planned();
@@ -401,7 +392,8 @@ fn ds63_a_failure_point_fails_a_write_on_a_leader_and_drops_a_follower() {
 fn ds64_a_failure_point_keeps_a_follower_that_is_not_planned() {
     let cluster = TestCluster::with_members(3, 1);
     let c = replicated(&cluster, 2, 1);
-    let (servers, point) = (c.planned(), "Maintenance::doNotRemoveUnPlannedFollowers");
+    let servers = c.planned();
+    let point = "Maintenance::doNotRemoveUnPlannedFollowers";
     c.insert("a");
     c.failure_point("PUT", &servers[0], point);
 

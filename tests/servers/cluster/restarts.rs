@@ -45,7 +45,7 @@ fn disturb(cluster: &TestCluster, random: &mut StdRng) -> Vec<String> {
     let tree = cluster.tree();
     let collections = tree["Plan"]["Collections"]["_system"].as_object().unwrap().values();
     let shards: Vec<&String> = collections
-        .flat_map(|one| one["shards"].as_object().unwrap().keys())
+        .flat_map(|collection| collection["shards"].as_object().unwrap().keys())
         .collect();
 
     match random.random_range(0..8) {
@@ -71,33 +71,42 @@ fn disturb(cluster: &TestCluster, random: &mut StdRng) -> Vec<String> {
     Vec::new()
 }
 
-/// The shards and logs whose planned leader is not down, and has taken over.
-fn with_leader(tree: &Value, down: &[String]) -> Vec<String> {
-    let entries = |parent: &str| {
-        let databases = tree["Plan"][parent].as_object().into_iter().flatten();
-        databases.flat_map(|(name, all)| {
-            all.as_object()
+/// Database, id and entry of all collections or logs in Plan.
+fn planned_entries<'a>(tree: &'a Value, parent: &str) -> Vec<(&'a String, &'a String, &'a Value)> {
+    let mut entries = Vec::new();
+    for (database, by_id) in tree["Plan"][parent].as_object().into_iter().flatten() {
+        entries.extend(
+            by_id
+                .as_object()
                 .unwrap()
                 .iter()
-                .map(move |(id, entry)| (name, id, entry))
-        })
-    };
+                .map(|(id, entry)| (database, id, entry)),
+        );
+    }
+    entries
+}
+
+/// The shards and logs whose planned leader is not down, and has taken over.
+fn with_leader(tree: &Value, down: &[String]) -> Vec<String> {
     let is_running = |leader: &Value| leader.as_str().is_some_and(|id| !down.iter().any(|down| down == id));
 
     let mut led = Vec::new();
-    for (database, id, collection) in entries("Collections") {
+    for (database, id, collection) in planned_entries(tree, "Collections") {
         for (shard, servers) in collection["shards"].as_object().unwrap() {
             let reported = &tree["Current"]["Collections"][database][id][shard]["servers"][0];
-            led.extend((is_running(&servers[0]) && *reported == servers[0]).then(|| shard.clone()));
+            if is_running(&servers[0]) && *reported == servers[0] {
+                led.push(shard.clone());
+            }
         }
     }
-    for (database, id, log) in entries("ReplicatedLogs") {
-        let (term, report) = (
-            &log["currentTerm"],
-            &tree["Current"]["ReplicatedLogs"][database][id]["leader"],
-        );
+
+    for (database, id, log) in planned_entries(tree, "ReplicatedLogs") {
+        let term = &log["currentTerm"];
+        let report = &tree["Current"]["ReplicatedLogs"][database][id]["leader"];
         let is_established = report["term"] == term["term"] && report["leadershipEstablished"] == true;
-        led.extend((is_running(&term["leader"]["serverId"]) && is_established).then(|| format!("log {id}")));
+        if is_running(&term["leader"]["serverId"]) && is_established {
+            led.push(format!("log {id}"));
+        }
     }
 
     led
@@ -119,10 +128,10 @@ fn run(seed: u64) -> Option<usize> {
     let tree = Value::from(snapshot.tree.get("/arango").unwrap());
     let before = with_leader(&tree, &down);
 
-    // Of the sets of one or two servers that may restart, take the one that leads most.
+    // of the sets of one or two servers that may restart, take the one that leads most
     let servers = cluster.dbservers();
     let running = || servers.iter().filter(|id| !down.contains(id));
-    let sets = running().flat_map(|one| running().map(move |other| [one.clone(), other.clone()]));
+    let sets = running().flat_map(|first| running().map(move |second| [first.clone(), second.clone()]));
     let allowed = sets.filter(|set| can_restart(&snapshot, &set.each_ref().map(|id| &**id), &silent) == Verdict::Yes);
     let restarting = allowed.min_by_key(|set| with_leader(&tree, set).len())?;
 
@@ -140,10 +149,15 @@ fn run(seed: u64) -> Option<usize> {
     Some(before.len() - with_leader(&tree, &down).len())
 }
 
+fn env_number(name: &str, default: u64) -> u64 {
+    std::env::var(name).map_or(default, |value| value.parse().unwrap())
+}
+
 #[test]
 fn servers_that_can_restart_leave_no_shard_or_log_without_a_leader() {
-    let setting = |name, default| std::env::var(name).map_or(default, |value| value.parse::<u64>().unwrap());
-    let (first, runs) = (setting("AGENCYSH_RESTART_SEED", 0), setting("AGENCYSH_RESTART_RUNS", 3));
+    let first = env_number("AGENCYSH_RESTART_SEED", 0);
+    let runs = env_number("AGENCYSH_RESTART_RUNS", 3);
+
     let replaced: Vec<Option<usize>> = (first..first + runs).map(run).collect();
 
     println!("leaders replaced in each cluster: {replaced:?}");

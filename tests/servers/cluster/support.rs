@@ -82,11 +82,12 @@ impl TestCluster {
         let database = json!({
             "name": DATABASE, "id": "77", "replicationVersion": "2", "replicationFactor": 3,
         });
-        cluster.write(Transaction::new(json!({
-            format!("/arango/Plan/Databases/{DATABASE}"): { "op": "set", "new": database },
-            format!("/arango/Plan/Collections/{DATABASE}"): { "op": "set", "new": {} },
-            "/arango/Plan/Version": { "op": "increment" },
-        })));
+        cluster.write(
+            Transaction::new()
+                .set(format!("/arango/Plan/Databases/{DATABASE}"), database)
+                .set(format!("/arango/Plan/Collections/{DATABASE}"), json!({}))
+                .increment("/arango/Plan/Version"),
+        );
         cluster
     }
 
@@ -98,10 +99,10 @@ impl TestCluster {
     /// Polls the tree until the closure returns a value.
     #[track_caller]
     pub(crate) fn wait<T>(&self, condition: &str, mut probe: impl FnMut(&Value) -> Option<T>) -> T {
-        let Some(found) = try_wait_for(TREE_POLL_INTERVAL, || probe(&self.tree())) else {
+        let Some(value) = try_wait_for(TREE_POLL_INTERVAL, || probe(&self.tree())) else {
             panic!("timeout: {condition}; last state: {:#}", self.tree()["Current"]);
         };
-        found
+        value
     }
 
     /// Checks that the transaction is applied.
@@ -209,10 +210,11 @@ impl TestCluster {
         change(&mut target);
 
         let log = ReplicatedLog { cluster: self, id };
-        self.write(Transaction::new(json!({
-            log.path("Target"): { "op": "set", "new": target },
-            "/arango/Target/Version": { "op": "increment" },
-        })));
+        self.write(
+            Transaction::new()
+                .set(log.path("Target"), target)
+                .increment("/arango/Target/Version"),
+        );
         log
     }
 }
@@ -287,7 +289,7 @@ impl LogState {
         let names = actions
             .into_iter()
             .flatten()
-            .filter_map(|one| one["desc"]["type"].as_str());
+            .filter_map(|action| action["desc"]["type"].as_str());
         names.map(|name| name.trim_end_matches("Action").to_owned()).collect()
     }
 
@@ -316,12 +318,12 @@ impl ReplicatedLog<'_> {
         let health = "/arango/Supervision/Health";
         let tree = self.cluster.client.read(&[&target, &plan, &current, health]).unwrap();
 
-        let at = |path: &str| tree.pointer(path).cloned().unwrap_or_default();
+        let subtree = |path: &str| tree.pointer(path).cloned().unwrap_or_default();
         LogState {
-            target: at(&target),
-            plan: at(&plan),
-            current: at(&current),
-            health: at(health),
+            target: subtree(&target),
+            plan: subtree(&plan),
+            current: subtree(&current),
+            health: subtree(health),
         }
     }
 
@@ -375,12 +377,13 @@ impl ReplicatedLog<'_> {
     /// Writes to Plan; paths are relative to the log.
     #[track_caller]
     pub(crate) fn edit_plan(&self, operations: &[(&str, Value)]) {
-        let mut all = serde_json::Map::new();
+        let mut absolute = serde_json::Map::new();
         for (path, operation) in operations {
-            all.insert(format!("{}/{path}", self.path("Plan")), operation.clone());
+            absolute.insert(format!("{}/{path}", self.path("Plan")), operation.clone());
         }
-        all.insert("/arango/Plan/Version".to_owned(), json!({ "op": "increment" }));
-        self.cluster.write(Transaction::new(Value::Object(all)));
+        absolute.insert("/arango/Plan/Version".to_owned(), json!({ "op": "increment" }));
+        self.cluster
+            .write(Transaction::from_parts(absolute, serde_json::Map::new()));
     }
 
     /// Removes the leader from the current term, as scripts do.
@@ -405,8 +408,10 @@ impl ReplicatedLog<'_> {
     /// Allows the election of these servers in Plan, for a log without a leader.
     #[track_caller]
     pub(crate) fn allow_leaders(&self, servers: &[String]) {
-        let path = |id: &String| format!("participantsConfig/participants/{id}/allowedAsLeader");
-        let paths: Vec<String> = servers.iter().map(path).collect();
+        let paths: Vec<String> = servers
+            .iter()
+            .map(|id| format!("participantsConfig/participants/{id}/allowedAsLeader"))
+            .collect();
         let set = json!({ "op": "set", "new": true });
         let operations: Vec<_> = paths.iter().map(|path| (path.as_str(), set.clone())).collect();
         self.edit_plan(&operations);

@@ -1,4 +1,4 @@
-//! S24 to S31: suspended and resumed servers.
+//! S24 to S31: suspended and resumed servers (cluster-model.md).
 
 use std::time::Duration;
 
@@ -180,15 +180,15 @@ fn s28_an_election_needs_a_quorum_of_clean_participants_or_all_participants() {
     let others: Vec<String> = state.participants().into_iter().filter(|id| *id != leader).collect();
 
     fail(&cluster, &[&leader, &others[0]]);
-    let quorum = |state: &LogState| state.reports() == names(&["LeaderElectionQuorumNotReached"]);
+    let lacks_quorum = |state: &LogState| state.reports() == names(&["LeaderElectionQuorumNotReached"]);
     log.wait("a missing quorum", |state| {
-        state.term() == 2 && state.leader().is_none() && quorum(state)
+        state.term() == 2 && state.leader().is_none() && lacks_quorum(state)
     });
 
     // one of the two is back, but may lack committed entries
     resume(&cluster, &others[0]);
     log.wait("its participation in the election", |state| {
-        state.current["localStatus"][&others[0]]["term"] == 2 && quorum(state)
+        state.current["localStatus"][&others[0]]["term"] == 2 && lacks_quorum(state)
     });
     assert_eq!(log.state().term(), 2);
 

@@ -15,6 +15,8 @@ use serde_json::{Value, json};
 /// Number of log lines that are printed after a failure.
 const TAIL_LINES: usize = 12;
 
+const MAX_RESPONSE_BYTES: u64 = 64 << 20;
+
 pub struct Agent {
     pub id: String,
     /// `host:port`
@@ -25,16 +27,16 @@ pub struct Agent {
 }
 
 impl Agent {
-    pub fn start(id: String, address: &str, settings: &ServerSettings, more: &[&str]) -> Self {
+    pub fn start(id: String, address: &str, settings: &ServerSettings, extra_args: &[&str]) -> Self {
         let mut args = vec![OsString::from("arangod")];
         args.extend(server_arguments(settings));
-        args.extend(more.iter().map(OsString::from));
-        let (address, log) = (address.to_owned(), settings.home.join("log"));
+        args.extend(extra_args.iter().map(OsString::from));
+
         let mut agent = Self {
             id,
-            address,
+            address: address.to_owned(),
             args,
-            log,
+            log: settings.home.join("log"),
             child: None,
         };
         agent.restart();
@@ -143,7 +145,8 @@ fn get(address: &str, path: &str) -> Option<Value> {
     });
 
     let mut response = CLIENT.get(format!("http://{address}{path}")).call().ok()?;
-    let text = response.body_mut().with_config().limit(1 << 26).read_to_vec().ok()?;
+    let body = response.body_mut().with_config().limit(MAX_RESPONSE_BYTES);
+    let text = body.read_to_vec().ok()?;
     serde_json::from_slice(&text).ok()
 }
 

@@ -43,12 +43,15 @@ impl Clients {
     /// Starts the clients; `first` is the number of the first one.
     pub fn start(history: &Arc<History>, group: &ClientGroup, first: u64, random: &mut StdRng) -> Self {
         let budget = Arc::<OperationBudget>::default();
-        let spawn = |(at, timeout): (usize, &Duration)| {
+
+        let mut threads = Vec::new();
+        for (position, timeout) in group.timeouts.iter().enumerate() {
+            // the clients begin with different agents
             let mut endpoints = group.endpoints.clone();
-            let start = at % endpoints.len();
-            endpoints.rotate_left(start);
-            let mut client = Client {
-                number: first + at as u64,
+            endpoints.rotate_left(position % group.endpoints.len());
+
+            let client = Client {
+                number: first + position as u64,
                 client: connect(endpoints, *timeout),
                 history: Arc::clone(history),
                 random: StdRng::seed_from_u64(random.random()),
@@ -56,14 +59,9 @@ impl Clients {
                 count: 0,
             };
             let budget = Arc::clone(&budget);
-            thread::spawn(move || {
-                while budget.acquire() {
-                    client.run_operation();
-                    budget.complete();
-                }
-            })
-        };
-        let threads = group.timeouts.iter().enumerate().map(spawn).collect();
+            threads.push(thread::spawn(move || client.run(&budget)));
+        }
+
         Self {
             budget,
             numbers: first..first + group.timeouts.len() as u64,
@@ -123,6 +121,14 @@ struct Client {
 }
 
 impl Client {
+    /// Runs operations until the budget is closed.
+    fn run(mut self, budget: &OperationBudget) {
+        while budget.acquire() {
+            self.run_operation();
+            budget.complete();
+        }
+    }
+
     fn run_operation(&mut self) {
         let number = self.random.random_range(0..KEYS);
         let choice = self.random.random_range(0..10);
@@ -168,12 +174,14 @@ impl Client {
     }
 
     fn write(&mut self, key: Key, operation: Operation) {
-        let (id, path) = (self.unique_id(), key.path());
-        let mut transaction = Transaction::single(&path, request(&operation));
+        let id = self.unique_id();
+        let path = key.path();
+        let mut transaction = Transaction::new().operation(&path, request(&operation));
         if let Operation::Swap { old, .. } = &operation {
             transaction = transaction.when(&path, condition(old));
         }
-        transaction.client_id = Some(id.clone());
+        transaction = transaction.with_client_id(&id);
+
         let begin = self.history.now();
         let result = match self.client.write(&[transaction]) {
             Ok(response) => match response.outcome(0) {

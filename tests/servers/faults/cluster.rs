@@ -42,17 +42,17 @@ impl Cluster {
     /// Starts the agents and waits until all know the same leader.
     pub fn start(options: &ClusterOptions<'_>) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let address = |_| format!("127.0.0.1:{}", reserve_ports(1));
-        let addresses: Vec<String> = (0..options.agents).map(address).collect();
-        let endpoints: Vec<String> = addresses.iter().map(|at| format!("tcp://{at}")).collect();
-        let indexes = 0..options.agents;
-        let data: Vec<_> = indexes
-            .clone()
-            .map(|n| home_folder(folder.path(), n).join("data"))
+        let addresses: Vec<String> = (0..options.agents)
+            .map(|_| format!("127.0.0.1:{}", reserve_ports(1)))
             .collect();
-        let ids: Vec<String> = data.iter().map(|data| agent_id(data).unwrap()).collect();
-        let start = |number: usize| {
-            let agent = ServerSettings {
+        let endpoints: Vec<String> = addresses.iter().map(|address| format!("tcp://{address}")).collect();
+        let ids: Vec<String> = (0..options.agents)
+            .map(|number| agent_id(&home_folder(folder.path(), number).join("data")).unwrap())
+            .collect();
+
+        let mut agents = Vec::new();
+        for (number, id) in ids.into_iter().enumerate() {
+            let settings = ServerSettings {
                 installation: Installation::default(),
                 role: Role::Agent,
                 endpoint: endpoints[number].clone(),
@@ -64,9 +64,9 @@ impl Cluster {
                 wait_for_sync: true,
                 election_timeout: options.election_timeout,
             };
-            Agent::start(ids[number].clone(), &addresses[number], &agent, options.arguments)
-        };
-        let agents = indexes.map(start).collect();
+            agents.push(Agent::start(id, &addresses[number], &settings, options.arguments));
+        }
+
         let cluster = Self {
             agents,
             _folder: folder,
@@ -76,8 +76,10 @@ impl Cluster {
     }
 
     pub fn endpoints(&self, indexes: &[usize]) -> Vec<Endpoint> {
-        let endpoint = |n: &usize| Endpoint::parse(&format!("tcp://{}", self.agents[*n].address));
-        indexes.iter().map(|n| endpoint(n).unwrap()).collect()
+        indexes
+            .iter()
+            .map(|&index| Endpoint::parse(&format!("tcp://{}", self.agents[index].address)).unwrap())
+            .collect()
     }
 
     /// Returns the indexes of all agents.
@@ -88,11 +90,16 @@ impl Cluster {
     /// Returns the index of the leader; waits until a majority follows one.
     pub fn leader(&self) -> usize {
         wait_for("a leader", || {
-            let responsive = self.all().into_iter().filter(|n| self.agents[*n].is_running());
-            let configs: Vec<(usize, Value)> = responsive.filter_map(|n| Some((n, self.agents[n].config()?))).collect();
-            let (leader, config) = configs.iter().find(|(_, config)| is_leader(config))?;
-            let follow = |(_, other): &&(usize, Value)| other["leaderId"] == config["leaderId"];
-            let followers = configs.iter().filter(follow).count();
+            let running = self.agents.iter().enumerate().filter(|(_, agent)| agent.is_running());
+            let configs: Vec<(usize, Value)> = running
+                .filter_map(|(index, agent)| Some((index, agent.config()?)))
+                .collect();
+
+            let (leader, leader_config) = configs.iter().find(|(_, config)| is_leader(config))?;
+            let followers = configs
+                .iter()
+                .filter(|(_, config)| config["leaderId"] == leader_config["leaderId"])
+                .count();
             (followers * 2 > self.agents.len()).then_some(*leader)
         })
     }
@@ -100,10 +107,10 @@ impl Cluster {
     /// Waits until all agents have the same leader, term and commit index.
     pub fn wait_in_sync(&self) {
         wait_for("all agents in sync", || {
-            let configs: Option<Vec<Value>> = self.agents.iter().map(Agent::config).collect();
-            let configs = configs?;
-            let same = |what: &str| configs.iter().all(|c| c[what] == configs[0][what]);
-            let is_in_sync = same("leaderId") && same("commitIndex") && same("term");
+            let configs: Vec<Value> = self.agents.iter().map(Agent::config).collect::<Option<_>>()?;
+            let is_in_sync = ["leaderId", "commitIndex", "term"]
+                .into_iter()
+                .all(|key| configs.iter().all(|config| config[key] == configs[0][key]));
             (is_in_sync && configs.iter().any(is_leader)).then_some(())
         });
     }

@@ -7,7 +7,7 @@ use agencysh::http::{Endpoint, HttpClient, HttpOptions, Request};
 use rand::RngExt;
 use rand::rngs::StdRng;
 
-use crate::server::{MockResponse, MockServer, json, respond};
+use crate::server::{MockResponse, MockServer, ReceivedRequest, json, respond};
 
 /// Of this many writes, one meets a fault.
 const WRITES_PER_FAULT: u32 = 12;
@@ -22,6 +22,7 @@ struct LateRequest {
 struct Network {
     agent: String,
     http: HttpClient,
+    random: Mutex<StdRng>,
     late: Mutex<Vec<LateRequest>>,
 }
 
@@ -36,40 +37,12 @@ impl Gateway {
         let network = Arc::new(Network {
             agent: format!("http://{agent}"),
             http,
+            random: Mutex::new(random),
             late: Mutex::default(),
         });
-        let (shared, random) = (Arc::clone(&network), Mutex::new(random));
 
-        let server = MockServer::start(move |request| {
-            let draw = |count| random.lock().unwrap().random_range(0..count);
-            shared.deliver_late(1);
-
-            let forward = || shared.forward(&request.method, &request.target, &request.body);
-            let is_write = request.target.ends_with("/write") || request.target.ends_with("/transact");
-            if !is_write || draw(WRITES_PER_FAULT) > 0 {
-                return forward();
-            }
-
-            // the request is delivered at once, late, or never
-            match draw(5) {
-                0 | 1 => drop(forward()),
-                2 | 3 => {
-                    let (target, body) = (request.target.clone(), request.body.clone());
-                    shared.late.lock().unwrap().push(LateRequest {
-                        target,
-                        body,
-                        overtaking: draw(20),
-                    });
-                }
-                _ => {}
-            }
-            match draw(4) {
-                0 => MockResponse::RawClose(Vec::new()),
-                1 => respond(502, &[], "<html>Bad Gateway</html>"),
-                2 => json(503, r#"{"message":"upstream timed out"}"#),
-                _ => respond(504, &[], "gateway timeout"),
-            }
-        });
+        let shared = Arc::clone(&network);
+        let server = MockServer::start(move |request| shared.handle(request));
         Self { server, network }
     }
 
@@ -84,6 +57,40 @@ impl Gateway {
 }
 
 impl Network {
+    fn handle(&self, request: &ReceivedRequest) -> MockResponse {
+        self.deliver_late(1);
+
+        let forward = || self.forward(&request.method, &request.target, &request.body);
+        let is_write = request.target.ends_with("/write") || request.target.ends_with("/transact");
+        if !is_write || self.draw(WRITES_PER_FAULT) > 0 {
+            return forward();
+        }
+
+        // the request is delivered at once, late, or never
+        match self.draw(5) {
+            0 | 1 => drop(forward()),
+            2 | 3 => self.late.lock().unwrap().push(LateRequest {
+                target: request.target.clone(),
+                body: request.body.clone(),
+                overtaking: self.draw(20),
+            }),
+            _ => {}
+        }
+
+        // the client cannot tell which of these has happened
+        match self.draw(4) {
+            0 => MockResponse::RawClose(Vec::new()),
+            1 => respond(502, &[], "<html>Bad Gateway</html>"),
+            2 => json(503, r#"{"message":"upstream timed out"}"#),
+            _ => respond(504, &[], "gateway timeout"),
+        }
+    }
+
+    /// A random number below `limit`.
+    fn draw(&self, limit: u32) -> u32 {
+        self.random.lock().unwrap().random_range(0..limit)
+    }
+
     /// Counts requests that overtake the late ones, and delivers those whose turn it is.
     fn deliver_late(&self, overtaking: u32) {
         let is_due = |request: &mut LateRequest| {

@@ -1,9 +1,10 @@
 //! Operations of all clients with their results, in the order of their begins and ends.
 
 use std::fmt;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 
+use agencysh_os::lock;
 use serde_json::Value;
 
 /// Data type of a key.
@@ -30,11 +31,10 @@ impl Key {
 
     /// Returns the value of the key in the result of a read.
     pub fn content_in(self, tree: &Value) -> Content {
-        let found = tree.pointer(&self.path());
-        match found {
+        match tree.pointer(&self.path()) {
             None => Content::Missing,
-            Some(Value::Array(list)) => Content::List(list.iter().map(|e| e.as_u64().unwrap()).collect()),
-            Some(other) => Content::Number(other.as_u64().unwrap()),
+            Some(Value::Array(list)) => Content::List(list.iter().map(|element| element.as_u64().unwrap()).collect()),
+            Some(number) => Content::Number(number.as_u64().unwrap()),
         }
     }
 }
@@ -102,8 +102,14 @@ impl fmt::Display for Event {
             f,
             "{begin:6} to {end:6}: client {client}: {key:?} {operation:?}: {outcome:?}"
         )?;
-        self.index.map_or(Ok(()), |index| write!(f, " at {index}"))?;
-        self.id.as_ref().map_or(Ok(()), |id| write!(f, " as {id}"))
+
+        if let Some(index) = self.index {
+            write!(f, " at {index}")?;
+        }
+        if let Some(id) = &self.id {
+            write!(f, " as {id}")?;
+        }
+        Ok(())
     }
 }
 
@@ -120,10 +126,10 @@ impl History {
     }
 
     pub fn add(&self, event: Event) {
-        self.events.lock().unwrap_or_else(PoisonError::into_inner).push(event);
+        lock(&self.events).push(event);
     }
 
     pub fn events(&self) -> Vec<Event> {
-        self.events.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.events).clone()
     }
 }

@@ -1,7 +1,9 @@
 //! Log of the injected faults, printed when a scenario fails.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Instant;
+
+use agencysh_os::lock;
 
 /// Lines with the seconds since the start.
 pub struct Journal {
@@ -20,11 +22,11 @@ impl Default for Journal {
 
 impl Journal {
     pub fn log(&self, text: impl AsRef<str>) {
-        let link = format!("{:8.3} s  {}", self.begin.elapsed().as_secs_f64(), text.as_ref());
-        self.lines.lock().unwrap_or_else(PoisonError::into_inner).push(link);
+        let line = format!("{:8.3} s  {}", self.begin.elapsed().as_secs_f64(), text.as_ref());
+        lock(&self.lines).push(line);
     }
 
     pub fn text(&self) -> String {
-        self.lines.lock().unwrap_or_else(PoisonError::into_inner).join("\n")
+        lock(&self.lines).join("\n")
     }
 }

@@ -34,30 +34,33 @@ fn killed_agents_restart_from_their_snapshots() {
         "--agency.compaction-keep-size",
         "50",
     ];
-    run(
-        &ClusterOptions {
-            arguments: &arguments,
-            ..ClusterOptions::default()
-        },
-        |scenario: &mut Scenario| {
-            let mut clients = scenario.clients();
-            for _ in 0..3 {
-                clients.budget.grant(100);
-                clients.budget.wait_completed();
-                while !between_compactions(scenario) {
-                    clients.budget.grant(10);
-                    clients.budget.wait_completed();
-                }
-                clients.budget.grant(30);
-                clients.budget.wait_remaining(scenario.random.random_range(5..25));
-                let all = scenario.cluster.all();
-                scenario.kill(&all);
-                scenario.restart(&all);
+
+    let options = ClusterOptions {
+        arguments: &arguments,
+        ..ClusterOptions::default()
+    };
+
+    run(&options, |scenario: &mut Scenario| {
+        let mut clients = scenario.clients();
+        for _ in 0..3 {
+            clients.budget.grant(100);
+            clients.budget.wait_completed();
+            while !between_compactions(scenario) {
+                clients.budget.grant(10);
                 clients.budget.wait_completed();
             }
-            clients.stop();
-        },
-    );
+
+            clients.budget.grant(30);
+            clients.budget.wait_remaining(scenario.random.random_range(5..25));
+
+            let all = scenario.cluster.all();
+            scenario.kill(&all);
+            scenario.restart(&all);
+            clients.budget.wait_completed();
+        }
+
+        clients.stop();
+    });
 }
 
 /// Returns true if the last compaction is at least 10 entries ago, and the next one at least 45 entries away.
@@ -66,7 +69,8 @@ fn between_compactions(scenario: &Scenario) -> bool {
     let Some(config) = scenario.cluster.agents[leader].config() else {
         return false;
     };
-    let number = |what: &str| config[what].as_u64().unwrap();
+
+    let number = |key: &str| config[key].as_u64().unwrap();
     let commit = number("commitIndex");
     commit >= number("lastCompactionAt") + 10 && commit + 45 <= number("nextCompactionAfter")
 }

@@ -17,16 +17,24 @@ pub fn violations(events: &[Event]) -> Vec<String> {
     for event in events.iter().filter(|event| has_effect(event)) {
         keys.entry(event.key).or_default().push(event);
     }
-    let violation = |(key, events): (Key, Vec<&Event>)| {
-        let (is_linearizable, is_exhausted) = with_step_limit(MAX_STEPS, || is_linearizable(&events));
-        let problem = if is_exhausted {
-            "has too many possible orders"
-        } else {
-            "is not linearizable"
-        };
-        (!is_linearizable).then(|| describe(key, problem, &events))
+
+    keys.into_iter()
+        .filter_map(|(key, events)| violation(key, &events))
+        .collect()
+}
+
+fn violation(key: Key, events: &[&Event]) -> Option<String> {
+    let (is_linearizable, is_exhausted) = with_step_limit(MAX_STEPS, || is_linearizable(events));
+    if is_linearizable {
+        return None;
+    }
+
+    let problem = if is_exhausted {
+        "has too many possible orders"
+    } else {
+        "is not linearizable"
     };
-    keys.into_iter().filter_map(violation).collect()
+    Some(describe(key, problem, events))
 }
 
 /// Writes that were not applied have no effect on the history.
@@ -46,7 +54,8 @@ fn is_linearizable(events: &[&Event]) -> bool {
         actions.push((event.begin, (process, Action::Call((*event).clone()))));
         actions.push((end, (process, Action::Response((*event).clone()))));
     }
-    actions.sort_by_key(|(at, _)| *at);
+
+    actions.sort_by_key(|(time, _)| *time);
     let actions = actions.into_iter().map(|(_, action)| action).collect();
     WGLChecker::<KeyModel>::is_linearizable(Actions::from_actions(actions))
 }

@@ -1,6 +1,7 @@
 //! Requests that are late or lost between the clients and the agents.
 
-use rand::{RngExt, SeedableRng, rngs::StdRng};
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
 
 use crate::faults::clients::ClientGroup;
 use crate::faults::cluster::ClusterOptions;

@@ -3,6 +3,8 @@
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
+use agencysh_os::lock;
+
 use crate::wait::TIMEOUT;
 
 #[derive(Default)]
@@ -22,7 +24,7 @@ pub struct OperationBudget {
 
 impl OperationBudget {
     fn state(&self) -> MutexGuard<'_, BudgetState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
     /// Waits for permission to start an operation; returns false after `close`.
@@ -78,15 +80,16 @@ impl OperationBudget {
         let deadline = Instant::now() + TIMEOUT;
         let mut state = self.state();
         while !is_met(&state) {
-            let left = deadline.saturating_duration_since(Instant::now());
+            let remaining = deadline.saturating_duration_since(Instant::now());
             assert!(
-                !left.is_zero(),
+                !remaining.is_zero(),
                 "timeout after {TIMEOUT:?}: {condition}: {} permitted, {} started, {} completed",
                 state.granted,
                 state.started,
                 state.completed
             );
-            let waited = self.changed.wait_timeout(state, left);
+
+            let waited = self.changed.wait_timeout(state, remaining);
             state = waited.unwrap_or_else(PoisonError::into_inner).0;
         }
     }

@@ -1,9 +1,11 @@
 //! Polls all agents: terms never decrease, nor do commit indexes while a process runs.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
+
+use agencysh_os::lock;
 
 use crate::faults::agent::fetch_config;
 
@@ -34,26 +36,23 @@ pub struct RaftMonitor {
 
 impl RaftMonitor {
     pub fn start(addresses: impl Iterator<Item = String>) -> Self {
-        let (violations, is_stopped) = (Arc::default(), Arc::<AtomicBool>::default());
-        let monitor = |address| {
-            Arc::new(MonitoredAgent {
-                address,
-                process_count: AtomicU64::new(0),
-                last: Mutex::default(),
-            })
-        };
-        let agents: Vec<Arc<MonitoredAgent>> = addresses.map(monitor).collect();
-        let spawn = |agent: &Arc<MonitoredAgent>| {
-            let (agent, violations) = (Arc::clone(agent), Arc::clone(&violations));
+        let agents: Vec<_> = addresses.map(MonitoredAgent::new).map(Arc::new).collect();
+        let violations = Arc::<Mutex<Vec<String>>>::default();
+        let is_stopped = Arc::<AtomicBool>::default();
+
+        let mut threads = Vec::new();
+        for agent in &agents {
+            let agent = Arc::clone(agent);
+            let violations = Arc::clone(&violations);
             let is_stopped = Arc::clone(&is_stopped);
-            thread::spawn(move || {
+            threads.push(thread::spawn(move || {
                 while !is_stopped.load(Ordering::Relaxed) {
                     agent.sample(&violations);
                     thread::sleep(POLL_INTERVAL);
                 }
-            })
-        };
-        let threads = agents.iter().map(spawn).collect();
+            }));
+        }
+
         Self {
             agents,
             violations,
@@ -68,17 +67,26 @@ impl RaftMonitor {
     }
 
     pub fn violations(&self) -> Vec<String> {
-        self.violations.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.violations).clone()
     }
 
     pub fn last_sample(&self, agent: usize) -> String {
-        let last = self.agents[agent].last.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = lock(&self.agents[agent].last);
         last.as_ref()
             .map_or_else(|| "no response".to_owned(), |sample| sample.text.clone())
     }
 }
 
 impl MonitoredAgent {
+    fn new(address: String) -> Self {
+        Self {
+            address,
+            process_count: AtomicU64::new(0),
+            last: Mutex::default(),
+        }
+    }
+
+    /// Reads term and commit index, and compares them with the last sample.
     fn sample(&self, violations: &Mutex<Vec<String>>) {
         let process_count = self.process_count.load(Ordering::SeqCst);
         let Some(config) = fetch_config(&self.address) else {
@@ -87,8 +95,9 @@ impl MonitoredAgent {
         if self.process_count.load(Ordering::SeqCst) != process_count {
             return;
         }
-        let number = |what: &str| config[what].as_u64().unwrap_or_default();
-        let (term, commit_index) = (number("term"), number("commitIndex"));
+
+        let term = config["term"].as_u64().unwrap_or_default();
+        let commit_index = config["commitIndex"].as_u64().unwrap_or_default();
         let text = format!(
             "term {term}, commit index {commit_index}, leader {}",
             config["leaderId"].as_str().unwrap_or_default()
@@ -99,7 +108,8 @@ impl MonitoredAgent {
             commit_index,
             text,
         };
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+
+        let mut last = lock(&self.last);
         if let Some(before) = &*last {
             let commit_index_decreased =
                 before.process_count == now.process_count && now.commit_index < before.commit_index;
@@ -108,7 +118,7 @@ impl MonitoredAgent {
                     "term or commit index of {} decreased: {before:?}, then {now:?}",
                     self.address
                 );
-                violations.lock().unwrap_or_else(PoisonError::into_inner).push(text);
+                lock(violations).push(text);
             }
         }
 

@@ -13,8 +13,10 @@ use crate::faults::journal::Journal;
 use crate::faults::raft_monitor::RaftMonitor;
 use crate::wait::{TIMEOUT, wait_for};
 
-/// Longer than an election. Clients with the short timeout give up before, so that the outcome of their writes is unknown.
+/// Longer than an election.
 pub const LONG_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Clients with this timeout give up during an election, so that the outcome of their writes is unknown.
 const SHORT_TIMEOUT: Duration = Duration::from_millis(400);
 
 /// Prints seed, injected faults and logs when it is dropped by a panic.
@@ -42,10 +44,11 @@ impl Scenario {
         let journal = Journal::default();
         let cluster = Cluster::start(options);
         journal.log("all agents are running");
-        let addresses: Vec<String> = cluster.agents.iter().map(|a| a.address.clone()).collect();
+
+        let monitor = RaftMonitor::start(cluster.agents.iter().map(|agent| agent.address.clone()));
         Self {
             cluster,
-            monitor: RaftMonitor::start(addresses.into_iter()),
+            monitor,
             journal,
             random: seeds::rng(seed, 0),
             history: Arc::default(),
@@ -92,6 +95,7 @@ impl Scenario {
             self.monitor.process_changed(*agent);
             self.cluster.agents[*agent].send_kill();
         }
+        // only after all signals, so that the agents die at once
         for agent in agents {
             self.cluster.agents[*agent].reap();
         }
@@ -117,9 +121,8 @@ impl Scenario {
 
         let mut violations = self.monitor.violations();
         violations.extend(audit::violations(&states, &events));
-        violations.extend(linearizability::violations(&audit::with_known_outcomes(
-            &states, &events,
-        )));
+        let resolved = audit::with_known_outcomes(&states, &events);
+        violations.extend(linearizability::violations(&resolved));
         assert!(violations.is_empty(), "{}", violations.join("\n"));
     }
 

@@ -4,17 +4,14 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 
 fn variable(name: &str) -> Option<u64> {
-    Some(
-        std::env::var(name)
-            .ok()?
-            .parse()
-            .unwrap_or_else(|_| panic!("{name} must be a number")),
-    )
+    let text = std::env::var(name).ok()?;
+    Some(text.parse().unwrap_or_else(|_| panic!("{name} must be a number")))
 }
 
 fn seeds_from(first: u64, rounds: u64) -> impl Iterator<Item = u64> {
     let first = variable("AGENCYSH_FAULTS_SEED").unwrap_or(first);
-    (0..variable("AGENCYSH_FAULTS_ROUNDS").unwrap_or(rounds)).map(move |round| first.wrapping_add(round))
+    let rounds = variable("AGENCYSH_FAULTS_ROUNDS").unwrap_or(rounds);
+    (0..rounds).map(move |round| first.wrapping_add(round))
 }
 
 /// For processes; by default one random seed.
@@ -29,5 +26,6 @@ pub fn fixed(rounds: u64) -> impl Iterator<Item = u64> {
 
 /// Returns a generator for a seed. Each client uses its own stream, so that its choices are reproducible.
 pub fn rng(seed: u64, stream: u64) -> StdRng {
+    // the multiplier spreads consecutive seeds, so that their streams do not coincide
     StdRng::seed_from_u64(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) ^ stream)
 }

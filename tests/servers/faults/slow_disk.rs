@@ -23,8 +23,8 @@ fn writes_are_not_acknowledged_before_a_majority_has_persisted_them() {
                 let before = scenario.history.now();
                 clients.budget.grant(60);
                 wait_until("completed writes", || scenario.completed_writes(before) >= 4);
-                let result = scenario.acknowledged(before, &clients);
-                assert!(result.is_empty(), "acknowledged without a majority: {result:?}");
+                let writes = scenario.acknowledged(before, &clients);
+                assert!(writes.is_empty(), "acknowledged without a majority: {writes:?}");
             });
         });
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::protocol::support::{Agency, Response, send, try_send, wait_for, wait_until};
 
-fn put(url: &str, body: &Value) -> Response {
+fn put_levels(url: &str, body: &Value) -> Response {
     send(
         "PUT",
         &format!("{url}/_admin/log/level"),
@@ -31,20 +31,22 @@ fn log_levels_are_returned_by_topic_in_upper_case() {
     ] {
         assert_eq!(levels[topic], json!(level), "{topic}");
     }
-    assert_eq!(levels.as_object().map(|o| o.len()), Some(47));
+
+    assert_eq!(levels.as_object().map(|object| object.len()), Some(47));
 }
 
 #[test]
 fn log_levels_are_changed_for_one_topic_or_for_all() {
     let agency = Agency::start(1);
     let url = agency.leader();
-    let changed = put(&url, &json!({ "Agency": "Debug", "supervision": "err" }));
+    let changed = put_levels(&url, &json!({ "Agency": "Debug", "supervision": "err" }));
     assert_eq!(changed.status, 200);
     assert_eq!(changed.json()["agency"], json!("DEBUG"));
     assert_eq!(changed.json()["supervision"], json!("ERROR"));
-    let all = put(&url, &json!({ "agency": "info", "all": "trace" })).json();
+
+    let all = put_levels(&url, &json!({ "agency": "info", "all": "trace" })).json();
     assert_eq!((&all["agency"], &all["threads"]), (&json!("INFO"), &json!("TRACE")));
-    assert_eq!(put(&url, &json!({})).json(), all);
+    assert_eq!(put_levels(&url, &json!({})).json(), all);
     assert_eq!(send("GET", &format!("{url}/_admin/log/level"), &[], b"").json(), all);
 }
 
@@ -52,7 +54,8 @@ fn log_levels_are_changed_for_one_topic_or_for_all() {
 fn invalid_log_levels_are_rejected_and_change_nothing() {
     let agency = Agency::start(1);
     let url = agency.leader();
-    let before = put(&url, &json!({})).json();
+    let before = put_levels(&url, &json!({})).json();
+
     for (body, part) in [
         (json!({ "agency": "trace", "agencies": "info" }), "agencies"),
         (json!({ "agency": "loud" }), "loud"),
@@ -60,7 +63,7 @@ fn invalid_log_levels_are_rejected_and_change_nothing() {
         (json!("info"), "object"),
         (json!(["agency"]), "object"),
     ] {
-        let response = put(&url, &body);
+        let response = put_levels(&url, &body);
         response.assert_error(400, 400);
         let text = response.json()["errorMessage"].as_str().unwrap().to_owned();
         assert!(text.contains(part), "{body}: {text}");
@@ -69,7 +72,7 @@ fn invalid_log_levels_are_rejected_and_change_nothing() {
     send("PUT", &format!("{url}/_admin/log/level"), &[], b"{").assert_error(400, 400);
     send("PUT", &format!("{url}/_admin/log/level"), &[], b"").assert_error(400, 400);
     send("POST", &format!("{url}/_admin/log/level"), &[], b"{}").assert_error(405, 405);
-    assert_eq!(put(&url, &json!({})).json(), before);
+    assert_eq!(put_levels(&url, &json!({})).json(), before);
 }
 
 #[test]
@@ -116,9 +119,11 @@ fn a_shutdown_request_needs_a_token() {
     });
 
     let (url, _) = agency.members().remove(0);
-    let end = format!("{url}/_admin/shutdown");
-    send("DELETE", &end, &[], b"").assert_error(401, 11);
+    let shutdown_url = format!("{url}/_admin/shutdown");
+    send("DELETE", &shutdown_url, &[], b"").assert_error(401, 11);
     let authorization = format!("bearer {}", sign(&secret(), "test", None).unwrap());
-    send("DELETE", &end, &[("authorization", &authorization)], b"").assert_json(200, json!("OK"));
-    wait_for("shutdown of the agent", || try_send("GET", &end, &[], b"").err());
+    send("DELETE", &shutdown_url, &[("authorization", &authorization)], b"").assert_json(200, json!("OK"));
+    wait_for("shutdown of the agent", || {
+        try_send("GET", &shutdown_url, &[], b"").err()
+    });
 }

@@ -1,4 +1,4 @@
-//! §11: authentication.
+//! Authentication (agency-protocol.md §11).
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ fn secret(bytes: &[u8]) -> JwtSecret {
 }
 
 /// An agency with an active and a passive secret.
-fn guarded(agents: usize) -> Agency {
+fn authenticated_agency(agents: usize) -> Agency {
     Agency::start_configured(agents, |config| {
         let secrets = vec![secret(ACTIVE), secret(PASSIVE)];
         config.authentication = Some(JwtSecrets::new(secrets));
@@ -35,7 +35,7 @@ fn get(url: &str, authorization: &str) -> Response {
 
 #[test]
 fn a1_superuser_tokens_are_accepted_and_the_scheme_ignores_case() {
-    let agency = guarded(3);
+    let agency = authenticated_agency(3);
     let token = sign(&secret(ACTIVE), "test", Some(Duration::from_secs(60))).unwrap();
     for (url, _) in agency.members() {
         for scheme in ["bearer", "Bearer", "BEARER"] {
@@ -65,11 +65,11 @@ fn a1_superuser_tokens_are_accepted_and_the_scheme_ignores_case() {
 
 #[test]
 fn a2_all_other_requests_get_401() {
-    let agency = guarded(1);
+    let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     let read = format!("{url}/_api/agency/read");
     let good = json!({"iss": "arangodb", "server_id": "x"});
-    let with = |key: &str, value: Value| {
+    let bearer_with = |key: &str, value: Value| {
         let mut claims = good.clone();
         claims[key] = value;
         format!("bearer {}", token_of(ACTIVE, &claims))
@@ -91,11 +91,11 @@ fn a2_all_other_requests_get_401() {
         format!("bearer {}", other_algorithm.unwrap()),
         format!("bearer {}", untyped.unwrap()),
         format!("bearer {}", token_of(ACTIVE, &json!({"iss": "arangodb"}))),
-        with("iss", json!("arango")),
-        with("exp", json!(1)),
-        with("exp", json!(0)),
-        with("exp", json!("soon")),
-        with("preferred_username", json!("root")),
+        bearer_with("iss", json!("arango")),
+        bearer_with("exp", json!(1)),
+        bearer_with("exp", json!(0)),
+        bearer_with("exp", json!("soon")),
+        bearer_with("preferred_username", json!("root")),
     ] {
         let response = send("POST", &read, &[("authorization", &authorization)], b"[[\"/\"]]");
         response.assert_error(401, 11);
@@ -103,17 +103,18 @@ fn a2_all_other_requests_get_401() {
             response.json()["errorMessage"],
             "not authorized to execute this request"
         );
-        let ways: Vec<&str> = response
+
+        let challenges: Vec<&str> = response
             .headers
             .get_all("www-authenticate")
             .iter()
-            .map(|v| v.to_str().unwrap())
+            .map(|value| value.to_str().unwrap())
             .collect();
         let expected = [
             r#"Basic, realm="ArangoDB""#,
             r#"Bearer, token_type="JWT", realm="ArangoDB""#,
         ];
-        assert_eq!(ways, expected);
+        assert_eq!(challenges, expected);
     }
 
     send("POST", &read, &[], b"[[\"/\"]]").assert_error(401, 11);
@@ -124,7 +125,7 @@ fn a2_all_other_requests_get_401() {
 
 #[test]
 fn a2_authentication_comes_before_all_other_checks() {
-    let agency = guarded(1);
+    let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     for (method, path) in [
         ("GET", "/_api/agency/nope"),
@@ -152,7 +153,7 @@ fn a2_authentication_comes_before_all_other_checks() {
 
 #[test]
 fn a3_allowed_paths_are_enforced_and_passive_secrets_accepted() {
-    let agency = guarded(1);
+    let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     let claims = json!({"iss": "arangodb", "server_id": "x", "allowed_paths": ["/_api/version"]});
     let authorization = format!("bearer {}", token_of(PASSIVE, &claims));
@@ -163,7 +164,7 @@ fn a3_allowed_paths_are_enforced_and_passive_secrets_accepted() {
 
 #[test]
 fn a4_options_and_public_paths_need_no_token() {
-    let agency = guarded(1);
+    let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     assert_eq!(
         send("OPTIONS", &format!("{url}/_api/agency/read"), &[], b"").status,
@@ -178,7 +179,7 @@ fn a4_options_and_public_paths_need_no_token() {
 
 #[test]
 fn secrets_are_never_returned() {
-    let agency = guarded(1);
+    let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     let authorization = format!("bearer {}", sign(&secret(ACTIVE), "x", None).unwrap());
     for path in ["config", "state", "stores"] {

@@ -10,12 +10,13 @@ use serde_json::{Value, json};
 use crate::protocol::support::{Agency, send, unique};
 
 /// Sends raw bytes, shuts down the sending side and returns the response.
-fn raw(url: &str, bytes: &[u8]) -> String {
+fn send_raw(url: &str, bytes: &[u8]) -> String {
     let mut stream = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
     stream.write_all(bytes).unwrap();
     stream.shutdown(std::net::Shutdown::Write).unwrap();
 
     let mut response = Vec::new();
+    // the agent may reset the connection; what has arrived before is the response
     let _ = stream.read_to_end(&mut response);
     String::from_utf8_lossy(&response).into_owned()
 }
@@ -62,11 +63,11 @@ fn malformed_requests_change_nothing() {
         "nonsense\r\n\r\n",
         "GET /_api/agency/poll?index=%ff&timeout=1e400 HTTP/1.1\r\nHost: x\r\n\r\n",
     ] {
-        raw(&leader, request.as_bytes());
+        send_raw(&leader, request.as_bytes());
     }
 
     let large = "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: 2000000000\r\n\r\n[";
-    assert!(raw(&leader, large.as_bytes()).starts_with("HTTP/1.1 413"));
+    assert!(send_raw(&leader, large.as_bytes()).starts_with("HTTP/1.1 413"));
     assert_eq!(agency.get("/_api/agency/stores").json(), before);
 }
 
@@ -84,29 +85,30 @@ fn a_smuggled_request_is_not_authenticated_by_the_outer_one() {
         "POST /_api/agency/write HTTP/1.1\r\nContent-Length: {}\r\n\r\n{body}",
         body.len()
     );
-    let all = inner.len();
+    let length = inner.len();
+
     for (framing, before) in [
         (
-            format!("Content-Length: {}\r\nTransfer-Encoding: chunked", all + 5),
+            format!("Content-Length: {}\r\nTransfer-Encoding: chunked", length + 5),
             "0\r\n\r\n",
         ),
         (
-            format!("Transfer-Encoding: chunked\r\nContent-Length: {}", all + 5),
+            format!("Transfer-Encoding: chunked\r\nContent-Length: {}", length + 5),
             "0\r\n\r\n",
         ),
-        (format!("Content-Length: 0\r\nContent-Length: {all}"), ""),
-        (format!("Content-Length: {all}\r\nContent-Length: 0"), ""),
-        (format!("Content-Length: 0, {all}"), ""),
-        (format!("Content-Length: +{all}"), ""),
-        (format!("Content-Length: {all}\r\nTransfer-Encoding: identity"), ""),
+        (format!("Content-Length: 0\r\nContent-Length: {length}"), ""),
+        (format!("Content-Length: {length}\r\nContent-Length: 0"), ""),
+        (format!("Content-Length: 0, {length}"), ""),
+        (format!("Content-Length: +{length}"), ""),
+        (format!("Content-Length: {length}\r\nTransfer-Encoding: identity"), ""),
         (
-            format!("Content-Length: {all}\r\nTransfer-Encoding : chunked"),
+            format!("Content-Length: {length}\r\nTransfer-Encoding : chunked"),
             "0\r\n\r\n",
         ),
         ("Content-Length: 0".to_owned(), ""),
     ] {
         let outer = format!("POST /_api/agency/read HTTP/1.1\r\nAuthorization: bearer {token}\r\n{framing}\r\n\r\n");
-        let responses = raw(&leader, format!("{outer}{before}{inner}").as_bytes());
+        let responses = send_raw(&leader, format!("{outer}{before}{inner}").as_bytes());
         let written = responses.contains("results");
         assert!(responses.starts_with("HTTP/1.1 ") && !written, "{framing}: {responses}");
     }
@@ -156,12 +158,13 @@ fn the_nesting_depth_is_limited() {
     // the deepest possible tree: a deep value at the end of a long path
     let inner: Value = (0..150).fold(json!(1), |value, _| json!({ "v": value }));
     agency.write_once(json!({ path(200): inner }), "deep");
-    let found = agency.post("read", &json!([["/"]]));
-    assert_eq!(found.status, 200);
-    assert_eq!(found.body.iter().filter(|b| **b == b'{').count(), 350);
+    let response = agency.post("read", &json!([["/"]]));
+    assert_eq!(response.status, 200);
+    assert_eq!(response.body.iter().filter(|byte| **byte == b'{').count(), 350);
+
     let old = agency.leader_id();
     agency.cluster.stop(&old).unwrap();
-    assert_eq!(agency.post("read", &json!([["/"]])).body, found.body);
+    assert_eq!(agency.post("read", &json!([["/"]])).body, response.body);
 }
 
 #[test]
@@ -191,12 +194,13 @@ struct InputGenerator(u64);
 
 impl InputGenerator {
     fn below(&mut self, end: u64) -> u64 {
+        // a linear congruential generator, whose high bits are the best
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
         (self.0 >> 33) % end
     }
 
-    fn one_of<T: Clone>(&mut self, all: &[T]) -> T {
-        all[self.below(all.len() as u64) as usize].clone()
+    fn one_of<T: Clone>(&mut self, choices: &[T]) -> T {
+        choices[self.below(choices.len() as u64) as usize].clone()
     }
 
     fn key(&mut self) -> String {
@@ -329,11 +333,12 @@ fn every_input_gets_a_response() {
         let url = format!("{leader}/_api/agency/{endpoint}");
         let response = send("POST", &url, &[], body.to_string().as_bytes());
         let possible = [200, 400, 403, 404, 412, 418];
-        let inquiry = endpoint == "inquire" && response.status == 500;
+        let is_malformed_inquiry = endpoint == "inquire" && response.status == 500;
         assert!(
-            possible.contains(&response.status) || inquiry,
+            possible.contains(&response.status) || is_malformed_inquiry,
             "{round} {endpoint} {body}"
         );
+        // panics unless the body is JSON
         response.json();
     }
 

@@ -2,7 +2,19 @@
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, config, send, wait_for, wait_until};
+use crate::protocol::support::{Agency, Response, config, send, wait_for, wait_until};
+
+fn sorted_keys(object: &Value) -> Vec<&String> {
+    let mut keys: Vec<&String> = object.as_object().unwrap().keys().collect();
+    keys.sort();
+    keys
+}
+
+/// Posts agent ids with their endpoints to the agent at `url`.
+fn announce(url: &str, endpoints: Value) -> Response {
+    let url = format!("{url}/_api/agency/config");
+    send("POST", &url, &[], endpoints.to_string().as_bytes())
+}
 
 #[test]
 fn c1_only_the_leader_returns_last_acked() {
@@ -137,18 +149,14 @@ fn c4_put_and_post_return_the_same_as_get() {
     let follower = agency.follower();
     let url = format!("{follower}/_api/agency/config");
     let got = config(&follower);
-    let keys = |v: &Value| -> Vec<String> {
-        let mut keys: Vec<String> = v.as_object().unwrap().keys().cloned().collect();
-        keys.sort();
-        keys
-    };
+
     let put = send("PUT", &url, &[], b"{}").json();
-    assert_eq!(keys(&put), keys(&got));
+    assert_eq!(sorted_keys(&put), sorted_keys(&got));
     assert_eq!(put["configuration"], got["configuration"]);
 
     let announcement = br#"{"AGNT-unknown":"tcp://127.0.0.1:1"}"#;
     let post = send("POST", &url, &[], announcement).json();
-    assert_eq!(keys(&post), keys(&got));
+    assert_eq!(sorted_keys(&post), sorted_keys(&got));
     assert_eq!(post["configuration"], got["configuration"]);
     assert_eq!(send("PUT", &url, &[], b"").status, 200);
 
@@ -167,23 +175,24 @@ fn renamed(url: &str) -> String {
 fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
     let agency = Agency::start(3);
     let leader = agency.leader_id();
-    let announce = |url: &str, id: &str, endpoint: &str| {
-        let body = json!({ id: endpoint }).to_string();
-        send("POST", &format!("{url}/_api/agency/config"), &[], body.as_bytes())
-    };
+
     for (url, id) in agency.members() {
         let before = agency.commit_index();
         let endpoint = renamed(&url);
-        let shown = announce(&agency.leader(), &id, &endpoint);
+        let shown = announce(&agency.leader(), json!({ &id: endpoint }));
         assert_eq!(shown.status, 200);
         assert_eq!(shown.json()["configuration"]["pool"][&id], json!(endpoint));
         assert_eq!(agency.commit_index(), before + 1, "it is appended to the raft log");
-        announce(&agency.leader(), &id, &endpoint);
+
+        announce(&agency.leader(), json!({ &id: endpoint }));
         assert_eq!(agency.commit_index(), before + 1, "it is already known");
 
         wait_until("all agents with the new endpoint", || {
-            let know = |(other, _): &(String, String)| config(other)["configuration"]["pool"][&id] == json!(endpoint);
-            agency.members().iter().all(know)
+            let mut pools = agency
+                .members()
+                .into_iter()
+                .map(|(url, _)| config(&url)["configuration"]["pool"].take());
+            pools.all(|pool| pool[&id] == json!(endpoint))
         });
         let own = &config(&url)["configuration"]["endpoint"];
         assert_eq!(own, &json!(endpoint), "also on the agent itself");
@@ -199,11 +208,11 @@ fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
 
     // replication and redirects use the new endpoints
     agency.write(json!([[{ "c4": 1 }]]));
-    let to = format!("{}/_api/agency/read", agency.url_of(&leader)).replace("127.0.0.1", "localhost");
+    let location = format!("{}/_api/agency/read", agency.url_of(&leader)).replace("127.0.0.1", "localhost");
     wait_until("a redirect to the new endpoint", || {
         let follower = agency.follower();
         let response = send("POST", &format!("{follower}/_api/agency/read"), &[], b"[[]]");
-        response.header("location") == Some(&*to)
+        response.header("location") == Some(&*location)
     });
 }
 
@@ -213,21 +222,16 @@ fn c4_invalid_announcements_change_nothing() {
     let (leader, follower) = (agency.leader(), agency.follower());
     let (_, id) = agency.members().remove(0);
     let before = (config(&leader)["configuration"].clone(), agency.commit_index());
-    let post = |url: &str, body: Value| {
-        send(
-            "POST",
-            &format!("{url}/_api/agency/config"),
-            &[],
-            body.to_string().as_bytes(),
-        )
-    };
+
     for endpoint in ["", "h:1", "http://h:1", "tcp://h", "tcp://h:1/x"] {
-        post(&leader, json!({ &id: endpoint })).assert_error(500, 4);
+        announce(&leader, json!({ &id: endpoint })).assert_error(500, 4);
     }
-    post(&leader, json!({ &id: 7 })).assert_error(500, 4);
-    assert_eq!(post(&leader, json!({ "AGNT-unknown": "tcp://h:1" })).status, 200);
+
+    announce(&leader, json!({ &id: 7 })).assert_error(500, 4);
+    assert_eq!(announce(&leader, json!({ "AGNT-unknown": "tcp://h:1" })).status, 200);
+
     let pool = config(&follower)["configuration"]["pool"].clone();
-    let ignored = post(&follower, json!({ &id: "tcp://h:1" }));
+    let ignored = announce(&follower, json!({ &id: "tcp://h:1" }));
     assert_eq!(ignored.status, 200, "only the leader appends it");
     assert_eq!(ignored.json()["configuration"]["pool"], pool);
     assert_eq!(

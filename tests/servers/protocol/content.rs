@@ -9,8 +9,9 @@ use crate::protocol::support::{Response, send, shared, unique, wait_for};
 const VELOCYPACK: &str = "application/x-velocypack";
 const JSON: &str = "application/json; charset=utf-8";
 
-/// Headers of a request and response in VelocyPack.
-const BOTH: [(&str, &str); 2] = [("content-type", VELOCYPACK), ("accept", VELOCYPACK)];
+const SENDS_VELOCYPACK: (&str, &str) = ("content-type", VELOCYPACK);
+const ACCEPTS_VELOCYPACK: (&str, &str) = ("accept", VELOCYPACK);
+const BOTH: [(&str, &str); 2] = [SENDS_VELOCYPACK, ACCEPTS_VELOCYPACK];
 
 fn packed(value: serde_json::Value) -> Vec<u8> {
     vpack::encode(&value.into())
@@ -20,7 +21,7 @@ fn packed(value: serde_json::Value) -> Vec<u8> {
 #[track_caller]
 fn unpacked(response: &Response) -> Value {
     assert_eq!(response.header("content-type"), Some(VELOCYPACK), "{response:?}");
-    vpack::decode(&response.body).unwrap_or_else(|e| panic!("{e} in {response:?}"))
+    vpack::decode(&response.body).unwrap_or_else(|error| panic!("{error} in {response:?}"))
 }
 
 #[test]
@@ -39,7 +40,7 @@ fn v1_velocypack_is_read_and_written() {
     let written = post("write", json!([[{ &key: value }]]));
     let results = written
         .as_object()
-        .and_then(|o| o.get("results"))
+        .and_then(|object| object.get("results"))
         .and_then(Value::as_array);
     assert!(matches!(results, Some([Value::Int(1..)])), "{written:?}");
 
@@ -49,7 +50,7 @@ fn v1_velocypack_is_read_and_written() {
     assert_eq!(agency.post("read", &json!([[&key]])).json()[0][&key]["text"], "ü");
 
     let transacted = post("transact", json!([[{ &key: { "op": "delete" } }], [&key]]));
-    assert!(matches!(transacted.as_array(), Some([Value::Int(1..), Value::Object(o)]) if o.is_empty()));
+    assert!(matches!(transacted.as_array(), Some([Value::Int(1..), Value::Object(object)]) if object.is_empty()));
     post("transient", json!([[{ &key: 1 }]]));
     assert_eq!(
         post("inquire", json!([])),
@@ -81,23 +82,24 @@ fn v1_all_responses_with_a_body_support_velocypack() {
 fn v1_only_the_exact_media_type_is_velocypack() {
     let agency = shared();
     let body = packed(json!([["/"]]));
-    for near in ["application/x-velocypack; charset=utf-8", "Application/X-VelocyPack"] {
-        let headers = [("content-type", near)];
+    for near_miss in ["application/x-velocypack; charset=utf-8", "Application/X-VelocyPack"] {
+        let headers = [("content-type", near_miss)];
         let response = agency.send("POST", "/_api/agency/read", &headers, &body);
-        assert_eq!(response.status, 400, "read as JSON: {near}");
+        assert_eq!(response.status, 400, "read as JSON: {near_miss}");
     }
-    for near in [
+
+    for near_miss in [
         "application/x-velocypack, */*",
         "application/x-velocypack;q=1",
         "*/*",
         "x",
     ] {
-        let headers = [("content-type", VELOCYPACK), ("accept", near)];
+        let headers = [("content-type", VELOCYPACK), ("accept", near_miss)];
         let response = agency.send("POST", "/_api/agency/read", &headers, &body);
         assert_eq!(
             (response.status, response.header("content-type")),
             (200, Some(JSON)),
-            "{near}"
+            "{near_miss}"
         );
     }
 }
@@ -119,7 +121,7 @@ fn v1_unsupported_velocypack_types_are_rejected() {
     ] {
         for endpoint in ["read", "write", "transact", "transient"] {
             let path = format!("/_api/agency/{endpoint}");
-            let response = agency.send("POST", &path, &[BOTH[0]], body);
+            let response = agency.send("POST", &path, &[SENDS_VELOCYPACK], body);
             assert_eq!(response.status, 400, "{text}");
             let message = response.json()["message"].to_string().replace("\\\"", "\"");
             assert!(message.contains(text), "{message}");
@@ -127,20 +129,21 @@ fn v1_unsupported_velocypack_types_are_rejected() {
     }
 
     // an empty body is handled as in JSON
-    let response = agency.send("POST", "/_api/agency/write", &[BOTH[0]], b"");
+    let response = agency.send("POST", "/_api/agency/write", &[SENDS_VELOCYPACK], b"");
     response.assert_message(400, "Expecting array of arrays as body for writes");
 }
 
 #[test]
 fn c1_v1_times_are_doubles_even_if_they_are_integral() {
     let agency = shared();
-    let config = wait_for("the configuration of a leader", || {
+    let last_acked = wait_for("the configuration of a leader", || {
         let url = format!("{}/_api/agency/config", agency.leader());
-        let config = unpacked(&send("GET", &url, &[BOTH[1]], b""));
+        let config = unpacked(&send("GET", &url, &[ACCEPTS_VELOCYPACK], b""));
         config.as_object()?.get("lastAcked")?.as_object().cloned()
     });
-    assert_eq!(config.len(), 3);
-    for (id, entry) in config.iter() {
+    assert_eq!(last_acked.len(), 3);
+
+    for (id, entry) in last_acked.iter() {
         let entry = entry.as_object().unwrap();
         assert!(
             matches!(entry.get("lastAckedTime"), Some(Value::Double(_))),
@@ -161,13 +164,13 @@ fn c1_v1_times_are_doubles_even_if_they_are_integral() {
 fn v1_an_async_result_has_the_format_that_its_request_accepts() {
     let url = shared().leader();
     let path = format!("{url}/_api/agency/stores");
-    let response = send("GET", &path, &[("x-arango-async", "store"), BOTH[1]], b"");
+    let response = send("GET", &path, &[("x-arango-async", "store"), ACCEPTS_VELOCYPACK], b"");
     let job = format!("{url}/_api/job/{}", response.header("x-arango-async-id").unwrap());
-    let kept = wait_for("the async result", || {
+    let result = wait_for("the async result", || {
         let response = send("PUT", &job, &[], b"");
         (response.status != 204).then_some(response)
     });
-    unpacked(&kept);
+    unpacked(&result);
 }
 
 #[test]
@@ -193,12 +196,12 @@ fn v3_error_bodies_follow_accept() {
         );
 
         let expected = Value::from(serde_json::from_slice::<serde_json::Value>(&plain.body).unwrap());
-        let response = agency.send(method, path, &[BOTH[1]], body);
+        let response = agency.send(method, path, &[ACCEPTS_VELOCYPACK], body);
         assert_eq!((response.status, unpacked(&response)), (status, expected), "{path}");
     }
 
     // the format of the request does not matter
-    let response = agency.send("POST", "/_api/agency/write", &[BOTH[0]], b"[[]");
+    let response = agency.send("POST", "/_api/agency/write", &[SENDS_VELOCYPACK], b"[[]");
     assert_eq!((response.status, response.header("content-type")), (400, Some(JSON)));
 
     // an error without a body stays empty

@@ -2,7 +2,17 @@
 
 use serde_json::json;
 
-use crate::protocol::support::{Agency, config, send, shared, unique, wait_for, wait_until};
+use crate::protocol::support::{Agency, Response, config, send, shared, unique, wait_for, wait_until};
+
+/// Method and name of the endpoints that only the leader serves.
+const LEADER_ENDPOINTS: [(&str, &str); 6] = [
+    ("POST", "read"),
+    ("POST", "write"),
+    ("POST", "transact"),
+    ("POST", "transient"),
+    ("POST", "inquire"),
+    ("GET", "poll"),
+];
 
 #[test]
 fn e1_unknown_missing_or_extra_segment_is_not_found() {
@@ -62,14 +72,7 @@ fn e4_followers_redirect_to_the_leader_without_the_query() {
     let agency = shared();
     wait_for("a redirect to the leader", || {
         let (leader, follower) = (agency.leader(), agency.follower());
-        for (method, endpoint) in [
-            ("POST", "read"),
-            ("POST", "write"),
-            ("POST", "transact"),
-            ("POST", "transient"),
-            ("POST", "inquire"),
-            ("GET", "poll"),
-        ] {
+        for (method, endpoint) in LEADER_ENDPOINTS {
             let url = format!("{follower}//_api/agency//{endpoint}?index=7&timeout=1");
             let response = send(method, &url, &[], b"[[\"/\"]]");
             if response.status != 307 {
@@ -97,14 +100,7 @@ fn e5_without_a_leader_the_status_is_503() {
         config(&survivor)["leaderId"] == ""
     });
 
-    for (method, endpoint) in [
-        ("POST", "read"),
-        ("POST", "write"),
-        ("POST", "transact"),
-        ("POST", "transient"),
-        ("POST", "inquire"),
-        ("GET", "poll"),
-    ] {
+    for (method, endpoint) in LEADER_ENDPOINTS {
         let url = format!("{survivor}/_api/agency/{endpoint}");
         let response = send(method, &url, &[], b"[[\"/\"]]");
         response.assert_message(503, "No leader");
@@ -195,7 +191,7 @@ fn e10_unparsable_json_is_a_message_object() {
             assert_eq!(response.status, 400, "{endpoint} {body}");
             let body = response.json();
             assert!(body["message"].is_string(), "{body}");
-            assert_eq!(body.as_object().map(|o| o.len()), Some(1));
+            assert_eq!(body.as_object().map(|object| object.len()), Some(1));
         }
     }
 
@@ -225,10 +221,11 @@ fn e11_async_requests_store_their_responses() {
     let finished = send("GET", &job, &[], b"");
     assert_eq!((finished.status, finished.body.len()), (200, 0));
     send("GET", &format!("{leader}/_api/job/done"), &[], b"").assert_json(200, json!([id.to_string()]));
-    let kept = send("PUT", &job, &[], b"ignored");
-    assert_eq!(kept.status, 200);
-    assert_eq!(kept.header("x-arango-async-id"), Some(&*id.to_string()));
-    assert_eq!(kept.json()["result"]["firstIndex"], json!(next));
+
+    let stored = send("PUT", &job, &[], b"ignored");
+    assert_eq!(stored.status, 200);
+    assert_eq!(stored.header("x-arango-async-id"), Some(&*id.to_string()));
+    assert_eq!(stored.json()["result"]["firstIndex"], json!(next));
     send("GET", &job, &[], b"").assert_error(404, 404);
     send("PUT", &job, &[], b"").assert_error(404, 404);
 
@@ -269,21 +266,26 @@ fn e11_async_requests_store_their_responses() {
     assert_eq!(send("PATCH", &job, &[], b"").status, 405);
 }
 
+/// Starts an async `GET` whose response is stored, and returns the id of its job.
+fn start_job(url: &str) -> String {
+    let response = send("GET", url, &[("x-arango-async", "store")], b"");
+    assert_eq!(response.status, 202);
+    response.header("x-arango-async-id").unwrap().to_owned()
+}
+
 #[test]
 fn e11_jobs_are_listed_expired_and_cancelled() {
     let agency = Agency::start(1);
     let leader = agency.leader();
     let job = |method: &str, rest: &str| send(method, &format!("{leader}/_api/job/{rest}"), &[], b"");
-    let deferred = |path: &str| {
-        let url = format!("{leader}{path}");
-        let response = send("GET", &url, &[("x-arango-async", "store")], b"");
-        assert_eq!(response.status, 202);
-        response.header("x-arango-async-id").unwrap().to_owned()
-    };
+
     job("GET", "done").assert_json(200, json!([]));
     job("GET", "pending").assert_json(200, json!([]));
-    let waiting: Vec<String> = (0..3).map(|_| deferred("/_api/agency/poll?index=99999")).collect();
-    let done: Vec<String> = (0..3).map(|_| deferred("/_api/version")).collect();
+
+    let waiting: Vec<String> = (0..3)
+        .map(|_| start_job(&format!("{leader}/_api/agency/poll?index=99999")))
+        .collect();
+    let done: Vec<String> = (0..3).map(|_| start_job(&format!("{leader}/_api/version"))).collect();
     job("GET", "pending").assert_json(200, json!(waiting));
     job("GET", "done").assert_json(200, json!(done));
     job("GET", "done?count=2").assert_json(200, json!(done[..2]));
@@ -319,30 +321,34 @@ fn e11_jobs_are_listed_expired_and_cancelled() {
     }
 }
 
+/// Sends an async request, and waits for its stored response.
+fn send_async(url: &str, method: &str, path: &str, headers: &[(&str, &str)], body: &[u8]) -> Response {
+    let headers = [&[("x-arango-async", "store")], headers].concat();
+    let response = send(method, &format!("{url}{path}"), &headers, body);
+    assert_eq!((response.status, response.body.len()), (202, 0), "{path}");
+
+    let job = format!("{url}/_api/job/{}", response.header("x-arango-async-id").unwrap());
+    wait_for("the stored response", || {
+        let response = send("PUT", &job, &[], b"");
+        (response.status != 204).then_some(response)
+    })
+}
+
 #[test]
 fn e11_errors_and_redirects_are_stored_as_well() {
     let agency = Agency::start(3);
     let follower = agency.follower();
     let leader = agency.leader();
-    let kept = |url: &str, method: &str, path: &str, more: &[(&str, &str)], body: &[u8]| {
-        let mut headers = vec![("x-arango-async", "store")];
-        headers.extend(more);
-        let response = send(method, &format!("{url}{path}"), &headers, body);
-        assert_eq!((response.status, response.body.len()), (202, 0), "{path}");
-        let id = response.header("x-arango-async-id").unwrap().to_owned();
-        let job = format!("{url}/_api/job/{id}");
-        wait_for("the stored response", || {
-            let response = send("PUT", &job, &[], b"");
-            (response.status != 204).then_some(response)
-        })
-    };
-    kept(&leader, "GET", "/nothing", &[], b"").assert_error(501, 9);
-    kept(&leader, "GET", "/_db/x/_api/version", &[], b"").assert_error(404, 1228);
-    kept(&leader, "PUT", "/_api/agency/read", &[], b"").assert_error(405, 405);
-    assert_eq!(kept(&leader, "POST", "/_api/agency/write", &[], b"[").status, 400);
+
+    send_async(&leader, "GET", "/nothing", &[], b"").assert_error(501, 9);
+    send_async(&leader, "GET", "/_db/x/_api/version", &[], b"").assert_error(404, 1228);
+    send_async(&leader, "PUT", "/_api/agency/read", &[], b"").assert_error(405, 405);
+    assert_eq!(send_async(&leader, "POST", "/_api/agency/write", &[], b"[").status, 400);
+
     let chunked = [("transfer-encoding", "chunked")];
-    kept(&leader, "POST", "/_api/agency/read", &chunked, b"[[]]").assert_error(501, 9);
-    let redirect = kept(&follower, "POST", "/_api/agency/read", &[], b"[[]]");
+    send_async(&leader, "POST", "/_api/agency/read", &chunked, b"[[]]").assert_error(501, 9);
+
+    let redirect = send_async(&follower, "POST", "/_api/agency/read", &[], b"[[]]");
     assert_eq!((redirect.status, redirect.body.len()), (307, 0));
     assert_eq!(
         redirect.header("location"),

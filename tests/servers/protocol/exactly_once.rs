@@ -19,6 +19,13 @@ struct Progress {
     must_stop: AtomicBool,
 }
 
+impl Progress {
+    fn wait_for_more_writes(&self) {
+        let before = self.writes.load(Ordering::Relaxed);
+        wait_until("100 more writes", || self.writes.load(Ordering::Relaxed) > before + 100);
+    }
+}
+
 struct Writer {
     transport: Arc<dyn AsyncTransport>,
     /// The first one is the likely leader.
@@ -30,26 +37,25 @@ impl Writer {
     /// Returns status and body; `None` without a response. Unless the leader has responded, the next request goes to
     /// another agent.
     async fn post(&mut self, endpoint: &str, body: &Value) -> Option<(u16, Value)> {
-        let request = Request::new("POST", format!("{}/_api/agency/{endpoint}", self.urls[0]));
-        let response = self
-            .transport
-            .send(request.body(body.to_string()).timeout(Duration::from_secs(60)))
-            .await
-            .ok();
+        let url = format!("{}/_api/agency/{endpoint}", self.urls[0]);
+        let request = Request::new("POST", url)
+            .body(body.to_string())
+            .timeout(Duration::from_secs(60));
+        let response = self.transport.send(request).await.ok();
 
-        if !response
+        let is_from_leader = response
             .as_ref()
-            .is_some_and(|response| matches!(response.status, 200 | 404))
-        {
+            .is_some_and(|response| matches!(response.status, 200 | 404));
+        if !is_from_leader {
             self.urls.rotate_left(1);
             self.transport.sleep(Duration::from_millis(50)).await;
         }
-        response.map(|response| {
-            (
-                response.status,
-                serde_json::from_slice(&response.body).unwrap_or_default(),
-            )
-        })
+
+        let response = response?;
+        Some((
+            response.status,
+            serde_json::from_slice(&response.body).unwrap_or_default(),
+        ))
     }
 
     /// Asks until a leader tells whether the write with this id has been applied.
@@ -94,30 +100,21 @@ impl Writer {
 fn f2_every_write_is_applied_exactly_once_during_leader_changes() {
     let agency = Agency::simulated(5);
     let progress = Arc::new(Progress::default());
-    let start = |number| {
-        let urls = agency.cluster.agent_urls().unwrap();
-        Task::spawn(
-            Writer {
-                transport: transport(),
-                urls,
-                progress: Arc::clone(&progress),
-            }
-            .run(number),
-        )
-    };
-    let writers: Vec<_> = (0..6).map(start).collect();
+    let mut writers = Vec::new();
+    for number in 0..6 {
+        let writer = Writer {
+            transport: transport(),
+            urls: agency.cluster.agent_urls().unwrap(),
+            progress: Arc::clone(&progress),
+        };
+        writers.push(Task::spawn(writer.run(number)));
+    }
 
-    let wait_for_writes = || {
-        let before = progress.writes.load(Ordering::Relaxed);
-        wait_until("100 more writes", || {
-            progress.writes.load(Ordering::Relaxed) > before + 100
-        });
-    };
-    wait_for_writes();
+    progress.wait_for_more_writes();
     agency.cluster.stop(&agency.leader_id()).unwrap();
-    wait_for_writes();
+    progress.wait_for_more_writes();
     agency.cluster.kill(&agency.leader_id()).unwrap();
-    wait_for_writes();
+    progress.wait_for_more_writes();
     progress.must_stop.store(true, Ordering::Relaxed);
 
     let expected: Value = writers.into_iter().flat_map(Task::join).map(|key| (key, 1)).collect();

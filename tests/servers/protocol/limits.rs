@@ -119,7 +119,7 @@ fn a_new_connection_replaces_the_one_that_is_idle_for_longest() {
 #[test]
 fn a_new_client_gets_503_when_all_connections_are_busy() {
     let (_agency, url) = limited(|limits| limits.max_clients = 2);
-    // The client of these tests may have used one of the two connections, which was idle.
+    // the client of these tests may have used one of the two connections, which was idle
     let _busy = [busy(&url), busy(&url)];
     let rejected = Client::with_request(&url, "/_api/version").read_to_end();
     assert!(rejected.starts_with("HTTP/1.1 503"), "{rejected}");
@@ -205,6 +205,7 @@ fn a_slow_body_gets_408() {
     }
 }
 
+/// Whether data or the end of the connection has arrived.
 fn readable(client: &Client) -> bool {
     client.0.set_read_timeout(Some(Duration::from_millis(5))).unwrap();
     let readable = client.0.peek(&mut [0]).is_ok();
@@ -221,7 +222,7 @@ fn a_client_that_does_not_read_its_response_is_disconnected() {
             let url = format!("{url}/_api/agency/{endpoint}");
             try_send("POST", &url, &[], body.as_bytes())
                 .ok()
-                .filter(|one| one.status == 200)
+                .filter(|response| response.status == 200)
         };
 
         post("write", &write)?;
@@ -280,18 +281,24 @@ fn a_body_above_the_limit_is_rejected() {
     write(1000).assert_error(413, 413);
 }
 
+fn send_async(url: &str, path: &str) -> Response {
+    send("GET", &format!("{url}{path}"), &[("x-arango-async", "store")], b"")
+}
+
+/// Starts an async request, and returns the URL of its job.
+fn start_job(url: &str, path: &str) -> String {
+    let accepted = send_async(url, path);
+    assert_eq!(accepted.status, 202);
+    format!("{url}/_api/job/{}", accepted.header("x-arango-async-id").unwrap())
+}
+
 #[test]
 fn async_requests_are_limited_by_number_and_age() {
-    let start = |url: &str, path: &str| send("GET", &format!("{url}{path}"), &[("x-arango-async", "store")], b"");
-    let start_job = |url: &str, path: &str| {
-        let accepted = start(url, path);
-        assert_eq!(accepted.status, 202);
-        format!("{url}/_api/job/{}", accepted.header("x-arango-async-id").unwrap())
-    };
     // one agent per limit, so that no timeout ends the check of another limit
+
     let (_agency, url) = limited(|limits| limits.max_jobs = 1);
     start_job(&url, LONG_POLL);
-    start(&url, LONG_POLL).assert_error(503, 21003);
+    send_async(&url, LONG_POLL).assert_error(503, 21003);
 
     let (_agency, url) = limited(|limits| {
         limits.max_jobs = 1;
@@ -303,7 +310,9 @@ fn async_requests_are_limited_by_number_and_age() {
         (response.status != 204).then_some(response)
     });
     response.assert_error(408, 408);
-    wait_until("room for another job", || start(&url, "/_api/version").status == 202);
+    wait_until("room for another job", || {
+        send_async(&url, "/_api/version").status == 202
+    });
 
     let (_agency, url) = limited(|limits| limits.job_result_lifetime = SHORT_TIMEOUT);
     let job = start_job(&url, "/_api/version");
@@ -326,7 +335,8 @@ fn with_authentication() -> (Agency, String, String) {
     let authorization = format!("bearer {}", sign(&secret, "test", None).unwrap());
     let agency = Agency::start_configured(1, move |config: &mut AgentConfig| {
         config.authentication = Some(JwtSecrets::new(vec![secret.clone()]));
-        (config.limits.max_clients, config.limits.max_jobs) = (1, 1);
+        config.limits.max_clients = 1;
+        config.limits.max_jobs = 1;
     });
     let url = agency.leader();
     (agency, url, authorization)
@@ -342,13 +352,6 @@ fn assert_served(url: &str, authorization: &str) {
 #[test]
 fn an_unauthenticated_request_gets_its_response_before_the_body() {
     let (_agency, url, authorization) = with_authentication();
-    let post = |path: &str, headers: &str| {
-        let mut client = Client::connect(&url);
-        client.write(&format!(
-            "POST {path} HTTP/1.1\r\nx-arango-async: store\r\n{headers}\r\n\r\n"
-        ));
-        client
-    };
     for (path, headers, status) in [
         ("/x", "Content-Length: 1000000", 501),
         ("/x", "Content-Length: 1000000\r\nContent-Encoding: gzip", 501),
@@ -358,7 +361,12 @@ fn an_unauthenticated_request_gets_its_response_before_the_body() {
         // agents have no users
         ("/_open/auth", "Content-Length: 100", 501),
     ] {
-        let response = post(path, headers).read_to_end();
+        let mut client = Client::connect(&url);
+        client.write(&format!(
+            "POST {path} HTTP/1.1\r\nx-arango-async: store\r\n{headers}\r\n\r\n"
+        ));
+
+        let response = client.read_to_end();
         assert!(
             response.starts_with(&format!("HTTP/1.1 {status} ")),
             "{path} {headers}: {response}"
@@ -378,18 +386,28 @@ fn a_response_is_not_lost_during_a_large_upload() {
     }
 }
 
+// frame types and a flag of HTTP/2 (RFC 9113 §6)
+const HEADERS: u8 = 1;
+const SETTINGS: u8 = 4;
+const END_HEADERS: u8 = 4;
+
+fn http2_frame(frame_type: u8, flags: u8, stream: u32, payload: &[u8]) -> Vec<u8> {
+    let length = u32::try_from(payload.len()).unwrap().to_be_bytes();
+    [&length[1..], &[frame_type, flags], &stream.to_be_bytes(), payload].concat()
+}
+
+/// A short header field as a literal without indexing (RFC 7541 §6.2.2).
+fn hpack_field(name: &str, value: &str) -> Vec<u8> {
+    let name_length = u8::try_from(name.len()).unwrap();
+    let value_length = u8::try_from(value.len()).unwrap();
+    [&[0, name_length], name.as_bytes(), &[value_length], value.as_bytes()].concat()
+}
+
 #[test]
 fn unauthenticated_http2_requests_get_their_responses_before_the_bodies() {
     const STREAMS: u32 = 50;
     let (_agency, url, authorization) = with_authentication();
-    let frame = |kind: u8, flags: u8, stream: u32, content: &[u8]| {
-        let length = u32::try_from(content.len()).unwrap().to_be_bytes();
-        [&length[1..], &[kind, flags], &stream.to_be_bytes(), content].concat()
-    };
-    let field = |name: &str, value: &str| {
-        let length = |text: &str| u8::try_from(text.len()).unwrap();
-        [&[0, length(name)], name.as_bytes(), &[length(value)], value.as_bytes()].concat()
-    };
+
     // entries of the static table for POST and http
     let mut head = vec![0x83, 0x86];
     for (name, value) in [
@@ -398,13 +416,14 @@ fn unauthenticated_http2_requests_get_their_responses_before_the_bodies() {
         ("x-arango-async", "store"),
         ("content-length", "1000000"),
     ] {
-        head.extend(field(name, value));
+        head.extend(hpack_field(name, value));
     }
 
     let mut bytes = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec();
-    bytes.extend(frame(4, 0, 0, b""));
+    bytes.extend(http2_frame(SETTINGS, 0, 0, b""));
     for stream in 0..STREAMS {
-        bytes.extend(frame(1, 4, 2 * stream + 1, &head));
+        // the streams of a client have odd numbers
+        bytes.extend(http2_frame(HEADERS, END_HEADERS, 2 * stream + 1, &head));
     }
 
     let mut client = Client::connect(&url);
@@ -416,7 +435,7 @@ fn unauthenticated_http2_requests_get_their_responses_before_the_bodies() {
         client.0.read_exact(&mut head).unwrap();
         let length = u32::from_be_bytes([0, head[0], head[1], head[2]]);
         client.0.read_exact(&mut vec![0; length as usize]).unwrap();
-        responses += u32::from(head[3] == 1);
+        responses += u32::from(head[3] == HEADERS);
     }
 
     assert_served(&url, &authorization);

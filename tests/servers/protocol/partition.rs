@@ -20,7 +20,7 @@ fn tree(url: &str) -> Value {
 #[test]
 fn f2_a_follower_catches_up_after_a_partition() {
     for rule in [CompactionRule::default(), CompactionRule { step: 10, keep: 20 }] {
-        let agency = Agency::simulated_with(3, move |c| c.compaction = rule);
+        let agency = Agency::simulated_with(3, move |config| config.compaction = rule);
         let before = agency.write(json!([[{ "before": 1 }]]))[0];
         let isolated = agency.follower();
         agency.cluster.partition(&[[&isolated]]).unwrap();
@@ -38,7 +38,7 @@ fn f2_a_follower_catches_up_after_a_partition() {
 
         let expected = tree(&agency.leader());
         assert!(agency.members().iter().all(|(url, _)| tree(url) == expected));
-        assert_eq!(expected["meanwhile"].as_object().map(|o| o.len()), Some(100));
+        assert_eq!(expected["meanwhile"].as_object().map(|object| object.len()), Some(100));
         assert_eq!(expected["counter"], json!(100));
     }
 }
@@ -79,13 +79,12 @@ fn f2_large_values_reach_a_follower_while_the_log_grows() {
 
     let missed = agency.commit_index();
     agency.cluster.restart(&slow).unwrap();
-    agency
-        .cluster
-        .inject(Fault::Delay {
-            server: slow.clone(),
-            delay: Duration::from_millis(250),
-        })
-        .unwrap();
+    let delay = Fault::Delay {
+        server: slow.clone(),
+        delay: Duration::from_millis(250),
+    };
+    agency.cluster.inject(delay).unwrap();
+
     let mut n = 0;
     wait_until("the follower in sync", || {
         n += 1;

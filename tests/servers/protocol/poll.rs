@@ -38,7 +38,7 @@ fn entries(response: &Response, first: u64) -> Vec<u64> {
     let result = &body["result"];
     assert_eq!(result["firstIndex"], json!(first), "{body}");
     let log = result["log"].as_array().unwrap();
-    let indices: Vec<u64> = log.iter().map(|e| e["index"].as_u64().unwrap()).collect();
+    let indices: Vec<u64> = log.iter().map(|entry| entry["index"].as_u64().unwrap()).collect();
     assert_eq!(indices.last(), result["commitIndex"].as_u64().as_ref());
     indices
 }
@@ -49,7 +49,7 @@ fn l1_index_zero_gives_the_snapshot() {
     let index = agency.write(json!([[{ "l1": 1 }]]))[0];
     for parameters in ["", "?index=0", "?index=nonsense", "?index=-3", "?timeout=1"] {
         let body = poll(&agency, parameters).json();
-        assert_eq!(body.as_object().map(|o| o.len()), Some(1), "{body}");
+        assert_eq!(body.as_object().map(|object| object.len()), Some(1), "{body}");
         let result = &body["result"];
         assert_eq!(result["commitIndex"], json!(index));
         assert_eq!(result["firstIndex"], json!(0));
@@ -108,9 +108,9 @@ fn l4_an_empty_response_comes_after_the_timeout() {
 
 #[test]
 fn l5_compacted_index_gives_the_snapshot() {
-    let agency = Agency::simulated_with(1, |c| {
-        c.compaction.step = 10;
-        c.compaction.keep = 5;
+    let agency = Agency::simulated_with(1, |config| {
+        config.compaction.step = 10;
+        config.compaction.keep = 5;
     });
     while agency.commit_index() < 23 {
         agency.write(json!([[{ "l5": { "op": "increment" } }]]));
@@ -159,15 +159,9 @@ fn l7_a_resignation_ends_pending_polls() {
     let url = agency.leader();
     agency.stop_all_but(&url);
 
-    let (response, taken) = timed(|| {
-        send(
-            "GET",
-            &format!("{url}/_api/agency/poll?index=999999&timeout=60"),
-            &[],
-            b"",
-        )
-    });
-    assert_leadership_timeout(taken);
+    let poll = format!("{url}/_api/agency/poll?index=999999&timeout=60");
+    let (response, elapsed) = timed(|| send("GET", &poll, &[], b""));
+    assert_leadership_timeout(elapsed);
     response.assert_error(503, 503);
     assert_eq!(response.json()["errorMessage"], json!("No leader"));
 }
@@ -205,13 +199,8 @@ fn l3_several_polls_each_get_their_own_entries() {
     let agency = Agency::simulated(3);
     let leader = agency.leader();
     let next = agency.commit_index() + 1;
-    let deferred: Vec<(u64, String)> = (0..4)
-        .map(|n| {
-            (
-                next + n,
-                start_poll(&leader, &format!("?index={}&timeout=60", next + n)),
-            )
-        })
+    let deferred: Vec<(u64, String)> = (next..next + 4)
+        .map(|index| (index, start_poll(&leader, &format!("?index={index}&timeout=60"))))
         .collect();
 
     let written = agency.write(json!([[{ "l3": 1 }], [{ "l3": 2 }], [{ "l3": 3 }]]));

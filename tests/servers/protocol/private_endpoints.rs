@@ -2,9 +2,24 @@
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, config, send, unique, wait_until};
+use crate::protocol::support::{Agency, Response, config, send, unique, wait_until};
 
-fn call(method: &str, url: &str, route: &str, body: &str) -> crate::protocol::support::Response {
+/// The id and the endpoint of an agent, which it adds to its responses.
+fn identity(url: &str) -> Value {
+    let configuration = config(url)["configuration"].take();
+    json!({ "id": configuration["id"], "endpoint": configuration["endpoint"] })
+}
+
+fn merged(object: &Value, more: Value) -> Value {
+    let mut merged = object.clone();
+    merged
+        .as_object_mut()
+        .unwrap()
+        .extend(more.as_object().unwrap().clone());
+    merged
+}
+
+fn call(method: &str, url: &str, route: &str, body: &str) -> Response {
     send(method, &format!("{url}/_api/agency_priv/{route}"), &[], body.as_bytes())
 }
 
@@ -14,31 +29,25 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
     agency.write(json!([[{ unique("private"): 1 }]]));
     let leader = agency.leader();
     let before = config(&leader);
-    let identity = |url: &str| -> Value {
-        let configuration = config(url)["configuration"].clone();
-        json!({ "id": configuration["id"], "endpoint": configuration["endpoint"] })
-    };
+
     for (url, _) in agency.members() {
         wait_until("the agent in sync", || {
             config(&url)["commitIndex"] == before["commitIndex"]
         });
 
         let signed = identity(&url);
-        let with = |more: Value| -> Value {
-            let mut body = signed.clone();
-            body.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
-            body
-        };
+        let signed_with = |more| merged(&signed, more);
+
         let vote = "requestVote?term=99&candidateId=AGNT-x&prevLogIndex=99&prevLogTerm=99";
         let term = config(&url)["term"].clone();
         for method in ["GET", "POST"] {
             let rejected = call(method, &url, vote, "");
-            rejected.assert_json(200, with(json!({ "term": term, "voteGranted": false })));
+            rejected.assert_json(200, signed_with(json!({ "term": term, "voteGranted": false })));
             call(method, &url, "requestVote?term=99", "").assert_json(200, signed.clone());
         }
 
         let notify = call("POST", &url, "notifyAll?term=99&agencyId=AGNT-x", "");
-        notify.assert_json(200, with(json!({ "term": term, "voteGranted": false })));
+        notify.assert_json(200, signed_with(json!({ "term": term, "voteGranted": false })));
         call("POST", &url, "notifyAll?term=99", "").assert_error(400, 400);
 
         let append = "appendEntries?term=99&leaderId=AGNT-x&prevLogIndex=0&prevLogTerm=0\
@@ -46,7 +55,7 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
         let rejected = json!({ "success": false, "term": term, "senderTimeStamp": 17 });
         call("POST", &url, append, "[]").assert_json(200, rejected.clone());
         let entry = r#"[{"index":1,"term":99,"query":{"x":1},"clientId":"","timestamp":0}]"#;
-        call("POST", &url, append, entry).assert_json(200, with(rejected));
+        call("POST", &url, append, entry).assert_json(200, signed_with(rejected));
         call("POST", &url, "appendEntries?term=99", "[]").assert_error(400, 400);
 
         let pool = config(&url)["configuration"]["pool"].clone();
@@ -54,11 +63,11 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
         gossip["pool"] = json!({});
         let commit_index = config(&url)["commitIndex"].clone();
         call("POST", &url, "gossip", &gossip.to_string())
-            .assert_json(200, with(json!({ "pool": pool, "commitIndex": commit_index })));
+            .assert_json(200, signed_with(json!({ "pool": pool, "commitIndex": commit_index })));
         gossip["id"] = json!("AGNT-x");
         call("POST", &url, "gossip", &gossip.to_string()).assert_error(403, 403);
         call("POST", &url, "gossip", "{}").assert_error(400, 400);
-        call("GET", &url, "activeAgents", "").assert_json(200, with(json!({ "active": pool })));
+        call("GET", &url, "activeAgents", "").assert_json(200, signed_with(json!({ "active": pool })));
 
         let inform = json!({
             "id": "AGNT-x", "term": 99, "active": ["AGNT-x"], "pool": {},
@@ -109,7 +118,7 @@ fn raft_messages_of_another_agency_are_rejected() {
     });
 
     for address in [None, Some("0123456789abcdef/0000000000000007")] {
-        let headers = address.map(|a| ("x-agency-raft-address", a));
+        let headers = address.map(|address| ("x-agency-raft-address", address));
         for (route, body) in [("raft-vote", vote.to_string()), ("raft-snapshot", "\n".into())] {
             let url = format!("{leader}/_api/agency_priv/{route}");
             let headers: Vec<(&str, &str)> = headers.into_iter().collect();

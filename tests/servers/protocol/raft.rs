@@ -16,7 +16,7 @@ fn f1_the_first_entry_of_each_term_sets_the_agency_key() {
     assert_eq!(first["size"], json!(3));
     assert_eq!(first["timeoutMult"], json!(1));
     assert_eq!(first["active"].as_array().map(Vec::len), Some(3));
-    assert_eq!(first["pool"].as_object().map(|p| p.len()), Some(3));
+    assert_eq!(first["pool"].as_object().map(|pool| pool.len()), Some(3));
     assert_eq!(agency.read("/"), json!({}), "hidden");
     assert_eq!(agency.write(json!([[{ "f1": 1 }]])), [2], "1 is the configuration");
 
@@ -47,7 +47,8 @@ fn f2_committed_entries_survive_the_loss_of_the_leader() {
     let old = agency.leader_id();
     agency.cluster.stop(&old).unwrap();
     let tree = agency.read("/f2");
-    assert_eq!(tree["f2"].as_object().map(|o| o.len()), Some(50));
+    assert_eq!(tree["f2"].as_object().map(|object| object.len()), Some(50));
+
     let shown = config(&agency.leader());
     assert_ne!(shown["leaderId"], json!(old));
     assert!(shown["term"].as_u64() > old_term);
@@ -63,13 +64,13 @@ fn f3_a_leader_without_a_majority_steps_down() {
     agency.stop_all_but(&url);
 
     let read = || send("POST", &format!("{url}/_api/agency/read"), &[], b"[[\"/\"]]");
-    let (rejected, taken) = timed(|| {
+    let (rejected, elapsed) = timed(|| {
         wait_for("resignation of the leader", || {
             Some(read()).filter(|response| response.status != 200)
         })
     });
     rejected.assert_message(503, "No leader");
-    assert_leadership_timeout(taken);
+    assert_leadership_timeout(elapsed);
 
     assert_eq!(config(&url)["leaderId"], json!(""));
     let write = format!("{url}/_api/agency/write");
@@ -81,9 +82,9 @@ fn f3_a_leader_without_a_majority_steps_down() {
 
 #[test]
 fn f5_compaction_keeps_the_tree_and_recent_client_ids() {
-    let agency = Agency::simulated_with(3, |c| {
-        c.compaction.step = 10;
-        c.compaction.keep = 5;
+    let agency = Agency::simulated_with(3, |config| {
+        config.compaction.step = 10;
+        config.compaction.keep = 5;
     });
     for n in 0..32 {
         let counter = json!({ "op": "increment" });
@@ -92,7 +93,8 @@ fn f5_compaction_keeps_the_tree_and_recent_client_ids() {
 
     let tree = agency.read("/f5")["f5"].clone();
     assert_eq!(tree["counter"], json!(32));
-    assert_eq!(tree.as_object().map(|o| o.len()), Some(33));
+    assert_eq!(tree.as_object().map(|object| object.len()), Some(33));
+
     let shown = config(&agency.leader());
     let compacted = shown["lastCompactionAt"].as_u64().unwrap();
     assert_eq!(compacted, 30, "{shown}");
@@ -107,7 +109,7 @@ fn f5_compaction_keeps_the_tree_and_recent_client_ids() {
 /// An agent that returns after a compaction gets a snapshot.
 #[test]
 fn a_lagging_agent_gets_a_snapshot() {
-    let agency = Agency::simulated_with(3, |c| c.compaction = CompactionRule { step: 10, keep: 20 });
+    let agency = Agency::simulated_with(3, |config| config.compaction = CompactionRule { step: 10, keep: 20 });
     let (url, late) = (agency.leader(), agency.follower());
     agency.cluster.stop(&late).unwrap();
     for n in 0..100 {

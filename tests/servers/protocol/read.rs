@@ -23,8 +23,9 @@ fn r10_a_single_query_that_is_not_an_array() {
 fn r11_queries_that_are_not_arrays_have_no_results() {
     let agency = Agency::simulated(3);
     agency.post("read", &json!(["/a", "/b"])).assert_json(200, json!([]));
-    let one = agency.post("read", &json!([["/nothing-here"], "/b"]));
-    one.assert_json(200, json!([{}]));
+    let mixed = agency.post("read", &json!([["/nothing-here"], "/b"]));
+    mixed.assert_json(200, json!([{}]));
+
     for body in ["[[1]]", "{}", "\"x\"", "7", ""] {
         let response = agency.post_raw("read", body);
         assert_eq!(response.status, 400, "{body}");
@@ -58,10 +59,7 @@ fn r14_uncommitted_writes_are_invisible_and_own_committed_ones_visible() {
 fn r15_thousands_of_queries_in_order() {
     let agency = Agency::simulated(3);
     let key = unique("r15");
-    let tree: Value = (0..100)
-        .map(|n| (n.to_string(), json!(n)))
-        .collect::<serde_json::Map<_, _>>()
-        .into();
+    let tree: Value = (0..100).map(|n| (n.to_string(), n)).collect();
     agency.write(json!([[{ &key: tree }]]));
 
     let queries: Vec<Value> = (0..5000).map(|n| json!([format!("/{key}/{}", n % 100)])).collect();

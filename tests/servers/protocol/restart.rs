@@ -1,4 +1,4 @@
-//! F4: agents that are stopped or killed, and restarted with their directories.
+//! F4: agents that are stopped or killed, and restarted with their directories (agency-protocol.md).
 
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
@@ -13,24 +13,25 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
-use crate::protocol::support::{Agency, config, send, stable_leader, try_send, wait_until};
+use crate::protocol::support::{Agency, Response, config, send, stable_leader, try_send, wait_until};
 
 fn directory() -> TempDir {
     tempfile::tempdir().unwrap()
 }
 
-fn compact_often(c: &mut AgentConfig) {
-    c.compaction = CompactionRule { step: 10, keep: 15 };
+fn compact_often(config: &mut AgentConfig) {
+    config.compaction = CompactionRule { step: 10, keep: 15 };
 }
 
 fn state(url: &str) -> Value {
     send("GET", &format!("{url}/_api/agency/state"), &[], b"").json()
 }
 
-fn keys(state: &Value) -> Vec<u64> {
+/// The indexes of the entries in the log of a state.
+fn log_indexes(state: &Value) -> Vec<u64> {
     let log = state["log"].as_array().unwrap();
     log.iter()
-        .map(|e| e["_key"].as_str().unwrap().parse().unwrap())
+        .map(|entry| entry["_key"].as_str().unwrap().parse().unwrap())
         .collect()
 }
 
@@ -70,9 +71,9 @@ fn f4_i6_a_restarted_agency_has_its_former_state() {
 #[test]
 fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
     let directory = directory();
-    let agency = Agency::start_in(directory.path(), |c| {
-        stable_leader(c);
-        compact_often(c);
+    let agency = Agency::start_in(directory.path(), |config| {
+        stable_leader(config);
+        compact_often(config);
     });
     for n in 0..58 {
         agency.write(json!([[{ format!("f4/{n}"): n }, {}, format!("f4-{n}")]]));
@@ -85,7 +86,7 @@ fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
         (&shown["lastCompactionAt"], &shown["nextCompactionAfter"]),
         (&json!(50), &json!(60))
     );
-    assert_eq!(keys(&state(&agency.leader())), (35..=59).collect::<Vec<_>>());
+    assert_eq!(log_indexes(&state(&agency.leader())), (35..=59).collect::<Vec<_>>());
     assert_eq!(
         agency.post("inquire", &json!(["f4-34"])).results(),
         [36],
@@ -103,7 +104,8 @@ fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
     wait_until("commit of the leader's entry", || agency.commit_index() >= 60);
     assert_eq!(agency.read("/f4"), tree);
     let shown = state(&leader);
-    assert_eq!(keys(&shown)[0], 45, "all persisted entries from there on");
+    assert_eq!(log_indexes(&shown)[0], 45, "all persisted entries from there on");
+
     let inquire = |n: u64| agency.post("inquire", &json!([format!("f4-{n}")])).results();
     assert_eq!((inquire(47), inquire(48), inquire(57)), (vec![0], vec![50], vec![59]));
     let poll = |index: u64| agency.get(&format!("/_api/agency/poll?index={index}")).json();
@@ -120,9 +122,9 @@ fn f4_a_restarted_follower_catches_up() {
         (80, CompactionRule { step: 10, keep: 15 }),
     ] {
         let directory = directory();
-        let agency = Agency::start_in(directory.path(), move |c| {
-            stable_leader(c);
-            c.compaction = rule;
+        let agency = Agency::start_in(directory.path(), move |config| {
+            stable_leader(config);
+            config.compaction = rule;
         });
         agency.write(json!([[{ "before": 1 }]]));
         let leader = agency.leader_id();
@@ -157,8 +159,12 @@ fn f4_agents_without_directories_restart_from_their_emulated_disks() {
     let index = agency.write(json!([[{ "f4": 1 }, {}, "f4-id"]]));
 
     let ids = agency.ids();
-    ids.iter().for_each(|id| agency.cluster.kill(id).unwrap());
-    ids.iter().for_each(|id| agency.cluster.restart(id).unwrap());
+    for id in &ids {
+        agency.cluster.kill(id).unwrap();
+    }
+    for id in &ids {
+        agency.cluster.restart(id).unwrap();
+    }
 
     assert_eq!(agency.ids(), ids);
     assert_eq!(agency.read("/f4"), json!({ "f4": 1 }));
@@ -170,43 +176,48 @@ fn f4_another_pool_size_is_rejected() {
     let directory = directory();
     Agency::start_in(directory.path(), |_| {}).cluster.shutdown().unwrap();
     for agents in [1, 5] {
-        let other = Agency::try_start_in(directory.path(), agents, |_| {}).err();
+        let error = Agency::try_start_in(directory.path(), agents, |_| {}).err();
         let rejected = matches!(
-            other,
+            error,
             Some(ClusterError::Start(StartError::Agent(AgentError::Pool {
                 before: 3,
                 ..
             })))
         );
-        assert!(rejected, "{other:?}");
+        assert!(rejected, "{error:?}");
     }
 
     Agency::start_in(directory.path(), |_| {}).cluster.shutdown().unwrap();
+}
+
+/// Starts an agency of one agent with its data in `directory`, and waits until it leads.
+fn start_single_agent(runtime: &Runtime, directory: &Path) -> AgentGuard {
+    let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
+    let id = agent::agent_id(directory).unwrap();
+    let endpoint = format!("tcp://{}", listener.local_addr().unwrap());
+    let mut config = AgentConfig::new(&id, &endpoint, vec![(id.clone(), endpoint.clone())]);
+    config.storage = Storage::Disk(directory.to_owned());
+
+    let agent = runtime.block_on(agent::start(listener, config)).unwrap();
+    wait_until("a leader", || matches!(agent.role(), RaftRole::Leader { .. }));
+    agent
+}
+
+fn post(agent: &AgentGuard, endpoint: &str, body: &str) -> Response {
+    let url = format!("{}/_api/agency/{endpoint}", agent.url());
+    send("POST", &url, &[], body.as_bytes())
 }
 
 #[test]
 fn f4_a_single_agent_elects_itself_after_a_restart() {
     let directory = directory();
     let runtime = Runtime::new().unwrap();
-    let start = || {
-        let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
-        let id = agent::agent_id(directory.path()).unwrap();
-        let endpoint = format!("tcp://{}", listener.local_addr().unwrap());
-        let mut config = AgentConfig::new(&id, &endpoint, vec![(id.clone(), endpoint.clone())]);
-        config.storage = Storage::Disk(directory.path().to_owned());
-        let agent = runtime.block_on(agent::start(listener, config)).unwrap();
-        wait_until("a leader", || matches!(agent.role(), RaftRole::Leader { .. }));
-        agent
-    };
-    let post = |agent: &AgentGuard, endpoint: &str, body: &str| {
-        let url = format!("{}/_api/agency/{endpoint}", agent.url());
-        send("POST", &url, &[], body.as_bytes())
-    };
-    let first = start();
+
+    let first = start_single_agent(&runtime, directory.path());
     assert_eq!(post(&first, "write", r#"[[{"f4":1},{},"one"]]"#).results(), [2]);
 
     runtime.block_on(first.shutdown());
-    let second = start();
+    let second = start_single_agent(&runtime, directory.path());
     assert_eq!(config(second.url())["term"], json!(2));
     assert_eq!(post(&second, "inquire", r#"["one"]"#).results(), [2]);
     assert_eq!(post(&second, "write", r#"[[{"f4":2}]]"#).results(), [4]);
@@ -235,7 +246,8 @@ impl AgencyProcess {
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let line = lines
             .map(Result::unwrap)
-            .find_map(|l| l.split_once("agents: ").map(|(_, urls)| urls.to_owned()));
+            .find_map(|line| line.split_once("agents: ").map(|(_, urls)| urls.to_owned()));
+
         let urls = line.unwrap().split(' ').map(str::to_owned).collect();
         (Self(child), urls)
     }
@@ -302,8 +314,9 @@ fn f4_no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
 
     let written = tree.as_object().unwrap();
     assert!(written.values().all(|count| *count == json!(1)), "{tree}");
-    let others = written.keys().filter(|key| !acknowledged.contains(key));
-    assert!(others.into_iter().all(|key| unknown.contains(key)), "{tree}");
+    let mut unacknowledged = written.keys().filter(|key| !acknowledged.contains(key));
+    assert!(unacknowledged.all(|key| unknown.contains(key)), "{tree}");
+
     let index = agency.commit_index();
     assert!(agency.write_once(json!({ "after": 1 }), "after") > index);
 }
@@ -317,7 +330,8 @@ fn write_until_killed(
     done: &AtomicUsize,
     is_stopped: &AtomicBool,
 ) -> (Vec<String>, Vec<String>) {
-    let (mut known, mut unknown, mut turn) = (Vec::new(), Vec::new(), 0);
+    let (mut known, mut unknown) = (Vec::new(), Vec::new());
+    let mut turn = 0;
     while !is_stopped.load(Ordering::Relaxed) {
         let key = format!("{round}-{writer}-{}", known.len() + unknown.len());
         let write = json!([[{ format!("kill/{key}"): { "op": "increment" } }, {}, key]]);
@@ -348,20 +362,21 @@ fn f4_acknowledged_writes_survive_the_drop_of_the_agents() {
     let directory = directory();
     for round in 1..=3_u64 {
         let agency = Agency::start_in(directory.path(), compact_often);
-        let counted = |agency: &Agency| agency.read("/drop")["drop"].as_u64().unwrap_or(0);
-        let before = counted(&agency);
+        let counted = || agency.read("/drop")["drop"].as_u64().unwrap_or(0);
+        let before = counted();
         assert!(before >= (round - 1) * 20, "{before}");
 
         for n in 0..20 {
             agency.write_once(json!({ "drop": { "op": "increment" } }), &format!("drop-{round}-{n}"));
         }
-        assert_eq!(counted(&agency), before + 20);
+        assert_eq!(counted(), before + 20);
+
         let leader = agency.leader();
-        let write = move || {
+        let late = thread::spawn(move || {
             let body = br#"[[{"drop":{"op":"increment"}}]]"#;
+            // it races with the drop, and may fail
             let _ = try_send("POST", &format!("{leader}/_api/agency/write"), &[], body);
-        };
-        let late = thread::spawn(write);
+        });
         drop(agency);
         late.join().unwrap();
     }

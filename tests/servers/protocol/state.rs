@@ -9,12 +9,13 @@ fn s1_state_has_the_tree_and_the_log_from_index_0() {
     let agency = Agency::simulated(3);
     let index = agency.write(json!([[{ "s1": { "a": 1 } }, {}, "s1-id"]]))[0];
     let follower = agency.follower();
-    let follower = wait_for("the follower in sync", || {
+    let follower_state = wait_for("the follower in sync", || {
         let response = send("GET", &format!("{follower}/_api/agency/state"), &[], b"");
         let state = response.json();
         (state["index"].as_u64() >= Some(index)).then_some(state)
     });
-    for state in [agency.get("/_api/agency/state").json(), follower] {
+
+    for state in [agency.get("/_api/agency/state").json(), follower_state] {
         assert_eq!(state["index"], json!(index));
         assert!(state["term"].as_u64().unwrap() >= 1);
         assert_eq!(state["agency"]["s1"], json!({ "a": 1 }));
@@ -44,9 +45,9 @@ fn s1_state_has_the_tree_and_the_log_from_index_0() {
 
 #[test]
 fn s2_compaction_appears_with_the_first_snapshot() {
-    let agency = Agency::simulated_with(1, |c| {
-        c.compaction.step = 10;
-        c.compaction.keep = 5;
+    let agency = Agency::simulated_with(1, |config| {
+        config.compaction.step = 10;
+        config.compaction.keep = 5;
     });
     let state = || agency.get("/_api/agency/state").json();
     assert!(state().get("compaction").is_none());
@@ -71,7 +72,7 @@ fn s2_compaction_appears_with_the_first_snapshot() {
 fn s3_stores_and_the_tree_at_an_index() {
     let agency = Agency::simulated(3);
     let key = unique("s3");
-    let first = agency.write(json!([[{ &key: 1 }], [{ &key: 2 }]]));
+    let indexes = agency.write(json!([[{ &key: 1 }], [{ &key: 2 }]]));
     let stores = agency.get("/_api/agency/stores").json();
     for store in ["spearhead", "read_db", "transient"] {
         let trees = stores[store].as_array().unwrap();
@@ -82,16 +83,16 @@ fn s3_stores_and_the_tree_at_an_index() {
     assert_eq!(stores["spearhead"][0][&key], json!(2));
     assert!(stores["read_db"][0][".agency"].is_object());
 
-    let at = |body: &str| -> Value {
+    let tree_at = |body: &str| -> Value {
         let response = agency.post_raw("store", body);
         assert_eq!(response.status, 200);
         response.json()
     };
-    assert_eq!(at(&first[0].to_string())[&key], json!(1));
-    assert_eq!(at(&first[1].to_string())[&key], json!(2));
-    assert_eq!(at("0"), json!({}));
+    assert_eq!(tree_at(&indexes[0].to_string())[&key], json!(1));
+    assert_eq!(tree_at(&indexes[1].to_string())[&key], json!(2));
+    assert_eq!(tree_at("0"), json!({}));
     for latest in ["", "[]", "\"x\"", "99999999", "-1", "1.5"] {
-        let tree = at(latest);
+        let tree = tree_at(latest);
         assert_eq!(tree[&key], json!(2), "{latest}");
         assert!(tree.get(".agency").is_none());
     }
@@ -102,9 +103,9 @@ fn s3_stores_and_the_tree_at_an_index() {
 
 #[test]
 fn s2_state_has_the_oldest_snapshot_within_the_log() {
-    let agency = Agency::simulated_with(1, |c| {
-        c.compaction.step = 10;
-        c.compaction.keep = 25;
+    let agency = Agency::simulated_with(1, |config| {
+        config.compaction.step = 10;
+        config.compaction.keep = 25;
     });
     while agency.commit_index() < 40 {
         agency.write(json!([[{ "s2": { "op": "increment" } }]]));

@@ -20,6 +20,8 @@ pub(crate) use crate::wait::TIMEOUT;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(90);
 
+const MAX_RESPONSE_BYTES: u64 = 1 << 30;
+
 #[derive(Debug)]
 pub struct Response {
     pub status: u16,
@@ -32,9 +34,9 @@ impl Response {
     pub fn json(&self) -> Value {
         if self.header("content-type") == Some("application/x-velocypack") {
             let value = agencysh::vpack::decode(&self.body);
-            return value.unwrap_or_else(|e| panic!("{e} in {self:?}")).into();
+            return value.unwrap_or_else(|error| panic!("{error} in {self:?}")).into();
         }
-        serde_json::from_slice(&self.body).unwrap_or_else(|e| panic!("{e} in {self:?}"))
+        serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error} in {self:?}"))
     }
 
     pub fn header(&self, name: &str) -> Option<&str> {
@@ -118,7 +120,11 @@ pub fn try_send(method: &str, url: &str, headers: &[(&str, &str)], body: &[u8]) 
     } else {
         CLIENT.run(request.body(body)?)?
     };
-    let body = response.body_mut().with_config().limit(1 << 30).read_to_vec()?;
+    let body = response
+        .body_mut()
+        .with_config()
+        .limit(MAX_RESPONSE_BYTES)
+        .read_to_vec()?;
     Ok(Response {
         status: response.status().as_u16(),
         headers: response.headers().clone(),
@@ -131,7 +137,7 @@ pub fn try_send(method: &str, url: &str, headers: &[(&str, &str)], body: &[u8]) 
 pub fn send(method: &str, url: &str, headers: &[(&str, &str)], body: &[u8]) -> Response {
     match try_send(method, url, headers, body) {
         Ok(response) => response,
-        Err(e) => panic!("{method} {url}: {e}"),
+        Err(error) => panic!("{method} {url}: {error}"),
     }
 }
 
@@ -229,12 +235,13 @@ impl Agency {
             .collect();
 
         Self::try_start(agents, move |config| {
-            let own = config.pool.iter().position(|(id, _)| *id == config.id).unwrap();
+            // the launcher has chosen new ids; replace them by those in the directories
+            let own_index = config.pool.iter().position(|(id, _)| *id == config.id).unwrap();
             for ((id, _), persisted) in config.pool.iter_mut().zip(&ids) {
                 id.clone_from(persisted);
             }
-            config.id.clone_from(&ids[own]);
-            config.storage = Storage::Disk(directories[own].clone());
+            config.id.clone_from(&ids[own_index]);
+            config.storage = Storage::Disk(directories[own_index].clone());
             config.wait_for_sync = true;
             configure(config);
         })
@@ -243,44 +250,37 @@ impl Agency {
     /// Starts an empty agency on sockets, with short election timeouts. The leader may change at any time.
     pub fn try_start(agents: usize, configure: impl Configure) -> Result<Self, ClusterError> {
         let secure = Arc::new(Mutex::new(BTreeSet::new()));
-        let found = Arc::clone(&secure);
+        let recorded = Arc::clone(&secure);
         let settings = settings(move |config| {
             configure(config);
-            found
-                .lock()
-                .unwrap()
-                .extend(config.certificate.is_some().then(|| config.id.clone()));
+            if config.certificate.is_some() {
+                recorded.lock().unwrap().insert(config.id.clone());
+            }
         });
+        let options = LaunchOptions {
+            empty_agency: true,
+            ..LaunchOptions::new(BackendKind::Embedded, agents, 0, 0)
+        };
 
-        let cluster = Cluster::launch_with(
-            LaunchOptions {
-                empty_agency: true,
-                ..LaunchOptions::new(BackendKind::Embedded, agents, 0, 0)
-            },
-            settings,
-        )?;
+        let cluster = Cluster::launch_with(options, settings)?;
         let secure = secure.lock().unwrap().clone();
         Ok(Self { cluster, secure })
     }
 
     /// Returns URL and id of every running agent.
     pub fn members(&self) -> Vec<(String, String)> {
-        let running = self
-            .cluster
-            .servers()
-            .unwrap()
-            .into_iter()
-            .filter(|agent| agent.state == State::Running);
-        let member = |(url, id): (String, String)| {
-            if self.secure.contains(&id) {
-                (url.replace("http://", "https://"), id)
-            } else {
-                (url, id)
-            }
-        };
+        let agents = self.cluster.servers().unwrap();
+        let running = agents.into_iter().filter(|agent| agent.state == State::Running);
+
         running
-            .map(|agent| (agent.url, agent.id.unwrap()))
-            .map(member)
+            .map(|agent| {
+                let id = agent.id.unwrap();
+                if self.secure.contains(&id) {
+                    (agent.url.replace("http://", "https://"), id)
+                } else {
+                    (agent.url, id)
+                }
+            })
             .collect()
     }
 
@@ -304,13 +304,8 @@ impl Agency {
         }
 
         let leaders = self.members().into_iter().filter_map(|(url, id)| {
-            let read = try_send(
-                "POST",
-                &format!("{url}/_api/agency/read"),
-                &[],
-                br#"[["/.agency/term"]]"#,
-            )
-            .ok()?;
+            let url = format!("{url}/_api/agency/read");
+            let read = try_send("POST", &url, &[], br#"[["/.agency/term"]]"#).ok()?;
             (read.status == 200).then(|| (read.json()[0][".agency"]["term"].as_u64(), id))
         });
         leaders.max().map(|(_, id)| id)
@@ -349,6 +344,7 @@ impl Agency {
     pub fn send(&self, method: &str, path: &str, headers: &[(&str, &str)], body: &[u8]) -> Response {
         wait_for("a response of the leader", || {
             let response = send(method, &format!("{}{path}", self.leader()), headers, body);
+            // a 503 with a `message` comes before the request is handled; one with an error object may come after
             let rejected =
                 response.status == 307 || (response.status == 503 && response.json().get("message").is_some());
             (!rejected).then_some(response)
@@ -426,6 +422,6 @@ pub fn config(url: &str) -> Value {
 /// Checks the time from the loss of its followers until a simulated leader resigns: 1.2 s after their last response. It
 /// sends heartbeats and checks the responses every 0.1 s, and a test may need as long to notice.
 #[track_caller]
-pub fn assert_leadership_timeout(taken: Duration) {
-    assert!((1100..=1400).contains(&taken.as_millis()), "{taken:?}");
+pub fn assert_leadership_timeout(elapsed: Duration) {
+    assert!((1100..=1400).contains(&elapsed.as_millis()), "{elapsed:?}");
 }

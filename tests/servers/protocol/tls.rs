@@ -12,13 +12,13 @@ use crate::protocol::support::{Agency, Configure, TIMEOUT, config, send, unique,
 
 /// A self-signed certificate with its key.
 static SELF_SIGNED: LazyLock<(ServerCertificate, CertificateDer<'static>)> = LazyLock::new(|| {
-    let made = rcgen::generate_simple_self_signed(vec!["127.0.0.1".to_owned()]).unwrap();
+    let generated = rcgen::generate_simple_self_signed(vec!["127.0.0.1".to_owned()]).unwrap();
     let file = tempfile::NamedTempFile::new().unwrap();
-    let pem = format!("{}{}", made.signing_key.serialize_pem(), made.cert.pem());
+    let pem = format!("{}{}", generated.signing_key.serialize_pem(), generated.cert.pem());
     std::fs::write(file.path(), pem).unwrap();
     (
         ServerCertificate::from_file(file.path()).unwrap(),
-        made.cert.der().clone(),
+        generated.cert.der().clone(),
     )
 });
 
@@ -59,7 +59,8 @@ fn negotiated(url: &str, offered: &[&[u8]]) -> Option<Vec<u8>> {
         .unwrap()
         .with_root_certificates(roots)
         .with_no_client_auth();
-    config.alpn_protocols = offered.iter().map(|one| one.to_vec()).collect();
+    config.alpn_protocols = offered.iter().map(|protocol| protocol.to_vec()).collect();
+
     let name = ServerName::try_from("127.0.0.1").unwrap();
     let mut session = rustls::ClientConnection::new(Arc::new(config), name).unwrap();
     session.complete_io(&mut connect(url)).unwrap();
@@ -142,8 +143,9 @@ fn configuration_and_tree_have_ssl_endpoints() {
     for pool in [&shown["configuration"]["pool"], &of_tree[".agency"]["pool"]] {
         let endpoints: Vec<_> = pool.as_object().unwrap().values().collect();
         assert_eq!(endpoints.len(), 3, "{pool}");
-        let secure = |one: &serde_json::Value| one.as_str().unwrap().starts_with("ssl://127.0.0.1:");
-        assert!(endpoints.into_iter().all(secure), "{pool}");
+        for endpoint in endpoints {
+            assert!(endpoint.as_str().unwrap().starts_with("ssl://127.0.0.1:"), "{pool}");
+        }
     }
 
     let own = shown["configuration"]["endpoint"].as_str().unwrap();

@@ -25,7 +25,7 @@ impl RawResponse {
     }
 
     fn json(&self) -> serde_json::Value {
-        serde_json::from_slice(&self.body).unwrap_or_else(|e| panic!("{e}: {}", self.text()))
+        serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error}: {}", self.text()))
     }
 
     #[track_caller]
@@ -74,8 +74,11 @@ impl RawConnection {
 
     fn read_response(&mut self) -> RawResponse {
         let mut response = self.read_head();
-        let length = response.headers.iter().find_map(|h| h.strip_prefix("Content-Length: "));
-        response.body = vec![0; length.map_or(0, |l| l.parse().unwrap())];
+        let length = response
+            .headers
+            .iter()
+            .find_map(|header| header.strip_prefix("Content-Length: "));
+        response.body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
         self.stream.read_exact(&mut response.body).unwrap();
         response
     }
@@ -131,9 +134,13 @@ fn options_is_supported_on_any_path() {
     for path in ["/", "/_api/agency/read", "/_api/agency/nothing", "/_db/nowhere/x", "*"] {
         let response = connection.send(&format!("OPTIONS {path}"), &[], b"[");
         response.assert_status(200);
-        let allow = response.headers.iter().find_map(|h| h.strip_prefix("Allow: ")).unwrap();
+        let allow = response
+            .headers
+            .iter()
+            .find_map(|header| header.strip_prefix("Allow: "))
+            .unwrap();
         for method in ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"] {
-            assert!(allow.split(", ").any(|m| m == method), "{allow}");
+            assert!(allow.split(", ").any(|allowed| allowed == method), "{allow}");
         }
         assert!(response.body.is_empty());
     }
@@ -195,7 +202,7 @@ fn e4_a_redirect_has_exactly_these_headers() {
             && response.headers.len() == 3
             && expected
                 .iter()
-                .all(|header| response.headers.iter().any(|h| h == header))
+                .all(|header| response.headers.iter().any(|received| received == header))
     });
 }
 
@@ -266,8 +273,8 @@ fn expect_100_continue_is_honoured() {
 #[test]
 fn pipelining_is_supported_and_header_names_ignore_case() {
     let mut connection = RawConnection::connect(&shared().leader());
-    let one = format!("{READ} HTTP/1.1\r\nhOsT: x\r\ncOnTeNt-LeNgTh: 4\r\n\r\n[[]]");
-    connection.write(one.repeat(20).as_bytes());
+    let request = format!("{READ} HTTP/1.1\r\nhOsT: x\r\ncOnTeNt-LeNgTh: 4\r\n\r\n[[]]");
+    connection.write(request.repeat(20).as_bytes());
     for _ in 0..20 {
         assert_eq!(connection.read_response().assert_status(200).text(), "[{}]");
     }

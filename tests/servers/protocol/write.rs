@@ -1,5 +1,6 @@
 //! W: write statements that need a running agency.
 
+use std::io::Write;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -104,7 +105,7 @@ fn w7_mixed_success_is_412_and_commits_the_rest() {
 
 #[test]
 fn w10_structural_error_ends_the_chunk_unless_it_is_last() {
-    let agency = Agency::simulated_with(1, |c| c.wait_for_sync = true);
+    let agency = Agency::simulated_with(1, |config| config.wait_for_sync = true);
     let last = agency.post("write", &json!([[{ "a": 1 }], [{ "b": 1 }, null]]));
     assert_eq!(last.status, 200);
     assert_eq!(last.results()[1], 0);
@@ -219,10 +220,10 @@ fn w13_a_write_during_a_loss_of_leadership_is_503() {
     let url = agency.leader();
     agency.stop_all_but(&url);
 
-    let (response, taken) = timed(|| send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#));
+    let (response, elapsed) = timed(|| send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#));
     response.assert_error(503, 503);
     assert_eq!(response.json()["errorMessage"], json!("service unavailable"));
-    assert_leadership_timeout(taken);
+    assert_leadership_timeout(elapsed);
 }
 
 #[test]
@@ -242,27 +243,28 @@ fn w14_twenty_thousand_transactions_in_one_request() {
     assert_eq!(agency.read(&key), json!({ &key: { "counter": 20_000 } }));
 }
 
+/// Sends a write, and closes the connection without reading the response.
+fn send_and_leave(url: &str, body: &str) {
+    let mut stream = std::net::TcpStream::connect(url.trim_start_matches("http://")).unwrap();
+    let length = body.len();
+    let head = format!("POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n");
+    stream.write_all((head + body).as_bytes()).unwrap();
+}
+
 #[test]
 fn w14_a_request_is_completed_after_its_client_has_disconnected() {
-    use std::io::Write;
     let agency = shared();
 
     let key = unique("w14");
     let transactions: Vec<Value> = (0..10_000).map(|_| json!([{ &key: { "op": "increment" } }])).collect();
     let body = json!(transactions).to_string();
     let leader = agency.leader();
-    let address = leader.trim_start_matches("http://");
-    let send_and_leave = |body: &str| {
-        let mut stream = std::net::TcpStream::connect(address).unwrap();
-        let length = body.len();
-        let head = format!("POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n");
-        stream.write_all((head + body).as_bytes()).unwrap();
-    };
-    send_and_leave(&body);
+
+    send_and_leave(&leader, &body);
     wait_until("all increments", || agency.read(&key) == json!({ &key: 10_000 }));
 
     for _ in 0..50 {
-        send_and_leave(&json!([[{ &key: { "op": "increment" } }]]).to_string());
+        send_and_leave(&leader, &json!([[{ &key: { "op": "increment" } }]]).to_string());
     }
     wait_until("the small requests", || agency.read(&key) == json!({ &key: 10_050 }));
 }

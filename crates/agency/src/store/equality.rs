@@ -27,13 +27,14 @@ pub(super) fn equal_node(node: &Value, b: &Value) -> bool {
     }
 }
 
+/// Returns whether `b` consists of exactly the `len` members that `a` yields.
 fn equal_members<'a, K: AsRef<str> + 'a>(
-    a: impl Iterator<Item = (&'a K, &'a Value)>,
+    mut a: impl Iterator<Item = (&'a K, &'a Value)>,
     len: usize,
     b: &Object,
     equal: fn(&Value, &Value) -> bool,
 ) -> bool {
-    len == b.len() && { a }.all(|(key, a)| b.get(key.as_ref()).is_some_and(|b| equal(a, b)))
+    len == b.len() && a.all(|(key, a)| b.get(key.as_ref()).is_some_and(|b| equal(a, b)))
 }
 
 /// Returns whether a node is an object without visible children.
@@ -56,8 +57,8 @@ pub(super) fn same_element(a: &Value, b: &Value) -> bool {
             )
         }),
         (Value::Object(a), Value::Object(b)) => {
-            let member = |object: &Object, key: &str| object.get(key).cloned().unwrap_or_default();
-            a.iter().all(|(key, value)| same_element(value, &member(b, key)))
+            a.iter()
+                .all(|(key, value)| same_element(value, b.get(key).unwrap_or(&Value::Null)))
                 && b.iter()
                     .all(|(key, value)| a.get(key).is_some() || *value == Value::Null)
         }

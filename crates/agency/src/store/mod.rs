@@ -15,11 +15,12 @@ mod tests;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-pub use equality::equal;
-use operation::ProtocolVersion;
-pub use precondition::PreconditionError;
-
 use crate::{Object, Value, segments, with_single_slashes};
+
+use operation::ProtocolVersion;
+
+pub use equality::equal;
+pub use precondition::PreconditionError;
 
 /// The key-value tree of an agency.
 #[derive(Clone, Debug, PartialEq)]
@@ -102,17 +103,12 @@ impl Store {
 
     fn apply_as(&mut self, operations: &Object, protocol: ProtocolVersion) -> Result<(), OperationError> {
         let ordered = sort_by_path(operations);
-        let mut undo: Vec<(Vec<&str>, Option<Value>)> = Vec::new();
+        let mut undo = Vec::new();
         for (position, (path, operation)) in ordered.iter().enumerate() {
             // a failed operation changes nothing, so the last one needs no undo
             let old = (position + 1 < ordered.len()).then(|| old_node(&self.root, path));
             if let Err(error) = self.apply_one(path, operation, protocol) {
-                for (keys, node) in undo.into_iter().rev() {
-                    match node {
-                        Some(node) => *self.node_mut(keys) = node,
-                        None => self.delete(&keys),
-                    }
-                }
+                self.roll_back(undo);
                 return Err(error);
             }
             undo.extend(old);
@@ -121,12 +117,23 @@ impl Store {
         Ok(())
     }
 
+    /// Restores the results of [`old_node`], the latest first.
+    fn roll_back(&mut self, undo: Vec<(Vec<&str>, Option<Value>)>) {
+        for (keys, node) in undo.into_iter().rev() {
+            match node {
+                Some(node) => *self.node_mut(keys) = node,
+                None => self.delete(&keys),
+            }
+        }
+    }
+
     /// The node at a path. Creates missing objects; objects replace arrays and scalars on the path.
     fn node_mut<'a>(&mut self, keys: impl IntoIterator<Item = &'a str>) -> &mut Value {
         keys.into_iter()
             .fold(&mut self.root, |node, key| node.ensure_object().child_mut(key))
     }
 
+    /// Removes a node, if it exists; the root becomes `{}`.
     fn delete(&mut self, keys: &[&str]) {
         let Some((last, parents)) = keys.split_last() else {
             self.root = Value::Object(Object::new());
@@ -146,7 +153,8 @@ impl Store {
 /// The node that an operation will change, to undo it, and its keys: the first missing or scalar node on the path, else
 /// the last one. A copy of the whole tree would do as well, but then the operation copies all siblings on its path.
 fn old_node<'a>(root: &Value, path: &'a str) -> (Vec<&'a str>, Option<Value>) {
-    let (mut keys, mut node) = (Vec::new(), root);
+    let mut keys = Vec::new();
+    let mut node = root;
     for key in segments(path) {
         let Some(children) = node.as_object() else { break };
         keys.push(key);
@@ -161,10 +169,10 @@ fn old_node<'a>(root: &Value, path: &'a str) -> (Vec<&'a str>, Option<Value>) {
 /// Sorts operations by path. The keys of an object have this order already, unless a path is not normalized.
 fn sort_by_path(operations: &Object) -> Vec<(&Arc<str>, &Value)> {
     let mut ordered: Vec<_> = operations.iter().collect();
-    if operations
+    let needs_sorting = operations
         .keys()
-        .any(|path| matches!(with_single_slashes(path), Cow::Owned(_)))
-    {
+        .any(|path| matches!(with_single_slashes(path), Cow::Owned(_)));
+    if needs_sorting {
         ordered.sort_by_cached_key(|(path, _)| with_single_slashes(path));
     }
     ordered

@@ -41,8 +41,9 @@ impl Store {
 
         match (&**op, node) {
             ("set", _) => self.put(path, storable(&argument("new")?, protocol)?),
+            // these succeed on a missing node, whatever their arguments
             ("delete" | "erase" | "replace", None) => {}
-            ("delete", Some(_)) => self.delete(&segments(path).collect::<Vec<_>>()),
+            ("delete", Some(_)) => self.delete_path(path),
             ("increment", _) => self.put(path, sum(node, step(arguments)?)),
             ("decrement", _) => self.put(path, sum(node, step(arguments)?.wrapping_neg())),
             ("push", _) => {
@@ -66,7 +67,7 @@ impl Store {
                 elements.drain(..elements.len().saturating_sub(len));
             }
             ("erase", Some(_)) => match (arguments.get("val"), arguments.get("pos")) {
-                (Some(value), None) => self.array_mut(path).retain(|e| !same_element(e, value)),
+                (Some(value), None) => self.array_mut(path).retain(|element| !same_element(element, value)),
                 (None, Some(position)) => {
                     let position = index(position).ok_or_else(failed)?;
                     let elements = self.array_mut(path);
@@ -78,8 +79,11 @@ impl Store {
             },
             ("replace", Some(_)) => {
                 let (value, new) = (argument("val")?, argument("new")?);
-                let equal = self.array_mut(path).iter_mut().filter(|e| same_element(e, &value));
-                equal.for_each(|element| *element = new.clone());
+                for element in self.array_mut(path) {
+                    if same_element(element, &value) {
+                        *element = new.clone();
+                    }
+                }
             }
             ("read-lock" | "read-unlock" | "write-lock" | "write-unlock", _) => {
                 let by = argument("by")?;
@@ -108,13 +112,11 @@ impl Store {
                 let readers = self.array_mut(path);
                 readers.retain(|reader| !is_holder(reader));
                 if readers.is_empty() {
-                    self.delete(&segments(path).collect::<Vec<_>>());
+                    self.delete_path(path);
                 }
             }
             "write-lock" if is_free => self.put(path, holder.into()),
-            "write-unlock" if node.is_none_or(is_holder) => {
-                self.delete(&segments(path).collect::<Vec<_>>());
-            }
+            "write-unlock" if node.is_none_or(is_holder) => self.delete_path(path),
             _ => return None,
         }
 
@@ -123,6 +125,10 @@ impl Store {
 
     fn put(&mut self, path: &str, value: Value) {
         *self.node_mut(segments(path)) = value;
+    }
+
+    fn delete_path(&mut self, path: &str) {
+        self.delete(&segments(path).collect::<Vec<_>>());
     }
 
     /// The elements at a path; other types count as an empty array.
@@ -158,6 +164,7 @@ fn truncated(double: f64) -> Option<i64> {
     (-INT_RANGE..INT_RANGE).contains(&double).then_some(double as i64)
 }
 
+/// The argument `step` of `increment` and `decrement`; 1 if it is missing or not a number.
 fn step(arguments: &Object) -> Result<i64, OperationError> {
     let step = match arguments.get("step") {
         Some(Value::Int(step)) => Some(*step),
@@ -195,7 +202,7 @@ fn index(value: &Value) -> Option<usize> {
     }
 }
 
-/// The stored value.
+/// The value to store: keys with slashes are an error, or paths in the legacy protocol.
 fn storable(value: &Value, protocol: ProtocolVersion) -> Result<Value, OperationError> {
     match (key_with_slash(value), protocol) {
         (None, _) => Ok(value.clone()),

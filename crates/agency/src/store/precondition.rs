@@ -16,24 +16,25 @@ pub(super) fn holds(node: Option<&Value>, condition: &Value) -> Result<bool, Pre
     let Value::Object(operators) = condition else {
         return Ok(node.is_some_and(|node| equal_node(node, condition)));
     };
-    let mut all = true;
+
+    // no short circuit: an invalid argument is an error even after a failed operator
+    let mut all_hold = true;
     for (operator, argument) in operators.iter() {
-        all &= operator_holds(operator, argument, node)?;
+        all_hold &= operator_holds(operator, argument, node)?;
     }
-    Ok(all)
+    Ok(all_hold)
 }
 
 fn operator_holds(operator: &str, argument: &Value, node: Option<&Value>) -> Result<bool, PreconditionError> {
     let elements = node.and_then(Value::as_array);
-    let contains =
-        |argument: &Value| elements.is_some_and(|elements| elements.iter().any(|e| same_element(e, argument)));
+
     Ok(match operator {
         "old" => is_old(node, argument),
         "oldNot" => !is_old(node, argument),
-        "oldEmpty" => node.is_none() == bool(argument)?,
-        "isArray" => elements.is_some() == bool(argument)?,
-        "in" => contains(argument),
-        "notin" => node.is_none() || elements.is_some() && !contains(argument),
+        "oldEmpty" => node.is_none() == boolean(argument)?,
+        "isArray" => elements.is_some() == boolean(argument)?,
+        "in" => elements.is_some_and(|elements| contains(elements, argument)),
+        "notin" => node.is_none() || elements.is_some_and(|elements| !contains(elements, argument)),
         "intersectionEmpty" => argument.as_array().is_some_and(|arguments| {
             let elements = elements.unwrap_or_default();
             !elements.iter().any(|e| arguments.iter().any(|a| equal(e, a)))
@@ -47,13 +48,17 @@ fn operator_holds(operator: &str, argument: &Value, node: Option<&Value>) -> Res
             .is_some_and(|reader| elements.is_some_and(|readers| readers.iter().any(|r| r.as_str() == Some(reader)))),
         "can-write-lock" => node.is_none_or(|node| argument.as_str().is_some() && is_empty_node(node)),
         "can-read-lock" => node.is_none_or(|node| {
-            let can_join = |reader| elements.is_some_and(|readers| can_read_lock(readers, reader));
-            argument
-                .as_str()
-                .is_some_and(|reader| is_empty_node(node) || can_join(reader))
+            argument.as_str().is_some_and(|reader| {
+                is_empty_node(node) || elements.is_some_and(|readers| can_read_lock(readers, reader))
+            })
         }),
+        // an unknown operator is a failed precondition, not an error
         _ => false,
     })
+}
+
+fn contains(elements: &[Value], value: &Value) -> bool {
+    elements.iter().any(|element| same_element(element, value))
 }
 
 /// `old`; a missing node counts as `{}`.
@@ -71,7 +76,7 @@ pub(super) fn can_read_lock(readers: &[Value], reader: &str) -> bool {
         .all(|holder| holder.as_str().is_some_and(|holder| holder != reader))
 }
 
-fn bool(argument: &Value) -> Result<bool, PreconditionError> {
+fn boolean(argument: &Value) -> Result<bool, PreconditionError> {
     match argument {
         Value::Bool(bool) => Ok(*bool),
         _ => Err(PreconditionError),

@@ -28,25 +28,27 @@ fn array(members: &[u8]) -> Vec<u8> {
     bytes
 }
 
+/// Seven bits per byte, the lowest first.
+fn varint(mut number: usize) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    while number >= 0x80 {
+        bytes.push(number as u8 | 0x80);
+        number >>= 7;
+    }
+    bytes.push(number as u8);
+    bytes
+}
+
 /// A compact array or object with this stated number of members.
 fn compact(head: u8, count: usize, members: &[u8]) -> Vec<u8> {
-    let groups = |mut number: usize| {
-        let mut bytes = Vec::new();
-        while number >= 0x80 {
-            bytes.push(number as u8 | 0x80);
-            number >>= 7;
-        }
-        bytes.push(number as u8);
-        bytes
-    };
-    let count: Vec<u8> = groups(count).into_iter().rev().collect();
+    let count: Vec<u8> = varint(count).into_iter().rev().collect();
     let rest = 1 + members.len() + count.len();
 
     // the length includes its own bytes
     let length = (1..10)
-        .map(|own| groups(rest + own))
+        .map(|own| varint(rest + own))
         .zip(1..)
-        .find(|(l, own)| l.len() == *own);
+        .find(|(length, own)| length.len() == *own);
     [&[head], &*length.unwrap().0, members, &count].concat()
 }
 

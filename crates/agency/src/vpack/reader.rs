@@ -106,11 +106,11 @@ impl<'a> VpackReader<'a> {
                     let name = reader.name()?;
                     reader.value().map(|value| children.push((name, value)))
                 })?;
-                let duplicate = |name| VpackError::DuplicateName {
+                let object = Object::from_unique(children).map_err(|name| VpackError::DuplicateName {
                     offset: header.offset,
                     name,
-                };
-                Object::from_unique(children).map(Value::Object).map_err(duplicate)
+                })?;
+                Ok(Value::Object(object))
             }
             head::NULL => Ok(Value::Null),
             head::FALSE | head::TRUE => Ok(Value::Bool(code == head::TRUE)),
@@ -144,6 +144,7 @@ impl<'a> VpackReader<'a> {
         Ok(ValueHead { offset, head })
     }
 
+    /// The next `length` bytes of the value that begins with `header`.
     fn take(&mut self, header: ValueHead, length: usize) -> Result<&'a [u8]> {
         let bytes = self.bytes[self.at..].get(..length);
         let bytes = bytes.ok_or_else(|| header.error(VpackProblem::Truncated))?;
@@ -156,6 +157,7 @@ impl<'a> VpackReader<'a> {
         self.take(header, size.into()).map(little_endian)
     }
 
+    /// Little-endian signed integer of up to eight bytes.
     fn int(&mut self, header: ValueHead, size: u8) -> Result<Value> {
         let unused = 64 - 8 * size;
         // the shifts extend the sign
@@ -178,6 +180,7 @@ impl<'a> VpackReader<'a> {
             head::STRING..=head::LONG_STRING => return Ok(intern(self.string(header)?)),
             head::SMALL_INT..=0x39 => u64::from(header.head - head::SMALL_INT),
             head::UINT..=0x2f => self.uint(header, header.head - head::UINT + 1)?,
+            // no name has the number 0
             _ => 0,
         };
 
@@ -198,17 +201,17 @@ impl<'a> VpackReader<'a> {
         let outer = self.bytes;
         let layout = self.layout(header)?;
         self.depth += 1;
-        let mut found = 0;
-        while self.at < self.bytes.len() && layout.count.is_none_or(|count| found < count) {
+        let mut decoded = 0;
+        while self.at < self.bytes.len() && layout.count.is_none_or(|count| decoded < count) {
             member(self)?;
-            found += 1;
+            decoded += 1;
         }
         self.depth -= 1;
 
         // the index table is only for random access; a single member needs none
         let table = self.bytes.len() - self.at;
-        let is_table = table == found * layout.entry || (table, found) == (0, 1);
-        if !is_table || layout.count.is_some_and(|count| count != found) {
+        let is_table = table == decoded * layout.entry || (table, decoded) == (0, 1);
+        if !is_table || layout.count.is_some_and(|count| count != decoded) {
             return Err(header.error(VpackProblem::WrongCount));
         }
 
@@ -218,21 +221,8 @@ impl<'a> VpackReader<'a> {
 
     /// Reads the layout of an array or object; the input then ends after members and index table.
     fn layout(&mut self, header: ValueHead) -> Result<Layout> {
-        let wrong_length = || header.error(VpackProblem::WrongLength);
         if matches!(header.head, head::COMPACT_ARRAY | head::COMPACT_OBJECT) {
-            // length, members, number of members in reverse byte order
-            let length = varint(self.bytes[self.at..].iter());
-            let (length, size) = length.ok_or_else(|| header.error(VpackProblem::Truncated))?;
-            self.at += size;
-            let end = self.limit(header, length)?;
-            let count = varint(self.bytes[self.at..].iter().rev());
-            let (count, size) = count.ok_or_else(wrong_length)?;
-            self.bytes = &self.bytes[..end - size];
-            return Ok(Layout {
-                count: Some(to_size(count)),
-                entry: 0,
-                end,
-            });
+            return self.compact_layout(header);
         }
 
         // length, number of members, padding, members, index table;
@@ -250,13 +240,14 @@ impl<'a> VpackReader<'a> {
             8 => {
                 let parts = self.bytes.split_last_chunk::<8>();
                 let parts = parts.filter(|(members, _)| members.len() >= self.at);
-                let (members, count) = parts.ok_or_else(wrong_length)?;
+                let (members, count) = parts.ok_or_else(|| header.error(VpackProblem::WrongLength))?;
                 self.bytes = members;
                 Some(u64::from_le_bytes(*count))
             }
             _ => Some(self.uint(header, width)?),
         };
-        // no value begins with zero
+
+        // zeros are padding, because no value begins with one
         while self.at < header.offset + MAX_HEADER_BYTES && self.bytes.get(self.at) == Some(&0) {
             self.at += 1;
         }
@@ -264,6 +255,24 @@ impl<'a> VpackReader<'a> {
         Ok(Layout {
             count: count.map(to_size),
             entry: entry.into(),
+            end,
+        })
+    }
+
+    /// A compact array or object consists of length, members, and the number of members in reverse byte order.
+    fn compact_layout(&mut self, header: ValueHead) -> Result<Layout> {
+        let length = varint(self.bytes[self.at..].iter());
+        let (length, size) = length.ok_or_else(|| header.error(VpackProblem::Truncated))?;
+        self.at += size;
+        let end = self.limit(header, length)?;
+
+        let count = varint(self.bytes[self.at..].iter().rev());
+        let (count, size) = count.ok_or_else(|| header.error(VpackProblem::WrongLength))?;
+        self.bytes = &self.bytes[..end - size];
+
+        Ok(Layout {
+            count: Some(to_size(count)),
+            entry: 0,
             end,
         })
     }

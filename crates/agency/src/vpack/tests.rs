@@ -306,19 +306,21 @@ fn inconsistent_input_is_rejected() {
     }
 }
 
+/// Arrays and objects in turn.
+fn nested(depth: usize) -> Value {
+    let mut value = Value::from(Vec::new());
+    for level in 1..depth {
+        value = match level % 2 {
+            0 => Value::from(vec![value]),
+            _ => Value::Object([("a".into(), value)].into_iter().collect()),
+        };
+    }
+    value
+}
+
 #[test]
 fn nesting_ends_at_200_levels_on_a_small_stack() {
-    let nested = |depth: usize| {
-        let mut value = Value::from(Vec::new());
-        for level in 1..depth {
-            value = match level % 2 {
-                0 => Value::from(vec![value]),
-                _ => Value::Object([("a".into(), value)].into_iter().collect()),
-            };
-        }
-        value
-    };
-    let check = move || {
+    let check = || {
         assert_eq!(decode(&encode(&nested(200))), Ok(nested(200)));
         assert_rejected(&encode(&nested(201)), "vpack.too_deep");
     };
@@ -340,20 +342,25 @@ fn values_are_counted_while_they_are_read() {
     );
 }
 
-/// Each level claims as many members as there are bytes, and begins with the next level. Memory for all of them would be 38 GB.
+/// A variable-length integer of exactly four bytes.
+fn four_byte_varint(number: usize) -> [u8; 4] {
+    std::array::from_fn(|group| {
+        let more = if group < 3 { 0x80 } else { 0 };
+        (number >> (7 * group)) as u8 & 0x7f | more
+    })
+}
+
+/// Each level claims as many members as there are bytes, and begins with the next level. Memory for all of them would
+/// be 38 GB.
 #[test]
 fn member_counts_are_not_trusted_for_allocations() {
     let (levels, size) = (199, 8 << 20);
     let mut bytes = vec![0x18; size];
-    let groups = |number: usize| {
-        let group = |n: u32| (number >> (7 * n)) as u8 & 0x7f | if n < 3 { 0x80 } else { 0 };
-        [group(0), group(1), group(2), group(3)]
-    };
     for level in 0..levels {
         let (begin, end) = (level * 5, size - level * 4);
         bytes[begin] = 0x13;
-        bytes[begin + 1..begin + 5].copy_from_slice(&groups(end - begin));
-        bytes[end - 4..end].copy_from_slice(&groups(end - begin - 9));
+        bytes[begin + 1..begin + 5].copy_from_slice(&four_byte_varint(end - begin));
+        bytes[end - 4..end].copy_from_slice(&four_byte_varint(end - begin - 9));
         bytes[end - 4..end].reverse();
     }
 

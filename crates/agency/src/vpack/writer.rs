@@ -1,7 +1,7 @@
 //! Encodes VelocyPack.
 
 use super::head::{self, SHORT_STRING_MAX};
-use crate::Value;
+use crate::{Object, Value};
 
 /// Encodes a value.
 ///
@@ -27,32 +27,41 @@ fn write(value: &Value, bytes: &mut Vec<u8>) {
         Value::Double(_) => bytes.push(head::NULL),
         Value::String(text) => write_string(text, bytes),
         Value::Array(elements) if elements.is_empty() => bytes.push(head::EMPTY_ARRAY),
-        Value::Array(elements) => {
-            let mut members = Members::default();
-            for element in elements.iter() {
-                members.offsets.push(members.bytes.len());
-                write(element, &mut members.bytes);
-            }
-            if members.have_equal_sizes() {
-                members.write(head::ARRAY, false, bytes)
-            } else {
-                members.write(head::INDEXED_ARRAY, true, bytes)
-            }
-        }
+        Value::Array(elements) => write_array(elements, bytes),
         Value::Object(object) if object.is_empty() => bytes.push(head::EMPTY_OBJECT),
-        Value::Object(object) => {
-            let mut members = Members::default();
-            // keys are sorted already
-            for (name, value) in object.iter() {
-                members.offsets.push(members.bytes.len());
-                write_string(name, &mut members.bytes);
-                write(value, &mut members.bytes);
-            }
-            match object.len() {
-                1 => members.write_compact(bytes),
-                _ => members.write(head::SORTED_OBJECT, true, bytes),
-            }
-        }
+        Value::Object(object) => write_object(object, bytes),
+    }
+}
+
+/// Writes an array that is not empty.
+fn write_array(elements: &[Value], bytes: &mut Vec<u8>) {
+    let mut members = Members::default();
+    for element in elements {
+        members.offsets.push(members.bytes.len());
+        write(element, &mut members.bytes);
+    }
+
+    if members.have_equal_sizes() {
+        members.write(head::ARRAY, bytes);
+    } else {
+        members.write(head::INDEXED_ARRAY, bytes);
+    }
+}
+
+/// Writes an object that is not empty.
+fn write_object(object: &Object, bytes: &mut Vec<u8>) {
+    let mut members = Members::default();
+    // keys are sorted already
+    for (name, value) in object.iter() {
+        members.offsets.push(members.bytes.len());
+        write_string(name, &mut members.bytes);
+        write(value, &mut members.bytes);
+    }
+
+    if object.len() == 1 {
+        members.write_compact(bytes);
+    } else {
+        members.write(head::SORTED_OBJECT, bytes);
     }
 }
 
@@ -61,6 +70,7 @@ fn write_int(number: i64, bytes: &mut Vec<u8>) {
         Ok(number) => write_uint(number, bytes),
         Err(_) if number >= -6 => bytes.push(head::SMALL_NEGATIVE_INT + (number + 6) as u8),
         Err(_) => {
+            // one of the leading ones must stay as the sign
             let unused = (number.leading_ones() as usize - 1) / 8;
             write_sized(head::INT, &number.to_le_bytes()[..8 - unused], bytes);
         }
@@ -117,12 +127,19 @@ impl Members {
     }
 
     /// Writes length and members; with an index table also their number and offsets.
-    fn write(&self, first: u8, is_indexed: bool, bytes: &mut Vec<u8>) {
+    fn write(&self, first: u8, bytes: &mut Vec<u8>) {
+        // the members of a plain array have equal sizes, so their offsets can be computed
+        let is_indexed = first != head::ARRAY;
         let count = self.offsets.len();
         let numbers = if is_indexed { 2 + count } else { 1 };
         let length = |width: usize| 1 + numbers * width + self.bytes.len();
-        let fits = |(width, _): &(usize, u8)| (length(*width) as u64) >> (8 * width) == 0;
-        let (width, layout) = [(1, 0), (2, 1), (4, 2)].into_iter().find(fits).unwrap_or((8, 3));
+
+        // the smallest width that can hold the length, which itself depends on the width
+        let (width, layout) = [(1, 0), (2, 1), (4, 2)]
+            .into_iter()
+            .find(|&(width, _)| (length(width) as u64) >> (8 * width) == 0)
+            .unwrap_or((8, 3));
+
         let start = bytes.len();
         bytes.push(first + layout);
         write_size(length(width), width, bytes);
@@ -133,9 +150,9 @@ impl Members {
         let header = bytes.len() - start;
         bytes.extend_from_slice(&self.bytes);
         if is_indexed {
-            self.offsets
-                .iter()
-                .for_each(|offset| write_size(header + offset, width, bytes));
+            for offset in &self.offsets {
+                write_size(header + offset, width, bytes);
+            }
         }
 
         // with eight bytes the number of members is at the end
@@ -155,6 +172,7 @@ impl Members {
             bytes.push((length(groups) >> (7 * group)) as u8 & 0x7f | more);
         }
         bytes.extend_from_slice(&self.bytes);
+        // the number of members
         bytes.push(1);
     }
 }

@@ -51,7 +51,7 @@ impl<'a> Parser<'a> {
         }
 
         self.nested(|parser| {
-            // `a ?: b` means the same as `a || b`.
+            // `a ?: b` means the same as `a || b`
             if parser.accept(":") {
                 let rest = vec![(BinaryOperator::Or, parser.ternary(in_keyword)?)];
                 return Ok(Expression::Binary(Box::new(condition), rest));
@@ -76,8 +76,10 @@ impl<'a> Parser<'a> {
                 break;
             }
 
+            // `NOT IN` is the only operator of two tokens
             self.accept("NOT");
             self.advance();
+            // operators of equal precedence associate to the left
             let tighter = operator.precedence() + 1;
             rest.push((operator, self.nested(|parser| parser.binary(tighter, in_keyword))?));
         }
@@ -184,7 +186,7 @@ impl<'a> Parser<'a> {
         if self.is_at_collection() {
             let name = self.read_collection()?;
             self.query.collection_operand.get_or_insert(name);
-            // never evaluated
+            // never evaluated: `execute` rejects the query first
             return Ok(Expression::Constant(Value::Null));
         }
 
@@ -269,7 +271,7 @@ impl<'a> Parser<'a> {
         self.expect("{")?;
         let members = self.list("}", Self::member)?;
 
-        // Which of the values counts is not specified.
+        // which of the values counts is not specified
         let mut names = BTreeSet::new();
         if let Some((name, _)) = members.iter().find(|(name, _)| !names.insert(Arc::clone(name))) {
             return unsupported(format!("an object with the attribute '{name}' twice"));
@@ -287,6 +289,7 @@ impl<'a> Parser<'a> {
 
     fn member(&mut self) -> Result<(Arc<str>, Expression)> {
         let name = match self.peek(0) {
+            // `{name}` is short for `{name: name}`
             Token::Name(name) if matches!(self.peek_reserved(1), "," | "}") => {
                 self.advance();
                 let variable = Expression::Variable(self.scope.position(name)?);

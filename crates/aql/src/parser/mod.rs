@@ -139,6 +139,7 @@ impl<'a> Parser<'a> {
         }
     }
 
+    /// Parses the name of a collection that the query has not written to yet.
     fn collection(&mut self) -> Result<String> {
         let name = match self.peek(0) {
             Token::CollectionParameter(key) => self.name_parameter(key)?,

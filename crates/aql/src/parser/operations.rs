@@ -8,6 +8,7 @@ use crate::error::{QueryError, Result, unsupported};
 use crate::lexer::Token;
 use crate::values::as_double;
 
+/// The name of these constructs in errors.
 const GRAPH_SEARCH: &str = "graph traversals and path searches";
 
 impl<'a> Parser<'a> {
@@ -63,8 +64,9 @@ impl<'a> Parser<'a> {
             _ => return Err(self.unexpected("RETURN or another operation")),
         };
 
-        // One LET may have several assignments.
+        // one LET may have several assignments
         loop {
+            // the keyword, or the comma
             self.advance();
             let operation = parse(self)?;
             let has_more = matches!(operation, Operation::Let(_)) && self.peek_reserved(0) == ",";
@@ -89,7 +91,7 @@ impl<'a> Parser<'a> {
             Operation::ForArray(self.expression()?)
         };
 
-        // What looked like a range may have been the depth of a traversal.
+        // what looked like a range may have been the depth of a traversal
         self.reject_direction()?;
         if let Some(word) = ["SEARCH", "OPTIONS"].iter().find(|word| self.is_word(0, word)) {
             return unsupported(format!("FOR with {word}"));
@@ -117,6 +119,7 @@ impl<'a> Parser<'a> {
         self.expect("=")?;
         let value = self.expression()?;
 
+        // declared last, so that the value cannot refer to the variable
         self.scope.declare(variable)?;
         Ok(Operation::Let(value))
     }

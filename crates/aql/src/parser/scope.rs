@@ -57,7 +57,7 @@ impl<'a> Scope<'a> {
     pub(super) fn position(&self, name: &str) -> Result<usize> {
         match self.positions.get(name).or_else(|| self.write_positions.get(name)) {
             Some(&position) => Ok(position),
-            // COLLECT ends only the scope of the loop, so this may be valid.
+            // COLLECT ends only the scope of the loop, so this may be valid
             None if self.outer.contains(name) => {
                 unsupported(format!("the use of the outer variable '{name}' after COLLECT"))
             }

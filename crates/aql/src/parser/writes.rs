@@ -12,7 +12,11 @@ impl Parser<'_> {
     pub(super) fn write(&mut self, kind: WriteKind) -> Result<Operation> {
         let subject = self.expression_before_in()?;
         let has_content = matches!(kind, WriteKind::Update | WriteKind::Replace) && self.accept("WITH");
-        let content = has_content.then(|| self.expression_before_in()).transpose()?;
+        let content = if has_content {
+            Some(self.expression_before_in()?)
+        } else {
+            None
+        };
 
         if !self.accept("IN") {
             self.expect("INTO")?;

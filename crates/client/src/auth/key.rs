@@ -1,6 +1,7 @@
 //! PEM keys for ES256 and RS256, an extension of the servers' shared secrets.
-
-use std::io::Cursor;
+//!
+//! The crates `p256` and `rsa` are those of jsonwebtoken's backend `rust_crypto`. Its other backend needs a second C
+//! library, and a backend on `ring` could only be installed for the whole process, which is not up to a library.
 
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey};
 use p256::elliptic_curve::sec1::ToEncodedPoint;
@@ -8,7 +9,7 @@ use rsa::pkcs1::{DecodeRsaPrivateKey, DecodeRsaPublicKey, EncodeRsaPrivateKey, E
 use rsa::pkcs8::{DecodePrivateKey, DecodePublicKey, EncodePrivateKey};
 use rsa::traits::PublicKeyParts;
 use rsa::{RsaPrivateKey, RsaPublicKey};
-use rustls_pemfile::Item;
+use rustls::pki_types::pem::{PemObject, SectionKind};
 
 /// First characters of a PEM block.
 const PEM_MARKER: &[u8] = b"-----BEGIN";
@@ -53,11 +54,10 @@ pub fn is_der_public_key(bytes: &[u8]) -> bool {
 impl JwtKey {
     /// A shared secret for HS256.
     pub(super) fn shared(secret: &[u8]) -> Self {
-        let signing = Some(EncodingKey::from_secret(secret));
         Self {
             algorithm: Algorithm::HS256,
             verifying: DecodingKey::from_secret(secret),
-            signing,
+            signing: Some(EncodingKey::from_secret(secret)),
         }
     }
 
@@ -69,30 +69,26 @@ impl JwtKey {
         if pem.len() > MAX_PEM_BYTES {
             return Err(KeyError::Unsupported);
         }
-        let items: Result<Vec<Item>, _> = rustls_pemfile::read_all(&mut Cursor::new(pem)).collect();
-        match items.map_err(|_| KeyError::Unsupported)?.as_slice() {
-            [Item::Sec1Key(key)] => {
-                let key = p256::SecretKey::from_sec1_der(key.secret_sec1_der());
-                Self::from_ec(&key.map_err(|_| KeyError::Unsupported)?)
+
+        let sections: Result<Vec<(SectionKind, Vec<u8>)>, _> = PemObject::pem_slice_iter(pem).collect();
+        match sections.map_err(|_| KeyError::Unsupported)?.as_slice() {
+            [(SectionKind::EcPrivateKey, der)] => {
+                Self::from_ec(&p256::SecretKey::from_sec1_der(der).map_err(|_| KeyError::Unsupported)?)
             }
-            [Item::Pkcs1Key(key)] => {
-                let key = RsaPrivateKey::from_pkcs1_der(key.secret_pkcs1_der());
-                Self::from_rsa(&key.map_err(|_| KeyError::Unsupported)?)
+            [(SectionKind::RsaPrivateKey, der)] => {
+                Self::from_rsa(&RsaPrivateKey::from_pkcs1_der(der).map_err(|_| KeyError::Unsupported)?)
             }
-            [Item::Pkcs8Key(key)] => {
-                let der = key.secret_pkcs8_der();
+            [(SectionKind::PrivateKey, der)] => {
                 if let Ok(key) = p256::SecretKey::from_pkcs8_der(der) {
                     return Self::from_ec(&key);
                 }
                 Self::from_rsa(&RsaPrivateKey::from_pkcs8_der(der).map_err(|_| KeyError::Unsupported)?)
             }
-            [Item::SubjectPublicKeyInfo(key)] => {
-                let der = key.as_ref();
+            [(SectionKind::PublicKey, der)] => {
                 if let Ok(key) = p256::PublicKey::from_public_key_der(der) {
                     return Ok(Self::from_ec_public(&key));
                 }
-                let key = RsaPublicKey::from_public_key_der(der);
-                Self::from_rsa_public(&key.map_err(|_| KeyError::Unsupported)?)
+                Self::from_rsa_public(&RsaPublicKey::from_public_key_der(der).map_err(|_| KeyError::Unsupported)?)
             }
             _ => Err(KeyError::Unsupported),
         }

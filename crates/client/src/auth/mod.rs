@@ -1,7 +1,7 @@
 //! JSON Web Tokens and secrets.
 //!
 //! * [`JwtSecret`]: a shared secret or PEM key that never appears in logs
-//! * [`Claims`], [`sign`], [`verify`]: the superuser tokens of an agency (protocol §11)
+//! * [`Claims`], [`sign`], [`verify`]: the superuser tokens of an agency (agency-protocol.md §11)
 //! * [`TokenSource`]: a signed token, renewed before it expires
 
 mod key;

@@ -25,12 +25,14 @@ pub enum JwtSecretError {
     Unreadable { path: PathBuf, source: std::io::Error },
     /// The folder has no secrets, or only empty ones.
     #[error(
-        "the folder '{path}' holds no JWT secret; put a file with a random one there, such as the output of `openssl rand -hex 32`"
+        "the folder '{path}' holds no JWT secret; put a file with a random one there, \
+         such as the output of `openssl rand -hex 32`"
     )]
     EmptyFolder { path: PathBuf },
     /// The secret is empty, so that anybody could sign tokens.
     #[error(
-        "the JWT secret is empty, so that anybody could sign tokens with it; use a random one, such as the output of `openssl rand -hex 32`"
+        "the JWT secret is empty, so that anybody could sign tokens with it; \
+         use a random one, such as the output of `openssl rand -hex 32`"
     )]
     Empty,
     /// The secret is too long, not counting the surrounding whitespace.
@@ -74,11 +76,8 @@ impl JwtSecret {
                 key: JwtKey::from_pem(bytes)?.into(),
             });
         }
-        // a binary secret may begin or end with other white space
-        let is_part = |byte: &u8| !b" \t\r\n".contains(byte);
-        let start = bytes.iter().position(is_part).unwrap_or_default();
-        let end = bytes.iter().rposition(is_part).map_or(start, |last| last + 1);
-        let trimmed = &bytes[start..end];
+
+        let trimmed = trim(bytes);
         if is_blank(trimmed) {
             return Err(JwtSecretError::Empty);
         }
@@ -96,11 +95,12 @@ impl JwtSecret {
     /// # Errors
     /// [`JwtSecretError`].
     pub fn from_file(path: &Path) -> Result<Self, JwtSecretError> {
-        let name = || path.to_owned();
-        let bytes = std::fs::read(path).map_err(|source| JwtSecretError::Unreadable { path: name(), source })?;
-        let secret = Self::new(&bytes);
-        secret.map_err(|source| JwtSecretError::InFile {
-            path: name(),
+        let bytes = std::fs::read(path).map_err(|source| JwtSecretError::Unreadable {
+            path: path.to_owned(),
+            source,
+        })?;
+        Self::new(&bytes).map_err(|source| JwtSecretError::InFile {
+            path: path.to_owned(),
             source: source.into(),
         })
     }
@@ -111,20 +111,11 @@ impl JwtSecret {
     /// # Errors
     /// [`JwtSecretError`]; [`JwtSecretError::EmptyFolder`] without secrets.
     pub fn from_folder(path: &Path) -> Result<Vec<Self>, JwtSecretError> {
-        let unreadable = |source| JwtSecretError::Unreadable {
+        let files = key_files(path).map_err(|source| JwtSecretError::Unreadable {
             path: path.to_owned(),
             source,
-        };
-        let mut files = Vec::new();
-        for entry in std::fs::read_dir(path).map_err(unreadable)? {
-            let entry = entry.map_err(unreadable)?;
-            let name = entry.file_name().to_string_lossy().into_owned();
-            let is_file = entry.file_type().map_err(unreadable)?.is_file();
-            if is_file && !name.starts_with('.') && !name.ends_with(".tmp") {
-                files.push(entry.path());
-            }
-        }
-        files.sort();
+        })?;
+
         let mut secrets = Vec::new();
         for file in files {
             match Self::from_file(&file) {
@@ -149,7 +140,7 @@ impl JwtSecret {
     }
 
     /// Bytes that identify the key; confidential like the key.
-    pub(crate) fn identity(&self) -> &[u8] {
+    pub fn identity(&self) -> &[u8] {
         self.key.verifying.try_get_as_bytes().unwrap_or_default()
     }
 
@@ -159,15 +150,41 @@ impl JwtSecret {
     }
 }
 
-/// Returns whether a secret has nothing but white space, control characters and byte order marks, as editors leave in empty files.
+/// The key files of a folder, sorted by name.
+fn key_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for entry in std::fs::read_dir(folder)? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if entry.file_type()?.is_file() && !name.starts_with('.') && !name.ends_with(".tmp") {
+            files.push(entry.path());
+        }
+    }
+
+    files.sort();
+    Ok(files)
+}
+
+/// Removes surrounding spaces, tabs and line ends only: a binary secret may begin or end with other white space.
+fn trim(bytes: &[u8]) -> &[u8] {
+    let is_content = |byte: &u8| !b" \t\r\n".contains(byte);
+    let start = bytes.iter().position(is_content).unwrap_or_default();
+    let end = bytes.iter().rposition(is_content).map_or(start, |last| last + 1);
+    &bytes[start..end]
+}
+
+fn is_invisible(letter: char) -> bool {
+    // zero-width characters, direction marks and the byte order mark
+    let has_no_width = matches!(letter, '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}');
+    letter.is_whitespace() || letter.is_control() || has_no_width
+}
+
+/// Returns whether a secret has nothing but white space, control characters and byte order marks, as editors leave in
+/// empty files.
 fn is_blank(secret: &[u8]) -> bool {
-    let is_invisible = |letter: char| {
-        letter.is_whitespace()
-            || letter.is_control()
-            || matches!(letter, '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}')
-    };
     match std::str::from_utf8(secret) {
         Ok(text) => text.chars().all(is_invisible),
+        // the byte order marks of UTF-16
         Err(_) => matches!(secret, b"\xff\xfe" | b"\xfe\xff"),
     }
 }

@@ -1,18 +1,22 @@
 //! Superuser tokens: claims `iss` and `server_id`, signed with HS256, or as an extension with ES256 or
-//! RS256 (protocol §11).
+//! RS256 (agency-protocol.md §11).
 
 use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use agencysh_os::lock;
 use jsonwebtoken::{Header, Validation};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::JwtSecret;
-use crate::lock;
 
 /// `iss` claim of all ArangoDB tokens.
 const ISSUER: &str = "arangodb";
+/// Lifetime of a signed token.
+const TOKEN_LIFETIME: Duration = Duration::from_secs(3600);
+/// Tokens that expire earlier are replaced.
+const RENEW_BEFORE: Duration = Duration::from_secs(600);
 
 /// Claims of a valid superuser token.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -114,14 +118,19 @@ pub fn verify(token: &str, secrets: &[JwtSecret]) -> Result<Claims, TokenError> 
         .get("server_id")
         .ok_or(TokenError::Claim { claim: "server_id" })?;
     let server_id = server_id.as_str().map_or_else(|| server_id.to_string(), str::to_owned);
-    let allowed_paths = claims.get("allowed_paths").map(|paths| {
-        let paths = Vec::<String>::deserialize(paths).ok().filter(|paths| !paths.is_empty());
-        paths.ok_or(TokenError::Claim { claim: "allowed_paths" })
-    });
+
+    let allowed_paths = claims.get("allowed_paths").map(parse_allowed_paths).transpose()?;
     Ok(Claims {
         server_id,
-        allowed_paths: allowed_paths.transpose()?,
+        allowed_paths,
     })
+}
+
+fn parse_allowed_paths(claim: &Value) -> Result<Vec<String>, TokenError> {
+    match Vec::<String>::deserialize(claim) {
+        Ok(paths) if !paths.is_empty() => Ok(paths),
+        _ => Err(TokenError::Claim { claim: "allowed_paths" }),
+    }
 }
 
 /// Verifies a session token and returns the name of its user.
@@ -142,6 +151,8 @@ fn decode(token: &str, secrets: &[JwtSecret]) -> Result<Map<String, Value>, Toke
     if header.typ.as_deref() != Some("JWT") {
         return Err(TokenError::Invalid);
     }
+
+    // the library checks the signature only: `exp` is optional, and is checked below without leeway
     let mut validation = Validation::new(header.alg);
     validation.required_spec_claims.clear();
     validation.validate_exp = false;
@@ -174,16 +185,12 @@ fn unix_now() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
-/// Lifetime of a signed token.
-const TOKEN_LIFETIME: Duration = Duration::from_secs(3600);
-/// Tokens that expire earlier are replaced.
-const RENEW_BEFORE: Duration = Duration::from_secs(600);
-
 /// Signs tokens and reuses each until shortly before it expires.
 #[derive(Debug)]
 pub struct TokenSource {
-    pub(crate) secret: JwtSecret,
+    secret: JwtSecret,
     server_id: String,
+    /// The last token, with the time at which it expires.
     current: Mutex<Option<(String, Instant)>>,
 }
 
@@ -195,6 +202,11 @@ impl TokenSource {
             server_id: server_id.into(),
             current: Mutex::default(),
         }
+    }
+
+    /// The secret that signs the tokens.
+    pub fn secret(&self) -> &JwtSecret {
+        &self.secret
     }
 
     /// Returns a source with the same secret and another `server_id`.
@@ -307,11 +319,6 @@ mod tests {
         assert!(claims.allows("/_api/version"));
         assert!(!claims.allows("/_api/agency/read"));
     }
-}
-
-#[cfg(test)]
-mod source_tests {
-    use super::*;
 
     #[test]
     fn a_fresh_token_is_handed_out_again() {

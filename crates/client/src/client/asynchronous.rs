@@ -1,23 +1,23 @@
 //! The client for asynchronous programs.
 //!
 //! The protocol (`retry`, `once`) is written once, as asynchronous functions. The blocking client runs them with
-//! [`finish`]: its requests and sleeps block, so that they never yield.
+//! [`finish`](super::finish): its requests and sleeps block, so that they never yield.
 
-use std::pin::{Pin, pin};
+use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use agencysh_agency::absolute_path;
 use serde_json::Value;
 
+use super::status::{CONFIG_PATH, LEADER_STATE_PATH};
 use super::{AgencyClient, Agent, ClientOptions, PollResult, Result, Transaction, WriteOutcome};
 use crate::http::{HttpError, Request, Response};
 use crate::{Deadline, Stop};
 
 type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// What an [`AsyncAgencyClient`] needs from the runtime of its program.
+/// Clock, randomness and network of an [`AsyncAgencyClient`], provided by the runtime of its program.
 pub trait AsyncTransport: Send + Sync {
     /// Monotonic time.
     fn now(&self) -> Instant;
@@ -32,7 +32,7 @@ pub trait AsyncTransport: Send + Sync {
     fn send(&self, request: Request) -> BoxFuture<'_, Result<Response, HttpError>>;
 }
 
-/// The way in which a client tells the time and waits.
+/// The source of time and randomness of a client.
 #[derive(Clone, Copy)]
 pub(super) enum Runtime<'a> {
     Blocking(&'a Deadline),
@@ -62,14 +62,6 @@ impl Runtime<'_> {
                 Ok(())
             }
         }
-    }
-}
-
-/// Runs an operation of a blocking client.
-pub(super) fn finish<T>(operation: impl Future<Output = T>) -> T {
-    match pin!(operation).poll(&mut Context::from_waker(Waker::noop())) {
-        Poll::Ready(result) => result,
-        Poll::Pending => unreachable!("only a client with an `AsyncTransport` yields"),
     }
 }
 
@@ -123,14 +115,12 @@ impl AsyncAgencyClient {
 
     /// The configuration of the likely leader; see [`AgencyClient::config`].
     pub async fn config(&self) -> Result<Value> {
-        self.0.get_json(super::status::CONFIG_PATH, &self.0.budget()).await
+        self.0.get_json(CONFIG_PATH, &self.0.budget()).await
     }
 
     /// Tree and log of the leader; see [`AgencyClient::state`].
     pub async fn state(&self) -> Result<Value> {
-        self.0
-            .get_json(super::status::LEADER_STATE_PATH, &self.0.budget())
-            .await
+        self.0.get_json(LEADER_STATE_PATH, &self.0.budget()).await
     }
 
     /// See [`AgencyClient::agents`].

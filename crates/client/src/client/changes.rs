@@ -50,6 +50,7 @@ impl ChangeSubscription {
     /// # Errors
     /// When the run must end; the script's own deadline ends the wait without an error.
     pub fn wait(&mut self, timeout: Duration) -> Result<bool, Stop> {
+        // a clone, so that its deadline can be borrowed while `poll` changes `self`
         let client = self.client.clone();
         let deadline = client.deadline();
         deadline.check()?;

@@ -7,11 +7,12 @@ use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
 
 impl AgencyClient {
-    /// As [`AgencyClient::read`], with a deserializer that limits the nesting depth itself. Also returns the size of
-    /// the response in bytes.
+    /// As [`AgencyClient::read`], but deserializes the result with `seed`. Also returns the size of its JSON in bytes.
+    ///
+    /// `seed` must limit the nesting depth: the parser does not.
     ///
     /// # Errors
-    /// [`ClientError`](super::ClientError).
+    /// Those of [`AgencyClient::read`]; a result that `seed` rejects counts as an invalid response.
     pub fn read_into<T>(
         &self,
         paths: &[&str],
@@ -27,10 +28,12 @@ impl AgencyClient {
         Ok((self.deserialize(&response, result, seed)?, result.len()))
     }
 
-    /// As [`AgencyClient::state`], with a deserializer that limits the nesting depth itself.
+    /// As [`AgencyClient::state`], but deserializes the response with `seed`.
+    ///
+    /// `seed` must limit the nesting depth: the parser does not.
     ///
     /// # Errors
-    /// [`ClientError`](super::ClientError).
+    /// Those of [`AgencyClient::state`]; a body that `seed` rejects counts as an invalid response.
     pub fn state_into<T>(&self, agent: Option<&str>, seed: impl for<'de> DeserializeSeed<'de, Value = T>) -> Result<T> {
         let response = self.send_state_request(agent)?;
         self.deserialize(&response, &response.body, seed)

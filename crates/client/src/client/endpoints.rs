@@ -3,8 +3,9 @@
 use std::collections::HashSet;
 use std::sync::Mutex;
 
+use agencysh_os::lock;
+
 use crate::http::Endpoint;
-use crate::lock;
 
 /// Maximum number of endpoints known only from redirects.
 const MAX_LEARNT_ENDPOINTS: usize = 16;
@@ -51,9 +52,13 @@ impl Endpoints {
     pub(super) fn promote(&self, leader: Endpoint) {
         let mut list = lock(&self.list);
         list.retain(|known| *known != leader);
-        if !self.configured.contains(&leader) && list.len() >= self.configured.len() + MAX_LEARNT_ENDPOINTS {
-            let oldest = list.iter().rposition(|known| !self.configured.contains(known));
-            oldest.map(|at| list.remove(at));
+
+        let is_full = list.len() >= self.configured.len() + MAX_LEARNT_ENDPOINTS;
+        if is_full
+            && !self.configured.contains(&leader)
+            && let Some(oldest) = list.iter().rposition(|known| !self.configured.contains(known))
+        {
+            list.remove(oldest);
         }
 
         list.insert(0, leader);
@@ -69,17 +74,28 @@ impl Endpoints {
         let Endpoint::Tcp { host, port, tls } = location else {
             return None;
         };
-        let is_loopback = |host: &str| ["localhost", "127.0.0.1", "[::1]"].contains(&host);
-        let has_port = |known: &&Endpoint| matches!(known, Endpoint::Tcp { port: own, .. } if own == port);
-        match list.iter().filter(has_port).collect::<Vec<_>>()[..] {
-            [
-                known @ Endpoint::Tcp {
-                    host: name, tls: own, ..
-                },
-            ] if own == tls && is_loopback(name) && is_loopback(host) => Some(known.clone()),
-            _ => None,
-        }
+
+        let same_port: Vec<&Endpoint> = list
+            .iter()
+            .filter(|known| matches!(known, Endpoint::Tcp { port: known_port, .. } if known_port == port))
+            .collect();
+        let [
+            known @ Endpoint::Tcp {
+                host: known_host,
+                tls: known_tls,
+                ..
+            },
+        ] = same_port[..]
+        else {
+            return None;
+        };
+        let is_same_server = known_tls == tls && is_loopback(known_host) && is_loopback(host);
+        is_same_server.then(|| known.clone())
     }
+}
+
+fn is_loopback(host: &str) -> bool {
+    ["localhost", "127.0.0.1", "[::1]"].contains(&host)
 }
 
 #[cfg(test)]
@@ -124,7 +140,7 @@ mod tests {
             let list = list.iter().map(|text| Endpoint::parse(text).unwrap()).collect();
             Endpoints::new(list)
                 .find(&Endpoint::parse(location).unwrap())
-                .map(|one| one.url())
+                .map(|endpoint| endpoint.url())
         };
 
         assert_eq!(known(&["tcp://h:40010"], "http://h:4001"), None);

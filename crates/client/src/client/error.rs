@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use agencysh_os::ForkedError;
+
 use crate::http::HttpError;
-use crate::{ForkedError, Stop, TokenError};
+use crate::{Stop, TokenError};
 
 /// Error of an agency operation.
 ///
@@ -179,5 +181,12 @@ impl From<HttpError> for ClientError {
             HttpError::Stopped(stop) => Self::Stopped(stop),
             other => Self::Http(other),
         }
+    }
+}
+
+pub(super) fn unknown_outcome(client_ids: Vec<String>, source: ClientError) -> ClientError {
+    ClientError::UnknownOutcome {
+        client_ids,
+        source: Box::new(source),
     }
 }

@@ -1,7 +1,7 @@
 //! The agency client: blocking, usable without Rhai.
 //!
-//! [`AgencyClient`] remembers the likely leader, follows redirects, retries idempotent requests with one backoff policy,
-//! and inquires about the outcome of a write whose response was lost (protocol §13).
+//! [`AgencyClient`] remembers the likely leader, follows redirects, retries idempotent requests with one backoff
+//! policy, and inquires about the outcome of a write whose response was lost (agency-protocol.md §13).
 //!
 //! * `request`: any request to the leader or to one agent
 //! * `retry`: sends a request with retries, within timeout and backoff of one operation
@@ -13,12 +13,16 @@
 //! * `deserialize`: reads of large values into a type of the caller
 //! * `watch`: poll, watch, wait
 //! * `changes`: subscription to changes
-//! * `asynchronous`: the same client for asynchronous programs
+//! * `asynchronous`: the same client for asynchronous programs; `blocking`: runs its operations without a runtime
 //! * `preview`: the effect of transactions, without writing them
+//! * `snapshot`: reads a live cluster into the model
 //! * `route`: what can be read through a forwarded port or a coordinator
 //! * `status`: configuration, state and health of the agents
+//!
+//! Most files add methods to the one type [`AgencyClient`], and so call each other. Begin with `operations`.
 
 mod asynchronous;
+mod blocking;
 mod changes;
 mod deserialize;
 mod endpoints;
@@ -41,28 +45,31 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_model::Snapshot;
-pub use asynchronous::{AsyncAgencyClient, AsyncTransport};
-use asynchronous::{Runtime, finish};
-pub use changes::ChangeSubscription;
+use agencysh_os::OwnerProcess;
+
+use crate::Deadline;
+use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
+use asynchronous::Runtime;
+use blocking::finish;
 use endpoints::Endpoints;
-pub use error::ClientError;
 use operations::WRONG_RESULT_COUNT;
+use response::classify;
+use retry::RetryBudget;
+use watch::{MAX_POLL_TIMEOUT, may_have_changed};
+
+pub use asynchronous::{AsyncAgencyClient, AsyncTransport};
+pub use changes::ChangeSubscription;
+pub use error::ClientError;
 pub use options::{ClientAuth, ClientOptions};
 pub use preview::Preview;
 pub use request::{AgencyRequest, is_read_only_request};
-use response::classify;
 pub use response::{MAX_RESPONSE_DEPTH, truncated};
-use retry::RetryBudget;
-pub(crate) use route::{Route, agents_of_pool};
-pub use status::{Agent, AgentHealth, Health};
-pub(crate) use status::{MAX_AGENTS, parse_agents};
-pub(crate) use watch::READ_INTERVAL;
-use watch::{MAX_POLL_TIMEOUT, may_have_changed};
-pub use watch::{PollEntry, PollResult, json_excerpt};
-pub use write::{Outcome, Transaction, WriteOutcome};
+pub use route::{Route, agents_of_pool};
+pub use status::{Agent, AgentHealth, Health, MAX_AGENTS, parse_agents};
+pub use watch::{PollEntry, PollResult, READ_INTERVAL, json_excerpt};
+pub use write::{Outcome, WriteOutcome};
 
-use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
-use crate::{Deadline, OwnerProcess};
+pub use agencysh_model::Transaction;
 
 /// Result of this module's functions, by default with [`ClientError`].
 type Result<T, E = ClientError> = std::result::Result<T, E>;
@@ -87,6 +94,7 @@ pub struct AgencyClient {
 /// Called with the redirecting agent, the leader that it names, and the requested path.
 type RedirectListener = Arc<dyn Fn(&Endpoint, &Endpoint, &str) + Send + Sync>;
 
+/// State that the clones of a client share.
 struct ClientInner {
     options: ClientOptions,
     endpoints: Endpoints,
@@ -127,11 +135,11 @@ impl AgencyClient {
             deadline,
             owner: OwnerProcess::default(),
         };
-        let inner = Arc::new(inner);
+
         Ok(Self {
             http,
             transport: None,
-            inner,
+            inner: Arc::new(inner),
             read_only: false,
             uses_velocypack: false,
             timeout: None,
@@ -213,11 +221,10 @@ impl AgencyClient {
     /// A read-only client for quick status checks: `timeout` limits each operation, this client's deadline does not
     /// apply.
     pub fn probe(&self, timeout: Duration) -> Self {
-        let options = &self.inner.options;
         let options = ClientOptions {
             timeout,
             connect_timeout: timeout,
-            ..options.clone()
+            ..self.inner.options.clone()
         };
         Self {
             read_only: true,
@@ -273,11 +280,13 @@ impl AgencyClient {
             .map_or(Runtime::Blocking(self.deadline()), Runtime::Async)
     }
 
-    pub(crate) fn http(&self) -> &HttpClient {
+    /// The HTTP client, with its connections and TLS settings.
+    pub fn http(&self) -> &HttpClient {
         &self.http
     }
 
-    pub(crate) fn auth(&self) -> &ClientAuth {
+    /// The credentials that are sent with each request.
+    pub fn auth(&self) -> &ClientAuth {
         &self.inner.options.auth
     }
 

@@ -6,15 +6,18 @@
 
 use std::time::Duration;
 
+use agencysh_os::lock;
 use serde_json::{Value, json};
 
+use super::error::unknown_outcome;
 use super::retry::{ApiCall, MIN_ATTEMPT_TIMEOUT, to_json};
-use super::write::{log_indices, results, unknown_outcome};
+use super::status::CONFIG_PATH;
+use super::write::{TRANSACT_PATH, WRITE_PATH};
+use super::write::{log_indices, results};
 use super::{AgencyClient, ClientError, Result, RetryBudget};
 use crate::http::Response;
-use crate::lock;
 
-/// Each leader sets this key before it serves requests (protocol §9.2).
+/// Each leader sets this key before it serves requests (agency-protocol.md §9.2).
 const TERM_PATH: &str = "/.agency/term";
 
 /// Time for a late request to arrive, or for the term to change; then its outcome is unknown.
@@ -48,6 +51,10 @@ fn client_id(item: &Value) -> Option<&str> {
     item.get(2)?.as_str()
 }
 
+fn client_ids(items: &[Value]) -> Vec<String> {
+    items.iter().filter_map(client_id).map(str::to_owned).collect()
+}
+
 fn is_applied(result: &Value) -> bool {
     result.as_u64().is_some_and(|index| index > 0)
 }
@@ -61,12 +68,12 @@ fn decided(results: &[Value]) -> usize {
 fn fenced(items: &[Value], term: u64) -> Option<Vec<Value>> {
     let mut items = items.to_vec();
     for item in items.iter_mut().filter(|item| client_id(item).is_some()) {
-        let own = item[1]
-            .as_object_mut()?
-            .insert(TERM_PATH.to_owned(), json!({ "old": term }));
-        if own.is_some() {
+        let preconditions = item[1].as_object_mut()?;
+        // a path has one precondition, and the caller's must not be replaced
+        if preconditions.contains_key(TERM_PATH) {
             return None;
         }
+        preconditions.insert(TERM_PATH.to_owned(), json!({ "old": term }));
     }
     Some(items)
 }
@@ -79,7 +86,6 @@ impl AgencyClient {
         items: &[Value],
         budget: &RetryBudget<'_>,
     ) -> Result<(u16, Vec<Value>)> {
-        let ids = || items.iter().filter_map(client_id).map(str::to_owned).collect();
         let mut done = Progress {
             status: 200,
             results: Vec::new(),
@@ -89,12 +95,14 @@ impl AgencyClient {
             let step = match self.attempt_once(call, &items[done.results.len()..], budget).await {
                 Ok(step) => step,
                 Err(ClientError::UnknownOutcome { source, .. }) => {
-                    return Err(unknown_outcome(ids(), *source));
+                    return Err(unknown_outcome(client_ids(items), *source));
                 }
                 Err(error) if done.results.is_empty() => return Err(error),
-                Err(error) => return Err(unknown_outcome(ids(), error)),
+                // earlier items may have been applied
+                Err(error) => return Err(unknown_outcome(client_ids(items), error)),
             };
 
+            // the first status other than 200 is that of the whole request
             if done.status == 200 {
                 done.status = step.status;
             }
@@ -115,8 +123,8 @@ impl AgencyClient {
 
         let body = to_json(with_fence.as_deref().unwrap_or(items))?;
         let target = match call {
-            WriteCall::Write => "/_api/agency/write",
-            WriteCall::Transact => "/_api/agency/transact",
+            WriteCall::Write => WRITE_PATH,
+            WriteCall::Transact => TRANSACT_PATH,
         };
         let request = ApiCall {
             is_idempotent: false,
@@ -134,9 +142,10 @@ impl AgencyClient {
         };
 
         match self.after_loss(call, items, fence, &cause, budget).await {
-            Ok(Some(found)) if found.results.len() == items.len() || budget.backoff().await? => Ok(found),
-            Ok(Some(found)) if found.results.is_empty() => Err(cause),
+            Ok(Some(progress)) if progress.results.len() == items.len() || budget.backoff().await? => Ok(progress),
+            Ok(Some(progress)) if progress.results.is_empty() => Err(cause),
             Err(stop @ ClientError::Stopped(_)) => Err(stop),
+            // `send_once` adds the client ids
             _ => Err(unknown_outcome(Vec::new(), cause)),
         }
     }
@@ -152,6 +161,7 @@ impl AgencyClient {
         let highest = received.results.iter().filter_map(Value::as_u64).max();
         self.update_fence(|fence| fence.index = fence.index.max(highest.unwrap_or(0)));
 
+        // an applied write shows that the fence still held for all writes before it
         let decided = decided(&received.results);
         let last_write_failed = items[decided..].iter().any(|item| client_id(item).is_some());
         if received.status == 200 || !last_write_failed || fence.term.is_none() {
@@ -180,7 +190,7 @@ impl AgencyClient {
         cause: &ClientError,
         budget: &RetryBudget<'_>,
     ) -> Result<Option<Progress>> {
-        let ids: Vec<String> = items.iter().filter_map(client_id).map(str::to_owned).collect();
+        let ids = client_ids(items);
         // an error object comes from the agent itself, which is done with the request then
         let is_answered = matches!(
             cause,
@@ -189,17 +199,18 @@ impl AgencyClient {
 
         // unless the agent was silent, also when the operation has no time left: its outcome would rarely be known
         let is_silent = matches!(cause, ClientError::Timeout { .. });
-        let least = if is_silent {
+        let min_timeout = if is_silent {
             Duration::ZERO
         } else {
             MIN_ATTEMPT_TIMEOUT.min(self.timeout())
         };
-        let budget = budget.extended_to(least);
+        let budget = budget.extended_to(min_timeout);
+
         let mut waits_since = None;
 
         loop {
             // before the inquiry, which is final only if the request could no longer apply when it was made
-            let is_dead = is_answered || fence.term.is_some() && self.read_term(&budget).await? > fence.term;
+            let is_final = is_answered || fence.term.is_some() && self.read_term(&budget).await? > fence.term;
             let indices = self.inquire_with_budget(&ids, &budget).await?;
             if !is_unambiguous(&ids, &indices) {
                 return Ok(None);
@@ -214,7 +225,8 @@ impl AgencyClient {
             }
 
             let is_complete = results.len() == ids.len();
-            if is_complete || is_dead {
+            if is_complete || is_final {
+                // a write that the inquiry does not find may have been applied, and compacted since
                 let is_certain = is_complete && !has_failed || self.retains(fence.index, &budget).await?;
                 let status = if has_failed { 412 } else { 200 };
                 return Ok(is_certain.then_some(Progress { status, results }));
@@ -246,7 +258,7 @@ impl AgencyClient {
         }
 
         // a wrong term only makes the write fail once
-        let config = self.get_json("/_api/agency/config", budget).await?;
+        let config = self.get_json(CONFIG_PATH, budget).await?;
         let index = config["commitIndex"].as_u64().unwrap_or(0);
         Ok(*lock(&self.inner.fence).insert(Fence {
             term: config["term"].as_u64(),
@@ -255,7 +267,9 @@ impl AgencyClient {
     }
 
     fn update_fence(&self, update: impl FnOnce(&mut Fence)) {
-        lock(&self.inner.fence).as_mut().map(update);
+        if let Some(fence) = lock(&self.inner.fence).as_mut() {
+            update(fence);
+        }
     }
 
     /// Reads the term that fences are compared with, and keeps it for later writes.

@@ -2,9 +2,8 @@
 //!
 //! Paths are relative to `/arango` unless they begin with `/`.
 
-use std::time::Duration;
-
 use agencysh_agency::{absolute_path, segments};
+use agencysh_model::paths;
 use serde_json::{Map, Value, json};
 
 use super::retry::MIN_ATTEMPT_TIMEOUT;
@@ -147,7 +146,7 @@ impl AgencyClient {
             Some(old) if old == json!({}) => json!({"old": {}, "oldEmpty": false}),
             Some(old) => json!({"old": old}),
         };
-        let transaction = Transaction::single(path, json!({"op": "set", "new": new})).when(path, condition);
+        let transaction = Transaction::new().set(path, new).when(path, condition);
         Ok(self.apply(path, transaction)?.is_some())
     }
 
@@ -177,15 +176,16 @@ impl AgencyClient {
     ) -> Result<T, E> {
         let path = absolute_path(path);
         let budget = self.budget();
+        // even the last try has enough time for an agent that responds
+        let min_timeout = MIN_ATTEMPT_TIMEOUT.min(self.timeout());
+        let client = || self.clone().with_timeout(budget.remaining().max(min_timeout));
+
         let mut tries = 0;
         loop {
-            // even the last try has enough time for an agent that responds
-            let least = MIN_ATTEMPT_TIMEOUT.min(self.timeout());
-            let client = |left: Duration| self.clone().with_timeout(left.max(least));
-            let last = client(budget.remaining()).get(&path)?;
+            let last = client().get(&path)?;
             let (result, new) = compute(last.as_ref())?;
             let Some(new) = new else { return Ok(result) };
-            if client(budget.remaining()).cas(&path, last.clone(), new)? {
+            if client().cas(&path, last.clone(), new)? {
                 return Ok(result);
             }
 
@@ -199,7 +199,7 @@ impl AgencyClient {
     /// Applies one operator; returns the log index.
     fn apply_operation(&self, path: &str, operation: Value) -> Result<u64> {
         let path = absolute_path(path);
-        let index = self.apply(&path, Transaction::single(&path, operation))?;
+        let index = self.apply(&path, Transaction::new().operation(&path, operation))?;
         index.ok_or(ClientError::OperationFailed { path })
     }
 
@@ -218,30 +218,21 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError::BadArgument`] for anything but `[operations, preconditions?, id?]`.
     pub fn parse_transaction(element: &Value) -> Result<Transaction> {
-        let bad = |reason: &str| ClientError::BadArgument {
-            reason: format!("a transaction is [operations, preconditions?, client id?]: {reason}"),
-        };
         let parts = element.as_array().filter(|parts| (1..=3).contains(&parts.len()));
-        let parts = parts.ok_or_else(|| bad("it must be an array with one to three elements"))?;
-        let map = |at: usize, name: &str| match parts.get(at) {
-            None => Ok(Value::Object(Map::new())),
-            Some(Value::Object(members)) => Ok(absolute_keys(members)),
-            Some(_) => Err(bad(&format!("{name} must be a map"))),
-        };
-        let (operations, preconditions) = (map(0, "operations")?, map(1, "preconditions")?);
-        if operations == json!({}) {
-            return Err(bad("operations must not be empty"));
+        let parts = parts.ok_or_else(|| invalid_transaction("it must be an array with one to three elements"))?;
+
+        let operations = parse_path_map(parts.first(), "operations")?;
+        let preconditions = parse_path_map(parts.get(1), "preconditions")?;
+        if operations.is_empty() {
+            return Err(invalid_transaction("operations must not be empty"));
         }
-        let client_id = match parts.get(2) {
-            None => None,
-            Some(Value::String(id)) => Some(id.clone()),
-            Some(_) => return Err(bad("the client id must be a string")),
-        };
-        Ok(Transaction {
-            operations,
-            preconditions,
-            client_id,
-        })
+
+        let transaction = Transaction::from_parts(operations, preconditions);
+        match parts.get(2) {
+            None => Ok(transaction),
+            Some(Value::String(id)) => Ok(transaction.with_client_id(id)),
+            Some(_) => Err(invalid_transaction("the client id must be a string")),
+        }
     }
 
     /// Parses an item of [`AgencyClient::transact`] as scripts write it; makes its paths absolute.
@@ -249,40 +240,16 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError::BadArgument`] for anything but a list of paths or a transaction.
     pub fn parse_transact_request_item(element: &Value) -> Result<Value> {
-        let paths = element.as_array().filter(|paths| !paths.is_empty()).and_then(|paths| {
-            paths
-                .iter()
-                .map(|path| path.as_str().map(absolute_path))
-                .collect::<Option<Vec<_>>>()
-        });
-        if let Some(paths) = paths {
+        if let Some(paths) = parse_path_list(element) {
             return Ok(paths.into());
         }
 
         let transaction = Self::parse_transaction(element)?;
-        let mut item = vec![transaction.operations, transaction.preconditions];
-        item.extend(transaction.client_id.map(Value::String));
+        let mut item = vec![json!(transaction.operations()), json!(transaction.preconditions())];
+        item.extend(transaction.client_id().map(Value::from));
         Ok(Value::Array(item))
     }
-}
 
-fn absolute_keys(members: &Map<String, Value>) -> Value {
-    members
-        .iter()
-        .map(|(path, value)| (absolute_path(path), value.clone()))
-        .collect()
-}
-
-/// The value at an absolute path of a tree.
-fn value_at(mut tree: Value, path: &str) -> Option<Value> {
-    let node = segments(path).try_fold(&mut tree, |node, key| node.as_object_mut()?.get_mut(key));
-    node.map(Value::take)
-}
-
-/// Counter of the ids that are unique in a deployment.
-const LATEST_ID: &str = "/arango/Sync/LatestID";
-
-impl AgencyClient {
     /// Adds `delta` to the integer at a path and returns the old value; a missing key counts as 0.
     ///
     /// Retries after concurrent changes until the timeout, and inquires after a lost response.
@@ -290,8 +257,8 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError::NotAnInteger`], and nothing is written; [`ClientError::CasExhausted`].
     pub fn cas_add(&self, path: &str, delta: i64) -> Result<i64> {
-        self.update_counter(path, |found| {
-            let old = found.map_or(Some(0), Value::as_i64)?;
+        self.update_counter(path, |current| {
+            let old = current.map_or(Some(0), Value::as_i64)?;
             Some((old, old.checked_add(delta)?))
         })
     }
@@ -306,8 +273,8 @@ impl AgencyClient {
             let reason = "the number of ids must be at least 1".to_owned();
             return Err(ClientError::BadArgument { reason });
         }
-        self.update_counter(LATEST_ID, |found| {
-            let next = match found {
+        self.update_counter(paths::LATEST_ID, |current| {
+            let next = match current {
                 None | Some(Value::Null) => 1,
                 Some(number) => number.as_u64()?.max(1),
             };
@@ -317,13 +284,43 @@ impl AgencyClient {
 
     /// `step` returns old and new value, or `None` if the current one is no integer.
     fn update_counter<N: Into<Value>>(&self, path: &str, step: impl Fn(Option<&Value>) -> Option<(N, N)>) -> Result<N> {
-        self.swap_with_retries(path, |found| match step(found) {
+        self.swap_with_retries(path, |current| match step(current) {
             Some((old, new)) => Ok((old, Some(new.into()))),
             None => Err(ClientError::NotAnInteger {
                 path: absolute_path(path),
             }),
         })
     }
+}
+
+fn invalid_transaction(reason: &str) -> ClientError {
+    ClientError::BadArgument {
+        reason: format!("a transaction is [operations, preconditions?, client id?]: {reason}"),
+    }
+}
+
+/// Parses the operations or the preconditions of a transaction; makes their paths absolute.
+fn parse_path_map(part: Option<&Value>, name: &str) -> Result<Map<String, Value>> {
+    match part {
+        None => Ok(Map::new()),
+        Some(Value::Object(members)) => Ok(members
+            .iter()
+            .map(|(path, value)| (absolute_path(path), value.clone()))
+            .collect()),
+        Some(_) => Err(invalid_transaction(&format!("{name} must be a map"))),
+    }
+}
+
+/// Parses a non-empty array of strings; makes them absolute paths.
+fn parse_path_list(element: &Value) -> Option<Vec<String>> {
+    let paths = element.as_array().filter(|paths| !paths.is_empty())?;
+    paths.iter().map(|path| path.as_str().map(absolute_path)).collect()
+}
+
+/// The value at an absolute path of a tree.
+fn value_at(mut tree: Value, path: &str) -> Option<Value> {
+    let node = segments(path).try_fold(&mut tree, |node, key| node.as_object_mut()?.get_mut(key));
+    node.map(Value::take)
 }
 
 #[cfg(test)]

@@ -41,7 +41,7 @@ impl ClientAuth {
     }
 
     /// Likely reason why a server responded with status 401.
-    pub(crate) fn rejection_reason(&self) -> &'static str {
+    pub fn rejection_reason(&self) -> &'static str {
         match self {
             Self::None => "no token or secret was given",
             Self::Signed(_) => "the JWT secret is wrong",
@@ -155,8 +155,8 @@ mod tests {
             (token(Duration::from_secs(60)), "another secret"),
             ("a.b".to_owned(), "malformed"),
         ] {
-            let found = ClientAuth::Token(token).rejection_reason();
-            assert!(found.contains(reason), "{found}");
+            let actual = ClientAuth::Token(token).rejection_reason();
+            assert!(actual.contains(reason), "{actual}");
         }
     }
 }

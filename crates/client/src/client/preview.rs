@@ -4,17 +4,15 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 
 use agencysh_agency::store::transaction::{TransactionOutcome, apply};
-use agencysh_agency::{Store, Value};
+use agencysh_agency::{Store, TreeChange, Value};
+use agencysh_model::paths;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::{AgencyClient, Result, Transaction};
-use crate::dump::TreeChange;
-
-const CLUSTER_ID: &str = "/arango/Cluster";
 
 /// Counters that servers compare, so that they must not go back.
-const VERSIONS: [&str; 2] = ["/arango/Plan/Version", "/arango/Current/Version"];
+const VERSIONS: [&str; 2] = [paths::PLAN_VERSION, paths::CURRENT_VERSION];
 
 /// A query returns hidden keys only if one of its paths is hidden; this one need not exist.
 const HIDDEN_PATH: &str = "/.hidden";
@@ -51,8 +49,7 @@ impl AgencyClient {
         let mut store = before.clone();
         for transaction in transactions {
             let previous = store.clone();
-            let envelope = json!([transaction.operations, transaction.preconditions]);
-            let outcome = apply(&mut store, &Value::from(envelope));
+            let outcome = apply(&mut store, &transaction.to_value());
             preview
                 .applied
                 .push(matches!(outcome, TransactionOutcome::Applied { .. }));
@@ -80,10 +77,10 @@ impl AgencyClient {
 
     /// Reads all values that transactions depend on or replace, from one state of the agency.
     fn read_affected(&self, transactions: &[Transaction]) -> Result<Store> {
-        let written = || transactions.iter().flat_map(|one| members(&one.operations));
-        let checked = transactions.iter().flat_map(|one| members(&one.preconditions));
+        let written = || transactions.iter().flat_map(Transaction::operations);
+        let checked = transactions.iter().flat_map(Transaction::preconditions);
         let mut paths: BTreeSet<String> = written().chain(checked).map(|(path, _)| path.clone()).collect();
-        paths.extend([CLUSTER_ID, HIDDEN_PATH].map(str::to_owned));
+        paths.extend([paths::CLUSTER_ID, HIDDEN_PATH].map(str::to_owned));
 
         loop {
             let is_covered = |path: &str| parents(path).any(|parent| paths.contains(parent));
@@ -95,15 +92,15 @@ impl AgencyClient {
             let store = Store::from_value(Value::from(self.read(&query)?));
 
             // The agency returns `{}` for the last level that exists of a missing path, also for an array or a string.
-            let is_unknown = |parent: &&str| {
-                let is_empty = store
-                    .get(parent)
-                    .and_then(Value::as_object)
-                    .is_some_and(|keys| keys.is_empty());
-                is_empty && !paths.contains(*parent) && !is_covered(parent)
-            };
-            let unknown = written().flat_map(|(path, _)| parents(path)).filter(is_unknown);
-            let unknown: Vec<String> = unknown.map(str::to_owned).collect();
+            let mut unknown = Vec::new();
+            for parent in written().flat_map(|(path, _)| parents(path)) {
+                let keys = store.get(parent).and_then(Value::as_object);
+                let is_empty = keys.is_some_and(|keys| keys.is_empty());
+                if is_empty && !paths.contains(parent) && !is_covered(parent) {
+                    unknown.push(parent.to_owned());
+                }
+            }
+
             if unknown.is_empty() {
                 return Ok(store);
             }
@@ -148,9 +145,10 @@ fn exact_changes(path: &str, before: Option<&Value>, after: Option<&Value>, chan
     }
 }
 
+/// The paths that one applied transaction adds to [`Preview::lost`].
 fn lost_paths(transaction: &Transaction, before: &Store, after: &Store) -> BTreeSet<String> {
     let mut lost = BTreeSet::new();
-    for (path, operation) in members(&transaction.operations) {
+    for (path, operation) in transaction.operations() {
         let node = replaced_node(before, path);
         let (Some(old), new) = (before.get(node), after.get(node)) else {
             continue;
@@ -164,13 +162,16 @@ fn lost_paths(transaction: &Transaction, before: &Store, after: &Store) -> BTree
         }
     }
 
-    // whoever states the old value knows it
-    let is_stated = |path: &str| {
-        let condition = transaction.preconditions.get(path);
-        condition.is_some_and(|condition| !condition.is_object() || condition.get("old").is_some())
-    };
-    lost.retain(|path| !is_stated(path) && !parents(path).any(is_stated));
+    lost.retain(|path| {
+        !states_old_value(transaction, path) && !parents(path).any(|parent| states_old_value(transaction, parent))
+    });
     lost
+}
+
+/// Returns whether a precondition states the value at `path`, so that its author knows what is replaced.
+fn states_old_value(transaction: &Transaction, path: &str) -> bool {
+    let condition = transaction.preconditions().get(path);
+    condition.is_some_and(|condition| !condition.is_object() || condition.get("old").is_some())
 }
 
 /// Adds the keys and arrays whose contents `new` has no place for. A changed scalar is no loss.
@@ -180,20 +181,28 @@ fn add_lost_contents(path: &str, old: &Value, new: Option<&Value>, lost: &mut BT
             let path = format!("{path}/{key}");
             match new.and_then(Value::as_object).and_then(|new| new.get(key)) {
                 Some(new) => add_lost_contents(&path, child, Some(new), lost),
-                None => drop(lost.insert(path)),
+                None => {
+                    lost.insert(path);
+                }
             }
         }
     } else if let Some(old) = old.as_array() {
         let new = new.and_then(Value::as_array).unwrap_or_default();
-        let loses_contents = |(old, replacement): (&Value, &Value)| {
-            let mut inner = BTreeSet::new();
-            add_lost_contents("", old, Some(replacement), &mut inner);
-            !inner.is_empty() && !new.contains(old)
-        };
-        if new.len() < old.len() || old.iter().zip(new).any(loses_contents) {
+        // an element that has only moved is no loss
+        let loses_element = old
+            .iter()
+            .zip(new)
+            .any(|(element, replacement)| loses_contents(element, replacement) && !new.contains(element));
+        if new.len() < old.len() || loses_element {
             lost.insert(path.to_owned());
         }
     }
+}
+
+fn loses_contents(old: &Value, new: &Value) -> bool {
+    let mut lost = BTreeSet::new();
+    add_lost_contents("", old, Some(new), &mut lost);
+    !lost.is_empty()
 }
 
 /// The precondition that a node has this value.
@@ -211,9 +220,10 @@ fn raises_version(path: &str, operation: &Json) -> bool {
     VERSIONS.contains(&path) && operation["op"] == "increment"
 }
 
+/// Builds [`Preview::guarded`].
 fn guarded(transaction: &Transaction, before: &Store) -> Json {
-    let mut preconditions = transaction.preconditions.as_object().cloned().unwrap_or_default();
-    for (path, operation) in members(&transaction.operations) {
+    let mut preconditions = transaction.preconditions().clone();
+    for (path, operation) in transaction.operations() {
         if raises_version(path, operation) {
             continue;
         }
@@ -227,34 +237,39 @@ fn guarded(transaction: &Transaction, before: &Store) -> Json {
     }
 
     json!([
-        transaction.operations,
+        transaction.operations(),
         preconditions,
-        transaction.client_id.as_deref().unwrap_or_default()
+        transaction.client_id().unwrap_or_default()
     ])
 }
 
-fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
-    let is_raised = |change: &TreeChange| match (&change.before, &change.after) {
+fn is_raised_version(change: &TreeChange) -> bool {
+    match (&change.before, &change.after) {
         (Some(Value::Int(old)), Some(Value::Int(new))) => old < new && VERSIONS.contains(&&*change.path),
         _ => false,
-    };
-    // a version that announces other changes has to announce their reversal as well
-    let has_other_changes = !changes.iter().all(is_raised);
+    }
+}
 
-    let (mut operations, mut preconditions) = (serde_json::Map::new(), serde_json::Map::new());
+/// Builds [`Preview::undo`].
+fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
+    // a version that announces other changes has to announce their reversal as well
+    let has_other_changes = !changes.iter().all(is_raised_version);
+
+    let mut undo = Transaction::new();
     for change in changes {
-        if has_other_changes && is_raised(change) {
-            operations.insert(change.path.clone(), json!({ "op": "increment" }));
+        let path = &change.path;
+        if has_other_changes && is_raised_version(change) {
+            undo = undo.increment(path);
             continue;
         }
-        let operation = match &change.before {
-            Some(value) => json!({ "op": "set", "new": value }),
-            None => json!({ "op": "delete" }),
+
+        undo = match &change.before {
+            Some(value) => undo.set(path, value),
+            None => undo.delete(path),
         };
-        operations.insert(change.path.clone(), operation);
-        preconditions.insert(change.path.clone(), unchanged(change.after.as_ref()));
+        undo = undo.when(path, unchanged(change.after.as_ref()));
     }
 
-    preconditions.insert(CLUSTER_ID.to_owned(), unchanged(after.get(CLUSTER_ID)));
-    (!changes.is_empty()).then(|| json!([operations, preconditions]))
+    let undo = undo.when(paths::CLUSTER_ID, unchanged(after.get(paths::CLUSTER_ID)));
+    (!changes.is_empty()).then(|| json!([undo.operations(), undo.preconditions()]))
 }

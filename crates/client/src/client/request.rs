@@ -27,6 +27,7 @@ impl AgencyClient {
     pub fn send(&self, request: &AgencyRequest<'_>) -> Result<Response> {
         let call = self.api_call(request)?;
         finish(self.request(&call, &self.budget())).map_err(|error| match error {
+            // there are no client ids to inquire with, so the cause says more
             ClientError::UnknownOutcome { source, .. } => *source,
             other => other,
         })
@@ -54,20 +55,19 @@ impl AgencyClient {
 
     fn api_call<'a>(&self, request: &AgencyRequest<'a>) -> Result<ApiCall<'a>> {
         let AgencyRequest { method, target, body } = *request;
-        let bad = |reason: &str| ClientError::BadArgument {
-            reason: reason.to_owned(),
-        };
         if !target.starts_with('/') {
-            return Err(bad("the path of a request must begin with '/'"));
+            return Err(bad_request("the path of a request must begin with '/'"));
         }
 
         match (method, body) {
-            ("GET" | "HEAD", Some(_)) => return Err(bad("a GET request must not have a body")),
+            ("GET" | "HEAD", Some(_)) => return Err(bad_request("a GET request must not have a body")),
             ("POST", None) => {
-                return Err(bad("a POST request needs a body: [[\"/\"]] reads the whole tree"));
+                return Err(bad_request(
+                    "a POST request needs a body: [[\"/\"]] reads the whole tree",
+                ));
             }
             ("GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE", _) => {}
-            _ => return Err(bad("the method must be GET, HEAD, POST, PUT, PATCH or DELETE")),
+            _ => return Err(bad_request("the method must be GET, HEAD, POST, PUT, PATCH or DELETE")),
         }
 
         let is_idempotent = is_read_only_request(method, target);
@@ -79,9 +79,16 @@ impl AgencyClient {
             method,
             body: body.unwrap_or_default(),
             is_idempotent,
+            // the caller gets every response but a redirect and "no leader"
             accepts_status: |status| !matches!(status, 307 | 503),
             ..ApiCall::get(target)
         })
+    }
+}
+
+fn bad_request(reason: &str) -> ClientError {
+    ClientError::BadArgument {
+        reason: reason.to_owned(),
     }
 }
 
@@ -112,16 +119,17 @@ pub fn is_read_only_request(method: &str, target: &str) -> bool {
     }
 }
 
-/// Strips `/_db/NAME`.
+/// Strips `/_db/NAME`, unless the name has dots, escapes or other special characters.
 fn strip_database(path: &str) -> &str {
-    let rest = path
-        .strip_prefix("/_db/")
-        .and_then(|rest| rest.split_at_checked(rest.find('/')?));
-    let is_plain = |name: &str| name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_-".contains(&b));
-    match rest {
-        Some((name, rest)) if is_plain(name) => rest,
-        _ => path,
+    if let Some(rest) = path.strip_prefix("/_db/")
+        && let Some(end) = rest.find('/')
+        && rest[..end]
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte))
+    {
+        return &rest[end..];
     }
+    path
 }
 
 #[cfg(test)]

@@ -2,11 +2,12 @@
 
 use std::marker::PhantomData;
 
-use agencysh_agency::Store;
 use agencysh_agency::json::{self, JsonComplexity, has_too_many_values};
+use agencysh_agency::{ErrorCode, Store};
 use serde_json::Value;
 
 use super::retry::{ApiCall, Attempt, AttemptError, to_json};
+use super::write::{INQUIRE_PATH, WRITE_PATH};
 use super::{ClientAuth, ClientError, Result};
 use crate::http::{Endpoint, HttpError, Response};
 
@@ -18,6 +19,8 @@ pub const MAX_RESPONSE_DEPTH: usize = 500;
 const MAX_ERROR_BYTES: usize = 1 << 20;
 /// Maximum length of a server's error message.
 const MAX_MESSAGE_CHARS: usize = 4096;
+/// Maximum length of a body that a message quotes.
+const MAX_EXCERPT_CHARS: usize = 80;
 
 /// Responses of agents.
 impl Response {
@@ -25,13 +28,12 @@ impl Response {
     pub(super) fn of_read(endpoint: Endpoint, tree: agencysh_agency::Value, paths: &[String]) -> Result<Self> {
         let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
         let body = to_json(&[Store::from_value(tree).read(&paths)])?;
-        let (message, url) = ("OK".to_owned(), endpoint.url());
         Ok(Self {
             status: 200,
-            message,
+            message: "OK".to_owned(),
             headers: Vec::new(),
             body,
-            url,
+            url: endpoint.url(),
             endpoint,
         })
     }
@@ -39,7 +41,7 @@ impl Response {
     /// The body as JSON.
     pub(super) fn json(&self) -> Result<Value> {
         self.check_value_count()?;
-        parse(&self.body).map_err(|reason| self.invalid(&reason))
+        parse(&self.body).map_err(|error| self.invalid(&error.to_string()))
     }
 
     /// Checks that the parsed body will fit into memory.
@@ -48,13 +50,10 @@ impl Response {
     /// [`HttpError::TooManyValues`].
     pub(super) fn check_value_count(&self) -> Result<()> {
         if has_too_many_values(&self.body) {
-            Err(HttpError::TooManyValues {
-                endpoint: self.endpoint.to_string(),
-            }
-            .into())
-        } else {
-            Ok(())
+            let endpoint = self.endpoint.to_string();
+            return Err(HttpError::TooManyValues { endpoint }.into());
         }
+        Ok(())
     }
 
     fn invalid(&self, reason: &str) -> ClientError {
@@ -95,35 +94,40 @@ impl Response {
 
     /// The parsed body; null when it is no JSON or too large for an error object.
     fn error_object(&self) -> Value {
-        match self.body.len() {
-            ..=MAX_ERROR_BYTES => serde_json::from_slice(&self.body).unwrap_or_default(),
-            _ => Value::Null,
+        if self.body.len() > MAX_ERROR_BYTES {
+            return Value::Null;
         }
+        serde_json::from_slice(&self.body).unwrap_or_default()
     }
 }
 
 /// Parses JSON of up to [`MAX_RESPONSE_DEPTH`] levels.
-fn parse(text: &[u8]) -> Result<Value, String> {
+fn parse(text: &[u8]) -> serde_json::Result<Value> {
     if JsonComplexity::measure(text).depth > MAX_RESPONSE_DEPTH {
-        return Err(format!("more than {MAX_RESPONSE_DEPTH} levels of nesting"));
+        let message = format!("more than {MAX_RESPONSE_DEPTH} levels of nesting");
+        return Err(serde::de::Error::custom(message));
     }
-    json::deserialize(text, PhantomData).map_err(|error| error.to_string())
+    json::deserialize(text, PhantomData)
 }
 
-/// Classifies a response (protocol §13.2).
+/// Classifies a response (agency-protocol.md §13.2).
 pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response) -> Attempt {
     let status = response.status;
     let endpoint = response.endpoint.url();
     let is_final = match status {
         200..=299 => true,
         _ if (call.accepts_status)(status) => true,
+        // these carry results: a failed precondition, a reserved path, client ids that are not found
         412 => call.is_write(),
-        403 => call.target.ends_with("/write"),
-        404 => call.target.ends_with("/inquire") && response.has("results"),
+        403 => call.target == WRITE_PATH,
+        404 => call.target == INQUIRE_PATH && response.has("results"),
         _ => false,
     };
+    if is_final {
+        return Attempt::Done(response);
+    }
+
     match status {
-        _ if is_final => Attempt::Done(response),
         307 | 308 => match response.header("location").and_then(leader) {
             Some(leader) => Attempt::Redirected(leader),
             None => {
@@ -147,8 +151,9 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
         408 | 500 | 502..=599 => Attempt::MaybeExecuted(match response.rejection() {
             // an agent that is starting, or has lost its leadership
             ClientError::Rejected {
-                error_num: Some(503), ..
-            } => AttemptError::NoLeader(None),
+                error_num: Some(number),
+                ..
+            } if number == i64::from(ErrorCode::HttpServiceUnavailable) => AttemptError::NoLeader(None),
             other => AttemptError::Status(other),
         }),
         _ => Attempt::Rejected(response.rejection()),
@@ -172,14 +177,14 @@ pub fn truncated(text: &str, max_chars: usize) -> String {
     }
 }
 
-/// The first 80 characters of a body, quoted for messages.
+/// The beginning of a body, quoted for messages.
 fn excerpt(body: &[u8]) -> String {
     if body.is_empty() {
         return "an empty body".to_owned();
     }
     // a character has up to four bytes
-    let beginning = String::from_utf8_lossy(&body[..body.len().min(4 * 80)]);
-    format!("'{}'", truncated(&beginning, 80).escape_debug())
+    let beginning = String::from_utf8_lossy(&body[..body.len().min(4 * MAX_EXCERPT_CHARS)]);
+    format!("'{}'", truncated(&beginning, MAX_EXCERPT_CHARS).escape_debug())
 }
 
 #[cfg(test)]
@@ -197,7 +202,7 @@ mod tests {
         }
         for levels in [MAX_RESPONSE_DEPTH + 1, 1_000_000] {
             let error = parse(nested(levels).as_bytes()).unwrap_err();
-            assert_eq!(error, "more than 500 levels of nesting");
+            assert_eq!(error.to_string(), "more than 500 levels of nesting");
         }
         assert!(parse(format!("{} invalid", nested(200)).as_bytes()).is_err());
     }

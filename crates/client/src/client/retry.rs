@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 use serde_json::Value;
 
-use super::write::unknown_outcome;
+use super::error::unknown_outcome;
+use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::{AgencyClient, ClientError, Result, Runtime, classify, velocypack};
 use crate::Stop;
 use crate::http::{Endpoint, HttpError, Request, Response};
@@ -20,6 +21,11 @@ const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Maximum size of an agent's response: parsed, it takes several times as much memory.
 const MAX_RESPONSE_BYTES: u64 = 256 << 20;
+
+/// First delay between two attempts.
+const MIN_RETRY_DELAY: Duration = Duration::from_millis(10);
+/// Maximum delay: an election takes about a second.
+const MAX_RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// A request that is not addressed to an endpoint yet.
 #[derive(Debug, Clone)]
@@ -61,7 +67,7 @@ impl<'a> ApiCall<'a> {
 
     /// Returns whether 412 is a valid result.
     pub(super) fn is_write(&self) -> bool {
-        self.target.ends_with("/write") || self.target.ends_with("/transact")
+        matches!(self.target, WRITE_PATH | TRANSACT_PATH)
     }
 }
 
@@ -71,7 +77,9 @@ pub(super) enum Attempt {
     Redirected(Endpoint),
     /// Not executed; a retry may succeed, also with another agent.
     Retry(AttemptError),
+    /// The request may have been executed; it is retried only if it is idempotent.
     MaybeExecuted(AttemptError),
+    /// A retry would fail in the same way.
     Rejected(ClientError),
 }
 
@@ -245,7 +253,9 @@ impl AgencyClient {
         let mut url = format!("{}{}", endpoint.url(), call.target);
         if let Some(end) = call.poll_until {
             let wait = end.saturating_duration_since(self.runtime().now());
-            url.push_str(&format!("&timeout={}", (wait.as_secs_f64() * 1000.0).ceil() / 1000.0));
+            // rounded up to milliseconds, so that the poll does not end early
+            let seconds = (wait.as_secs_f64() * 1000.0).ceil() / 1000.0;
+            url.push_str(&format!("&timeout={seconds}"));
             timeout += wait;
         }
 
@@ -345,11 +355,6 @@ fn no_response(error: AttemptError, budget: &RetryBudget<'_>, endpoints: String)
     }
 }
 
-/// First delay.
-const MIN_RETRY_DELAY: Duration = Duration::from_millis(10);
-/// Maximum delay: an election takes about a second.
-const MAX_RETRY_DELAY: Duration = Duration::from_millis(250);
-
 /// Timeout and exponential backoff of one operation: the only retry policy of the client.
 ///
 /// Delays double from 10 ms to 250 ms, minus a random jitter of up to a half.
@@ -370,9 +375,9 @@ impl<'a> RetryBudget<'a> {
         }
     }
 
-    /// Returns a budget with the remaining time of this one, but at least `least`.
-    pub(super) fn extended_to(&self, least: Duration) -> Self {
-        Self::new(self.runtime, self.remaining().max(least))
+    /// Returns a budget with the remaining time of this one, but at least `minimum`.
+    pub(super) fn extended_to(&self, minimum: Duration) -> Self {
+        Self::new(self.runtime, self.remaining().max(minimum))
     }
 
     pub(super) fn elapsed(&self) -> Duration {
@@ -396,6 +401,7 @@ impl<'a> RetryBudget<'a> {
     }
 }
 
+/// The delay after `retries` earlier ones; `random`, from 0 to 1, determines the jitter.
 fn retry_delay(retries: u32, random: f64) -> Duration {
     let full = MIN_RETRY_DELAY
         .saturating_mul(2_u32.saturating_pow(retries))

@@ -1,4 +1,4 @@
-//! Finds out what can be read through the given endpoints.
+//! Finds out where the tree can be read through the given endpoints.
 //!
 //! In Docker and Kubernetes they are forwarded ports: the addresses in the agency's pool, and so those in redirects,
 //! lead nowhere. Often only a coordinator is exposed.
@@ -6,16 +6,15 @@
 use std::time::Duration;
 
 use agencysh_agency::Value;
+use agencysh_agency::recorded::extract_tree;
 use agencysh_model::{AgentState, Agents, Gap, Tree};
 use serde_json::Value as Json;
 
 use super::retry::{ApiCall, RetryBudget};
-use super::status::{CONFIG_PATH, HEALTH_TIMEOUT, LEADER_STATE_PATH, leader_id, parse_agents};
+use super::status::{CONFIG_PATH, HEALTH_TIMEOUT, LEADER_STATE_PATH, STATE_PATH, leader_id, parse_agents};
 use super::{AgencyClient, Agent, ClientError, Result, finish};
-use crate::dump::extract_tree;
 use crate::http::{Endpoint, Response};
 
-const STATE_PATH: &str = "/_api/agency/state";
 const STORES_PATH: &str = "/_api/agency/stores";
 const ROLE_PATH: &str = "/_admin/server/role";
 const COORDINATOR_STATE_PATH: &str = "/_api/cluster/agency-dump";
@@ -29,15 +28,18 @@ const MAX_ACKNOWLEDGEMENT_SECONDS: f64 = 5.0;
 
 /// Where tree and log can be read.
 #[derive(Clone, Debug)]
-pub(crate) enum Route {
+pub enum Route {
+    /// At the leading agent.
     Leader,
     /// An agent's own copy; the gap says why the leader's cannot be read.
     Copy(Endpoint, Gap),
+    /// Through a coordinator, which returns the state of the agency.
     Coordinator,
 }
 
 impl Route {
-    pub(crate) fn gap(&self) -> Option<&Gap> {
+    /// Why the data on this route may be out of date.
+    pub fn gap(&self) -> Option<&Gap> {
         match self {
             Self::Copy(_, gap) => Some(gap),
             Self::Leader | Self::Coordinator => None,
@@ -53,6 +55,17 @@ pub(super) struct Contact {
 }
 
 impl Contact {
+    /// `None` if the agent has not responded.
+    fn of_agent(agent: &AgentState) -> Option<Self> {
+        if !agent.reachable {
+            return None;
+        }
+        Some(Self {
+            endpoint: Endpoint::parse(&agent.endpoint).ok()?,
+            config: agent.config.root().into(),
+        })
+    }
+
     pub(super) fn id(&self) -> Option<&str> {
         self.config.pointer("/configuration/id")?.as_str()
     }
@@ -79,10 +92,10 @@ impl AgencyClient {
     /// The agents at the given endpoints if those are forwarded ports; none if the pool's addresses can be used.
     pub(super) fn forwarded_contacts(&self, first: &Contact) -> Result<Vec<Contact>> {
         let members = self.agents_in(&first.config)?;
-        let Some(own) = members.iter().find(|agent| Some(&*agent.id) == first.id()) else {
+        let Some(member) = members.iter().find(|agent| Some(&*agent.id) == first.id()) else {
             return Ok(Vec::new());
         };
-        let Ok(address) = self.pool_endpoint(own) else {
+        let Ok(address) = self.pool_endpoint(member) else {
             return Ok(Vec::new());
         };
         if address == first.endpoint {
@@ -96,19 +109,16 @@ impl AgencyClient {
             _ => {}
         }
 
-        let others = self
-            .inner
-            .options
-            .endpoints
-            .iter()
-            .filter(|other| **other != first.endpoint);
+        let given = &self.inner.options.endpoints;
+        let remaining = given.iter().filter(|endpoint| **endpoint != first.endpoint);
         let environment = self.deadline().environment();
-        let others = environment.map_concurrently(others, |other| self.contact(other, HEALTH_TIMEOUT));
+        let results = environment.map_concurrently(remaining, |endpoint| self.contact(endpoint, HEALTH_TIMEOUT));
         self.deadline().check()?;
-        Ok([first.clone()]
-            .into_iter()
-            .chain(others.into_iter().flatten())
-            .collect())
+
+        // agents that do not respond are left out
+        let mut contacts = vec![first.clone()];
+        contacts.extend(results.into_iter().flatten());
+        Ok(contacts)
     }
 
     /// The error for a redirect that leads nowhere, if that is because `follower` is a forwarded port.
@@ -124,8 +134,9 @@ impl AgencyClient {
             config,
         };
 
-        let own = members.iter().find(|agent| Some(&*agent.id) == contact.id())?;
-        let address = self.pool_endpoint(own).ok().filter(|address| address != follower)?;
+        // an agent is behind a forwarded port if it does not respond at its own address in the pool
+        let member = members.iter().find(|agent| Some(&*agent.id) == contact.id())?;
+        let address = self.pool_endpoint(member).ok().filter(|address| address != follower)?;
         let call = ApiCall {
             attempt_timeout: Some(POOL_PROBE_TIMEOUT),
             ..call
@@ -150,10 +161,12 @@ impl AgencyClient {
     }
 
     /// The agents that the given endpoints lead to if those are forwarded ports, as ids with URLs.
-    pub(crate) fn forwarded_agents(&self) -> Result<Vec<(String, String)>> {
+    pub fn forwarded_agents(&self) -> Result<Vec<(String, String)>> {
         let contacts = self.forwarded_contacts(&self.first_contact()?)?;
-        let agent = |contact: &Contact| Some((contact.id()?.to_owned(), contact.endpoint.url()));
-        Ok(contacts.iter().filter_map(agent).collect())
+        Ok(contacts
+            .iter()
+            .filter_map(|contact| Some((contact.id()?.to_owned(), contact.endpoint.url())))
+            .collect())
     }
 
     /// Asks all agents that can be reached; does not wait for an election.
@@ -164,8 +177,8 @@ impl AgencyClient {
         }
     }
 
-    /// Like [`Self::survey`], but asks other agents only if the first one does not lead.
-    pub(crate) fn find_route(&self) -> Result<Route> {
+    /// How the agency is reached; asks other agents only if the first one does not lead, and waits for no election.
+    pub fn find_route(&self) -> Result<Route> {
         match self.first_contact() {
             Err(ClientError::NotAnAgent { .. }) => Ok(Route::Coordinator),
             Ok(first) if first.is_leader() => Ok(Route::Leader),
@@ -180,13 +193,18 @@ impl AgencyClient {
         let agents = if contacts.is_empty() {
             let mut states = Vec::new();
             for health in self.health_of(members, &[])?.agents {
-                if let (true, Ok(endpoint)) = (health.reachable, self.pool_endpoint(&health.agent)) {
+                if health.reachable
+                    && let Ok(endpoint) = self.pool_endpoint(&health.agent)
+                {
                     contacts.push(Contact {
                         endpoint,
                         config: health.config.clone(),
                     });
                 }
-                let config = health.error.map_or_else(|| Ok(health.config.into()), Err);
+                let config = match health.error {
+                    Some(error) => Err(error),
+                    None => Ok(health.config.into()),
+                };
                 states.push(AgentState::new(health.agent.id, health.agent.endpoint, config));
             }
             Agents::new(states)
@@ -194,8 +212,11 @@ impl AgencyClient {
             agents_behind(&contacts, members)
         };
 
-        let is_leader = |contact: &&Contact| contact.is_leader() && contact.id() == agents.leader_id.as_deref();
-        if let Some(leader) = contacts.iter().find(is_leader) {
+        let leader = contacts
+            .iter()
+            .find(|contact| contact.is_leader() && contact.id() == agents.leader_id.as_deref());
+        if let Some(leader) = leader {
+            // a follower would redirect to the leader's internal address
             if agents.is_indirect {
                 self.inner.endpoints.promote(leader.endpoint.clone());
             }
@@ -238,17 +259,21 @@ impl AgencyClient {
     }
 
     /// Tree and log, as `GET /_api/agency/state` returns them.
-    pub(crate) fn state_by(&self, route: &Route) -> Result<Value> {
-        let get = |target| ApiCall {
-            attempt_timeout: Some(self.timeout()),
-            ..ApiCall::get(target)
-        };
+    pub fn state_by(&self, route: &Route) -> Result<Value> {
         let response = match route {
-            Route::Leader => finish(self.request(&get(LEADER_STATE_PATH), &self.budget())),
-            Route::Copy(endpoint, _) => finish(self.request_agent(endpoint, &get(STATE_PATH))),
+            Route::Leader => finish(self.request(&self.state_call(LEADER_STATE_PATH), &self.budget())),
+            Route::Copy(endpoint, _) => finish(self.request_agent(endpoint, &self.state_call(STATE_PATH))),
             Route::Coordinator => finish(self.request_coordinator_state(&self.budget())),
         };
         self.parse_value(&response?)
+    }
+
+    /// A request for tree and log. They can be very large, so one attempt may take the whole timeout.
+    fn state_call(&self, target: &'static str) -> ApiCall<'static> {
+        ApiCall {
+            attempt_timeout: Some(self.timeout()),
+            ..ApiCall::get(target)
+        }
     }
 
     /// A tree with at least `paths`, and the log index at which it was read if that is known.
@@ -270,7 +295,7 @@ impl AgencyClient {
 
     /// Reads at the leader, and waits for an election. If it has no result, or the leader is out of reach, returns an
     /// agent's own copy with a gap.
-    pub(crate) fn read_best_copy(&self, paths: &[&str]) -> Result<(Value, Option<Gap>)> {
+    pub fn read_best_copy(&self, paths: &[&str]) -> Result<(Value, Option<Gap>)> {
         let error = match self.read_value(paths) {
             Err(error @ (ClientError::NoLeader { .. } | ClientError::LeaderOutOfReach { .. })) => error,
             read => return Ok((read?, None)),
@@ -289,11 +314,7 @@ impl AgencyClient {
     }
 
     async fn request_coordinator_state(&self, budget: &RetryBudget<'_>) -> Result<Response> {
-        let call = ApiCall {
-            attempt_timeout: Some(self.timeout()),
-            ..ApiCall::get(COORDINATOR_STATE_PATH)
-        };
-        let result = self.request(&call, budget).await;
+        let result = self.request(&self.state_call(COORDINATOR_STATE_PATH), budget).await;
 
         // A DB-server refuses with the status that a coordinator has for a user without rights.
         if let Err(ClientError::Rejected { endpoint, status, .. }) = &result
@@ -325,15 +346,8 @@ impl AgencyClient {
 }
 
 /// All members of the pool if it has more than these agents, which have all responded.
-pub(crate) fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
-    let contact = |agent: &AgentState| {
-        let endpoint = Endpoint::parse(&agent.endpoint).ok().filter(|_| agent.reachable)?;
-        Some(Contact {
-            endpoint,
-            config: agent.config.root().into(),
-        })
-    };
-    let contacts: Vec<Contact> = asked.iter().map(contact).collect::<Option<_>>()?;
+pub fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
+    let contacts: Vec<Contact> = asked.iter().map(Contact::of_agent).collect::<Option<_>>()?;
     let members = parse_agents(&contacts.first()?.config);
     (members.len() > asked.len()).then(|| agents_behind(&contacts, members))
 }
@@ -378,6 +392,7 @@ fn lost_contact(leader: &Contact, follower: &str) -> Option<String> {
         .then(|| format!("it has not acknowledged the leader's entries for {seconds:.0} s"))
 }
 
+/// Explains why the copy of an agent is shown instead of the leader's tree.
 fn leader_gap(agents: &Agents, copy: &Contact) -> Gap {
     let shown = format!(
         "this is the copy of {}, which may be stale",

@@ -4,8 +4,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use agencysh_agency::{LenientParseError, Value, absolute_path, json};
-use agencysh_model::paths::REPLICATION_STATE;
-use agencysh_model::{Gap, Snapshot, Tree};
+use agencysh_model::{Gap, Snapshot, Tree, paths};
 
 use super::{AgencyClient, ClientError, Result, Route, WRONG_RESULT_COUNT, finish};
 use crate::http::{Endpoint, HttpError, Request, Response};
@@ -16,13 +15,16 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Number of servers that are asked at a time, each from its own thread.
 const MAX_PARALLEL_PROBES: usize = 64;
 
+/// The paths that make up the tree of a cluster.
+const CLUSTER_PATHS: [&str; 2] = [paths::ROOT, paths::REPLICATION_STATE];
+
 impl AgencyClient {
     /// Reads the whole tree of the cluster in one request, without asking the other agents.
     ///
     /// # Errors
     /// As for [`AgencyClient::read`].
     pub fn snapshot_of_tree(&self) -> Result<Snapshot> {
-        let tree = Tree::new(self.read_value(&["/arango", REPLICATION_STATE])?);
+        let tree = Tree::new(self.read_value(&CLUSTER_PATHS)?);
         Ok(Snapshot {
             tree,
             now: Some(self.deadline().environment().system_now()),
@@ -44,8 +46,8 @@ impl AgencyClient {
         let (agents, route) = self.survey()?;
         let mut gaps: Vec<_> = route.gap().cloned().into_iter().collect();
 
-        let whole = ["/arango", REPLICATION_STATE];
-        let read = self.tree_by(&route, if paths.is_empty() { &whole } else { paths });
+        let wanted: &[&str] = if paths.is_empty() { &CLUSTER_PATHS } else { paths };
+        let read = self.tree_by(&route, wanted);
         let (root, index) = match (read, gaps.first_mut()) {
             // The agents alone still tell what is wrong.
             (Err(error), Some(gap)) if !matches!(error, ClientError::Stopped(_)) => {

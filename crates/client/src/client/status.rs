@@ -10,6 +10,7 @@ use super::route::Contact;
 use super::{AgencyClient, ClientError, Result, finish};
 use crate::http::{Endpoint, HttpError, Response};
 
+pub(super) const STATE_PATH: &str = "/_api/agency/state";
 pub(super) const LEADER_STATE_PATH: &str = "/_api/agency/state?redirectToLeader=true";
 pub(super) const CONFIG_PATH: &str = "/_api/agency/config";
 
@@ -17,7 +18,7 @@ pub(super) const CONFIG_PATH: &str = "/_api/agency/config";
 pub(super) const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Maximum size of an agency; health checks use one thread per agent.
-pub(crate) const MAX_AGENTS: usize = 100;
+pub const MAX_AGENTS: usize = 100;
 
 /// A member of the agency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -91,14 +92,8 @@ impl AgencyClient {
     }
 
     pub(super) fn send_state_request(&self, agent: Option<&str>) -> Result<Response> {
-        self.get_from(
-            agent,
-            if agent.is_none() {
-                LEADER_STATE_PATH
-            } else {
-                "/_api/agency/state"
-            },
-        )
+        let target = if agent.is_none() { LEADER_STATE_PATH } else { STATE_PATH };
+        self.get_from(agent, target)
     }
 
     /// Sends a GET request to the given agent, or to the likely leader.
@@ -120,27 +115,26 @@ impl AgencyClient {
         loop {
             let response = finish(self.request(&ApiCall::get(CONFIG_PATH), &budget))?;
             let config = response.json()?;
+            let leader = parse_agents(&config).into_iter().find(|agent| agent.is_leader);
 
-            // An agent that leads is used where it has responded, which may be a forwarded port.
-            let own_id = config.pointer("/configuration/id").and_then(Value::as_str);
-            let is_own = |agent: &Agent| agent.is_leader && Some(&*agent.id) == own_id;
-            if let Some(leader) = parse_agents(&config).into_iter().find(is_own) {
-                return Ok(leader);
+            if let Some(leader) = leader {
+                // An agent that leads is used where it has responded, which may be a forwarded port.
+                if config.pointer("/configuration/id").and_then(Value::as_str) == Some(&*leader.id) {
+                    return Ok(leader);
+                }
+                if let Ok(endpoint) = self.pool_endpoint(&leader)
+                    && self.is_leader(&endpoint, &leader.id, HEALTH_TIMEOUT.min(budget.remaining()))?
+                {
+                    endpoints.promote(endpoint);
+                    return Ok(leader);
+                }
             }
 
-            if let Some(leader) = parse_agents(&config).into_iter().find(|agent| agent.is_leader)
-                && let Ok(endpoint) = self.pool_endpoint(&leader)
-                && self.is_leader(&endpoint, &leader.id, HEALTH_TIMEOUT.min(budget.remaining()))?
-            {
-                endpoints.promote(endpoint);
-                return Ok(leader);
-            }
             endpoints.rotate(&endpoints.current());
             if !finish(budget.backoff())? {
-                let (after, endpoints) = (budget.elapsed(), self.endpoints().join(", "));
                 return Err(ClientError::NoLeader {
-                    after,
-                    endpoints,
+                    after: budget.elapsed(),
+                    endpoints: self.endpoints().join(", "),
                     source: None,
                 });
             }
@@ -177,13 +171,13 @@ impl AgencyClient {
 
     pub(super) fn agents_in(&self, config: &Value) -> Result<Vec<Agent>> {
         let agents = parse_agents(config);
-        match agents.len() {
-            ..=MAX_AGENTS => Ok(agents),
-            size => Err(ClientError::InvalidResponse {
+        if agents.len() > MAX_AGENTS {
+            return Err(ClientError::InvalidResponse {
                 endpoint: self.endpoints().join(", "),
-                reason: format!("the pool has {size} agents, more than {MAX_AGENTS}"),
-            }),
+                reason: format!("the pool has {} agents, more than {MAX_AGENTS}", agents.len()),
+            });
         }
+        Ok(agents)
     }
 
     /// Checks all agents in parallel.
@@ -246,21 +240,22 @@ impl AgencyClient {
     }
 
     /// Endpoint of an agent in the agency's pool. Unix sockets must be among the configured endpoints.
-    pub(crate) fn pool_endpoint(&self, agent: &Agent) -> Result<Endpoint> {
+    pub fn pool_endpoint(&self, agent: &Agent) -> Result<Endpoint> {
         let invalid = |reason: &str| ClientError::InvalidResponse {
             endpoint: agent.endpoint.clone(),
             reason: format!("the pool's endpoint of {}: {reason}", agent.id),
         };
         let endpoint = Endpoint::parse(&agent.endpoint).map_err(|error| invalid(&error.to_string()))?;
-        match endpoint {
-            Endpoint::Unix { .. } if !self.inner.options.endpoints.contains(&endpoint) => {
-                Err(invalid("a Unix socket that is not among the configured endpoints"))
-            }
-            other => Ok(other),
+
+        // a server must not direct the client to a socket on this machine
+        if matches!(endpoint, Endpoint::Unix { .. }) && !self.inner.options.endpoints.contains(&endpoint) {
+            return Err(invalid("a Unix socket that is not among the configured endpoints"));
         }
+        Ok(endpoint)
     }
 }
 
+/// The leader in a configuration; agents report an empty id while they know none.
 pub(super) fn leader_id(config: &Value) -> Option<&str> {
     config
         .get("leaderId")
@@ -269,7 +264,7 @@ pub(super) fn leader_id(config: &Value) -> Option<&str> {
 }
 
 /// The members of the agency in a configuration, sorted by id.
-pub(crate) fn parse_agents(config: &Value) -> Vec<Agent> {
+pub fn parse_agents(config: &Value) -> Vec<Agent> {
     let leader = leader_id(config);
     let pool = config.pointer("/configuration/pool").and_then(Value::as_object);
     let mut agents: Vec<Agent> = pool
@@ -287,15 +282,12 @@ pub(crate) fn parse_agents(config: &Value) -> Vec<Agent> {
 
 /// The leader that more than half of the agents know.
 fn majority(agents: &[AgentHealth]) -> Option<String> {
-    let votes = |id: &String| {
-        agents
-            .iter()
-            .filter(|member| member.leader_id.as_ref() == Some(id))
-            .count()
-    };
-    let named = agents.iter().filter_map(|member| member.leader_id.as_ref());
-    named
-        .max_by_key(|id| votes(id))
-        .filter(|id| votes(id) * 2 > agents.len())
-        .cloned()
+    let named: Vec<&String> = agents.iter().filter_map(|member| member.leader_id.as_ref()).collect();
+    for &candidate in &named {
+        let votes = named.iter().filter(|id| **id == candidate).count();
+        if votes * 2 > agents.len() {
+            return Some(candidate.clone());
+        }
+    }
+    None
 }

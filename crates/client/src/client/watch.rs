@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::response::truncated;
 use super::retry::ApiCall;
+use super::status::CONFIG_PATH;
 use super::{AgencyClient, ClientError, Result, RetryBudget, finish};
 
 /// Maximum duration of a long poll on an agent.
@@ -19,10 +20,13 @@ const POLL_GRACE: Duration = Duration::from_secs(3);
 pub(super) const WATCH_GRACE: Duration = Duration::from_millis(20);
 
 /// Time between two reads where the log cannot be polled.
-pub(crate) const READ_INTERVAL: Duration = Duration::from_secs(1);
+pub const READ_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A poll with a faster response did not wait.
 const IMMEDIATE_RESPONSE_TIME: Duration = Duration::from_millis(10);
+
+/// Maximum length of a value that a message quotes.
+const MAX_EXCERPT_CHARS: usize = 200;
 
 /// An entry of the Raft log.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
@@ -104,8 +108,9 @@ impl AgencyClient {
         let max_timeout = self.timeout();
 
         // each request has its usual timeout, and ends with the watch
-        let budget = |least: Duration| self.budget_for(total.remaining().max(least).min(max_timeout));
+        let budget = |minimum: Duration| self.budget_for(total.remaining().max(minimum).min(max_timeout));
         let first_read = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
+        // the index comes before the value, so that no change between the two requests is missed
         let mut next = match self.commit_index(&budget(first_read)) {
             Err(ClientError::NotAnAgent { .. }) => {
                 return self.watch_by_reading(&path, &total, changed);
@@ -124,6 +129,8 @@ impl AgencyClient {
             if left.is_zero() {
                 return Ok(false);
             }
+
+            // the last poll gets little extra time, so that the watch ends on time
             let wait = self.inner.deadline.clamp(left.min(MAX_POLL_TIMEOUT));
             let (slack, limit) = if left > wait + POLL_GRACE {
                 (POLL_GRACE, max_timeout.max(wait + POLL_GRACE).min(left))
@@ -205,34 +212,39 @@ impl AgencyClient {
         timeout: Duration,
         mut predicate: impl FnMut(Option<&Value>) -> Result<bool, E>,
     ) -> Result<Option<Value>, E> {
-        let (mut found, mut last) = (None, None);
+        let mut matching = None;
+        let mut last = None;
         self.watch(path, timeout, |value| {
             if !predicate(value)? {
                 last = value.cloned();
                 return Ok::<_, E>(ControlFlow::Continue(()));
             }
-            found = Some(value.cloned());
+            matching = Some(value.cloned());
             Ok(ControlFlow::Break(()))
         })?;
-        let timed_out = || ClientError::WaitTimeout {
+        if let Some(value) = matching {
+            return Ok(value);
+        }
+
+        let error = ClientError::WaitTimeout {
             path: absolute_path(path),
             after: timeout,
             last: last.map_or_else(|| "absent".to_owned(), |last| json_excerpt(&last)),
             expected: "a value that meets the condition".to_owned(),
         };
-        found.ok_or_else(|| timed_out().into())
+        Err(error.into())
     }
 
     /// A committed index; later entries can be polled.
     pub(super) fn commit_index(&self, budget: &RetryBudget<'_>) -> Result<u64> {
-        let config = finish(self.get_json("/_api/agency/config", budget))?;
+        let config = finish(self.get_json(CONFIG_PATH, budget))?;
         Ok(config.get("commitIndex").and_then(Value::as_u64).unwrap_or(0))
     }
 }
 
 /// The value as JSON for messages, with at most 200 characters.
 pub fn json_excerpt(value: &Value) -> String {
-    truncated(&value.to_string(), 200)
+    truncated(&value.to_string(), MAX_EXCERPT_CHARS)
 }
 
 /// Returns whether the value at a path may have changed, given a poll from index `next` on.
@@ -240,18 +252,20 @@ pub(super) fn may_have_changed(poll: &PollResult, next: u64, path: &str) -> bool
     match poll.first_index {
         // a new agency, or a leader that is still catching up
         None => poll.commit_index.saturating_add(1) < next,
-        Some(first) if first == next && has_all_entries(poll, next) => poll.log.iter().any(|item| affects(item, path)),
+        Some(first) if first == next && has_all_entries(poll, next) => {
+            poll.log.iter().any(|entry| affects(entry, path))
+        }
         // a snapshot, or entries are missing
         Some(_) => true,
     }
 }
 
 fn has_all_entries(poll: &PollResult, first: u64) -> bool {
-    let indices = poll.log.iter().map(|item| item.index);
+    let indices = poll.log.iter().map(|entry| entry.index);
     !poll.log.is_empty() && indices.eq(first..=poll.commit_index)
 }
 
-fn affects(item: &PollEntry, path: &str) -> bool {
-    let operations = item.operations.as_object();
+fn affects(entry: &PollEntry, path: &str) -> bool {
+    let operations = entry.operations.as_object();
     operations.is_none_or(|operations| operations.keys().any(|changed| overlap(path, changed)))
 }

@@ -4,8 +4,12 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::once::WriteCall;
-use super::{AgencyClient, ClientError, Result, RetryBudget, Runtime, finish};
+use super::{AgencyClient, Result, RetryBudget, Runtime, Transaction, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
+
+pub(super) const WRITE_PATH: &str = "/_api/agency/write";
+pub(super) const TRANSACT_PATH: &str = "/_api/agency/transact";
+pub(super) const INQUIRE_PATH: &str = "/_api/agency/inquire";
 
 impl AgencyClient {
     /// Sends transactions in one request and returns their outcomes.
@@ -15,8 +19,8 @@ impl AgencyClient {
     /// Client ids given by the caller must be new.
     ///
     /// # Errors
-    /// [`ClientError::UnknownOutcome`] if a transaction may have been applied, or may still be;
-    /// [`ClientError::Stopped`] says nothing about that. After any other error nothing was applied.
+    /// [`UnknownOutcome`](super::ClientError::UnknownOutcome) if a transaction may have been applied, or may still be;
+    /// [`Stopped`](super::ClientError::Stopped) says nothing about that. After any other error nothing was applied.
     pub fn write(&self, transactions: &[Transaction]) -> Result<WriteOutcome> {
         finish(self.send_write(transactions))
     }
@@ -24,17 +28,19 @@ impl AgencyClient {
     pub(super) async fn send_write(&self, transactions: &[Transaction]) -> Result<WriteOutcome> {
         self.check_writable()?;
 
-        // agents do not store empty ids
-        let given = |transaction: &Transaction| transaction.client_id.clone().filter(|id| !id.is_empty());
         let client_ids: Vec<String> = transactions
             .iter()
-            .map(|transaction| given(transaction).unwrap_or_else(|| new_client_id(self.runtime())))
+            .map(|transaction| match transaction.client_id() {
+                // agents do not store empty ids
+                None | Some("") => new_client_id(self.runtime()),
+                Some(id) => id.to_owned(),
+            })
             .collect();
-        let items = transactions
+        let items: Vec<Value> = transactions
             .iter()
             .zip(&client_ids)
-            .map(|(transaction, id)| transaction.envelope(id));
-        let items: Vec<Value> = items.collect();
+            .map(|(transaction, id)| json!([transaction.operations(), transaction.preconditions(), id]))
+            .collect();
 
         let (status, results) = self.send_once(WriteCall::Write, &items, &self.budget()).await?;
         let results = results.iter().map(|index| index.as_u64().unwrap_or(0)).collect();
@@ -50,7 +56,7 @@ impl AgencyClient {
     /// Items are `["/path", …]` or `[operations, preconditions, id]` with absolute paths.
     ///
     /// # Errors
-    /// [`ClientError::UnknownOutcome`] as for [`Self::write`]; also if the results of reads were lost with the response.
+    /// As for [`Self::write`]. The outcome is also unknown if the results of reads were lost with the response.
     pub fn transact(&self, items: &[Value]) -> Result<(u16, Vec<Value>)> {
         let mut items = items.to_vec();
         let mut has_writes = false;
@@ -65,20 +71,19 @@ impl AgencyClient {
             self.check_writable()?;
             return finish(self.send_once(WriteCall::Transact, &items, &self.budget()));
         }
-        let response = finish(self.post_json("/_api/agency/transact", &items, &self.budget()))?;
+        let response = finish(self.post_json(TRANSACT_PATH, &items, &self.budget()))?;
         Ok((response.status, results(&response, items.len())?))
     }
 
     /// Runs reads and writes on the leader's transient store; booleans for writes, trees for reads.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// [`ClientError`](super::ClientError).
     pub fn transient(&self, items: &[Value]) -> Result<Vec<Value>> {
         finish(self.send_transient(items))
     }
 
     pub(super) async fn send_transient(&self, items: &[Value]) -> Result<Vec<Value>> {
-        let is_read = |item: &Value| item.as_array().is_some_and(|parts| parts.iter().all(Value::is_string));
         if !items.iter().all(is_read) {
             self.check_writable()?;
         }
@@ -89,7 +94,7 @@ impl AgencyClient {
     /// Log index of the transaction with each client id; 0 if none was applied.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// [`ClientError`](super::ClientError).
     pub fn inquire(&self, client_ids: &[String]) -> Result<Vec<u64>> {
         finish(self.inquire_with_budget(client_ids, &self.budget()))
     }
@@ -99,18 +104,17 @@ impl AgencyClient {
         client_ids: &[String],
         budget: &RetryBudget<'_>,
     ) -> Result<Vec<u64>> {
-        let response = self.post_json("/_api/agency/inquire", client_ids, budget).await?;
+        let response = self.post_json(INQUIRE_PATH, client_ids, budget).await?;
         log_indices(&response, client_ids.len())
     }
 }
 
-pub(super) fn unknown_outcome(client_ids: Vec<String>, source: ClientError) -> ClientError {
-    ClientError::UnknownOutcome {
-        client_ids,
-        source: Box::new(source),
-    }
+/// Returns whether an item of a request is a list of paths.
+fn is_read(item: &Value) -> bool {
+    item.as_array().is_some_and(|parts| parts.iter().all(Value::is_string))
 }
 
+/// A UUID from the randomness of the runtime, so that a simulation repeats it.
 fn new_client_id(runtime: Runtime<'_>) -> String {
     let random = u128::from(runtime.random()) << 64 | u128::from(runtime.random());
     format!(
@@ -122,6 +126,7 @@ fn new_client_id(runtime: Runtime<'_>) -> String {
 /// Gives a write item a client id if it has none.
 fn ensure_client_id(parts: &mut Vec<Value>, runtime: Runtime<'_>) {
     if parts.get(2).and_then(Value::as_str).is_none_or(str::is_empty) {
+        // the id is the third element, so missing preconditions become `{}`
         parts.resize(parts.len().max(3), json!({}));
         parts[2] = new_client_id(runtime).into();
     }
@@ -135,64 +140,14 @@ pub(super) fn log_indices(response: &Response, expected: usize) -> Result<Vec<u6
         .and_then(|results| Vec::<u64>::deserialize(results).ok());
     results
         .filter(|results| results.len() == expected)
-        .ok_or_else(|| response.rejected_or_invalid("wrong number of results"))
+        .ok_or_else(|| response.rejected_or_invalid(WRONG_RESULT_COUNT))
 }
 
 /// The elements of a JSON array.
 pub(super) fn results(response: &Response, expected: usize) -> Result<Vec<Value>> {
     match response.json()? {
         Value::Array(items) if items.len() == expected => Ok(items),
-        _ => Err(response.rejected_or_invalid("wrong number of results")),
-    }
-}
-
-/// Operations that are applied atomically if all preconditions hold.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Transaction {
-    /// Maps absolute paths to operators or plain values.
-    pub operations: Value,
-    /// Maps absolute paths to conditions.
-    pub preconditions: Value,
-    /// Id for later inquiries; generated when absent.
-    pub client_id: Option<String>,
-}
-
-impl Transaction {
-    /// A transaction without preconditions.
-    pub fn new(operations: Value) -> Self {
-        Self {
-            operations,
-            preconditions: json!({}),
-            client_id: None,
-        }
-    }
-
-    /// A transaction with one operation.
-    pub fn single(path: &str, operation: Value) -> Self {
-        Self::new(json!({ path: operation }))
-    }
-
-    /// Adds a precondition.
-    pub fn when(mut self, path: &str, condition: Value) -> Self {
-        if let Value::Object(preconditions) = &mut self.preconditions {
-            preconditions.insert(path.to_owned(), condition);
-        }
-        self
-    }
-
-    /// The transaction as sent to the agency.
-    pub(super) fn envelope(&self, client_id: &str) -> Value {
-        json!([self.operations, self.preconditions, client_id])
-    }
-}
-
-impl From<agencysh_model::Transaction> for Transaction {
-    fn from(transaction: agencysh_model::Transaction) -> Self {
-        Self {
-            operations: Value::Object(transaction.operations().clone()),
-            preconditions: Value::Object(transaction.preconditions().clone()),
-            client_id: None,
-        }
+        _ => Err(response.rejected_or_invalid(WRONG_RESULT_COUNT)),
     }
 }
 

@@ -3,19 +3,24 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_os::lock;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 
 use super::Result;
 use super::credentials::{Credentials, LOGIN_PATH};
 use super::message::{LARGE_BODY_BYTES, RequestBody, ServerDetails, ServerRequest, ServerResponse};
+use super::settings::SharedConnectionSettings;
 use crate::http::{
     AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions,
 };
-use crate::{ClientAuth, ClientError, Deadline, lock};
+use crate::{ClientAuth, ClientError, Deadline};
 
 /// `server_id` claim of signed tokens.
 const SERVER_ID: &str = "arangosh";
+
+/// Default database.
+const SYSTEM_DATABASE: &str = "_system";
 
 const VERSION_PATH: &str = "/_api/version?details=true";
 /// Path prefix before the name of a database.
@@ -108,6 +113,8 @@ impl Connection {
         deadline.check().map_err(HttpError::Stopped)?;
         let start = deadline.environment().now();
         let remaining = || settings.timeout.saturating_sub(deadline.environment().since(start));
+
+        // a header of the caller replaces the credentials of the connection
         let given = if request.headers.iter().any(|(name, _)| name == "authorization") {
             None
         } else {
@@ -192,13 +199,15 @@ impl Connection {
         request.headers = headers;
 
         let response = self.http.send(request, deadline)?;
-        // the deadline may pass while a large body is parsed
+
+        // the deadline may pass while a large body is parsed, so that happens on a thread that can be abandoned
         if response.body.len() < LARGE_BODY_BYTES {
             return Ok(ServerResponse::new(response)?);
         }
-        Ok(deadline
+        let parsed = deadline
             .run_detached(|| ServerResponse::new(response))
-            .map_err(HttpError::Stopped)??)
+            .map_err(HttpError::Stopped)?;
+        Ok(parsed?)
     }
 }
 
@@ -234,9 +243,6 @@ impl ConnectionError {
         }
     }
 }
-
-/// Default database.
-const SYSTEM_DATABASE: &str = "_system";
 
 /// Options of a [`Connection`](super::Connection).
 #[derive(Debug, Clone)]
@@ -282,30 +288,6 @@ impl ConnectionOptions {
             auth: ClientAuth::None,
             tls: TlsOptions::default(),
             hosts: None,
-        }
-    }
-}
-
-/// Settings that all connections of a run share.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct SharedConnectionSettings {
-    /// Timeout of one request, with a login if required.
-    pub timeout: Duration,
-    /// Timeout of connecting.
-    pub connect_timeout: Duration,
-    /// True if bodies are JSON instead of VelocyPack.
-    pub force_json: bool,
-    /// True to request compressed responses.
-    pub compress: bool,
-}
-
-impl Default for SharedConnectionSettings {
-    fn default() -> Self {
-        Self {
-            timeout: Duration::from_secs(1200),
-            connect_timeout: Duration::from_secs(5),
-            force_json: false,
-            compress: false,
         }
     }
 }

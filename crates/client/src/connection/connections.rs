@@ -4,11 +4,13 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_os::lock;
 use md5::{Digest, Md5};
 
 use super::Result;
-use super::connection::{Connection, ConnectionOptions, SharedConnectionSettings};
-use crate::{ClientAuth, Deadline, lock};
+use super::connection::{Connection, ConnectionOptions};
+use super::settings::SharedConnectionSettings;
+use crate::{ClientAuth, Deadline};
 
 /// Timeout of the check of a new connection.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -101,7 +103,7 @@ impl Connections {
     pub fn handle_of(&self, connection: &Connection) -> String {
         let credentials = match &connection.options.auth {
             ClientAuth::None => Vec::new(),
-            ClientAuth::Signed(source) => vec!["secret".as_bytes(), source.secret.identity()],
+            ClientAuth::Signed(source) => vec!["secret".as_bytes(), source.secret().identity()],
             ClientAuth::Token(token) => vec!["token".as_bytes(), token.as_bytes()],
             ClientAuth::Basic { username, password } => {
                 vec!["user".as_bytes(), username.as_bytes(), password.as_bytes()]

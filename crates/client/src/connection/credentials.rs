@@ -6,10 +6,12 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
+use agencysh_os::lock;
+
 use super::Result;
 use super::message::ServerResponse;
+use crate::auth;
 use crate::http::{Auth, Endpoint, HttpError};
-use crate::{auth, lock};
 
 /// Login endpoint of coordinators and single servers.
 pub(super) const LOGIN_PATH: &str = "/_open/auth";
@@ -36,6 +38,7 @@ impl Credentials {
     /// The response has no token.
     pub(super) fn store_login(&self, response: &ServerResponse, user: &Auth, endpoint: &Endpoint) -> Result<bool> {
         let auth = match response.status {
+            // the server has no login
             404 | 501 => user.clone(),
             200..300 => match response.member("jwt").and_then(serde_json::Value::as_str) {
                 Some(token) => Auth::Bearer(token.to_owned()),

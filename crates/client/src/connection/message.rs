@@ -4,7 +4,7 @@ use agencysh_agency::vpack::{self, VpackError};
 use agencysh_agency::{Value, json};
 use serde_json::Value as Json;
 
-use super::connection::SharedConnectionSettings;
+use super::settings::SharedConnectionSettings;
 use crate::http::{HttpError, Response};
 
 const JSON: &str = "application/json";
@@ -70,19 +70,21 @@ impl ServerRequest {
         };
 
         let mut headers = self.headers;
-        let mut set_default = |name: &str, value: &str| {
-            if !headers.iter().any(|(known, _)| known == name) {
-                headers.push((name.to_owned(), value.to_owned()));
-            }
-        };
-        set_default("accept", accepted);
+        set_default_header(&mut headers, "accept", accepted);
         // by default the transport requests compressed responses
         let encodings = if settings.compress { "gzip, deflate" } else { "identity" };
-        set_default("accept-encoding", encodings);
+        set_default_header(&mut headers, "accept-encoding", encodings);
         if let Some(media_type) = media_type {
-            set_default("content-type", media_type);
+            set_default_header(&mut headers, "content-type", media_type);
         }
         (headers, body)
+    }
+}
+
+/// Adds a header unless the caller has set it.
+fn set_default_header(headers: &mut Vec<(String, String)>, name: &str, value: &str) {
+    if !headers.iter().any(|(known, _)| known == name) {
+        headers.push((name.to_owned(), value.to_owned()));
     }
 }
 
@@ -130,14 +132,14 @@ impl ServerResponse {
         };
         let (content, parsed) = match media_type.to_ascii_lowercase().as_str() {
             _ if bytes.is_empty() => (ResponseContent::Empty, None),
-            name if name == "application/json" || name.ends_with("+json") => {
+            name if name == JSON || name.ends_with("+json") => {
                 if json::has_too_many_values(&bytes) {
                     return Err(too_many());
                 }
                 let parsed = json::parse(&bytes).ok().map(Json::from);
                 (text(bytes), parsed)
             }
-            "application/x-velocypack" => match vpack::decode(&bytes) {
+            VELOCYPACK => match vpack::decode(&bytes) {
                 Err(VpackError::TooManyValues) => return Err(too_many()),
                 decoded => (ResponseContent::Bytes(bytes), decoded.ok().map(Json::from)),
             },
@@ -188,6 +190,12 @@ impl ServerResponse {
             .unwrap_or(&self.reason)
     }
 
+    /// The string at a JSON pointer into the body; empty if there is none.
+    fn string_at(&self, pointer: &str) -> String {
+        let member = self.parsed.as_ref().and_then(|body| body.pointer(pointer));
+        member.and_then(Json::as_str).unwrap_or_default().to_owned()
+    }
+
     pub(super) fn member(&self, name: &str) -> Option<&Json> {
         self.parsed.as_ref()?.get(name)
     }
@@ -212,14 +220,10 @@ pub struct ServerDetails {
 
 impl From<&ServerResponse> for ServerDetails {
     fn from(response: &ServerResponse) -> Self {
-        let text = |pointer| {
-            let member = response.parsed.as_ref().and_then(|body| body.pointer(pointer));
-            member.and_then(Json::as_str).unwrap_or_default().to_owned()
-        };
         Self {
-            version: text("/version"),
-            role: text("/details/role"),
-            mode: text("/details/mode"),
+            version: response.string_at("/version"),
+            role: response.string_at("/details/role"),
+            mode: response.string_at("/details/mode"),
         }
     }
 }

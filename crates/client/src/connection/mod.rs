@@ -13,13 +13,15 @@ mod connection;
 mod connections;
 mod credentials;
 mod message;
+mod settings;
 
 #[cfg(test)]
 mod tests;
 
-pub use connection::{Connection, ConnectionError, ConnectionOptions, SharedConnectionSettings};
+pub use connection::{Connection, ConnectionError, ConnectionOptions};
 pub use connections::Connections;
 pub use message::{RequestBody, ResponseContent, ServerDetails, ServerRequest, ServerResponse};
+pub use settings::SharedConnectionSettings;
 
 /// Result of this module's functions, by default with [`ConnectionError`].
 type Result<T, E = ConnectionError> = std::result::Result<T, E>;

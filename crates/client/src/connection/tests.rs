@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::connection::Connection;
-use super::connection::{ConnectionOptions, SharedConnectionSettings};
+use super::connection::{Connection, ConnectionOptions};
 use super::connections::Connections;
 use super::credentials::Credentials;
-use super::message::{RequestBody, ServerRequest};
-use super::message::{ResponseContent, ServerResponse};
+use super::message::{RequestBody, ResponseContent, ServerRequest, ServerResponse};
+use super::settings::SharedConnectionSettings;
 use crate::auth::{JwtSecret, sign};
 use crate::client::ClientAuth;
 use crate::http::{Auth, Endpoint, Response};
@@ -26,7 +25,7 @@ fn secret(text: &str) -> ClientAuth {
     ClientAuth::secret(JwtSecret::new(text.as_bytes()).unwrap())
 }
 
-fn to(endpoint: &str, auth: ClientAuth) -> Arc<Connection> {
+fn connect(endpoint: &str, auth: ClientAuth) -> Arc<Connection> {
     let options = ConnectionOptions {
         auth,
         ..ConnectionOptions::parse(endpoint).unwrap()
@@ -48,7 +47,7 @@ fn response(status: u16, media_type: &str, body: &[u8]) -> Response {
 #[test]
 fn a7_a_handle_identifies_server_and_credentials_in_any_spelling() {
     let connections = Connections::new(SharedConnectionSettings::default());
-    let handle = |endpoint, auth| connections.handle_of(&to(endpoint, auth));
+    let handle = |endpoint, auth| connections.handle_of(&connect(endpoint, auth));
     let mine = handle("tcp://h:1", user("root", "pw"));
     assert_eq!(mine.len(), 32);
     assert_eq!(mine, handle("HTTP://H:1/", user("root", "pw")));
@@ -70,7 +69,7 @@ fn a7_a_handle_identifies_server_and_credentials_in_any_spelling() {
     }
 
     let elsewhere = Connections::new(SharedConnectionSettings::default());
-    let same = to("tcp://h:1", user("root", "pw"));
+    let same = connect("tcp://h:1", user("root", "pw"));
     assert_ne!(
         elsewhere.handle_of(&same),
         connections.handle_of(&same),
@@ -81,11 +80,12 @@ fn a7_a_handle_identifies_server_and_credentials_in_any_spelling() {
 #[test]
 fn a7_the_previous_connection_stays_open_until_it_is_dropped() {
     let connections = Connections::new(SharedConnectionSettings::default());
-    let (one, two) = (to("h:1", ClientAuth::None), to("h:2", ClientAuth::None));
-    let (first, second) = (connections.handle_of(&one), connections.handle_of(&two));
+    let (older, newer) = (connect("h:1", ClientAuth::None), connect("h:2", ClientAuth::None));
+    let (first, second) = (connections.handle_of(&older), connections.handle_of(&newer));
     let current = || connections.current().map(|current| connections.handle_of(&current));
-    connections.set_current(one);
-    connections.set_current(two);
+
+    connections.set_current(older);
+    connections.set_current(newer);
     assert_eq!(current(), Some(second.clone()));
 
     assert!(connections.use_handle(&first) && connections.use_handle(&first));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use ureq::Agent;
 use ureq::config::Config;
-use ureq::http::{self, HeaderName, HeaderValue, header};
+use ureq::http::{self, HeaderValue, header};
 use ureq::unversioned::transport::{Connector, RustlsConnector};
 
 use super::current_request::CurrentRequest;
@@ -22,6 +22,10 @@ const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// Idle connections are closed after this time.
 const MAX_IDLE_TIME: Duration = Duration::from_secs(30);
+/// Maximum number of idle connections in the pool.
+const MAX_IDLE_CONNECTIONS: usize = 64;
+/// Maximum number of idle connections to one server.
+const MAX_IDLE_CONNECTIONS_PER_HOST: usize = 16;
 /// Size of the buffer that copies response bodies.
 const CHUNK_BYTES: usize = 64 * 1024;
 
@@ -40,12 +44,13 @@ impl HttpClient {
     pub fn new(options: HttpOptions) -> Result<Self> {
         let config = Config::builder()
             .http_status_as_error(false)
+            // `send_to` follows redirects itself, so that it can check each target
             .max_redirects(0)
             .max_redirects_will_error(false)
             .proxy(None)
             .max_idle_age(MAX_IDLE_TIME)
-            .max_idle_connections(64)
-            .max_idle_connections_per_host(16)
+            .max_idle_connections(MAX_IDLE_CONNECTIONS)
+            .max_idle_connections_per_host(MAX_IDLE_CONNECTIONS_PER_HOST)
             .user_agent(concat!("agencysh/", env!("CARGO_PKG_VERSION")))
             .tls_config(options::ureq_config(&options.tls)?)
             .build();
@@ -114,21 +119,7 @@ impl HttpClient {
                 url: request.url.clone(),
                 reason: error.to_string(),
             })?;
-            if self
-                .options
-                .hosts
-                .as_ref()
-                .is_some_and(|hosts| !hosts.contains_endpoint(&endpoint))
-            {
-                return Err(HttpError::HostNotAllowed {
-                    endpoint: endpoint.to_string(),
-                });
-            }
-            if request.auth.is_some() && !self.may_authenticate_to(&endpoint) {
-                return Err(HttpError::PlaintextAuth {
-                    endpoint: endpoint.to_string(),
-                });
-            }
+            self.check_allowed(&request, &endpoint)?;
             if let Some(previous) = &redirected_by {
                 check_redirect(previous, &endpoint, is_confidential)?;
             }
@@ -151,6 +142,7 @@ impl HttpClient {
             }
 
             let location = redirect_target(&request.url, response.headers())?;
+            // the body is read to its end, so that the connection can be reused
             receive(response, endpoint.clone(), String::new(), None, request.max_body_bytes)?;
             if followed == request.max_redirects {
                 return Err(HttpError::TooManyRedirects {
@@ -164,10 +156,30 @@ impl HttpClient {
             start = deadline.environment().now();
             redirected_by = Some(endpoint);
             request.url = location;
+
+            // the caller's headers were meant for the first server; only the type of a body is kept
             request
                 .headers
                 .retain(|(name, _)| name.eq_ignore_ascii_case("content-type") && !request.body.is_empty());
         }
+    }
+
+    /// Checks that the request may go to this server, with its credentials.
+    fn check_allowed(&self, request: &Request, endpoint: &Endpoint) -> Result<()> {
+        if let Some(hosts) = &self.options.hosts
+            && !hosts.contains_endpoint(endpoint)
+        {
+            return Err(HttpError::HostNotAllowed {
+                endpoint: endpoint.to_string(),
+            });
+        }
+
+        if request.auth.is_some() && !self.may_authenticate_to(endpoint) {
+            return Err(HttpError::PlaintextAuth {
+                endpoint: endpoint.to_string(),
+            });
+        }
+        Ok(())
     }
 
     fn may_authenticate_to(&self, endpoint: &Endpoint) -> bool {
@@ -175,6 +187,7 @@ impl HttpClient {
         endpoint.is_tls() || plaintext.is_none_or(|allowed| allowed.contains(endpoint))
     }
 
+    /// Sends a request to one server, real or simulated; the body of the response is not read yet.
     fn exchange(
         &self,
         request: &Request,
@@ -197,6 +210,7 @@ impl HttpClient {
             let value = HeaderValue::try_from(authorization(auth));
             headers.insert(header::AUTHORIZATION, value.map_err(|error| invalid(error.into()))?);
         }
+        // the host in the URL only encodes the path of the socket
         if matches!(endpoint, Endpoint::Unix { .. }) {
             headers
                 .entry(header::HOST)
@@ -254,18 +268,22 @@ fn receive(
 
     let encoding = parts.headers.get(header::CONTENT_ENCODING);
     let mut reader: Box<dyn Read + '_> = Box::new(body.with_config().limit(limit).reader());
+    // ureq decodes gzip, but not deflate
     if encoding.is_some_and(|name| name.as_bytes() == b"deflate") {
         reader = inflate_reader(reader).map_err(|error| translate(error.into(), &url))?;
     }
 
     copy(&mut reader, sink.unwrap_or(&mut std::io::sink()), limit, &url)?;
-    let header = |(name, value): (&HeaderName, &HeaderValue)| {
-        (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned())
-    };
+
+    let headers = parts
+        .headers
+        .iter()
+        .map(|(name, value)| (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned()))
+        .collect();
     Ok(Response {
         status: parts.status.as_u16(),
         message: parts.status.canonical_reason().unwrap_or_default().to_owned(),
-        headers: parts.headers.iter().map(header).collect(),
+        headers,
         body: Vec::new(),
         url,
         endpoint,
@@ -277,25 +295,27 @@ fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> R
     let mut remaining = limit;
     let mut buffer = vec![0; CHUNK_BYTES];
     loop {
-        match reader.read(&mut buffer) {
+        let amount = match reader.read(&mut buffer) {
             Ok(0) => return Ok(()),
-            Ok(amount) => {
-                // a small compressed body can expand to a large one
-                remaining = remaining
-                    .checked_sub(amount as u64)
-                    .ok_or_else(|| HttpError::TooLarge {
-                        endpoint: current_request::endpoint_name(),
-                        limit,
-                    })?;
-                sink.write_all(&buffer[..amount]).map_err(|source| HttpError::Sink {
-                    endpoint: current_request::endpoint_name(),
-                    source,
-                })?;
-                current_request::remaining(HttpPhase::Read)?;
-            }
-            Err(error) if error.kind() == std::io::ErrorKind::Interrupted => {}
+            Ok(amount) => amount,
+            Err(error) if error.kind() == std::io::ErrorKind::Interrupted => continue,
             Err(error) => return Err(translate(error.into(), url)),
-        }
+        };
+
+        // a small compressed body can expand to a large one
+        remaining = remaining
+            .checked_sub(amount as u64)
+            .ok_or_else(|| HttpError::TooLarge {
+                endpoint: current_request::endpoint_name(),
+                limit,
+            })?;
+        sink.write_all(&buffer[..amount]).map_err(|source| HttpError::Sink {
+            endpoint: current_request::endpoint_name(),
+            source,
+        })?;
+
+        // decompression can go on without a read from the socket, which would check the deadline
+        current_request::remaining(HttpPhase::Read)?;
     }
 }
 
@@ -346,21 +366,26 @@ fn redirect_target(url: &str, headers: &http::HeaderMap) -> Result<String> {
 fn inflate_reader<'r>(mut compressed: impl Read + 'r) -> std::io::Result<Box<dyn Read + 'r>> {
     let mut head = Vec::with_capacity(2);
     compressed.by_ref().take(2).read_to_end(&mut head)?;
+
+    // RFC 1950: compression method 8, and the two bytes together are a multiple of 31
     let has_zlib_header = matches!(head[..], [method, flags]
         if method & 0x0f == 8 && u16::from_be_bytes([method, flags]).is_multiple_of(31));
 
     let whole = std::io::Cursor::new(head.clone()).chain(compressed);
-    Ok(match has_zlib_header {
-        _ if head.is_empty() => Box::new(whole),
-        true => Box::new(flate2::read::ZlibDecoder::new(whole)),
-        false => Box::new(flate2::read::DeflateDecoder::new(whole)),
-    })
+    if head.is_empty() {
+        Ok(Box::new(whole))
+    } else if has_zlib_header {
+        Ok(Box::new(flate2::read::ZlibDecoder::new(whole)))
+    } else {
+        Ok(Box::new(flate2::read::DeflateDecoder::new(whole)))
+    }
 }
 
 /// Converts an error of ureq.
 fn translate(error: ureq::Error, url: &str) -> HttpError {
     let endpoint = current_request::endpoint_name();
     match error {
+        // errors of our own connector and transport come back as `Other`
         ureq::Error::Other(inner) => match inner.downcast::<HttpError>() {
             Ok(ours) => *ours,
             Err(other) => HttpError::Protocol {

@@ -5,14 +5,14 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs}
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 
+use agencysh_os::POLL_INTERVAL;
+use agencysh_os::detached::run_detached;
 use ureq::config::Config;
 use ureq::http::Uri;
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::{ConnectionDetails, Connector, NextTimeout};
 
 use super::{Endpoint, HttpError, HttpPhase, PollingTransport, Result, UreqResult, current_request, to_ureq_error};
-use crate::POLL_INTERVAL;
-use crate::detached::run_detached;
 
 /// Resolves nothing: ureq would resolve before each request, even when the pool has a connection.
 #[derive(Debug)]
@@ -32,14 +32,15 @@ impl Connector<()> for PollingConnector {
     type Out = PollingTransport;
 
     fn connect(&self, _: &ConnectionDetails, _: Option<()>) -> UreqResult<Option<Self::Out>> {
-        let transport = PollingTransport::new(open().map_err(to_ureq_error)?);
-        Ok(Some(transport.map_err(|source| to_ureq_error(unreachable(source)))?))
+        let socket = open().map_err(to_ureq_error)?;
+        let transport = PollingTransport::new(socket).map_err(|source| to_ureq_error(unreachable(source)))?;
+        Ok(Some(transport))
     }
 }
 
 /// Connects to the endpoint of the current request.
 fn open() -> Result<TcpStream> {
-    let mut last = Error::new(ErrorKind::NotFound, "the name has no address");
+    let mut last_error = Error::new(ErrorKind::NotFound, "the name has no address");
     match current_request::endpoint() {
         // blocks while the server's backlog is full
         Some(Endpoint::Unix { path }) => {
@@ -55,16 +56,18 @@ fn open() -> Result<TcpStream> {
                         stream.set_nodelay(true).map_err(unreachable)?;
                         return Ok(stream);
                     }
-                    Err(HttpError::Unreachable { source, .. }) => last = source,
+                    Err(HttpError::Unreachable { source, .. }) => last_error = source,
                     Err(error) => return Err(error),
                 }
             }
         }
         None => {}
     }
-    Err(unreachable(last))
+
+    Err(unreachable(last_error))
 }
 
+/// Resolves a host name; IP addresses and `localhost` need no resolver, and so no thread.
 fn addresses(host: &str, port: u16) -> Result<Vec<SocketAddr>> {
     let host = host.trim_start_matches('[').trim_end_matches(']');
     if let Ok(address) = host.parse::<IpAddr>() {
@@ -86,6 +89,7 @@ fn addresses(host: &str, port: u16) -> Result<Vec<SocketAddr>> {
 }
 
 fn connect(address: SocketAddr) -> Result<TcpStream> {
+    // a remote handshake may take longer than one poll interval, so it runs in one piece on another thread
     if !address.ip().is_loopback() {
         let timeout = current_request::remaining(HttpPhase::Connect)?;
         let connected = run_until_deadline(move || TcpStream::connect_timeout(&address, timeout))?;
@@ -111,6 +115,7 @@ fn run_until_deadline<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     )
 }
 
+/// The error of a failed connect; a timeout of the socket is reported as that of the request if its time is up.
 fn unreachable(source: Error) -> HttpError {
     if source.kind() == ErrorKind::TimedOut
         && let Err(timeout) = current_request::remaining(HttpPhase::Connect)

@@ -61,11 +61,11 @@ pub(super) fn has_received() -> bool {
 
 /// Returns whether the server responded to plain HTTP with a TLS alert.
 pub(super) fn is_tls_only() -> bool {
-    let is_alert = |request: &CurrentRequest| {
+    current(|request| {
         matches!(request.endpoint, Endpoint::Tcp { tls: false, .. })
             && request.first_byte == Some(options::ALERT_RECORD_TYPE)
-    };
-    current(is_alert).unwrap_or_default()
+    })
+    .unwrap_or_default()
 }
 
 /// The server of the request.
@@ -85,11 +85,9 @@ pub(super) fn endpoint_name() -> String {
 pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
     // cloned, because the deadline's hook may send a request on this thread
     let request = current(|request| {
-        let is_connecting = phase == HttpPhase::Connect;
-        let end = if is_connecting {
-            request.connect_end
-        } else {
-            request.end
+        let end = match phase {
+            HttpPhase::Connect => request.connect_end,
+            HttpPhase::Write | HttpPhase::Read => request.end,
         };
         (request.deadline.clone(), request.start, end)
     });

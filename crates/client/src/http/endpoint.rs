@@ -65,14 +65,18 @@ impl Endpoint {
             .map_or(url.len(), |at| after_scheme + at);
 
         let endpoint = Self::with_ports(&url[..end], 80, 443)?;
-        let path = match &endpoint {
-            Self::Tcp { host, tls: false, .. } => Self::socket_path_from_host(host),
-            _ => None,
-        };
-        Ok((path.map_or(endpoint, |path| Self::Unix { path }), &url[end..]))
+        let path = &url[end..];
+
+        if let Self::Tcp { host, tls: false, .. } = &endpoint
+            && let Some(socket) = Self::socket_path_from_host(host)
+        {
+            return Ok((Self::Unix { path: socket }, path));
+        }
+        Ok((endpoint, path))
     }
 
-    fn with_ports(text: &str, plain: u16, tls: u16) -> Result<Self, EndpointError> {
+    /// Parses an endpoint, with the default ports for connections without and with TLS.
+    fn with_ports(text: &str, plain_port: u16, tls_port: u16) -> Result<Self, EndpointError> {
         let (scheme, rest) = match text.split_once("://") {
             Some((scheme, rest)) => (scheme.to_ascii_lowercase(), rest),
             None => ("tcp".to_owned(), text),
@@ -83,8 +87,8 @@ impl Endpoint {
             .find_map(|protocol| scheme.strip_prefix(protocol));
         let bare = bare.unwrap_or(&scheme);
         let (default_port, tls) = match bare {
-            "http" | "tcp" | "h2" => (plain, false),
-            "https" | "ssl" | "h2s" => (tls, true),
+            "http" | "tcp" | "h2" => (plain_port, false),
+            "https" | "ssl" | "h2s" => (tls_port, true),
             "unix" if !rest.is_empty() => return Ok(Self::Unix { path: rest.into() }),
             "unix" => return Err(EndpointError::Address { text: text.to_owned() }),
             _ => return Err(EndpointError::Scheme { text: text.to_owned() }),
@@ -132,8 +136,8 @@ const UNIX_SUFFIX: &str = ".unix-socket.invalid";
 /// Parses `HOST`, `HOST:PORT` or `[IPV6]:PORT`; a user name and password are ignored. The host is in lower case, IPv6
 /// in brackets.
 pub(super) fn parse_address(text: &str) -> Option<(String, Option<u16>)> {
-    // a scheme without default port
     let text = text.rsplit_once('@').map_or(text, |(_, host)| host);
+    // a scheme without a default port, because `Url` would drop a port that equals the default
     let url = Url::parse(&format!("tcp://{}", text.to_ascii_lowercase())).ok()?;
     let host = url.host_str().filter(|host| !host.is_empty())?;
 

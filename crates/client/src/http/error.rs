@@ -38,7 +38,8 @@ pub enum HttpError {
     PlaintextAuth { endpoint: String },
     /// The run is simulated, and this is none of its servers; nothing was sent.
     #[error(
-        "a simulated run cannot reach '{endpoint}': choose the backend embedded or processes, or attach to running servers"
+        "a simulated run cannot reach '{endpoint}': \
+         choose the backend embedded or processes, or attach to running servers"
     )]
     OutsideSimulation { endpoint: String },
     /// The host name cannot be resolved.

@@ -102,10 +102,14 @@ impl Request {
 
     /// Returns whether the request carries secrets: credentials, cookies, or a body, which may be a login.
     pub(super) fn is_confidential(&self) -> bool {
-        const SECRET_HEADERS: [&str; 3] = ["authorization", "cookie", "proxy-authorization"];
-        let is_secret = |name: &str| SECRET_HEADERS.iter().any(|s| name.eq_ignore_ascii_case(s));
-        self.auth.is_some() || !self.body.is_empty() || self.headers.iter().any(|(name, _)| is_secret(name))
+        let has_secret_header = self.headers.iter().any(|(name, _)| is_secret_header(name));
+        self.auth.is_some() || !self.body.is_empty() || has_secret_header
     }
+}
+
+fn is_secret_header(name: &str) -> bool {
+    const SECRET_HEADERS: [&str; 3] = ["authorization", "cookie", "proxy-authorization"];
+    SECRET_HEADERS.iter().any(|secret| name.eq_ignore_ascii_case(secret))
 }
 
 /// An HTTP response.
@@ -131,7 +135,7 @@ impl Response {
         self.headers
             .iter()
             .rev()
-            .find(|(found, _)| found == name)
+            .find(|(known, _)| known == name)
             .map(|(_, value)| value.as_str())
     }
 }

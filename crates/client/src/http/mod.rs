@@ -12,16 +12,19 @@ mod error;
 mod hosts;
 mod message;
 mod options;
+mod pem;
 mod transport;
 
-pub use client::HttpClient;
 use connect::{LazyResolver, PollingConnector};
+use transport::{PollingTransport, to_ureq_error};
+
+pub use client::HttpClient;
 pub use endpoint::{Endpoint, EndpointError};
 pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use message::{Auth, MAX_BODY_BYTES, Request, Response};
 pub use options::{HttpOptions, TlsOptions};
-use transport::{PollingTransport, to_ureq_error};
+pub use pem::PemError;
 
 /// Result of this module's functions, by default with [`HttpError`].
 type Result<T, E = HttpError> = std::result::Result<T, E>;

@@ -4,9 +4,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
-use super::{AllowedHosts, Endpoint, HttpError, Result};
+use super::{AllowedHosts, Endpoint, HttpError, PemError, Result};
 
 /// Options that all requests of a client share.
 #[derive(Debug, Clone)]
@@ -72,14 +74,14 @@ fn roots(options: &TlsOptions) -> Result<RootCerts> {
         reason,
     };
     let pem = std::fs::read(path).map_err(|error| failed(error.to_string()))?;
-    let found: Result<Vec<_>, _> = rustls_pemfile::certs(&mut pem.as_slice()).collect();
-    let found = found.map_err(|error| failed(error.to_string()))?;
-    if found.is_empty() {
+    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
+    let certificates = certificates.map_err(|error| failed(PemError(error).to_string()))?;
+    if certificates.is_empty() {
         return Err(failed("the file holds no certificate".to_owned()));
     }
 
     Ok(RootCerts::from(
-        found.iter().map(|der| Certificate::from_der(der).to_owned()),
+        certificates.iter().map(|der| Certificate::from_der(der).to_owned()),
     ))
 }
 

@@ -4,12 +4,12 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::os::fd::AsRawFd;
 
+use agencysh_os::POLL_INTERVAL;
 use nix::errno::Errno;
 use nix::sys::socket::{MsgFlags, recv};
 use ureq::unversioned::transport::{Buffers, LazyBuffers, NextTimeout, Transport};
 
 use super::{HttpError, HttpPhase, UreqResult, current_request};
-use crate::POLL_INTERVAL;
 
 /// Size of the input buffer, which limits the length of the response's head.
 const INPUT_BYTES: usize = 128 * 1024;
@@ -31,6 +31,7 @@ pub(super) struct PollingTransport {
 
 impl PollingTransport {
     pub(super) fn new(socket: TcpStream) -> std::io::Result<Self> {
+        // short timeouts, so that the deadline is checked between two system calls
         socket.set_read_timeout(Some(POLL_INTERVAL))?;
         socket.set_write_timeout(Some(POLL_INTERVAL))?;
         let buffers = LazyBuffers::new(INPUT_BYTES, OUTPUT_BYTES);
@@ -73,10 +74,10 @@ impl Transport for PollingTransport {
 
     fn transmit_output(&mut self, amount: usize, _: NextTimeout) -> UreqResult<()> {
         self.output.extend_from_slice(&self.buffers.output()[..amount]);
-        match self.output.len() {
-            ..OUTPUT_BYTES => Ok(()),
-            _ => self.flush_output(),
+        if self.output.len() >= OUTPUT_BYTES {
+            self.flush_output()?;
         }
+        Ok(())
     }
 
     fn await_input(&mut self, _: NextTimeout) -> UreqResult<bool> {

@@ -8,15 +8,13 @@ use std::time::Duration;
 use nix::sys::resource::{Resource, getrlimit};
 use nix::sys::signal::Signal;
 
+use super::error::AnalysisError;
 use super::tool::{self, TimeLimit};
 use crate::Crash;
 
 /// systemd-coredump compresses and stores a core after the process has gone.
 const SYSTEMD_TIMEOUT: Duration = Duration::from_secs(30);
 const SYSTEMD_POLL_INTERVAL: Duration = Duration::from_millis(500);
-
-const PATTERN_REMEDY: &str = "`sudo sysctl kernel.core_pattern=core` (for a container: on its host) puts \
-                              core files into the server's folder";
 
 /// Calls `spawn` while the soft limit for core files is raised to the hard one, so that the child inherits it.
 #[cfg(feature = "emulator")]
@@ -25,7 +23,7 @@ pub(crate) fn with_core_files<T>(spawn: impl FnOnce() -> T) -> T {
 
     // the limit belongs to the whole process; setting it only in the child would need unsafe code
     static LIMIT: std::sync::Mutex<()> = std::sync::Mutex::new(());
-    let _guard = agencysh_client::lock(&LIMIT);
+    let _guard = agencysh_os::lock(&LIMIT);
     let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_CORE) else {
         return spawn();
     };
@@ -48,41 +46,61 @@ pub(crate) fn dumps_core(signal: i32) -> bool {
 }
 
 /// The core file of a crashed server whose working directory was `home`. One that systemd has is copied to `output`.
-/// The error says why there is none, and names the remedy.
-pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'_>) -> Result<PathBuf, String> {
+pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'_>) -> Result<PathBuf, AnalysisError> {
     // a core in the server's folder was moved when it ended
     let prefix = format!("{}_{}_core", crash.server, crash.pid);
     if let Some(moved) = crash.files.iter().find(|file| file_name(file).starts_with(&prefix)) {
         return Ok(moved.clone());
     }
 
-    let pattern = system_pattern();
+    let pattern = system_pattern()?;
     if pattern.contains("systemd-coredump") {
         let core = output.join(prefix);
         return from_systemd(Path::new("coredumpctl"), crash.pid, &core, limit).map(|()| core);
     }
+    // the kernel passes the core to a program, or to a socket
     if pattern.starts_with(['|', '@']) {
-        let handler = pattern[1..].split_whitespace().next().unwrap_or_default();
-        return Err(format!("the system passes core files to {handler}; {PATTERN_REMEDY}"));
+        let handler = pattern[1..].split_whitespace().next().unwrap_or_default().to_owned();
+        return Err(AnalysisError::UnknownCoreHandler { handler });
     }
 
-    find_by_pattern(&pattern, home, crash.pid).ok_or_else(|| {
+    let is_in_container = Path::new("/.dockerenv").exists();
+    let pids = Pids {
+        local: crash.pid,
+        global: (!is_in_container).then_some(crash.pid),
+    };
+    find_by_pattern(&pattern, home, pids).ok_or_else(|| {
         if getrlimit(Resource::RLIMIT_CORE).is_ok_and(|(_, hard)| hard == 0) {
-            return "there is no core file, as the hard limit for their size is 0; raise it (`ulimit -H -c`, \
-                    /etc/security/limits.conf, `docker run --ulimit core=-1`)"
-                .to_owned();
+            AnalysisError::CoreFilesDisabled
+        } else {
+            AnalysisError::NoCoreFile { pattern }
         }
-        format!(
-            "there is no core file for the system's pattern '{pattern}': its folder must exist, be writable and have \
-             space, and sanitizers need disable_coredump=0; {PATTERN_REMEDY}"
-        )
     })
 }
 
-/// Linux's pattern, or else the default of macOS.
-fn system_pattern() -> String {
-    let pattern = std::fs::read_to_string("/proc/sys/kernel/core_pattern");
-    pattern.map_or_else(|_| "/cores/core.%P".to_owned(), |pattern| pattern.trim().to_owned())
+/// The system's core pattern; on macOS its default.
+fn system_pattern() -> Result<String, AnalysisError> {
+    if cfg!(target_os = "macos") {
+        return Ok("/cores/core.%P".to_owned());
+    }
+    read_pattern(Path::new("/proc/sys/kernel/core_pattern"))
+}
+
+fn read_pattern(path: &Path) -> Result<String, AnalysisError> {
+    let pattern = std::fs::read_to_string(path).map_err(|error| AnalysisError::UnreadablePattern {
+        path: path.to_owned(),
+        error,
+    })?;
+    Ok(pattern.trim().to_owned())
+}
+
+/// The ids of a process, as they appear in the names of core files.
+#[derive(Clone, Copy)]
+struct Pids {
+    /// `%p`: the id in its own pid namespace.
+    local: i64,
+    /// `%P`: the id on the host, which is unknown in a container.
+    global: Option<i64>,
 }
 
 fn file_name(path: &Path) -> String {
@@ -90,29 +108,29 @@ fn file_name(path: &Path) -> String {
 }
 
 /// The newest file that matches a pattern, which may be relative to `home`.
-fn find_by_pattern(pattern: &str, home: &Path, pid: i64) -> Option<PathBuf> {
-    let pid = pid.to_string();
+fn find_by_pattern(pattern: &str, home: &Path, pids: Pids) -> Option<PathBuf> {
     let root = if pattern.starts_with('/') { Path::new("/") } else { home };
 
     // `kernel.core_uses_pid` appends the pid
-    [format!("{pattern}.%p"), pattern.to_owned()]
-        .iter()
-        .find_map(|pattern| {
-            let mut paths = vec![root.to_owned()];
-            for part in pattern.split('/').filter(|part| !part.is_empty()) {
-                paths = paths.iter().flat_map(|folder| entries(folder, part, &pid)).collect();
-            }
+    newest_match(&format!("{pattern}.%p"), root, pids).or_else(|| newest_match(pattern, root, pids))
+}
 
-            let files = paths.into_iter().filter_map(|path| {
-                let file = path.metadata().ok().filter(|file| file.is_file() && file.len() > 0)?;
-                Some((file.modified().ok()?, path))
-            });
-            files.max().map(|(_, path)| path)
-        })
+/// The newest file below `root` that matches a pattern and is not empty.
+fn newest_match(pattern: &str, root: &Path, pids: Pids) -> Option<PathBuf> {
+    let mut paths = vec![root.to_owned()];
+    for part in pattern.split('/').filter(|part| !part.is_empty()) {
+        paths = paths.iter().flat_map(|folder| entries(folder, part, pids)).collect();
+    }
+
+    let files = paths.into_iter().filter_map(|path| {
+        let file = path.metadata().ok().filter(|file| file.is_file() && file.len() > 0)?;
+        Some((file.modified().ok()?, path))
+    });
+    files.max().map(|(_, path)| path)
 }
 
 /// The entries of a folder that match one part of a pattern.
-fn entries(folder: &Path, pattern: &str, pid: &str) -> Vec<PathBuf> {
+fn entries(folder: &Path, pattern: &str, pids: Pids) -> Vec<PathBuf> {
     if !pattern.contains('%') {
         return vec![folder.join(pattern)];
     }
@@ -121,11 +139,11 @@ fn entries(folder: &Path, pattern: &str, pid: &str) -> Vec<PathBuf> {
         .flatten()
         .flatten()
         .map(|entry| entry.path());
-    paths.filter(|path| matches(pattern, &file_name(path), pid)).collect()
+    paths.filter(|path| matches(pattern, &file_name(path), pids)).collect()
 }
 
-/// Returns whether the kernel can have made `name` of `pattern` for the process `pid`.
-fn matches(pattern: &str, name: &str, pid: &str) -> bool {
+/// Returns whether the kernel can have made `name` of `pattern` for a process.
+fn matches(pattern: &str, name: &str, pids: Pids) -> bool {
     let Some((literal, field)) = pattern.split_once('%') else {
         return pattern == name;
     };
@@ -134,29 +152,32 @@ fn matches(pattern: &str, name: &str, pid: &str) -> bool {
     };
 
     let mut characters = field.chars();
-    let (field, rest) = (characters.next(), characters.as_str());
-    let after = |text: &str| name.strip_prefix(text).is_some_and(|name| matches(rest, name, pid));
-    let after_any = |is_allowed: fn(char) -> bool| {
-        let allowed = name.char_indices().take_while(|(_, character)| is_allowed(*character));
-        allowed
-            .map(|(index, character)| &name[index + character.len_utf8()..])
-            .any(|name| matches(rest, name, pid))
-    };
+    let field = characters.next();
+    let rest = characters.as_str();
+    let after = |text: &str| name.strip_prefix(text).is_some_and(|name| matches(rest, name, pids));
+
     match field {
         Some('%') => after("%"),
-        Some('p') => after(pid),
-        // outside of a container, the process has another pid, which is not known here
-        Some('P') if Path::new("/.dockerenv").exists() => after_any(|digit| digit.is_ascii_digit()),
-        Some('P') => after(pid),
-        Some('c' | 'C' | 'd' | 'g' | 'i' | 'I' | 's' | 't' | 'u') => after_any(|digit| digit.is_ascii_digit()),
-        Some('e' | 'E' | 'f' | 'h') => after_any(|_| true),
+        Some('p') => after(&pids.local.to_string()),
+        Some('P') if let Some(pid) = pids.global => after(&pid.to_string()),
+        Some('P' | 'c' | 'C' | 'd' | 'g' | 'i' | 'I' | 's' | 't' | 'u') => {
+            matches_after(char::is_ascii_digit, rest, name, pids)
+        }
+        Some('e' | 'E' | 'f' | 'h') => matches_after(|_| true, rest, name, pids),
         // the kernel drops unknown fields
         _ => after(""),
     }
 }
 
+/// Returns whether `name` consists of one or more allowed characters, and a rest that matches `pattern`.
+fn matches_after(is_allowed: fn(&char) -> bool, pattern: &str, name: &str, pids: Pids) -> bool {
+    name.char_indices()
+        .take_while(|(_, character)| is_allowed(character))
+        .any(|(index, character)| matches(pattern, &name[index + character.len_utf8()..], pids))
+}
+
 /// Lets `coredumpctl` write the newest core of a process to `core`.
-fn from_systemd(program: &Path, pid: i64, core: &Path, limit: TimeLimit<'_>) -> Result<(), String> {
+fn from_systemd(program: &Path, pid: i64, core: &Path, limit: TimeLimit<'_>) -> Result<(), AnalysisError> {
     let messages = core.with_extension("log");
     let waiting = limit.at_most(SYSTEMD_TIMEOUT);
     loop {
@@ -167,22 +188,19 @@ fn from_systemd(program: &Path, pid: i64, core: &Path, limit: TimeLimit<'_>) -> 
 
         let status = tool::run(&mut command, &tool::create_output(&messages)?, limit);
         let text = tool::read_output(&messages);
+        // a leftover file does no harm to the analysis
         let _ = std::fs::remove_file(&messages);
 
         match status {
             Ok(Some(status)) if status.success() => return Ok(()),
-            Err(error) if error.kind() == ErrorKind::NotFound => {
-                return Err(format!(
-                    "systemd-coredump has the core file, but coredumpctl is not installed; {PATTERN_REMEDY}"
-                ));
+            Err(error) if error.kind() == ErrorKind::NotFound => return Err(AnalysisError::NoCoredumpctl),
+            Err(error) => {
+                let program = "coredumpctl";
+                return Err(AnalysisError::Start { program, error });
             }
-            Err(error) => return Err(format!("cannot start coredumpctl: {error}")),
             Ok(_) if waiting.has_ended() => {
-                return Err(format!(
-                    "`coredumpctl dump {pid}` gives no core file ({}); see ProcessSizeMax and ExternalSizeMax in \
-                     coredump.conf(5), and join the group systemd-journal",
-                    text.lines().next_back().unwrap_or("no response in time")
-                ));
+                let last_line = text.lines().next_back().unwrap_or("no response in time").to_owned();
+                return Err(AnalysisError::NoCoreFileInSystemd { pid, last_line });
             }
             Ok(_) => std::thread::sleep(SYSTEMD_POLL_INTERVAL),
         }
@@ -195,6 +213,30 @@ mod tests {
 
     use super::*;
 
+    fn on_host(pid: i64) -> Pids {
+        Pids {
+            local: pid,
+            global: Some(pid),
+        }
+    }
+
+    #[test]
+    fn any_global_pid_matches_only_in_a_container() {
+        let in_container = Pids {
+            local: 17,
+            global: None,
+        };
+        assert!(matches("core.%P", "core.4711", in_container));
+        assert!(matches("core.%P", "core.17", on_host(17)));
+        assert!(!matches("core.%P", "core.4711", on_host(17)));
+    }
+
+    #[test]
+    fn an_unreadable_pattern_is_reported() {
+        let message = read_pattern(Path::new("/nowhere/pattern")).unwrap_err().to_string();
+        assert!(message.starts_with("cannot read /nowhere/pattern"), "{message}");
+    }
+
     #[test]
     fn fields_of_patterns_match_what_the_kernel_writes() {
         for (pattern, name, expected) in [
@@ -206,7 +248,7 @@ mod tests {
             ("core.%t", "core.txt", false),
             ("100%%.%z%p%", "100%.17", true),
         ] {
-            assert_eq!(matches(pattern, name, "17"), expected, "{pattern} {name}");
+            assert_eq!(matches(pattern, name, on_host(17)), expected, "{pattern} {name}");
         }
     }
 
@@ -220,11 +262,11 @@ mod tests {
         }
 
         let absolute = format!("{}/%u/%e.%p", home.display());
-        let found = find_by_pattern(&absolute, Path::new("/nowhere"), 17);
+        let found = find_by_pattern(&absolute, Path::new("/nowhere"), on_host(17));
         assert_eq!(found, Some(home.join("1000/arangod.17")));
-        assert_eq!(find_by_pattern(&absolute, home, 19), None);
-        assert_eq!(find_by_pattern("dump", home, 17), Some(home.join("dump.17")));
-        assert_eq!(find_by_pattern("dump", home, 19), Some(home.join("dump")));
+        assert_eq!(find_by_pattern(&absolute, home, on_host(19)), None);
+        assert_eq!(find_by_pattern("dump", home, on_host(17)), Some(home.join("dump.17")));
+        assert_eq!(find_by_pattern("dump", home, on_host(19)), Some(home.join("dump")));
     }
 
     #[test]
@@ -232,7 +274,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (program, core) = (folder.path().join("ctl"), folder.path().join("out/core"));
         let limit = TimeLimit::new(Duration::from_secs(60), &|| false);
-        let missing = from_systemd(&program, 17, &core, limit).unwrap_err();
+        let missing = from_systemd(&program, 17, &core, limit).unwrap_err().to_string();
         assert!(missing.contains("coredumpctl is not installed"), "{missing}");
 
         // written by another process: a file that this one has had open may be busy after a concurrent fork

@@ -7,6 +7,7 @@ use std::process::Command;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
+use super::error::AnalysisError;
 use super::parse;
 use super::stacks::Thread;
 use super::tool::{self, TimeLimit};
@@ -21,7 +22,10 @@ const LLDB_FRAME_FORMAT: &str = concat!(
     r#"{ at ${line.file.basename}:${line.number}}\n""#
 );
 
-/// What a debugger looks at.
+/// Messages of debuggers that have no permission to attach.
+const ATTACH_DENIED_MESSAGES: [&str; 2] = ["Operation not permitted", "Not allowed to attach"];
+
+/// The core file or process that a debugger examines.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Debuggee<'a> {
     Core {
@@ -88,15 +92,14 @@ impl Debugger {
     }
 }
 
-/// The threads of a process, and the name of the debugger, whose whole output is written to `file`. The error says why
-/// there are none, and names the remedy.
+/// The threads of a process, and the name of the debugger, whose whole output is written to `file`.
 pub(super) fn threads(
     debuggee: Debuggee<'_>,
     file: &Path,
     limit: TimeLimit<'_>,
-) -> Result<(Vec<Thread>, &'static str), String> {
+) -> Result<(Vec<Thread>, &'static str), AnalysisError> {
     if limit.has_ended() {
-        return Err("the time for the analysis is used up".to_owned());
+        return Err(AnalysisError::NoTimeLeft);
     }
     let output = tool::create_output(file)?;
 
@@ -105,7 +108,7 @@ pub(super) fn threads(
         let status = match tool::run(&mut debugger.command(debuggee), &output, limit) {
             Ok(status) => status,
             Err(error) if error.kind() == ErrorKind::NotFound => continue,
-            Err(error) => return Err(format!("cannot start {name}: {error}")),
+            Err(error) => return Err(AnalysisError::Start { program: name, error }),
         };
 
         if status.is_none() {
@@ -115,10 +118,10 @@ pub(super) fn threads(
                 // a debugger that is killed can leave its SIGSTOP behind
                 let _ = kill(Pid::from_raw(pid), Signal::SIGCONT);
             }
-            return Err(format!(
-                "{name} did not finish in time, see {}; `gdb-add-index PROGRAM` speeds up the loading of symbols",
-                file.display()
-            ));
+            return Err(AnalysisError::DebuggerTimeout {
+                debugger: name,
+                file: file.to_owned(),
+            });
         }
 
         let text = tool::read_output(file);
@@ -132,26 +135,26 @@ pub(super) fn threads(
         return Ok((threads, name));
     }
 
+    // no debugger has run, so the file is empty
     let _ = std::fs::remove_file(file);
-    Err("neither gdb nor lldb is in the PATH; install one of them".to_owned())
+    Err(AnalysisError::NoDebugger)
 }
 
 /// Explains the output of a debugger that has no stacks.
-fn failure(debugger: &str, text: &str, file: &Path) -> String {
-    if ["Operation not permitted", "Not allowed to attach"]
-        .iter()
-        .any(|sign| text.contains(sign))
-    {
-        return format!(
-            "{debugger} has no permission to attach; allow it with `sudo sysctl kernel.yama.ptrace_scope=0`, in a \
-             container with `--cap-add SYS_PTRACE`, and end other debuggers of the process"
-        );
+fn failure(debugger: &'static str, text: &str, file: &Path) -> AnalysisError {
+    if ATTACH_DENIED_MESSAGES.iter().any(|message| text.contains(message)) {
+        return AnalysisError::AttachDenied { debugger };
     }
-    let last = text
+
+    let last_line = text
         .lines()
         .rfind(|line| !line.trim().is_empty())
         .unwrap_or("no output");
-    format!("{debugger} shows no threads ({last}), see {}", file.display())
+    AnalysisError::NoThreads {
+        debugger,
+        last_line: last_line.to_owned(),
+        file: file.to_owned(),
+    }
 }
 
 #[cfg(test)]
@@ -165,10 +168,14 @@ mod tests {
             "(lldb) process attach --pid 17\nerror: attach failed: Operation not permitted\n",
         ] {
             assert!(parse::gdb(text).is_empty() && parse::lldb(text).is_empty());
-            assert!(failure("gdb", text, Path::new("f")).contains("kernel.yama.ptrace_scope=0"));
+            assert!(
+                failure("gdb", text, Path::new("f"))
+                    .to_string()
+                    .contains("kernel.yama.ptrace_scope=0")
+            );
         }
 
-        let other = failure("gdb", "ptrace: No such process.\n\n", Path::new("f"));
-        assert_eq!(other, "gdb shows no threads (ptrace: No such process.), see f");
+        let message = failure("gdb", "ptrace: No such process.\n\n", Path::new("f")).to_string();
+        assert_eq!(message, "gdb shows no threads (ptrace: No such process.), see f");
     }
 }

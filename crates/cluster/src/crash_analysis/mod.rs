@@ -5,10 +5,11 @@
 //! * `core_file`: finds the core file of a process; `debugger`: runs gdb or lldb on it, or on a live process
 //! * `parse`: the output of the debuggers; `stacks`: threads, and their summary for a report
 //! * `sanitizer`: options and reports of ASan, LSan, TSan and UBSan
-//! * `tool`: runs a program with a time limit
+//! * `tool`: runs a program with a time limit; `error`: why there are no stacks
 
 pub(crate) mod core_file;
 mod debugger;
+mod error;
 mod monitor;
 mod parse;
 pub(crate) mod sanitizer;

@@ -9,8 +9,9 @@ use nix::sys::signal::Signal;
 
 use super::core_file;
 use super::debugger::{self, Debuggee};
+use super::error::AnalysisError;
 use super::sanitizer::{self, ReportReader};
-use super::stacks::{self, Thread};
+use super::stacks::{self, Origin, Thread};
 use super::tool::{self, TimeLimit};
 use crate::{BackendKind, Cluster, Crash, Server, State};
 
@@ -23,7 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// A server that does not respond in this time hangs.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// What has happened to a server.
+/// The kind of an [`Incident`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IncidentKind {
     /// It has crashed.
@@ -39,7 +40,7 @@ pub enum IncidentKind {
 /// Something that has happened to a server, described for a report.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Incident {
-    /// What has happened.
+    /// Crash, hang or error of a sanitizer.
     pub kind: IncidentKind,
     /// One line, which begins with the name of the server.
     pub message: String,
@@ -102,18 +103,22 @@ impl IncidentMonitor {
 
             for crash in crashes {
                 let server = servers.iter().find(|server| server.name == crash.server);
+                // the report of a server that has crashed is a part of its crash, and no incident of its own
                 let report = reports.remove(&crash.server);
                 incidents.push(self.crash(&crash, server, report.as_deref(), limit));
             }
 
             for server in &servers {
+                let Some(report) = reports.remove(&server.name) else {
+                    continue;
+                };
                 let reader = self.readers.get(&(cluster.number(), server.name.clone()));
                 let pid = reader.and_then(|reader| reader.pid).or(server.pid).unwrap_or_default();
-                incidents.extend(reports.remove(&server.name).map(|report| Incident {
+                incidents.push(Incident {
                     kind: IncidentKind::Sanitizer,
                     message: format!("{}: {}", server.name, sanitizer::headline(&report)),
                     details: self.report_details(&server.name, pid, &report),
-                }));
+                });
             }
         }
 
@@ -152,7 +157,8 @@ impl IncidentMonitor {
     }
 
     fn new_crashes(&mut self, cluster: &Cluster) -> Vec<Crash> {
-        let mut crashes = cluster.crashes();
+        // without its `cluster up` nothing records crashes; the next action on the cluster reports that it is gone
+        let mut crashes = cluster.crashes().unwrap_or_default();
         crashes.retain(|crash| self.crashes.insert((cluster.number(), crash.server.clone(), crash.pid)));
         crashes
     }
@@ -203,21 +209,17 @@ impl IncidentMonitor {
     ) -> Vec<(&'static str, String)> {
         let core = match core_file::find(crash, home, &self.output, limit) {
             Ok(core) => core,
-            Err(reason) => return vec![("no stacks", reason)],
+            Err(error) => return no_stacks(&error),
         };
 
         let file = self.file(&crash.server, crash.pid, "stacks");
         let debuggee = Debuggee::Core { program, core: &core };
         let mut details = match debugger::threads(debuggee, &file, limit.at_most(DEBUGGER_TIMEOUT)) {
             Ok((threads, _)) if is_other_process(&threads, crash.pid) => {
-                let reason = format!(
-                    "the core file {} is that of another process; add %p to the system's kernel.core_pattern",
-                    core.display()
-                );
-                return vec![("no stacks", reason)];
+                return no_stacks(&AnalysisError::OtherProcess { core });
             }
-            Ok((threads, debugger)) => stack_details(&threads, true, debugger, &file),
-            Err(reason) => vec![("no stacks", reason)],
+            Ok((threads, debugger)) => stack_details(stacks::summary(&threads, Origin::CoreDump), debugger, &file),
+            Err(error) => no_stacks(&error),
         };
         details.push(("core file", format!("{}, of {}", core.display(), program.display())));
         details
@@ -225,13 +227,14 @@ impl IncidentMonitor {
 
     fn hang(&self, server: &str, pid: u32, responds: bool, limit: TimeLimit<'_>) -> Incident {
         let file = self.file(server, pid.into(), "stacks");
-        let (details, is_busy) = match debugger::threads(Debuggee::Process(pid), &file, limit.at_most(DEBUGGER_TIMEOUT))
-        {
+        let threads = debugger::threads(Debuggee::Process(pid), &file, limit.at_most(DEBUGGER_TIMEOUT));
+        let (details, is_busy) = match threads {
             Ok((threads, debugger)) => {
                 let is_busy = !threads.iter().all(Thread::is_idle);
-                (stack_details(&threads, false, debugger, &file), is_busy)
+                let summary = stacks::summary(&threads, Origin::LiveProcess);
+                (stack_details(summary, debugger, &file), is_busy)
             }
-            Err(reason) => (vec![("no stacks", reason)], false),
+            Err(error) => (no_stacks(&error), false),
         };
 
         let (kind, state) = match (responds, is_busy) {
@@ -264,12 +267,14 @@ impl IncidentMonitor {
     }
 }
 
-fn stack_details(threads: &[Thread], has_crashed: bool, debugger: &str, file: &Path) -> Vec<(&'static str, String)> {
+/// The details of an incident whose analysis has failed.
+fn no_stacks(error: &AnalysisError) -> Vec<(&'static str, String)> {
+    vec![("no stacks", error.to_string())]
+}
+
+fn stack_details(summary: String, debugger: &str, file: &Path) -> Vec<(&'static str, String)> {
     let source = format!("{}, by {debugger}", file.display());
-    vec![
-        ("stacks", stacks::summary(threads, has_crashed)),
-        ("all stacks", source),
-    ]
+    vec![("stacks", summary), ("all stacks", source)]
 }
 
 /// On Linux the main thread has the id of the process.
@@ -300,7 +305,7 @@ fn settled_processes(cluster: &Cluster, limit: TimeLimit<'_>) -> Vec<Server> {
     }
 }
 
-/// The deadline of the test may have passed.
+/// The cluster under a new deadline, as that of the test may have passed.
 fn with_own_deadline(cluster: &Cluster) -> Cluster {
     cluster.with_deadline(cluster.deadline().independent_after(PROBE_TIMEOUT * 2))
 }
@@ -326,13 +331,14 @@ fn is_suspended(pid: u32) -> bool {
 
 /// Returns whether a process writes its core file, or has released its memory, which it does before its sockets.
 fn is_ending(pid: u32) -> bool {
-    let has_no_program = || {
-        let program = std::fs::read_link(format!("/proc/{pid}/exe"));
-        program.is_err_and(|error| error.kind() == ErrorKind::NotFound)
-    };
     // a zombie waits for its parent, which may be another process
     let is_alive = process_status(pid, "State:").is_some_and(|state| !state.starts_with('Z'));
     let has_threads = process_status(pid, "Threads:").is_some_and(|threads| threads != "1");
-    process_status(pid, "CoreDumping:").is_some_and(|flag| flag == "1")
-        || ((is_alive || has_threads) && has_no_program())
+    let is_dumping = process_status(pid, "CoreDumping:").is_some_and(|flag| flag == "1");
+    is_dumping || ((is_alive || has_threads) && has_released_memory(pid))
+}
+
+/// The link to the program disappears with the memory of a process.
+fn has_released_memory(pid: u32) -> bool {
+    std::fs::read_link(format!("/proc/{pid}/exe")).is_err_and(|error| error.kind() == ErrorKind::NotFound)
 }

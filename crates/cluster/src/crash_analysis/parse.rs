@@ -41,10 +41,11 @@ fn gdb_frame(line: &str) -> Option<Frame> {
     number.parse::<u32>().ok()?;
 
     let rest = rest.trim();
-    let rest = rest
-        .split_once(" in ")
-        .filter(|_| rest.starts_with("0x"))
-        .map_or(rest, |(_, rest)| rest);
+    // the address is missing in some frames
+    let rest = match rest.split_once(" in ") {
+        Some((address, call)) if address.starts_with("0x") => call,
+        _ => rest,
+    };
 
     let located = rest.rsplit_once(") at ").or_else(|| rest.rsplit_once(") from "));
     let (call, location) = located.map_or((rest, None), |(call, place)| (call, Some(place)));
@@ -94,17 +95,14 @@ fn between<'a>(text: &'a str, begin: &str, end: &str) -> Option<&'a str> {
 }
 
 fn number_after(text: &str, label: &str) -> Option<i64> {
-    text.split_once(label)?
-        .1
-        .split(|digit: char| !digit.is_ascii_digit())
-        .next()?
-        .parse()
-        .ok()
+    let (_, rest) = text.split_once(label)?;
+    let digits = rest.split(|character: char| !character.is_ascii_digit()).next()?;
+    digits.parse().ok()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::stacks::summary;
+    use super::super::stacks::{Origin, summary};
     use super::*;
 
     fn functions(thread: &Thread) -> Vec<&str> {
@@ -122,7 +120,7 @@ mod tests {
             assert_eq!(threads[0].id, Some(31515));
             assert_eq!(threads[0].frames[0], Frame::new("boom", Some("s.c:7")));
 
-            let text = summary(&threads, true);
+            let text = summary(&threads, Origin::CoreDump);
             let lines: Vec<&str> = text.lines().collect();
             assert!(
                 lines[0].starts_with("thread 31515") && lines[0].ends_with("crashed:"),
@@ -167,6 +165,6 @@ Backtrace stopped: previous frame inner to this frame (corrupt stack?)
         let threads = lldb(include_str!("recorded/lldb_14_process.txt"));
         assert_eq!(threads.len(), 5);
         assert!(functions(&threads[0]).contains(&"main"));
-        assert!(!summary(&threads, false).contains("crashed"));
+        assert!(!summary(&threads, Origin::LiveProcess).contains("crashed"));
     }
 }

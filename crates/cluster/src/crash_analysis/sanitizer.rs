@@ -11,7 +11,7 @@ use crate::Server;
 const SHARED_LOG: &str = "alubsan.log";
 const TSAN_LOG: &str = "tsan.log";
 
-/// Read from a file at a time.
+/// Maximum size of one read from a file.
 const MAX_READ_BYTES: u64 = 64 << 20;
 const MAX_EXCERPT_LINES: usize = 60;
 const MAX_LINE_CHARS: usize = 240;
@@ -95,12 +95,14 @@ impl ReportReader {
         let mut reports = Vec::new();
         for file in files {
             let name = file.file_name().unwrap_or_default().to_string_lossy();
-            if let Some(name) = report_name(&name) {
-                let offset = self.offsets.entry(name.to_owned()).or_default();
-                if let Some(text) = read_from(&file, offset).ok().filter(|text| !text.is_empty()) {
-                    self.pid = name.rsplit('.').next().and_then(|pid| pid.parse().ok());
-                    reports.push(text);
-                }
+            let Some(name) = report_name(&name) else { continue };
+            let offset = self.offsets.entry(name.to_owned()).or_default();
+            if let Ok(text) = read_from(&file, offset)
+                && !text.is_empty()
+            {
+                // the name ends with the pid
+                self.pid = name.rsplit('.').next().and_then(|pid| pid.parse().ok());
+                reports.push(text);
             }
         }
 
@@ -123,14 +125,21 @@ fn read_from(path: &Path, offset: &mut u64) -> io::Result<String> {
 
 /// The reports of UBSan in a server's log: `FILE:LINE:COLUMN: runtime error: …`, and the frames after it.
 fn ubsan_lines(log: &str) -> String {
-    let is_place = |text: &str| !text.contains(' ') && text.ends_with(|last: char| last.is_ascii_digit());
+    let mut lines = Vec::new();
     let mut is_in_report = false;
-    let lines = log.lines().filter(|line| {
-        let begins = line.split_once(UBSAN_MARKER).is_some_and(|(place, _)| is_place(place));
-        is_in_report = begins || (is_in_report && line.starts_with("    #"));
-        is_in_report
-    });
-    lines.collect::<Vec<_>>().join("\n")
+    for line in log.lines() {
+        is_in_report = begins_ubsan_report(line) || (is_in_report && line.starts_with("    #"));
+        if is_in_report {
+            lines.push(line);
+        }
+    }
+    lines.join("\n")
+}
+
+/// The server's own messages may have the marker, too, but no source location before it.
+fn begins_ubsan_report(line: &str) -> bool {
+    line.split_once(UBSAN_MARKER)
+        .is_some_and(|(location, _)| !location.contains(' ') && location.ends_with(|last: char| last.is_ascii_digit()))
 }
 
 /// The first error of a report in one line, such as `AddressSanitizer: 64 byte(s) leaked in 1 allocation(s).`

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use agencysh_client::truncated;
+
 /// Stacks that a summary shows frame by frame.
 const MAX_STACKS: usize = 8;
 const MAX_FRAMES: usize = 24;
@@ -46,6 +48,7 @@ const RUNTIME_PREFIXES: [&str; 14] = [
     "parking_lot",
 ];
 
+/// Functions of the C library and the runtimes without such a prefix.
 const RUNTIME_FUNCTIONS: [&str; 16] = [
     "accept",
     "accept4",
@@ -91,13 +94,11 @@ impl Frame {
 
 impl fmt::Display for Frame {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.function.char_indices().nth(MAX_FUNCTION_CHARS) {
-            Some((end, _)) => write!(formatter, "{}…", &self.function[..end])?,
-            None => formatter.write_str(&self.function)?,
+        formatter.write_str(&truncated(&self.function, MAX_FUNCTION_CHARS))?;
+        if let Some(location) = &self.location {
+            write!(formatter, " ({location})")?;
         }
-        self.location
-            .as_ref()
-            .map_or(Ok(()), |location| write!(formatter, " ({location})"))
+        Ok(())
     }
 }
 
@@ -131,11 +132,21 @@ impl Thread {
     }
 }
 
+/// Where the debugger took the stacks from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// The current thread is the one that has crashed.
+    CoreDump,
+    LiveProcess,
+}
+
 /// A text of limited size: the thread that has crashed, then the busy and blocked ones with equal stacks merged, then
 /// one line for each kind of idle thread.
-pub(super) fn summary(threads: &[Thread], has_crashed: bool) -> String {
+pub(super) fn summary(threads: &[Thread], origin: Origin) -> String {
+    let has_crashed = origin == Origin::CoreDump;
     let (crashed, others): (Vec<_>, Vec<_>) = threads.iter().partition(|thread| has_crashed && thread.is_current);
     let (idle, mut busy): (Vec<_>, Vec<_>) = others.into_iter().partition(|thread| thread.is_idle());
+    // a thread in a signal handler is probably the one with the fault, so it comes first
     busy.sort_by_key(|thread| !thread.handles_signal());
 
     let mut lines = Vec::new();
@@ -176,6 +187,7 @@ fn group_by<K: PartialEq>(threads: Vec<&Thread>, key: impl Fn(&Thread) -> K) -> 
     groups
 }
 
+/// The line that counts the threads in all but the first `shown` groups.
 fn omitted<K>(groups: &[(K, Vec<&Thread>)], shown: usize, adjective: &str) -> Option<String> {
     let threads: usize = groups.iter().skip(shown).map(|(_, threads)| threads.len()).sum();
     (threads > 0).then(|| format!("… and {}", count(threads, adjective)))
@@ -185,15 +197,17 @@ fn count(threads: usize, adjective: &str) -> String {
     format!("{threads} {adjective} thread{}", if threads == 1 { "" } else { "s" })
 }
 
+/// `thread 17 "name"` for one thread, `2 threads (17, 18)` for several.
 fn title(threads: &[&Thread]) -> String {
     let mut ids: Vec<i64> = threads
         .iter()
         .map(|thread| thread.id.unwrap_or(thread.number))
         .collect();
     if let ([Thread { name, .. }], [id]) = (threads, ids.as_slice()) {
-        return name
-            .as_ref()
-            .map_or(format!("thread {id}"), |name| format!("thread {id} \"{name}\""));
+        return match name {
+            Some(name) => format!("thread {id} \"{name}\""),
+            None => format!("thread {id}"),
+        };
     }
 
     ids.sort_unstable();
@@ -271,7 +285,7 @@ mod tests {
             ..thread(501, &["__sleep", "last"])
         });
 
-        let text = summary(&threads, true);
+        let text = summary(&threads, Origin::CoreDump);
         assert!(
             text.starts_with("thread 501 crashed:\n  #0 __sleep\n  #1 last\nthread 1:"),
             "{text}"

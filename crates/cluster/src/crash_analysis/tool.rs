@@ -10,6 +10,8 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
+use super::error::AnalysisError;
+
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A tool that writes more is killed.
@@ -75,14 +77,13 @@ pub(super) fn read_output(path: &Path) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// Creates a file and its folder. The error is a sentence for a report.
-pub(super) fn create_output(path: &Path) -> Result<File, String> {
+/// Creates a file and its folder.
+pub(super) fn create_output(path: &Path) -> Result<File, AnalysisError> {
     let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-    folder.and_then(|()| File::create(path)).map_err(|error| {
-        format!(
-            "cannot write '{}': {error}; choose another output directory",
-            path.display()
-        )
+    let file = folder.and_then(|()| File::create(path));
+    file.map_err(|error| AnalysisError::Output {
+        path: path.to_owned(),
+        error,
     })
 }
 

@@ -6,8 +6,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::TlsOptions;
-use agencysh_client::{ClientAuth, Deadline, JwtSecret, lock};
+use agencysh_client::{ClientAuth, Deadline, JwtSecret};
 use agencysh_emulator::temporary_folder;
+use agencysh_os::lock;
 use serde_json::{Map, Value};
 
 use super::{ProcessClusterError, UnexpectedExit, WatchedCluster};
@@ -53,9 +54,9 @@ impl Processes {
         let root = match &state.root {
             Some(root) => root.clone(),
             None => {
-                let created = self.options.create_root()?;
-                state.temporary = created.1;
-                state.root.insert(created.0).clone()
+                let (root, temporary) = self.options.create_root()?;
+                state.temporary = temporary;
+                state.root.insert(root).clone()
             }
         };
 
@@ -87,11 +88,20 @@ impl Processes {
             }
         })
     }
+
+    fn recorded_crashes(&self) -> Vec<Crash> {
+        let state = lock(&self.state);
+        match (&state.running, &state.ended) {
+            (Some(running), _) => crashes(running),
+            (None, Some((_, crashes))) => crashes.clone(),
+            (None, None) => Vec::new(),
+        }
+    }
 }
 
 impl Drop for Processes {
     fn drop(&mut self) {
-        let has_crashed = !self.crashes().is_empty();
+        let has_crashed = !self.recorded_crashes().is_empty();
         let mut state = lock(&self.state);
         state.running = None;
         if (has_crashed || !self.options.cleanup)
@@ -105,13 +115,15 @@ impl Drop for Processes {
 
 fn servers(running: &WatchedCluster) -> Vec<Server> {
     let cluster = running.cluster();
-    let with_arguments = |status| {
-        let status = Server::from(status);
-        let arguments = cluster.arguments(&status.name).unwrap_or_default();
-        let arguments = arguments.iter().map(|one| one.to_string_lossy().into_owned()).collect();
-        Server { arguments, ..status }
-    };
-    cluster.status().into_iter().map(with_arguments).collect()
+    let mut servers: Vec<Server> = cluster.status().into_iter().map(Server::from).collect();
+    for server in &mut servers {
+        let arguments = cluster.arguments(&server.name).unwrap_or_default();
+        server.arguments = arguments
+            .iter()
+            .map(|argument| argument.to_string_lossy().into_owned())
+            .collect();
+    }
+    servers
 }
 
 fn crashes(running: &WatchedCluster) -> Vec<Crash> {
@@ -159,14 +171,8 @@ impl Backend for Processes {
     }
 
     fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
-        Ok(self
-            .start(deadline)?
-            .cluster()
-            .topology()
-            .agents
-            .into_iter()
-            .map(|agent| agent.url)
-            .collect())
+        let topology = self.start(deadline)?.cluster().topology();
+        Ok(topology.agents.into_iter().map(|agent| agent.url).collect())
     }
 
     fn access(&self) -> Result<ServerAccess> {
@@ -178,7 +184,7 @@ impl Backend for Processes {
         let ca_file = lock(&self.state)
             .running
             .as_ref()
-            .and_then(|one| one.cluster().topology().ca_file);
+            .and_then(|running| running.cluster().topology().ca_file);
         let tls = TlsOptions {
             insecure: false,
             ca_file,
@@ -213,13 +219,8 @@ impl Backend for Processes {
         Ok(added?)
     }
 
-    fn crashes(&self) -> Vec<Crash> {
-        let state = lock(&self.state);
-        match (&state.running, &state.ended) {
-            (Some(running), _) => crashes(running),
-            (None, Some((_, crashes))) => crashes.clone(),
-            (None, None) => Vec::new(),
-        }
+    fn crashes(&self, _deadline: &Deadline) -> Result<Vec<Crash>> {
+        Ok(self.recorded_crashes())
     }
 
     fn is_shut_down(&self) -> bool {

@@ -28,7 +28,7 @@ impl Certificates {
     /// Creates the files in `folder`. The authority's private key is not persisted, so that it can sign no other
     /// certificate.
     pub(super) fn create(folder: &Path) -> Result<Self> {
-        let (authority, server) = generate()?;
+        let GeneratedPem { authority, server } = generate()?;
         let certificates = Self {
             ca_file: folder.join(CA_FILE),
             key_file: folder.join("server.pem"),
@@ -50,8 +50,14 @@ impl Certificates {
     }
 }
 
-/// Returns the certificate of the authority, and certificate and key of the servers, as PEM.
-fn generate() -> Result<(String, String), rcgen::Error> {
+struct GeneratedPem {
+    /// The certificate of the authority.
+    authority: String,
+    /// Certificate and key of the servers.
+    server: String,
+}
+
+fn generate() -> Result<GeneratedPem, rcgen::Error> {
     let mut authority = valid_for_a_year(CertificateParams::default(), "agencysh test authority");
     authority.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     authority.key_usages = vec![KeyUsagePurpose::KeyCertSign];
@@ -66,7 +72,11 @@ fn generate() -> Result<(String, String), rcgen::Error> {
     server.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     let server_key = KeyPair::generate()?;
     let server_pem = server.signed_by(&server_key, &issuer)?.pem();
-    Ok((authority_pem, server_pem + server_key.serialize_pem().as_str()))
+
+    Ok(GeneratedPem {
+        authority: authority_pem,
+        server: server_pem + server_key.serialize_pem().as_str(),
+    })
 }
 
 /// Valid from yesterday on, because clocks differ.
@@ -87,10 +97,10 @@ mod tests {
     #[test]
     fn the_private_key_is_for_the_owner_alone() {
         let folder = tempfile::tempdir().unwrap();
-        let made = Certificates::create(folder.path()).unwrap();
-        let mode = std::fs::metadata(&made.key_file).unwrap().permissions().mode();
+        let certificates = Certificates::create(folder.path()).unwrap();
+        let mode = std::fs::metadata(&certificates.key_file).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
-        let authority = std::fs::read_to_string(&made.ca_file).unwrap();
+        let authority = std::fs::read_to_string(&certificates.ca_file).unwrap();
         assert!(
             authority.contains("CERTIFICATE") && !authority.contains("KEY"),
             "{authority}"

@@ -8,19 +8,27 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
 
-use agencysh_client::detached::spawn_detached;
-use agencysh_client::lock;
+use agencysh_client::Deadline;
 use agencysh_emulator::temporary_folder;
+use agencysh_os::detached::spawn_detached;
+use agencysh_os::lock;
 use serde::{Deserialize, Serialize};
 
 use super::options::ClusterOptions;
-use super::process_cluster::{POLL_INTERVAL, ProcessCluster};
+use super::process_cluster::ProcessCluster;
 use super::server::UnexpectedExit;
-use super::{Exit, ProcessClusterError, Result, State, Topology, TopologyServer, file_error};
-use crate::{Action, Crash, Server};
+use super::{Exit, POLL_INTERVAL, ProcessClusterError, Result, State, file_error};
+use crate::{Action, Crash, Server, Topology, TopologyServer};
 
 const MAX_REQUEST_BYTES: u64 = 1 << 16;
+
+/// Timeout of a request to `cluster up`; longer than the slowest one, which stops all servers.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Time that a request gets even after the deadline, so that a run that has timed out can still report its servers.
+const GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 /// A request to `cluster up`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,10 +67,9 @@ pub struct ServerStatus {
 impl ServerStatus {
     /// Status of a running server.
     pub fn running(server: TopologyServer) -> Self {
-        let state = State::Running;
         Self {
             server,
-            state,
+            state: State::Running,
             exit: None,
             was_killed: false,
             crash_files: Vec::new(),
@@ -113,7 +120,7 @@ impl From<ServerStatus> for Server {
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum ControlResponse {
+pub(super) enum ControlResponse {
     Done(Vec<ServerStatus>),
     Refused(String),
 }
@@ -121,7 +128,7 @@ enum ControlResponse {
 /// A request that waits for its response.
 pub(super) struct PendingRequest {
     pub(super) request: ControlRequest,
-    pub(super) response: Sender<Result<Vec<ServerStatus>, String>>,
+    pub(super) response: Sender<ControlResponse>,
     /// Disconnects when the response has been written to the socket.
     pub(super) written: Receiver<()>,
 }
@@ -143,15 +150,8 @@ impl ControlSocket {
 
         let is_closed = Arc::new(AtomicBool::new(false));
         let closed = Arc::clone(&is_closed);
-        let accept = move || {
-            let streams = listener.incoming().take_while(|_| !closed.load(Ordering::SeqCst));
-            for stream in streams.flatten() {
-                let requests = requests.clone();
-                // one thread per connection, so that a slow client blocks no other
-                let _ = spawn_detached("cluster-request", move || serve(&stream, &requests));
-            }
-        };
-        spawn_detached("cluster-control", accept).map_err(ProcessClusterError::Thread)?;
+        spawn_detached("cluster-control", move || accept(&listener, &closed, &requests))
+            .map_err(ProcessClusterError::Thread)?;
         Ok(Self {
             path,
             is_closed,
@@ -168,6 +168,17 @@ impl Drop for ControlSocket {
     }
 }
 
+/// Accepts connections until the socket is closed.
+fn accept(listener: &UnixListener, is_closed: &AtomicBool, requests: &Sender<PendingRequest>) {
+    let streams = listener.incoming().take_while(|_| !is_closed.load(Ordering::SeqCst));
+    for stream in streams.flatten() {
+        let requests = requests.clone();
+        // one thread per connection, so that a slow client blocks no other
+        let _ = spawn_detached("cluster-request", move || serve(&stream, &requests));
+    }
+}
+
+/// Reads the request of one connection, passes it to the cluster's thread, and writes the response.
 fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
     let mut line = String::new();
     if BufReader::new(stream.take(MAX_REQUEST_BYTES))
@@ -176,9 +187,11 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
     {
         return;
     }
+
+    // the sender is dropped at the end of this function, which tells that the response has been written
     let (_written, written) = mpsc::channel();
-    let result = match serde_json::from_str(&line) {
-        Err(error) => Err(format!("invalid request: {error}")),
+    let response = match serde_json::from_str(&line) {
+        Err(error) => ControlResponse::Refused(format!("invalid request: {error}")),
         Ok(request) => {
             let (response, receiver) = mpsc::channel();
             let sent = requests.send(PendingRequest {
@@ -186,11 +199,11 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
                 response,
                 written,
             });
-            let result = sent.ok().and_then(|()| receiver.recv().ok());
-            result.unwrap_or_else(|| Err("the cluster is shutting down".to_owned()))
+            let response = sent.ok().and_then(|()| receiver.recv().ok());
+            response.unwrap_or_else(|| ControlResponse::Refused("the cluster is shutting down".to_owned()))
         }
     };
-    let response = result.map_or_else(ControlResponse::Refused, ControlResponse::Done);
+
     if let Ok(text) = serde_json::to_string(&response) {
         // the client may have disconnected
         let _ = writeln!(&mut { stream }, "{text}");
@@ -200,8 +213,13 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
 /// Sends a request to the `cluster up` of a topology file. Returns the state of all servers.
 ///
 /// # Errors
-/// The topology file is missing or invalid, its `cluster up` is not running, or it rejects the request.
-pub fn send_request(topology: &Path, request: &ControlRequest) -> Result<Vec<ServerStatus>> {
+/// The topology file is missing or invalid, its `cluster up` is not running, rejects the request or does not respond;
+/// the deadline has passed. The request may take effect even if the wait for its response was given up.
+pub fn send_request(
+    topology: &Path,
+    request: &ControlRequest,
+    deadline: &Deadline,
+) -> crate::Result<Vec<ServerStatus>> {
     let known = Topology::read(topology)?;
     let not_running = |source| ProcessClusterError::NotRunning {
         topology: topology.to_owned(),
@@ -210,14 +228,29 @@ pub fn send_request(topology: &Path, request: &ControlRequest) -> Result<Vec<Ser
     let socket = known.control.ok_or_else(|| not_running(ErrorKind::NotFound.into()))?;
 
     let stream = UnixStream::connect(socket).map_err(not_running)?;
+    stream.set_read_timeout(Some(POLL_INTERVAL)).map_err(not_running)?;
     let text = serde_json::to_string(request).map_err(|error| not_running(error.into()))?;
     writeln!(&mut { &stream }, "{text}").map_err(not_running)?;
-    let mut line = String::new();
-    BufReader::new(&stream).read_line(&mut line).map_err(not_running)?;
-    match serde_json::from_str(&line) {
-        Ok(ControlResponse::Done(status)) => Ok(status),
-        Ok(ControlResponse::Refused(message)) => Err(ProcessClusterError::Refused { message }),
-        Err(error) => Err(not_running(error.into())),
+
+    let sent = Instant::now();
+    let mut reader = BufReader::new(&stream);
+    let mut line = Vec::new();
+    while let Err(error) = reader.read_until(b'\n', &mut line) {
+        if error.kind() != ErrorKind::WouldBlock {
+            return Err(not_running(error).into());
+        }
+        if sent.elapsed() >= GRACE_PERIOD {
+            deadline.check()?;
+        }
+        if sent.elapsed() >= REQUEST_TIMEOUT {
+            let seconds = REQUEST_TIMEOUT.as_secs();
+            return Err(ProcessClusterError::NoResponse { seconds }.into());
+        }
+    }
+
+    match serde_json::from_slice(&line).map_err(|error| not_running(error.into()))? {
+        ControlResponse::Done(status) => Ok(status),
+        ControlResponse::Refused(message) => Err(ProcessClusterError::Refused { message }.into()),
     }
 }
 
@@ -241,7 +274,19 @@ struct WatchedState {
 }
 
 impl WatchedState {
-    /// Records unexpected exits of servers first.
+    /// Monitors the servers and handles requests, until one of them stops the cluster.
+    fn watch(&self, queue: &Receiver<PendingRequest>) {
+        loop {
+            let request = queue.recv_timeout(POLL_INTERVAL);
+            // also without a request, so that crashes are noticed
+            let mut cluster = self.cluster();
+            if request.is_ok_and(|request| cluster.handle_request(&request)) {
+                return;
+            }
+        }
+    }
+
+    /// Locks the cluster, and records the unexpected exits of servers.
     fn cluster(&self) -> MutexGuard<'_, ProcessCluster> {
         let mut cluster = lock(&self.cluster);
         cluster.check_processes().iter().for_each(&self.on_exit);
@@ -266,16 +311,9 @@ impl WatchedCluster {
         let shared = Arc::new(WatchedState { cluster, on_exit });
 
         let state = Arc::clone(&shared);
-        let watch = move || loop {
-            let request = queue.recv_timeout(POLL_INTERVAL);
-            let mut cluster = state.cluster();
-            if request.is_ok_and(|request| cluster.handle_request(&request)) {
-                return;
-            }
-        };
         let thread = std::thread::Builder::new()
             .name("cluster-watch".to_owned())
-            .spawn(watch);
+            .spawn(move || state.watch(&queue));
         Ok(Self {
             shared,
             requests,
@@ -301,14 +339,15 @@ impl WatchedCluster {
 
 impl Drop for WatchedCluster {
     fn drop(&mut self) {
-        let request = ControlRequest::Down;
-        let (response, written) = (mpsc::channel().0, mpsc::channel().1);
+        // nobody waits for the response: both channels are disconnected from the start
+        let down = PendingRequest {
+            request: ControlRequest::Down,
+            response: mpsc::channel().0,
+            written: mpsc::channel().1,
+        };
+
         // fails if the cluster is down already
-        let _ = self.requests.send(PendingRequest {
-            request,
-            response,
-            written,
-        });
+        let _ = self.requests.send(down);
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }

@@ -24,7 +24,7 @@ pub(super) fn is_agency_empty(client: &AgencyClient) -> Result<bool> {
 pub(super) fn write_tree(client: &AgencyClient, tree: &Map<String, Value>) -> Result<()> {
     for operations in split(tree, MAX_TRANSACTION_BYTES) {
         let names: Vec<String> = operations.keys().cloned().collect();
-        let written = client.write(&[Transaction::new(Value::Object(operations))])?;
+        let written = client.write(&[Transaction::from_parts(operations, Map::new())])?;
         if !written.all_applied() {
             return Err(ProcessClusterError::ImportRejected {
                 paths: names.join(", "),
@@ -53,7 +53,10 @@ fn split(tree: &Map<String, Value>, max_bytes: usize) -> Vec<Map<String, Value>>
         group_bytes += bytes;
         group.insert(path, json!({ "op": "set", "new": value }));
     }
-    groups.extend((!group.is_empty()).then_some(group));
+
+    if !group.is_empty() {
+        groups.push(group);
+    }
     groups
 }
 
@@ -98,10 +101,10 @@ mod tests {
         let big = tree(json!({ "arango": { "Plan": servers, "long": "x".repeat(500) } }));
         let parts = split(&big, 200);
         assert!(parts.len() > 10);
-        let mut made = Map::new();
-        for operation in parts.iter().flatten() {
-            let (path, set) = operation;
-            let mut node = &mut made;
+
+        let mut rebuilt = Map::new();
+        for (path, set) in parts.iter().flatten() {
+            let mut node = &mut rebuilt;
             let mut segments: Vec<&str> = path.split('/').skip(1).collect();
             let last = segments.pop().unwrap();
             for segment in segments {
@@ -110,7 +113,8 @@ mod tests {
             }
             node.insert(last.to_owned(), set["new"].clone());
         }
-        assert_eq!(made, big);
+
+        assert_eq!(rebuilt, big);
         let sizes = parts.iter().map(|part| Value::Object(part.clone()).to_string().len());
         assert!(sizes.filter(|size| *size > 1000).count() == 0);
     }

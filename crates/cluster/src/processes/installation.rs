@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use super::process_cluster::POLL_INTERVAL;
-use super::{LaunchOptions, ProcessClusterError, Result, Role};
+use super::{LaunchOptions, POLL_INTERVAL, ProcessClusterError, Result, Role};
 use crate::layout;
 use crate::tool::ToolProcess;
 
@@ -47,11 +46,8 @@ impl Installation {
     /// Asks `program`, an absolute path, for its version, and finds its folders.
     pub(super) fn inspect(program: &Path, launch: &LaunchOptions, interrupted: &dyn Fn() -> bool) -> Result<Self> {
         // the user's own variables take precedence
-        let is_inherited = |name: &str| {
-            std::env::var_os(name).is_some() && launch.hidden_variables.iter().all(|hidden| hidden != name)
-        };
         let mut variables = layout::data_variables(program);
-        variables.retain(|(name, _)| !is_inherited(name));
+        variables.retain(|(name, _)| !is_inherited(name, launch));
 
         let mut command = Command::new(program);
         for name in &launch.hidden_variables {
@@ -90,8 +86,10 @@ impl Installation {
     }
 
     fn find_javascript(&mut self, program: &Path, is_enterprise: bool) {
-        let has_scripts = |folder: &PathBuf| folder.join("js/server").is_dir();
-        if let Some(package) = layout::package_folders(program).into_iter().find(has_scripts) {
+        if let Some(package) = layout::package_folders(program)
+            .into_iter()
+            .find(|folder| has_server_scripts(folder))
+        {
             self.startup_directory = Some(package.join("js"));
             return;
         }
@@ -102,13 +100,22 @@ impl Installation {
             .iter()
             .flat_map(|folder| folder.ancestors().take(MAX_BUILD_DEPTH + 1));
         let mut candidates = above.map(Path::to_owned).chain(std::env::current_dir().ok());
-        let Some(sources) = candidates.find(has_scripts) else {
+        let Some(sources) = candidates.find(|folder| has_server_scripts(folder)) else {
             return;
         };
 
         self.startup_directory = Some(sources.join("js"));
         self.module_directory = Some(sources.join("enterprise/js")).filter(|folder| is_enterprise && folder.is_dir());
     }
+}
+
+/// Returns whether the servers get this environment variable from this process.
+fn is_inherited(name: &str, launch: &LaunchOptions) -> bool {
+    std::env::var_os(name).is_some() && launch.hidden_variables.iter().all(|hidden| hidden != name)
+}
+
+fn has_server_scripts(folder: &Path) -> bool {
+    folder.join("js/server").is_dir()
 }
 
 /// Only coordinators run JavaScript by default, and their own arguments may name the folder.
@@ -127,6 +134,7 @@ fn needs_startup_directory(launch: &LaunchOptions) -> bool {
     launch.coordinators > 0 && !is_given
 }
 
+/// Runs `command` with `--version`, and returns its output.
 fn version_output(program: &Path, mut command: Command, interrupted: &dyn Fn() -> bool) -> Result<String> {
     let not_started = |source| ProcessClusterError::Start {
         program: program.display().to_string(),

@@ -8,7 +8,11 @@
 //! * `server`: one process, with its core files and sanitizer reports
 //! * `process_cluster`: all processes of a cluster; `startup` starts them, `readiness` checks the members
 //! * `import`: initial content of the agency; `rename`: renames servers in it
-//! * `control`: a cluster with a monitoring thread, and requests of other programs to it; `topology`: the file that leads to it
+//! * `control`: a cluster with a monitoring thread, and requests of other programs to it; `topology`: the file that
+//!   leads to it
+//!
+//! Begin with [`ProcessCluster`]. `startup` and `readiness` continue its `impl`; it serves the requests of `control`,
+//! which in turn runs it on a thread.
 
 mod backend;
 mod certificates;
@@ -26,6 +30,11 @@ mod startup;
 mod topology;
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use agencysh_agency::ErrorCode;
+
+use crate::{Exit, LaunchOptions, Role, State};
 
 pub(crate) use backend::Processes;
 pub use control::{ControlRequest, ServerStatus, WatchedCluster, send_request};
@@ -35,9 +44,9 @@ pub use process_cluster::ProcessCluster;
 pub(crate) use process_cluster::parse_signal;
 pub use rename::{RenameError, ServerRename, rename_servers};
 pub use server::{UnexpectedExit, log_tail};
-pub use topology::{Topology, TopologyServer};
 
-use crate::{Exit, LaunchOptions, Role, State};
+/// Time between two checks of the processes.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 fn with_or_without(tls: bool) -> &'static str {
     if tls { "with" } else { "without" }
@@ -77,7 +86,8 @@ pub enum ProcessClusterError {
     InUse { data: PathBuf },
     /// The persisted agents have other ports, or their number differs.
     #[error(
-        "the {} agents in '{}' have persisted the ports {ports:?}: start all of them without --port-base, or use another folder",
+        "the {} agents in '{}' have persisted the ports {ports:?}: start all of them without --port-base, \
+         or use another folder",
         .ports.len(),
         .data.display()
     )]
@@ -132,8 +142,14 @@ pub enum ProcessClusterError {
     #[error("unknown server '{name}'")]
     UnknownServer { name: String },
     /// `cluster up` is not running any more.
-    #[error("no `cluster up` runs for '{}'; stop remaining servers by the process ids in that file", .topology.display())]
+    #[error(
+        "no `cluster up` runs for '{}'; stop remaining servers by the process ids in that file",
+        .topology.display()
+    )]
     NotRunning { topology: PathBuf, source: std::io::Error },
+    /// `cluster up` accepted the connection, but is stuck or suspended.
+    #[error("`cluster up` has not responded within {seconds} s")]
+    NoResponse { seconds: u64 },
     /// `cluster up` rejected the request.
     #[error("{message}")]
     Refused { message: String },
@@ -170,7 +186,7 @@ impl ProcessClusterError {
             Self::NotEmpty { .. } => "cluster.not_empty",
             Self::ImportRejected { .. } => "cluster.not_taken",
             Self::UnknownServer { .. } => "cluster.unknown_server",
-            Self::NotRunning { .. } => "cluster.nobody_there",
+            Self::NotRunning { .. } | Self::NoResponse { .. } => "cluster.nobody_there",
             Self::Refused { .. } => "cluster.refused",
             Self::Certificates(_) => "cluster.certificates",
             Self::Client(error) => error.kind(),
@@ -178,12 +194,12 @@ impl ProcessClusterError {
         }
     }
 
-    pub(crate) fn error_num(&self) -> i64 {
+    pub(crate) fn error_code(&self) -> ErrorCode {
         match self {
-            Self::UnknownServer { .. } | Self::Topology { .. } | Self::NoTopology { .. } => 10,
-            Self::File { .. } => 2,
-            Self::Refused { .. } | Self::NotRunning { .. } => 11,
-            _ => 4,
+            Self::UnknownServer { .. } | Self::Topology { .. } | Self::NoTopology { .. } => ErrorCode::BadParameter,
+            Self::File { .. } => ErrorCode::SysError,
+            Self::Refused { .. } | Self::NotRunning { .. } => ErrorCode::Forbidden,
+            _ => ErrorCode::Internal,
         }
     }
 }

@@ -5,13 +5,14 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_client::process_identity::own_identity;
 use agencysh_emulator::agent::SupervisionConfig;
 use agencysh_emulator::system_replication_factor;
 use agencysh_emulator::web::to_url;
+use agencysh_os::process_identity::own_identity;
 
 use super::server::ServerCommand;
-use super::{Installation, LaunchOptions, Role, TopologyServer, parent_lock};
+use super::{Installation, LaunchOptions, Role, parent_lock};
+use crate::TopologyServer;
 
 /// Minimum and maximum of the election timeout in test clusters: short, but longer than stalls of a busy disk.
 const ELECTION_TIMEOUT: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(1000));
@@ -200,82 +201,101 @@ pub struct ServerSettings {
 
 /// Command-line arguments of a server.
 pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
-    let mut arguments = Vec::new();
-    let mut add = |name: &str, value: &dyn AsRef<OsStr>| {
-        arguments.extend([format!("--{name}").into(), value.as_ref().to_owned()]);
-    };
-    let seconds = |time: Duration| time.as_secs_f64().to_string();
+    let installation = &settings.installation;
+    let mut line = CommandLine::default();
+
     if let Some(role) = settings.role.member_role() {
-        add("cluster.my-role", &role.api_name());
-        add("cluster.my-address", &settings.endpoint);
+        line.add("cluster.my-role", role.api_name());
+        line.add("cluster.my-address", &settings.endpoint);
         for endpoint in &settings.agents {
-            add("cluster.agency-endpoint", endpoint);
+            line.add("cluster.agency-endpoint", endpoint);
         }
     } else {
-        add("agency.activate", &"true");
-        add("agency.size", &settings.agents.len().to_string());
-        for endpoint in &settings.agents {
-            add("agency.endpoint", endpoint);
-        }
-        add("agency.my-address", &settings.endpoint);
-        add("agency.wait-for-sync", &settings.wait_for_sync.to_string());
-        add("agency.supervision", &settings.supervision.is_some().to_string());
-        if let Some(config) = &settings.supervision {
-            add("agency.supervision-grace-period", &config.grace_period.to_string());
-            add("agency.supervision-ok-threshold", &config.ok_threshold.to_string());
-            add("agency.supervision-frequency", &config.frequency.to_string());
-        }
-        add("agency.election-timeout-min", &seconds(settings.election_timeout.0));
-        add("agency.election-timeout-max", &seconds(settings.election_timeout.1));
+        line.add_agency_options(settings);
     }
 
-    let installation = &settings.installation;
-    add("server.endpoint", &settings.endpoint);
+    line.add("server.endpoint", &settings.endpoint);
     if let Some(file) = &settings.key_file {
-        add(
-            if installation.version >= (4, 0) {
-                "tls.keyfile"
-            } else {
-                "ssl.keyfile"
-            },
-            file,
-        );
+        let name = if installation.version >= (4, 0) {
+            "tls.keyfile"
+        } else {
+            "ssl.keyfile"
+        };
+        line.add(name, file);
     }
     match &settings.jwt_secret_file {
-        Some(file) => add("server.jwt-secret-keyfile", file),
-        None => add("server.authentication", &"false"),
+        Some(file) => line.add("server.jwt-secret-keyfile", file),
+        None => line.add("server.authentication", "false"),
     }
 
     // the file of a package has the folders and the user of the system service
-    add("configuration", &"none");
-    add("database.directory", &settings.home.join("data"));
-    add("temp.path", &settings.home.join("tmp"));
+    line.add("configuration", "none");
+    line.add("database.directory", settings.home.join("data"));
+    line.add("temp.path", settings.home.join("tmp"));
     if installation.version >= (3, 10) {
-        add("temp.intermediate-results-path", &settings.home.join("tmp/rocksdb"));
+        line.add("temp.intermediate-results-path", settings.home.join("tmp/rocksdb"));
     }
 
     if installation.has_javascript {
-        if let Some(folder) = &installation.startup_directory {
-            add("javascript.startup-directory", folder);
-        }
-        if let Some(folder) = &installation.module_directory {
-            add("javascript.module-directory", folder);
-        }
-        add("javascript.app-path", &settings.home.join("apps"));
-        // the starter copies the scripts, to survive an upgrade of the package; that would slow down every test
-        add("javascript.copy-installation", &"false");
-
-        let is_coordinator = settings.role == Role::Coordinator;
-        add("foxx.queues", &is_coordinator.to_string());
-        if is_coordinator {
-            add("foxx.force-update-on-startup", &"true");
-        }
+        line.add_javascript_options(settings);
     }
 
-    add("http.trusted-origin", &"all");
-    add("log.file", &settings.home.join("log"));
-    add("log.level", &"agency=info");
-    arguments
+    line.add("http.trusted-origin", "all");
+    line.add("log.file", settings.home.join("log"));
+    line.add("log.level", "agency=info");
+    line.arguments
+}
+
+/// Arguments of the form `--NAME VALUE`.
+#[derive(Default)]
+struct CommandLine {
+    arguments: Vec<OsString>,
+}
+
+impl CommandLine {
+    fn add(&mut self, name: &str, value: impl AsRef<OsStr>) {
+        self.arguments.push(format!("--{name}").into());
+        self.arguments.push(value.as_ref().to_owned());
+    }
+
+    fn add_agency_options(&mut self, settings: &ServerSettings) {
+        self.add("agency.activate", "true");
+        self.add("agency.size", settings.agents.len().to_string());
+        for endpoint in &settings.agents {
+            self.add("agency.endpoint", endpoint);
+        }
+        self.add("agency.my-address", &settings.endpoint);
+        self.add("agency.wait-for-sync", settings.wait_for_sync.to_string());
+
+        self.add("agency.supervision", settings.supervision.is_some().to_string());
+        if let Some(config) = &settings.supervision {
+            self.add("agency.supervision-grace-period", config.grace_period.to_string());
+            self.add("agency.supervision-ok-threshold", config.ok_threshold.to_string());
+            self.add("agency.supervision-frequency", config.frequency.to_string());
+        }
+
+        let (min_timeout, max_timeout) = settings.election_timeout;
+        self.add("agency.election-timeout-min", min_timeout.as_secs_f64().to_string());
+        self.add("agency.election-timeout-max", max_timeout.as_secs_f64().to_string());
+    }
+
+    fn add_javascript_options(&mut self, settings: &ServerSettings) {
+        if let Some(folder) = &settings.installation.startup_directory {
+            self.add("javascript.startup-directory", folder);
+        }
+        if let Some(folder) = &settings.installation.module_directory {
+            self.add("javascript.module-directory", folder);
+        }
+        self.add("javascript.app-path", settings.home.join("apps"));
+        // the starter copies the scripts, to survive an upgrade of the package; that would slow down every test
+        self.add("javascript.copy-installation", "false");
+
+        let is_coordinator = settings.role == Role::Coordinator;
+        self.add("foxx.queues", is_coordinator.to_string());
+        if is_coordinator {
+            self.add("foxx.force-update-on-startup", "true");
+        }
+    }
 }
 
 /// Name of an option without dashes and value; `None` if the argument is a value.
@@ -291,11 +311,9 @@ pub(super) fn replace_options(old: &[OsString], new: &[OsString]) -> Vec<OsStrin
     let mut arguments = Vec::new();
     let mut is_replaced = false;
     for argument in old {
-        match option_name(argument) {
-            Some(name) => is_replaced = new_names.contains(&name),
-            // a value of the replaced option
-            None if is_replaced => continue,
-            None => {}
+        // a value has no name, and shares the fate of the option before it
+        if let Some(name) = option_name(argument) {
+            is_replaced = new_names.contains(&name);
         }
         if !is_replaced {
             arguments.push(argument.clone());

@@ -6,8 +6,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_client::process_identity::has_ended;
 use agencysh_emulator::directory_lock::LOCK_FILE;
+use agencysh_os::process_identity::has_ended;
 
 /// Time between two checks of the parent process.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

@@ -51,8 +51,9 @@ pub(super) fn save(data: &Path, ports: &[u16]) -> Result<()> {
 
 /// `count` consecutive ports from `base + offset` on.
 pub(super) fn consecutive_ports(base: u16, offset: usize, count: usize) -> Vec<u16> {
-    let port = |at| base.saturating_add(u16::try_from(at).unwrap_or(u16::MAX));
-    (offset..offset + count).map(port).collect()
+    (offset..offset + count)
+        .map(|position| base.saturating_add(u16::try_from(position).unwrap_or(u16::MAX)))
+        .collect()
 }
 
 /// Reserves a port for each of the servers, which are given by role and number: the `fixed` ones, else free ones.

@@ -7,16 +7,14 @@ use agencysh_emulator::directory_lock::DirectoryLock;
 use nix::sys::signal::Signal;
 
 use super::certificates::Certificates;
-use super::control::{ControlRequest, ControlSocket, PendingRequest, ServerStatus};
+use super::control::{ControlRequest, ControlResponse, ControlSocket, PendingRequest, ServerStatus};
 use super::options::{ClusterOptions, replace_options, server_name};
 use super::server::{Process, UnexpectedExit};
 use super::startup::START_TIMEOUT;
-use super::topology::Topology;
-use super::{Installation, ProcessClusterError, Result, ports};
+use super::{Installation, POLL_INTERVAL, ProcessClusterError, Result, ports};
 use crate::backend::no_faults;
-use crate::{Action, ClusterError, Role, State};
+use crate::{Action, ClusterError, Role, State, Topology, TopologyServer};
 
-pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Time between SIGTERM and SIGKILL.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time limit for writing the response to `cluster down` before this process ends.
@@ -38,22 +36,20 @@ pub struct ProcessCluster {
 impl ProcessCluster {
     /// The servers and how to reach them.
     pub fn topology(&self) -> Topology {
-        let servers = |role| {
-            let processes = self
-                .processes
-                .iter()
-                .filter(|process| process.status.server.role == role);
-            processes.map(|process| process.status.server.clone()).collect()
-        };
         Topology {
             version: 1,
-            agents: servers(Role::Agent),
-            dbservers: servers(Role::DbServer),
-            coordinators: servers(Role::Coordinator),
+            agents: self.servers_with(Role::Agent),
+            dbservers: self.servers_with(Role::DbServer),
+            coordinators: self.servers_with(Role::Coordinator),
             jwt_secret_file: self.options.launch.jwt_secret_file.clone(),
             ca_file: self.ca_file(),
             control: Some(self.control.path.clone()),
         }
+    }
+
+    fn servers_with(&self, role: Role) -> Vec<TopologyServer> {
+        let servers = self.processes.iter().map(|process| &process.status.server);
+        servers.filter(|server| server.role == role).cloned().collect()
     }
 
     pub(super) fn write_topology(&self) -> Result<()> {
@@ -67,10 +63,11 @@ impl ProcessCluster {
             response,
             written,
         } = pending;
-        // the client may have disconnected, so that sending fails
+
         if *request == ControlRequest::Down {
             self.shutdown(STOP_TIMEOUT);
-            let _ = response.send(Ok(self.status()));
+            // the client may have disconnected, so that sending fails
+            let _ = response.send(ControlResponse::Done(self.status()));
             // this process may end now, and must have written the response before
             let _ = written.recv_timeout(RESPONSE_TIMEOUT);
             return true;
@@ -81,8 +78,12 @@ impl ProcessCluster {
             ControlRequest::Act { server, action } => self.act(server, action),
             _ => Ok(()),
         };
-        let result = result.map(|()| self.status()).map_err(|error| error.to_string());
-        let _ = response.send(result);
+        // the client may have disconnected
+        let _ = response.send(match result {
+            Ok(()) => ControlResponse::Done(self.status()),
+            Err(error) => ControlResponse::Refused(error.to_string()),
+        });
+
         // if the topology file cannot be written, readers see the previous content
         let _ = self.write_topology();
         false
@@ -181,42 +182,7 @@ impl ProcessCluster {
     pub fn arguments(&self, server: &str) -> Result<Vec<OsString>> {
         Ok(self.processes[self.index_of(server)?].command.arguments.clone())
     }
-}
 
-impl Drop for ProcessCluster {
-    fn drop(&mut self) {
-        self.stop_all(STOP_TIMEOUT);
-    }
-}
-
-pub(crate) fn parse_signal(number: i32) -> crate::Result<Signal> {
-    Signal::try_from(number).map_err(|_| ClusterError::InvalidArgument(format!("invalid signal number {number}")))
-}
-
-/// Sends SIGTERM to all processes, and SIGKILL to those that are still running after the timeout.
-fn stop(mut processes: Vec<&mut Process>, timeout: Duration) {
-    processes.retain(|process| process.is_alive());
-    for process in &mut processes {
-        // A suspended process needs SIGCONT to handle SIGTERM. Sent later, it could discard the SIGSTOP by which
-        // LeakSanitizer stops the threads at exit, and the process would hang.
-        process.signal(Signal::SIGCONT);
-        process.signal(Signal::SIGTERM);
-    }
-    let begin = Instant::now();
-    for process in &mut processes {
-        while !process.has_stopped() {
-            if begin.elapsed() > timeout {
-                process.status.was_killed = true;
-                process.signal(Signal::SIGKILL);
-                process.wait_stopped();
-                break;
-            }
-            std::thread::sleep(POLL_INTERVAL / 5);
-        }
-    }
-}
-
-impl ProcessCluster {
     /// Starts a server again, after stopping it if it runs; `arguments` replace options with the same names. Returns
     /// when the server responds and, if it is a member, has registered again.
     ///
@@ -225,6 +191,7 @@ impl ProcessCluster {
     pub fn restart(&mut self, server: &str, arguments: &[OsString], interrupted: &dyn Fn() -> bool) -> Result<()> {
         let index = self.index_of(server)?;
         let readiness = self.readiness()?;
+        // a member has registered again when its reboot id has grown
         let reboot_id = readiness.reboot_id(&self.processes[index]);
         if self.processes[index].is_alive() {
             stop(vec![&mut self.processes[index]], STOP_TIMEOUT);
@@ -257,7 +224,9 @@ impl ProcessCluster {
         let mut names = (1..).map(|number| (number, server_name(role, number)));
         let unused = names.find(|(_, name)| self.index_of(name).is_err());
         let (number, name) = unused.unwrap_or_default();
-        let (servers, first) = ([(role, number)], self.processes.len());
+
+        let servers = [(role, number)];
+        let first = self.processes.len();
         let reserved = ports::reserve(&self.options, &servers, None)?;
         self.start_servers(&servers, reserved, &self.agents())?;
 
@@ -267,5 +236,39 @@ impl ProcessCluster {
             return Err(error);
         }
         Ok(name)
+    }
+}
+
+impl Drop for ProcessCluster {
+    fn drop(&mut self) {
+        self.stop_all(STOP_TIMEOUT);
+    }
+}
+
+pub(crate) fn parse_signal(number: i32) -> crate::Result<Signal> {
+    Signal::try_from(number).map_err(|_| ClusterError::InvalidArgument(format!("invalid signal number {number}")))
+}
+
+/// Sends SIGTERM to all processes, and SIGKILL to those that are still running after the timeout.
+fn stop(mut processes: Vec<&mut Process>, timeout: Duration) {
+    processes.retain(|process| process.is_alive());
+    for process in &mut processes {
+        // A suspended process needs SIGCONT to handle SIGTERM. Sent later, it could discard the SIGSTOP by which
+        // LeakSanitizer stops the threads at exit, and the process would hang.
+        process.signal(Signal::SIGCONT);
+        process.signal(Signal::SIGTERM);
+    }
+
+    let begin = Instant::now();
+    for process in &mut processes {
+        while !process.has_stopped() {
+            if begin.elapsed() > timeout {
+                process.status.was_killed = true;
+                process.signal(Signal::SIGKILL);
+                process.wait_stopped();
+                break;
+            }
+            std::thread::sleep(POLL_INTERVAL / 5);
+        }
     }
 }

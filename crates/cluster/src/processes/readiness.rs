@@ -5,7 +5,7 @@ use std::time::Duration;
 use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response, TlsOptions};
 use agencysh_client::{AgencyClient, ClientAuth, Deadline};
 use agencysh_emulator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader};
-use agencysh_model::Tree;
+use agencysh_model::{Tree, paths};
 use serde_json::Value;
 
 use super::Result;
@@ -73,9 +73,10 @@ impl ReadinessProbe {
 
     /// Reboot id of a member in the agency.
     pub(super) fn reboot_id(&self, process: &Process) -> Option<i64> {
+        // agents have none
         process.status.server.role.member_role()?;
-        let path = format!("Current/ServersKnown/{}/rebootId", process.status.server.id);
-        self.agency.get(&path).ok().flatten().as_ref().and_then(Value::as_i64)
+        let path = paths::reboot_id(&process.status.server.id);
+        self.agency.get(&path).ok()??.as_i64()
     }
 
     fn server_id(&self, process: &Process) -> Result<Option<String>, HttpError> {

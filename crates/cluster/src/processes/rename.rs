@@ -37,7 +37,6 @@ impl FromStr for ServerRename {
     type Err = RenameError;
 
     fn from_str(text: &str) -> Result<Self, RenameError> {
-        let is_id = |text: &str| !text.is_empty() && text.chars().all(is_id_char);
         match text.split_once('=') {
             Some((old, new)) if is_id(old) && is_id(new) => Ok(Self {
                 old: old.to_owned(),
@@ -48,8 +47,12 @@ impl FromStr for ServerRename {
     }
 }
 
-fn is_id_char(c: char) -> bool {
-    c.is_ascii_alphanumeric() || c == '-' || c == '_'
+fn is_id(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(is_id_char)
+}
+
+fn is_id_char(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || letter == '-' || letter == '_'
 }
 
 /// Renames all servers at once, in keys and strings. Only complete ids are replaced: `PRMR-a` does not match `PRMR-ab`.
@@ -112,7 +115,10 @@ impl Renamer<'_> {
     fn string(&mut self, mut rest: &str) -> String {
         let mut renamed = String::with_capacity(rest.len());
         while let Some(first) = rest.chars().next() {
-            let end = rest.find(|c| is_id_char(c) != is_id_char(first)).unwrap_or(rest.len());
+            // the text is cut into runs of characters that can be part of an id, and runs of others
+            let end = rest
+                .find(|letter| is_id_char(letter) != is_id_char(first))
+                .unwrap_or(rest.len());
             let (word, after) = rest.split_at(end);
             let new = self.new_ids.get(word).copied();
             if new.is_some() || self.new_ids.values().any(|new| *new == word) {

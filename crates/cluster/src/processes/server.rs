@@ -5,7 +5,7 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, Command, ExitStatus};
 use std::time::{Duration, Instant};
 
 use agencysh_emulator::port_reservation::PortReservation;
@@ -14,7 +14,8 @@ use nix::sys::signal::{Signal, kill};
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 use nix::unistd::Pid;
 
-use super::{Exit, ProcessClusterError, Result, Role, ServerStatus, State, TopologyServer, file_error};
+use super::{Exit, ProcessClusterError, Result, Role, ServerStatus, State, file_error};
+use crate::TopologyServer;
 use crate::crash_analysis::{core_file, sanitizer};
 
 /// Length of the excerpt from the log of a crashed server.
@@ -22,6 +23,12 @@ const LOG_TAIL_BYTES: u64 = 4096;
 
 /// Longest wait for a process to stop after SIGSTOP: a thread that waits for a disk stops only afterwards.
 const SUSPEND_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Time between two checks whether it has stopped.
+const SUSPEND_POLL_INTERVAL: Duration = Duration::from_millis(1);
+
+/// Shorter reports of sanitizers are empty apart from a header.
+const MIN_REPORT_BYTES: u64 = 10;
 
 /// A server that has crashed, or that another process has stopped.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,6 +61,11 @@ impl ServerCommand {
         let log = &self.server.log;
         let file = OpenOptions::new().create(true).append(true).open(log);
         let file = file.map_err(file_error(log))?;
+
+        // with `Stdio::null`, a container without this device would seem to lack the program
+        let null_device = Path::new("/dev/null");
+        let no_input = File::open(null_device).map_err(file_error(null_device))?;
+
         let mut command = Command::new(&self.program);
         for name in &self.hidden_variables {
             command.env_remove(name);
@@ -63,7 +75,7 @@ impl ServerCommand {
             .args(&self.arguments)
             .current_dir(&self.home)
             .envs(self.environment.iter().map(|(name, value)| (name, value)))
-            .stdin(Stdio::null())
+            .stdin(no_input)
             .stdout(file.try_clone().map_err(file_error(log))?)
             .stderr(file)
             // Ctrl-C must reach only the parent, which then stops the servers gracefully
@@ -131,7 +143,8 @@ impl Process {
         self.child = self.command.spawn()?;
         self.status.server.pid = self.child.id();
         self.status.state = State::Running;
-        (self.status.exit, self.status.was_killed) = (None, false);
+        self.status.exit = None;
+        self.status.was_killed = false;
         Ok(())
     }
 
@@ -154,7 +167,7 @@ impl Process {
             && matches!(self.child.try_wait(), Ok(None))
             && Instant::now() < end
         {
-            std::thread::sleep(Duration::from_millis(1));
+            std::thread::sleep(SUSPEND_POLL_INTERVAL);
             self.detect_suspension();
         }
 
@@ -204,11 +217,7 @@ impl Process {
             State::Crashed
         };
         self.record_exit(status, state);
-        let log = log_tail(&self.status.server.log);
-        Some(UnexpectedExit {
-            status: self.status.clone(),
-            log,
-        })
+        Some(self.exit_report())
     }
 
     /// Waits for the end of a process after a signal.
@@ -227,16 +236,19 @@ impl Process {
 
         if status.signal().is_some_and(core_file::dumps_core) {
             self.record_exit(status, State::Crashed);
-            let log = log_tail(&self.status.server.log);
-            self.crashes_at_stop.push(UnexpectedExit {
-                status: self.status.clone(),
-                log,
-            });
+            self.crashes_at_stop.push(self.exit_report());
         } else {
             self.record_exit(status, State::Stopped);
         }
 
         true
+    }
+
+    fn exit_report(&self) -> UnexpectedExit {
+        UnexpectedExit {
+            status: self.status.clone(),
+            log: log_tail(&self.status.server.log),
+        }
     }
 
     fn record_exit(&mut self, status: ExitStatus, state: State) {
@@ -255,19 +267,18 @@ impl Process {
 
 /// Last lines of a log file; empty if it cannot be read.
 pub fn log_tail(log: &Path) -> String {
-    let read = || -> io::Result<String> {
-        let mut file = File::open(log)?;
-        let length = file.metadata()?.len();
-        file.seek(SeekFrom::Start(length.saturating_sub(LOG_TAIL_BYTES)))?;
-        let mut bytes = Vec::new();
-        file.read_to_end(&mut bytes)?;
-        Ok(String::from_utf8_lossy(&bytes).trim_end().to_owned())
-    };
-    read().unwrap_or_default()
+    read_tail(log).unwrap_or_default()
 }
 
-/// Shorter reports are empty apart from a header.
-const MIN_REPORT_BYTES: u64 = 10;
+fn read_tail(log: &Path) -> io::Result<String> {
+    let mut file = File::open(log)?;
+    let length = file.metadata()?.len();
+    file.seek(SeekFrom::Start(length.saturating_sub(LOG_TAIL_BYTES)))?;
+
+    let mut bytes = Vec::new();
+    file.read_to_end(&mut bytes)?;
+    Ok(String::from_utf8_lossy(&bytes).trim_end().to_owned())
+}
 
 fn is_crash_file(name: &str, size: u64) -> bool {
     let is_report = sanitizer::report_name(name).is_some();
@@ -282,10 +293,11 @@ fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<
     };
 
     let mut moved_files = Vec::new();
+    // an entry that cannot be read must not keep the other crash files from being saved
     for file in files.filter_map(Result::ok) {
         let name = file.file_name().to_string_lossy().into_owned();
-        let size = file.metadata().ok().filter(std::fs::Metadata::is_file);
-        if !size.is_some_and(|metadata| is_crash_file(&name, metadata.len())) {
+        let metadata = file.metadata().ok().filter(std::fs::Metadata::is_file);
+        if !metadata.is_some_and(|metadata| is_crash_file(&name, metadata.len())) {
             continue;
         }
 

@@ -14,12 +14,11 @@ use super::certificates::Certificates;
 use super::control::{ControlSocket, PendingRequest};
 use super::installation::Installation;
 use super::options::ClusterOptions;
-use super::process_cluster::{POLL_INTERVAL, ProcessCluster};
+use super::process_cluster::ProcessCluster;
 use super::readiness::{PROBE_TIMEOUT, ReadinessProbe};
 use super::server::{Process, UnexpectedExit};
-use super::topology::TopologyServer;
-use super::{ProcessClusterError, Result, control, file_error, import, ports, topology};
-use crate::{Role, layout};
+use super::{POLL_INTERVAL, ProcessClusterError, Result, control, file_error, import, ports, topology};
+use crate::{Role, TopologyServer, layout};
 
 /// Time limit for the agents, and again for the members, to become ready.
 pub(super) const START_TIMEOUT: Duration = Duration::from_secs(60);
@@ -28,6 +27,8 @@ pub(super) const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_TIMEOUT_WITH_MISSING_MEMBERS: Duration = Duration::from_secs(120);
 /// Timeout of one write of the initial content.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(60);
+/// Retry time of a request while no agent accepts a connection.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Number of attempts if another process listens on a port between its reservation and the start.
 const MAX_START_ATTEMPTS: usize = 3;
 
@@ -62,6 +63,7 @@ impl ProcessCluster {
             return Err(ProcessClusterError::TopologyInUse { path: options.topology });
         }
         if let Some(file) = &mut options.launch.jwt_secret_file {
+            // an unusable secret is reported before any server starts
             JwtSecret::from_file(file)?;
             // the servers have other working directories
             *file = std::path::absolute(&*file).map_err(file_error(file))?;
@@ -84,14 +86,12 @@ impl ProcessCluster {
 
         let control = ControlSocket::listen(requests)?;
         let certificates = options.launch.tls.then(|| Certificates::create(data)).transpose()?;
-        let (processes, exits) = (Vec::new(), Vec::new());
-        let installation = Installation::default();
         Ok(Self {
             options,
-            installation,
+            installation: Installation::default(),
             certificates,
-            processes,
-            exits,
+            processes: Vec::new(),
+            exits: Vec::new(),
             control,
             _lock: lock,
         })
@@ -112,21 +112,18 @@ impl ProcessCluster {
     }
 
     fn start_all(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
-        let not_empty = || ProcessClusterError::NotEmpty {
-            data: self.options.data.clone(),
-        };
-        let has_data = |number| import::has_files(&self.options.data_directory(Role::Agent, number));
-        if self.options.contents.is_some() && (1..=self.options.launch.agents).any(has_data) {
-            return Err(not_empty());
+        let has_contents = self.options.contents.is_some();
+        if has_contents && (1..=self.options.launch.agents).any(|number| self.agent_has_data(number)) {
+            return Err(self.not_empty_error());
         }
-        let may_miss_members = self.options.contents.is_some() || has_data(1);
+        // a dump, or the data of an earlier run, may list members that are not started now
+        let may_miss_members = has_contents || self.agent_has_data(1);
+
         self.start_agents(interrupted)?;
         if let Some(contents) = self.options.contents.take() {
             let client = self.client(IMPORT_TIMEOUT)?;
             if !import::is_agency_empty(&client)? {
-                return Err(ProcessClusterError::NotEmpty {
-                    data: self.options.data.clone(),
-                });
+                return Err(self.not_empty_error());
             }
             import::write_tree(&client, &contents)?;
         }
@@ -144,6 +141,16 @@ impl ProcessCluster {
             self.wait_bootstrapped(interrupted)?;
         }
         self.write_topology()
+    }
+
+    fn agent_has_data(&self, number: usize) -> bool {
+        import::has_files(&self.options.data_directory(Role::Agent, number))
+    }
+
+    fn not_empty_error(&self) -> ProcessClusterError {
+        ProcessClusterError::NotEmpty {
+            data: self.options.data.clone(),
+        }
     }
 
     fn start_agents(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
@@ -196,8 +203,10 @@ impl ProcessCluster {
         ports: Vec<PortReservation>,
         agents: &[String],
     ) -> Result<()> {
-        let mut servers = servers.iter().zip(ports);
-        servers.try_for_each(|(server, port)| self.start_server(*server, port, agents))
+        for (server, port) in servers.iter().zip(ports) {
+            self.start_server(*server, port, agents)?;
+        }
+        Ok(())
     }
 
     fn start_server(&mut self, server: (Role, usize), port: PortReservation, agents: &[String]) -> Result<()> {
@@ -209,6 +218,8 @@ impl ProcessCluster {
         let mut command = self
             .options
             .server_command(&self.installation, server, &endpoint, agents, key_file);
+
+        // `INSTANCEINFO` lists all agents, and the members up to this one
         let agents = agents
             .iter()
             .zip(1..)
@@ -271,7 +282,7 @@ impl ProcessCluster {
             };
 
             for Process { status, .. } in processes {
-                let mut agents = health.agents.iter().map(|one| &one.agent);
+                let mut agents = health.agents.iter().map(|member| &member.agent);
                 let agent = agents.find(|agent| agent.endpoint == status.server.endpoint);
                 status.server.id = agent.map(|agent| agent.id.clone()).unwrap_or_default();
             }
@@ -288,14 +299,11 @@ impl ProcessCluster {
     ) -> Result<()> {
         let readiness = self.readiness()?;
         self.wait_ready(first..self.processes.len(), timeout, interrupted, |processes| {
-            processes
-                .iter_mut()
-                .filter(|process| !process.is_agent())
-                .find_map(|process| {
-                    readiness
-                        .problem(process)
-                        .map(|problem| format!("{} {problem}", process.name()))
-                })
+            let mut members = processes.iter_mut().filter(|process| !process.is_agent());
+            members.find_map(|process| {
+                let problem = readiness.problem(process)?;
+                Some(format!("{} {problem}", process.name()))
+            })
         })
     }
 
@@ -337,7 +345,7 @@ impl ProcessCluster {
             auth: self.auth()?,
             tls: self.tls(),
             timeout,
-            connect_timeout: Duration::from_secs(1),
+            connect_timeout: CONNECT_TIMEOUT,
             ..ClientOptions::default()
         };
         Ok(AgencyClient::new(options, Deadline::default())?)
@@ -353,7 +361,8 @@ impl ProcessCluster {
 
 fn start_error(exit: UnexpectedExit) -> ProcessClusterError {
     let UnexpectedExit { status, log } = exit;
-    let (name, exit) = (status.server.name, status.exit.unwrap_or_default());
+    let name = status.server.name;
+    let exit = status.exit.unwrap_or_default();
     match port_problem(&log) {
         Some(problem) => ProcessClusterError::PortTaken { name, problem },
         None => ProcessClusterError::EndedAtStart { name, exit, log },

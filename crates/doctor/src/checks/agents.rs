@@ -8,8 +8,11 @@ use crate::Impact::{Blocked, Degraded};
 use crate::finding::Problem;
 use crate::words::{count, listed, shown};
 
+// Ids that the overview refers to.
+pub(crate) const AGENCY_WITHOUT_LEADER: &str = "agency-without-leader";
+
 checks! {
-    "agency-without-leader": Cluster => agency_without_leader;
+    AGENCY_WITHOUT_LEADER: Cluster => agency_without_leader, HealthUncertain;
     "agent-unreachable": Cluster => agent_unreachable;
     "agent-astray": Cluster => agent_astray;
     "agent-lagging": Cluster => agent_lagging;
@@ -18,7 +21,7 @@ checks! {
     "agent-settings-mismatch": Cluster => agent_settings_mismatch;
     "agent-pool-mismatch": Cluster => agent_pool_mismatch;
     "agent-timeouts-invalid": Cluster => agent_timeouts_invalid;
-    "supervision-disabled": Cluster => supervision_disabled;
+    "supervision-disabled": Cluster => supervision_disabled, HealthUncertain;
 }
 
 /// Number of log entries that an agent may be behind the leader.
@@ -29,6 +32,7 @@ const OWN_SETTINGS: [&str; 7] = ["id", "endpoint", "pool", "active", "startup", 
 
 const ONE_AGENT_LESS: &str = "the agency tolerates one failure less";
 
+/// The path at which the problems of an agent are reported.
 fn location<'a>(tree: &'a Tree, agent: &'a AgentState) -> Node<'a> {
     tree.node("/.agency/pool").child(&agent.id)
 }
@@ -91,120 +95,136 @@ fn agent_unreachable(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
         "the agency lacks a vote for a leader"
     };
 
-    let problem = |agent: &AgentState| {
-        let cause = format!(
-            "{} at {} is unreachable: {}",
-            agent.id,
-            agent.endpoint,
-            agent.error.as_ref()?
-        );
-        Some(
-            Degraded
-                .at(&location(tree, agent), consequence, cause)
-                .next(format!("start {} again", agent.id)),
-        )
-    };
-    snapshot.agents.agents.iter().filter_map(problem).collect()
+    let mut problems = Vec::new();
+    for agent in &snapshot.agents.agents {
+        if let Some(error) = &agent.error {
+            let cause = format!("{} at {} is unreachable: {error}", agent.id, agent.endpoint);
+            let problem = Degraded.at(&location(tree, agent), consequence, cause);
+            problems.push(problem.next(format!("start {} again", agent.id)));
+        }
+    }
+    problems
 }
 
 fn agent_astray(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let Some(leader) = &snapshot.agents.leader_id else {
         return Vec::new();
     };
-    let astray = snapshot
-        .agents
-        .agents
-        .iter()
-        .filter(|one| one.reachable && one.leader_id.as_ref() != Some(leader));
-    let problem = |agent: &AgentState| {
-        let followed = agent.leader_id.as_deref().unwrap_or("no leader");
-        let cause = format!("{} follows {followed}, the majority follows {leader}", agent.id);
-        Degraded.at(&location(tree, agent), ONE_AGENT_LESS, cause)
-    };
-    astray.map(problem).collect()
+
+    let mut problems = Vec::new();
+    for agent in &snapshot.agents.agents {
+        if agent.reachable && agent.leader_id.as_ref() != Some(leader) {
+            let followed = agent.leader_id.as_deref().unwrap_or("no leader");
+            let cause = format!("{} follows {followed}, the majority follows {leader}", agent.id);
+            problems.push(Degraded.at(&location(tree, agent), ONE_AGENT_LESS, cause));
+        }
+    }
+    problems
+}
+
+struct Lag {
+    /// The last log index of the agent.
+    index: u64,
+    /// Its distance from the leader's.
+    behind: u64,
+}
+
+/// The lag of an agent, if it exceeds [`MAX_LAG`].
+fn lag(snapshot: &Snapshot, agent: &AgentState) -> Option<Lag> {
+    let leader = snapshot.agents.leader()?;
+    let acknowledged = leader.config.node("/lastAcked").child(&agent.id).at("lastAckedIndex");
+
+    // the leader and the agent each have a view of its progress; the lower one counts
+    let index = acknowledged.number().into_iter().chain(agent.commit_index).min()?;
+    let behind = leader.commit_index?.checked_sub(index)?;
+    (behind > MAX_LAG).then_some(Lag { index, behind })
 }
 
 fn agent_lagging(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let problem = |agent: &AgentState| {
-        let leader = snapshot.agents.leader()?;
-        let acknowledged = leader
-            .config
-            .node("/lastAcked")
-            .child(&agent.id)
-            .at("lastAckedIndex")
-            .number();
-        let index = acknowledged.into_iter().chain(agent.commit_index).min()?;
-        let behind = leader
-            .commit_index?
-            .checked_sub(index)
-            .filter(|behind| *behind > MAX_LAG)?;
-        let cause = format!(
-            "{} has the log up to index {index}, {behind} entries behind the leader",
-            agent.id
-        );
-        Some(Degraded.at(
-            &location(tree, agent),
-            "writes to the agency would wait if another agent failed",
-            cause,
-        ))
-    };
-    snapshot.agents.agents.iter().filter_map(problem).collect()
+    let consequence = "writes to the agency would wait if another agent failed";
+
+    let mut problems = Vec::new();
+    for agent in &snapshot.agents.agents {
+        if let Some(Lag { index, behind }) = lag(snapshot, agent) {
+            let cause = format!(
+                "{} has the log up to index {index}, {behind} entries behind the leader",
+                agent.id
+            );
+            problems.push(Degraded.at(&location(tree, agent), consequence, cause));
+        }
+    }
+    problems
 }
 
 fn agent_term_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let problem = |agent: &AgentState| {
+    let problems = configured(snapshot).filter_map(|agent| {
+        // an agent that follows another leader is reported as astray
         let leader = reference(snapshot).filter(|leader| leader.leader_id == agent.leader_id)?;
         let (term, leaders_term) = agent.term.zip(leader.term).filter(|(own, leaders)| own != leaders)?;
 
         let cause = format!("the term of {} is {term}, that of the leader {leaders_term}", agent.id);
         Some(Degraded.at(&location(tree, agent), ONE_AGENT_LESS, cause))
-    };
-    configured(snapshot).filter_map(problem).collect()
+    });
+    problems.collect()
 }
 
 fn agent_log_not_compacted(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let problem = |agent: &AgentState| {
-        let keep = settings(agent).at("compaction keep size").number()?;
-        let due = agent.config.number("/nextCompactionAfter")?;
-        let index = agent
-            .commit_index
-            .filter(|index| index.saturating_sub(due) > keep.saturating_mul(2))?;
-        let cause = format!(
-            "{} should have compacted its log at index {due}, and is at {index}",
-            agent.id
-        );
-        Some(Degraded.at(
-            &location(tree, agent),
-            "the log of an agent fills its disk, and a restart takes long",
-            cause,
-        ))
-    };
-    configured(snapshot).filter_map(problem).collect()
+    configured(snapshot)
+        .filter_map(|agent| overdue_compaction(tree, agent))
+        .collect()
+}
+
+fn overdue_compaction(tree: &Tree, agent: &AgentState) -> Option<Problem> {
+    let keep = settings(agent).at("compaction keep size").number()?;
+    let due = agent.config.number("/nextCompactionAfter")?;
+    let index = agent.commit_index?;
+    if index.saturating_sub(due) <= keep.saturating_mul(2) {
+        return None;
+    }
+
+    let consequence = "the log of an agent fills its disk, and a restart takes long";
+    let cause = format!(
+        "{} should have compacted its log at index {due}, and is at {index}",
+        agent.id
+    );
+    Some(Degraded.at(&location(tree, agent), consequence, cause))
 }
 
 fn agent_settings_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let problem = |agent: &AgentState| {
-        let leader = reference(snapshot)?;
-        let mut pairs = vec![("version", agent.config.get("/version"), leader.config.get("/version"))];
-        let compared = settings(agent)
-            .children()
-            .filter(|(key, _)| !OWN_SETTINGS.contains(key));
-        pairs.extend(compared.map(|(key, own)| (key, own.value(), settings(leader).child(key).value())));
-
-        let differing = pairs.into_iter().filter(|(_, own, leaders)| own != leaders);
-        let differing: Vec<_> = differing
-            .map(|(key, own, leaders)| format!("{key} {} ({})", shown(own), shown(leaders)))
-            .collect();
-        let cause = format!(
-            "{} has other settings than {}: {}",
-            agent.id,
-            leader.id,
-            differing.join(", ")
-        );
-        let consequence = "the agency changes its behaviour with its leader";
-        (!differing.is_empty()).then(|| Degraded.at(&location(tree, agent), consequence, cause))
+    let Some(leader) = reference(snapshot) else {
+        return Vec::new();
     };
-    configured(snapshot).filter_map(problem).collect()
+    let consequence = "the agency changes its behaviour with its leader";
+
+    let mut problems = Vec::new();
+    for agent in configured(snapshot) {
+        let differing = differing_settings(agent, leader);
+        if !differing.is_empty() {
+            let cause = format!(
+                "{} has other settings than {}: {}",
+                agent.id,
+                leader.id,
+                differing.join(", ")
+            );
+            problems.push(Degraded.at(&location(tree, agent), consequence, cause));
+        }
+    }
+    problems
+}
+
+/// The settings in which an agent differs from the leader, each as `key value (value of the leader)`.
+fn differing_settings(agent: &AgentState, leader: &AgentState) -> Vec<String> {
+    let mut pairs = vec![("version", agent.config.get("/version"), leader.config.get("/version"))];
+    let compared = settings(agent)
+        .children()
+        .filter(|(key, _)| !OWN_SETTINGS.contains(key));
+    pairs.extend(compared.map(|(key, own)| (key, own.value(), settings(leader).child(key).value())));
+
+    pairs
+        .into_iter()
+        .filter(|(_, own, leaders)| own != leaders)
+        .map(|(key, own, leaders)| format!("{key} {} ({})", shown(own), shown(leaders)))
+        .collect()
 }
 
 fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -217,12 +237,10 @@ fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut endpoints = pool(leader);
     let mut ids = Vec::new();
     for agent in configured(snapshot) {
-        endpoints.extend(
-            settings(agent)
-                .at("endpoint")
-                .string()
-                .map(|endpoint| (&*agent.id, endpoint)),
-        );
+        if let Some(endpoint) = settings(agent).at("endpoint").string() {
+            endpoints.insert(&agent.id, endpoint);
+        }
+
         let Some(id) = settings(agent).at("id").string() else {
             continue;
         };
@@ -238,10 +256,8 @@ fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
         let differences = pool_differences(agent, &endpoints).into_iter();
         problems.extend(differences.map(|cause| Blocked.at(&location(tree, agent), &consequence, cause)));
 
-        let (known, active) = (
-            pool(agent).len() as u64,
-            settings(agent).at("active").strings().len() as u64,
-        );
+        let known = pool(agent).len() as u64;
+        let active = settings(agent).at("active").strings().len() as u64;
         let size = settings(agent).at("agency size").number();
         if let Some(size) = size.filter(|size| known != *size || active != 0 && active != *size) {
             let known = count(known, "agent");
@@ -263,6 +279,7 @@ fn pool(agent: &AgentState) -> BTreeMap<&str, &str> {
         .collect()
 }
 
+/// The ways in which the pool of an agent differs from the actual `endpoints`, as causes.
 fn pool_differences(agent: &AgentState, endpoints: &BTreeMap<&str, &str>) -> Vec<String> {
     let pool = pool(agent);
     let mut differences = Vec::new();
@@ -294,25 +311,22 @@ fn pool_differences(agent: &AgentState, endpoints: &BTreeMap<&str, &str>) -> Vec
 
 fn agent_timeouts_invalid(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     let leader = reference(snapshot)?;
-    let seconds = |key: &str| {
-        leader
-            .config
-            .read::<f64>(&format!("/configuration/{key}"))
-            .ok()
-            .flatten()
-    };
-    let (min, max) = seconds("min ping")
-        .zip(seconds("max ping"))
-        .filter(|(min, max)| min >= max)?;
+    let min = seconds_setting(leader, "min ping");
+    let max = seconds_setting(leader, "max ping");
+    let (min, max) = min.zip(max).filter(|(min, max)| min >= max)?;
+
+    let consequence = "an election of the agency's leader may never end";
     let cause = format!("\"min ping\" of {} is {min} s, \"max ping\" {max} s", leader.id);
-    Some(Blocked.at(
-        &tree.node("/_api/agency/config"),
-        "an election of the agency's leader may never end",
-        cause,
-    ))
+    Some(Blocked.at(&tree.node("/_api/agency/config"), consequence, cause))
+}
+
+/// A duration in the settings of an agent; `None` if it is missing or not a number.
+fn seconds_setting(agent: &AgentState, key: &str) -> Option<f64> {
+    agent.config.read(&format!("/configuration/{key}")).ok().flatten()
 }
 
 fn supervision_disabled(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
+    // an agency without DB-servers needs no supervision
     if !snapshot.agents.is_supervision_disabled() || tree.node("Plan/DBServers").is_empty() {
         return None;
     }

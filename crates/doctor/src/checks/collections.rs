@@ -55,9 +55,20 @@ pub(super) fn completion(name: String, entry: &Node<'_>) -> Step {
 
 /// Returns whether the planned leaders have created all shards of a collection.
 pub(super) fn is_created(collection: &Collection<'_>) -> bool {
-    let is_ready = |shard: &Shard<'_>| shard.is_led_as_planned() && !shard.current().at("error").is_true();
     let planned = collection.shard_names().len();
     planned > 0 && collection.shards().filter(is_ready).count() == planned
+}
+
+fn is_ready(shard: &Shard<'_>) -> bool {
+    shard.is_led_as_planned() && !shard.current().at("error").is_true()
+}
+
+/// Returns whether another collection may depend on this one, as its prototype or as a part of a smart edge collection.
+fn may_be_needed(tree: &Tree, entry: &Entry<'_>) -> bool {
+    tree.collections_of(entry.database).any(|collection| {
+        collection.distribute_shards_like() == Some(entry.key)
+            || !collection.plan.at("shadowCollections").elements().is_empty()
+    })
 }
 
 fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -65,13 +76,6 @@ fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let cause = creator_gone(tree, &entry.node)?;
     let collection = tree.collection(entry.database, entry.key)?;
 
-    let is_needed = || {
-        let mut others = tree.collections_of(entry.database);
-        others.any(|other| {
-            other.distribute_shards_like() == Some(entry.key)
-                || !other.plan.at("shadowCollections").elements().is_empty()
-        })
-    };
     let fix = if collection.has_logs() {
         None
     } else if is_created(&collection) {
@@ -82,7 +86,7 @@ fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
             .is_none_or(|id| tree.collection(entry.database, id).is_some());
         let fits = has_prototype && !tree.collections_of(entry.database).any(is_namesake);
         fits.then(|| completion(collection.full_name(), &entry.node))
-    } else if collection.current.is_empty() && !is_needed() {
+    } else if collection.current.is_empty() && !may_be_needed(tree, entry) {
         let step = Step::removal(
             format!("{}, of which no shard exists", collection.full_name()),
             &entry.node,
@@ -101,28 +105,6 @@ fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 }
 
 fn member_missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    let plan = &collection.plan;
-    let is_missing = |key: &&'static str| match *key {
-        "shardKeys" => plan.at(key).elements().is_empty(),
-        "replicationFactor" => plan.at(key).non_null().is_none() && !plan.at("groupId").exists(),
-        _ => plan.at(key).non_null().is_none(),
-    };
-    let problem = |key: &str| {
-        let cause = format!("{key} is missing");
-        if key != "shardingStrategy" {
-            return Unavailable.at(plan, NOT_LOADED, cause).of_collection(collection);
-        }
-        let problem = Degraded.at(
-            plan,
-            "may not find documents, as the default depends on the edition",
-            cause,
-        );
-        let next_step = format!(
-            "agencysh collection set {} --sharding-strategy STRATEGY",
-            word(collection.database)
-        );
-        problem.of_collection(collection).next(next_step)
-    };
     let keys = [
         "name",
         "id",
@@ -131,7 +113,38 @@ fn member_missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
         "shardingStrategy",
         "replicationFactor",
     ];
-    keys.into_iter().filter(is_missing).map(problem).collect()
+    keys.into_iter()
+        .filter(|key| lacks_member(&collection.plan, key))
+        .map(|key| missing_member(collection, key))
+        .collect()
+}
+
+fn lacks_member(plan: &Node<'_>, key: &'static str) -> bool {
+    match key {
+        "shardKeys" => plan.at(key).elements().is_empty(),
+        // a collection in a group gets its replication factor from there
+        "replicationFactor" => plan.at(key).non_null().is_none() && !plan.at("groupId").exists(),
+        _ => plan.at(key).non_null().is_none(),
+    }
+}
+
+fn missing_member(collection: &Collection<'_>, key: &str) -> Problem {
+    let cause = format!("{key} is missing");
+    if key != "shardingStrategy" {
+        return Unavailable
+            .at(&collection.plan, NOT_LOADED, cause)
+            .of_collection(collection);
+    }
+
+    let consequence = "may not find documents, as the default depends on the edition";
+    let next_step = format!(
+        "agencysh collection set {} --sharding-strategy STRATEGY",
+        word(collection.database)
+    );
+    Degraded
+        .at(&collection.plan, consequence, cause)
+        .of_collection(collection)
+        .next(next_step)
 }
 
 /// The ids of the hidden collections that have the shards of a smart edge collection.
@@ -144,6 +157,28 @@ fn parts<'a>(collection: &Collection<'a>) -> &'a [Value] {
     }
 }
 
+/// The servers of each shard according to Current, the leader first. Shards whose leader is lost are left out.
+fn reported_shards<'a>(tree: &Tree, collection: &Collection<'a>) -> BTreeMap<&'a str, Vec<&'a str>> {
+    let mut reported = BTreeMap::new();
+    for (name, _) in collection.current.children() {
+        let shard = Shard {
+            collection: collection.clone(),
+            name,
+            servers: Vec::new(),
+        };
+        let mut servers = shard.in_sync();
+        if servers.first().is_none_or(|leader| tree.server(leader).is_lost()) {
+            continue;
+        }
+
+        let mut candidates = shard.failover_candidates();
+        candidates.retain(|id| !servers.contains(id));
+        servers.extend(candidates);
+        reported.insert(name, servers);
+    }
+    reported
+}
+
 fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("shards");
     if !node.is_empty() || !parts(collection).is_empty() {
@@ -151,25 +186,7 @@ fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pr
     }
 
     // The servers may still have them.
-    let reported = collection.current.children().filter_map(|(name, _)| {
-        let shard = Shard {
-            collection: collection.clone(),
-            name,
-            servers: Vec::new(),
-        };
-        let mut servers = shard.in_sync();
-        servers
-            .first()
-            .filter(|leader| !snapshot.tree.server(leader).is_lost())?;
-        let others: Vec<_> = shard
-            .failover_candidates()
-            .into_iter()
-            .filter(|id| !servers.contains(id))
-            .collect();
-        servers.extend(others);
-        Some((name, servers))
-    });
-    let reported: BTreeMap<_, _> = reported.collect();
+    let reported = reported_shards(&snapshot.tree, collection);
     let is_complete = collection.plan.at("numberOfShards").number() == Some(reported.len() as u64);
     let fix = (is_complete && !reported.is_empty() && !collection.has_logs()).then(|| {
         let step = Step::new(
@@ -190,17 +207,18 @@ fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pr
 fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     let ids = parts(collection).iter().map(|id| plain(Some(id)));
     let missing = ids.filter(|id| snapshot.tree.collection(collection.database, id).is_none());
-    let problem = |id: String| {
+
+    let mut problems = Vec::new();
+    for id in missing {
+        let node = collection.plan.at("shadowCollections");
         let cause = format!("the part {id} of this smart edge collection does not exist");
-        Unavailable
-            .at(
-                &collection.plan.at("shadowCollections"),
-                "cannot return all edges",
-                cause,
-            )
-            .of_collection(collection)
-    };
-    missing.map(problem).collect()
+        problems.push(
+            Unavailable
+                .at(&node, "cannot return all edges", cause)
+                .of_collection(collection),
+        );
+    }
+    problems
 }
 
 fn deleted(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -223,6 +241,7 @@ fn id_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
 }
 
 fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    // collections and views share their ids
     let mut databases: HashMap<&str, &str> = HashMap::new();
     for (database, views) in tree.node("Plan/Views").unrecorded().children() {
         databases.extend(views.keys().into_iter().map(|id| (id, database)));
@@ -246,15 +265,9 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
         for name in collection.plan.at("shards").keys() {
             if let Some(other) = collections.insert(name, collection.id) {
-                let (node, cause) = (
-                    collection.plan.at("shards").child(name),
-                    format!("both have a shard {name}"),
-                );
-                let problem = Unavailable.at(
-                    &node,
-                    format!("may mix its data with that of collection {other}"),
-                    cause,
-                );
+                let node = collection.plan.at("shards").child(name);
+                let consequence = format!("may mix its data with that of collection {other}");
+                let problem = Unavailable.at(&node, consequence, format!("both have a shard {name}"));
                 problems.push(problem.of_collection(&collection));
             }
         }
@@ -273,10 +286,8 @@ fn name_not_unique(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     let mut owners = HashMap::new();
     let problems = visible.filter_map(|(id, plan)| {
         let name = plan.at("name").string()?;
-        let cause = format!(
-            "the collections or views {} and {id} have the same name",
-            owners.insert(name, id)?
-        );
+        let earlier = owners.insert(name, id)?;
+        let cause = format!("the collections or views {earlier} and {id} have the same name");
         let consequence = format!("requests to {}/{name} may reach the wrong data", entry.key);
         Some(Unavailable.at(&plan.at("name"), consequence, cause))
     });
@@ -377,16 +388,18 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
         let fix = Step::removal(format!("distributeShardsLike of {}", collection.full_name()), &link);
         return vec![stuck(format!("the prototype {id} in distributeShardsLike does not exist")).fix(fix)];
     };
-    if let Some(next) = prototype.distribute_shards_like() {
+    if let Some(next_id) = prototype.distribute_shards_like() {
         // The supervision overwrites the servers of a collection with those of its prototype, so they must be the same.
-        let end = snapshot.tree.collection(collection.database, next);
-        let is_end = |end: &Collection<'_>| {
-            end.distribute_shards_like().is_none()
-                && end.shard_names().len() == collection.shard_names().len()
-                && differing_shards(collection, end).is_empty()
-        };
-        let fix = end.filter(is_end).map(|_| Step::replacement(&link, next));
-        return vec![stuck(format!("the prototype {id} has distributeShardsLike itself, on {next}")).fix(fix)];
+        let root = snapshot.tree.collection(collection.database, next_id);
+        let fix = root
+            .filter(|root| can_follow(collection, root))
+            .map(|_| Step::replacement(&link, next_id));
+        return vec![
+            stuck(format!(
+                "the prototype {id} has distributeShardsLike itself, on {next_id}"
+            ))
+            .fix(fix),
+        ];
     }
 
     let problems = differing_attributes(collection, &prototype);
@@ -397,11 +410,18 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
     let idle = differing_shards(collection, &prototype)
         .into_iter()
         .filter(|shard| shard.running_job().is_none());
-    let problem = |shard: Shard<'_>| {
+    idle.map(|shard| {
         let cause = format!("the servers differ from those of the prototype {id} in distributeShardsLike");
         Unavailable.at(&shard.plan(), WRONG_JOINS, cause).of_shard(&shard)
-    };
-    idle.map(problem).collect()
+    })
+    .collect()
+}
+
+/// Returns whether a collection can get this prototype without a change of its servers.
+fn can_follow<'a>(collection: &Collection<'a>, prototype: &Collection<'a>) -> bool {
+    prototype.distribute_shards_like().is_none()
+        && prototype.shard_names().len() == collection.shard_names().len()
+        && differing_shards(collection, prototype).is_empty()
 }
 
 fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>) -> Vec<Problem> {
@@ -442,17 +462,19 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
 
 /// The shards with another leader or other followers than the corresponding ones of a prototype.
 fn differing_shards<'a>(collection: &Collection<'a>, prototype: &Collection<'a>) -> Vec<Shard<'a>> {
-    let servers = |shard: &Shard<'a>| {
-        let mut all = shard.planned();
-        all.sort_unstable();
-        (shard.leader(), all)
-    };
     let pairs = collection.shard_names().into_iter().zip(prototype.shard_names());
     let pairs = pairs.filter_map(|(own, theirs)| collection.shard(own).zip(prototype.shard(theirs)));
     pairs
-        .filter(|(own, theirs)| servers(own) != servers(theirs))
+        .filter(|(own, theirs)| placement(own) != placement(theirs))
         .map(|(own, _)| own)
         .collect()
+}
+
+/// The leader and the sorted servers of a shard, as the order of the followers does not matter.
+fn placement<'a>(shard: &Shard<'a>) -> (Option<&'a str>, Vec<&'a str>) {
+    let mut servers = shard.planned();
+    servers.sort_unstable();
+    (shard.leader(), servers)
 }
 
 fn shard_leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -465,15 +487,15 @@ fn shard_leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
 
     // If the Plan has lost a shard, the report is the last hint at where its data is.
     let is_plan_complete = collection.plan.at("numberOfShards").number() == Some(planned.keys().len() as u64);
-    let problem = |name: &str| {
+
+    let mut problems = Vec::new();
+    for name in reported {
         let node = collection.current.child(name);
         let fix =
             is_plan_complete.then(|| Step::removal(format!("the report about the unplanned shard {name}"), &node));
         let cause = format!("the shard {name} is reported, but not planned");
-        Leftover
-            .at(&node, "may use more disk space than needed", cause)
-            .of_collection(collection)
-            .fix(fix)
-    };
-    reported.into_iter().map(problem).collect()
+        let problem = Leftover.at(&node, "may use more disk space than needed", cause);
+        problems.push(problem.of_collection(collection).fix(fix));
+    }
+    problems
 }

@@ -77,7 +77,7 @@ fn reported_id<'a>(tree: &'a Tree, name: &'a str) -> Option<&'a Value> {
         .node("Current/Databases")
         .child(name)
         .children()
-        .filter_map(|(_, one)| one.at("id").value());
+        .filter_map(|(_, report)| report.at("id").value());
     ids.next().filter(|first| ids.all(|id| id == *first))
 }
 
@@ -116,49 +116,47 @@ fn deletion(tree: &Tree, entry: &Entry<'_>) -> Option<Step> {
     }
 
     let step = Step::removal(format!("the empty {}", subject(entry.key)), &entry.node).irreversible(DROPPED);
-    let others = [
+    let deleted_parents = [
         "Plan/Collections",
         "Plan/Views",
         "Plan/Analyzers",
         "Current/Databases",
         "Current/Collections",
     ];
-    Some(
-        others
-            .iter()
-            .fold(step, |step, parent| step.delete(&tree.node(*parent).child(entry.key))),
-    )
+    let nodes = deleted_parents.map(|parent| tree.node(parent).child(entry.key));
+    Some(nodes.iter().fold(step, Step::delete))
+}
+
+/// Returns whether a database has its system collections, and all its collections are ready for use.
+fn is_complete(tree: &Tree, name: &str) -> bool {
+    let names: Vec<_> = tree
+        .collections_of(name)
+        .filter_map(|collection| collection.name())
+        .collect();
+    system_collection_names(name).all(|required| names.contains(&required))
+        && tree
+            .collections_of(name)
+            .all(|collection| !collection.is_building() && is_created(&collection))
 }
 
 fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let (tree, name) = (&snapshot.tree, entry.key);
     let cause = creator_gone(tree, &entry.node)?;
 
-    let fix = deletion(tree, entry).or_else(|| {
-        let names: Vec<_> = tree
-            .collections_of(name)
-            .filter_map(|collection| collection.name())
-            .collect();
-        let is_complete = system_collection_names(name).all(|required| names.contains(&required))
-            && tree
-                .collections_of(name)
-                .all(|collection| !collection.is_building() && is_created(&collection));
-        is_complete.then(|| completion(subject(name), &entry.node))
-    });
+    let fix = deletion(tree, entry).or_else(|| is_complete(tree, name).then(|| completion(subject(name), &entry.node)));
     let problem = Blocked.at(&entry.node, "can neither be used nor be created again", cause);
     Some(problem.about(subject(name)).fix(fix))
 }
 
+/// Returns whether any database has collections, as none has before the first coordinator has started.
+fn has_any_collection(tree: &Tree) -> bool {
+    let mut databases = tree.node("Plan/Collections").unrecorded().children();
+    databases.any(|(_, collections)| !collections.is_empty())
+}
+
 fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
-    // Before the first coordinator has started, no database has collections.
-    let has_started = || {
-        tree.node("Plan/Collections")
-            .unrecorded()
-            .children()
-            .any(|(_, all)| !all.is_empty())
-    };
-    if entry.key == SYSTEM_DATABASE || has_entries(tree, "Plan/Collections", entry.key) || !has_started() {
+    if entry.key == SYSTEM_DATABASE || has_entries(tree, "Plan/Collections", entry.key) || !has_any_collection(tree) {
         return None;
     }
 
@@ -176,6 +174,7 @@ fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
     let present: Vec<_> = tree.collections_of(name).map(|collection| collection.name()).collect();
     let required = system_collection_names(name);
     let missing: Vec<_> = required.filter(|required| !present.contains(&Some(required))).collect();
+    // a database without any collection is a finding of its own
     if missing.is_empty() || present.is_empty() || !tree.node("SystemCollectionsCreated").is_true() {
         return None;
     }
@@ -206,26 +205,32 @@ fn missing_on_server(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     if tree.node("Current/Databases").is_empty() {
         return Vec::new();
     }
-    let missing = reports(tree, entry.key).filter(|(server, report)| !report.is_object() && server.is_good());
-    let problem = |(server, report): (Server<'_>, Node<'_>)| {
-        let consequence = format!("cannot have shards on {}", server.name());
-        Blocked
-            .at(&report, consequence, "the server has not created the database")
-            .about(subject(entry.key))
-    };
-    missing.map(problem).collect()
+
+    let mut problems = Vec::new();
+    for (server, report) in reports(tree, entry.key) {
+        if !report.is_object() && server.is_good() {
+            let problem = unusable_on(&server, &report, "the server has not created the database");
+            problems.push(problem.about(subject(entry.key)));
+        }
+    }
+    problems
+}
+
+/// The problem of a database that one DB-server does not have.
+fn unusable_on(server: &Server<'_>, report: &Node<'_>, cause: &str) -> Problem {
+    Blocked.at(report, format!("cannot have shards on {}", server.name()), cause)
 }
 
 fn error(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     let failed = reports(&snapshot.tree, entry.key).filter(|(_, report)| report.at("error").is_true());
-    let problem = |(server, report): (Server<'_>, Node<'_>)| {
+
+    let mut problems = Vec::new();
+    for (server, report) in failed {
         let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
         let cause = format!("the server could not create the database: error {number}, {message}");
-        Blocked
-            .at(&report, format!("cannot have shards on {}", server.name()), cause)
-            .about(subject(entry.key))
-    };
-    failed.map(problem).collect()
+        problems.push(unusable_on(&server, &report, &cause).about(subject(entry.key)));
+    }
+    problems
 }
 
 fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
@@ -253,8 +258,7 @@ fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         if id.is_some() && reported.exists() && reported.value() != id {
             let [reported_id, id] = [reported.value(), id].map(plain);
             let cause = format!("the server still has an older one with id {reported_id}, planned is {id}");
-            let problem = Blocked.at(&reported, format!("cannot have shards on {}", server.name()), cause);
-            problems.push(problem.about(subject(name)));
+            problems.push(unusable_on(&server, &reported, &cause).about(subject(name)));
         }
     }
     problems
@@ -264,8 +268,8 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut owners = BTreeMap::new();
     let problems = tree.node("Plan/Databases").children().filter_map(|(name, plan)| {
         let id = plain(Some(plan.at("id").non_null()?));
-        let other = owners.insert(id.clone(), name)?;
-        let cause = format!("databases {other} and {name} have the same id, {id}");
+        let earlier = owners.insert(id.clone(), name)?;
+        let cause = format!("databases {earlier} and {name} have the same id, {id}");
         Some(Unavailable.at(&plan.at("id"), "requests may reach the wrong database", cause))
     });
     problems.collect()
@@ -274,40 +278,44 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 fn write_concern_too_high(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let node = entry.node.at("writeConcern");
     let (write_concern, factor) = (node.number()?, entry.node.at("replicationFactor").number()?);
-    (1..write_concern).contains(&factor).then(|| {
-        let cause = format!("its writeConcern {write_concern} is higher than its replicationFactor {factor}");
-        let problem = Degraded.at(&node, "would get new collections that are read-only", cause);
-        problem.about(subject(entry.key)).fix(Step::replacement(&node, factor))
-    })
+    // a factor of 0 stands for satellite collections
+    if !(1..write_concern).contains(&factor) {
+        return None;
+    }
+
+    let cause = format!("its writeConcern {write_concern} is higher than its replicationFactor {factor}");
+    let problem = Degraded.at(&node, "would get new collections that are read-only", cause);
+    Some(problem.about(subject(entry.key)).fix(Step::replacement(&node, factor)))
 }
 
 fn replication_factor_too_high(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let node = entry.node.at("replicationFactor");
-    let (factor, servers) = (
-        node.number()?,
-        snapshot.tree.planned_servers(Role::DbServer).count() as u64,
-    );
-    (1..factor).contains(&servers).then(|| {
-        let cause = format!("replicationFactor {factor} is higher than the number of DB-servers, {servers}");
-        Degraded
-            .at(&node, "cannot get new collections with default settings", cause)
-            .about(subject(entry.key))
-    })
+    let factor = node.number()?;
+    let servers = snapshot.tree.planned_servers(Role::DbServer).count() as u64;
+    if !(1..factor).contains(&servers) {
+        return None;
+    }
+
+    let cause = format!("replicationFactor {factor} is higher than the number of DB-servers, {servers}");
+    let problem = Degraded.at(&node, "cannot get new collections with default settings", cause);
+    Some(problem.about(subject(entry.key)))
 }
 
 fn analyzer_revision_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     // Versions before 3.7 have no revisions.
-    let all = snapshot.tree.node("Plan/Analyzers");
-    let node = all.child(entry.key);
-    (all.exists() && !node.is_object()).then(|| {
-        let fix = Step::replacement(&node, json!({ "revision": 0, "buildingRevision": 0 }));
-        let problem = Unavailable.at(
-            &node,
-            "cannot run queries with analyzers",
-            "the analyzer revision is missing",
-        );
-        problem.about(subject(entry.key)).fix(fix)
-    })
+    let revisions = snapshot.tree.node("Plan/Analyzers");
+    let node = revisions.child(entry.key);
+    if !revisions.exists() || node.is_object() {
+        return None;
+    }
+
+    let fix = Step::replacement(&node, json!({ "revision": 0, "buildingRevision": 0 }));
+    let problem = Unavailable.at(
+        &node,
+        "cannot run queries with analyzers",
+        "the analyzer revision is missing",
+    );
+    Some(problem.about(subject(entry.key)).fix(fix))
 }
 
 fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -342,35 +350,31 @@ fn view_without_name(_: &Snapshot, view: &Entry<'_>) -> Option<Problem> {
 
 fn view_index_missing(snapshot: &Snapshot, view: &Entry<'_>) -> Vec<Problem> {
     let node = view.node.at("indexes");
-    let problem = |used: &Value| {
-        // Both are given by name or by id.
+
+    let mut problems = Vec::new();
+    for used in node.elements() {
         let [collection, index] = ["collection", "index"].map(|key| child_str(used, key).unwrap_or_default());
-        let found = snapshot
-            .tree
-            .collections_of(view.database)
-            .find(|one| [one.name(), Some(one.id)].contains(&Some(collection)));
-        let indexes = found
-            .map(|found| found.plan.at("indexes").elements())
-            .unwrap_or_default();
-        if indexes
-            .iter()
-            .any(|one| ["name", "id"].iter().any(|key| child_str(one, key) == Some(index)))
-        {
-            return None;
+        if has_index(&snapshot.tree, view.database, collection, index) {
+            continue;
         }
-        let subject = format!(
-            "view {}/{}",
-            view.database,
-            view.node.at("name").string().unwrap_or(view.key)
-        );
+
+        let name = view.node.at("name").string().unwrap_or(view.key);
         let cause = format!("it uses the index {index}, which does not exist");
-        Some(
-            Unavailable
-                .at(&node, format!("cannot find documents of {collection}"), cause)
-                .about(subject),
-        )
+        let problem = Unavailable.at(&node, format!("cannot find documents of {collection}"), cause);
+        problems.push(problem.about(format!("view {}/{name}", view.database)));
+    }
+    problems
+}
+
+/// Returns whether a collection has an index. Both are given by name or by id.
+fn has_index(tree: &Tree, database: &str, collection: &str, index: &str) -> bool {
+    let mut collections = tree.collections_of(database);
+    let Some(owner) = collections.find(|planned| planned.name() == Some(collection) || planned.id == collection) else {
+        return false;
     };
-    node.elements().iter().filter_map(problem).collect()
+
+    let mut indexes = owner.plan.at("indexes").elements().iter();
+    indexes.any(|planned| child_str(planned, "name") == Some(index) || child_str(planned, "id") == Some(index))
 }
 
 fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -387,22 +391,16 @@ fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 
     let fix = Step::removal(entry.node.short_path(), &entry.node).irreversible(DROPPED);
     let cause = format!("{} does not exist, but has entries", subject(name));
-    if entry.parent.starts_with("Current") {
-        return Some(
-            Leftover
-                .at(
-                    &entry.node,
-                    "data of a dropped database may still use disk space",
-                    cause,
-                )
-                .fix(fix),
-        );
-    }
-    Some(
-        Degraded
-            .at(&entry.node, format!("a database named {name} cannot be created"), cause)
-            .fix(fix),
-    )
+    let problem = if entry.parent.starts_with("Current") {
+        Leftover.at(
+            &entry.node,
+            "data of a dropped database may still use disk space",
+            cause,
+        )
+    } else {
+        Degraded.at(&entry.node, format!("a database named {name} cannot be created"), cause)
+    };
+    Some(problem.fix(fix))
 }
 
 fn collection_leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {

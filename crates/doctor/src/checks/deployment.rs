@@ -1,8 +1,9 @@
 //! Limits of the diagnosis: incomplete trees, and unsupported deployments and versions.
 
+use std::fmt;
 use std::ops::RangeInclusive;
 
-use agencysh_model::{Snapshot, Tree};
+use agencysh_model::{Snapshot, Tree, paths};
 
 use crate::Impact::{Note, Unavailable};
 use crate::finding::Problem;
@@ -10,13 +11,13 @@ use crate::words::{listed, server_with_state};
 
 checks! {
     "tree-incomplete": Cluster => tree_incomplete;
-    "deployment-unsupported": Cluster => deployment_unsupported;
+    "deployment-unsupported": Cluster => deployment_unsupported, HealthUncertain;
     "active-failover-leader-failed": Cluster => active_failover_leader_failed;
-    "version-unsupported": Cluster => version_unsupported;
+    "version-unsupported": Cluster => version_unsupported, HealthUncertain;
 }
 
 /// The major and minor versions of ArangoDB whose trees the checks know.
-const KNOWN_VERSIONS: RangeInclusive<(u32, u32)> = (3, 6)..=(3, 12);
+const KNOWN_VERSIONS: RangeInclusive<Release> = Release { major: 3, minor: 6 }..=Release { major: 3, minor: 12 };
 
 fn tree_incomplete(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let cause = match tree.missing_parts() {
@@ -27,7 +28,12 @@ fn tree_incomplete(_: &Snapshot, tree: &Tree) -> Option<Problem> {
             parts.join(", ")
         ),
     };
-    let problem = Note.at(&tree.node("/arango"), "the cluster cannot be judged as a whole", cause);
+
+    let problem = Note.at(
+        &tree.node(paths::ROOT),
+        "the cluster cannot be judged as a whole",
+        cause,
+    );
     Some(problem.next("agencysh dump --output dump.zip"))
 }
 
@@ -69,7 +75,7 @@ fn version_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {
             .unrecorded()
             .children()
             .filter_map(|(_, entry)| entry.at(key).string());
-        unknown.extend(versions.filter(|version| release(version).is_some_and(|it| !KNOWN_VERSIONS.contains(&it))));
+        unknown.extend(versions.filter(|version| is_unknown(version)));
     }
     unknown.sort_unstable();
     unknown.dedup();
@@ -79,19 +85,34 @@ fn version_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
     let (oldest, newest) = KNOWN_VERSIONS.into_inner();
     let cause = format!(
-        "servers run version {}, and the checks know {}.{} to {}.{}, nothing older or newer",
-        listed(unknown),
-        oldest.0,
-        oldest.1,
-        newest.0,
-        newest.1
+        "servers run version {}, and the checks know {oldest} to {newest}, nothing older or newer",
+        listed(unknown)
     );
     let consequence = "the cluster cannot be judged reliably, and findings may be wrong";
     Some(Note.at(&tree.node("Current/ServersRegistered"), consequence, cause))
 }
 
+fn is_unknown(version: &str) -> bool {
+    release(version).is_some_and(|release| !KNOWN_VERSIONS.contains(&release))
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Release {
+    major: u32,
+    minor: u32,
+}
+
+impl fmt::Display for Release {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}.{}", self.major, self.minor)
+    }
+}
+
 /// The major and minor number of a version such as `3.12.4-1`.
-fn release(version: &str) -> Option<(u32, u32)> {
+fn release(version: &str) -> Option<Release> {
     let mut numbers = version.split(['.', '-']).map(str::parse);
-    Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
+    Some(Release {
+        major: numbers.next()?.ok()?,
+        minor: numbers.next()?.ok()?,
+    })
 }

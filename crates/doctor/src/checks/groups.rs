@@ -49,15 +49,13 @@ fn log_ids(group: &Node<'_>) -> Vec<String> {
 
 fn log_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
-    let members = group
-        .node
-        .at("collections")
-        .keys()
-        .into_iter()
-        .filter_map(|id| tree.collection(group.database, id));
-    let members: Vec<_> = members.collect();
+    let member_ids = group.node.at("collections").keys().into_iter();
+    let members: Vec<_> = member_ids
+        .filter_map(|id| tree.collection(group.database, id))
+        .collect();
+    let node = group.node.at("shardSheaves");
 
-    let (node, mut problems) = (group.node.at("shardSheaves"), Vec::new());
+    let mut problems = Vec::new();
     for (index, id) in log_ids(&group.node).iter().enumerate() {
         if tree.log(group.database, id.into()).is_some() {
             continue;
@@ -68,17 +66,18 @@ fn log_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
             Some(problem().of_named_shard(member, member.plan.at("shardsR2").strings().get(index)?))
         });
         let shards: Vec<_> = shards.collect();
-        problems.extend(if shards.is_empty() {
-            vec![problem().about(subject(group))]
-        } else {
-            shards
-        });
+        if shards.is_empty() {
+            problems.push(problem().about(subject(group)));
+        }
+        problems.extend(shards);
     }
     problems
 }
 
 fn member_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
-    let (members, mut problems) = (group.node.at("collections"), Vec::new());
+    let members = group.node.at("collections");
+    let mut problems = Vec::new();
+
     for (id, node) in members.children() {
         let owner = snapshot
             .tree
@@ -161,12 +160,15 @@ fn logs_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
             ));
         }
     }
-    let problem = |cause| {
-        Unavailable
-            .at(&node, "may not find documents", cause)
-            .about(subject(group))
-    };
-    causes.into_iter().map(problem).collect()
+
+    causes
+        .into_iter()
+        .map(|cause| {
+            Unavailable
+                .at(&node, "may not find documents", cause)
+                .about(subject(group))
+        })
+        .collect()
 }
 
 fn target_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
@@ -228,11 +230,9 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
     let (mut ordered, planned) = (order.strings(), collection.plan.at("shards").keys());
     ordered.sort_unstable();
     if ordered != planned || ordered.len() != logs.len() {
-        let (ordered, planned, logs) = (
-            count(ordered.len(), "shard"),
-            planned.len(),
-            count(logs.len(), "replicated log"),
-        );
+        let ordered = count(ordered.len(), "shard");
+        let planned = planned.len();
+        let logs = count(logs.len(), "replicated log");
         let cause = format!("shardsR2 ({ordered}), shards ({planned}) and the group ({logs}) do not agree");
         problems.push(
             Unavailable
@@ -265,14 +265,16 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
 }
 
 fn not_planned(_: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
-    (!counterpart("Plan/CollectionGroups", group).exists()).then(|| {
-        let problem = Degraded.at(
-            &group.node,
-            "cannot get collections",
-            "it is in Target, but not in Plan",
-        );
-        problem.about(subject(group))
-    })
+    if counterpart("Plan/CollectionGroups", group).exists() {
+        return None;
+    }
+
+    let problem = Degraded.at(
+        &group.node,
+        "cannot get collections",
+        "it is in Target, but not in Plan",
+    );
+    Some(problem.about(subject(group)))
 }
 
 fn collection_not_planned(_: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
@@ -308,33 +310,39 @@ fn name_not_reserved(snapshot: &Snapshot, target: &Entry<'_>) -> Option<Problem>
         .node("Target/CollectionNames")
         .child(target.database)
         .child(name);
-    (!node.exists()).then(|| {
-        let consequence = format!("another collection may get the name {}/{name}", target.database);
-        let problem = Degraded.at(&target.node, consequence, "the name is not in Target/CollectionNames");
-        problem.fix(Step::replacement(&node, json!({})))
-    })
+    if node.exists() {
+        return None;
+    }
+
+    let consequence = format!("another collection may get the name {}/{name}", target.database);
+    let problem = Degraded.at(&target.node, consequence, "the name is not in Target/CollectionNames");
+    Some(problem.fix(Step::replacement(&node, json!({}))))
 }
 
 fn name_unused(snapshot: &Snapshot, names: &Entry<'_>) -> Vec<Problem> {
     let collections = snapshot.tree.node("Target/Collections").child(names.key).children();
-    let used: HashSet<&str> = collections.filter_map(|(_, one)| one.at("name").string()).collect();
-    let problem = |(name, node): (&str, Node<'_>)| {
+    let used: HashSet<&str> = collections
+        .filter_map(|(_, target)| target.at("name").string())
+        .collect();
+
+    let mut problems = Vec::new();
+    for (name, node) in names.node.children().filter(|(name, _)| !used.contains(name)) {
         let consequence = format!("no collection {}/{name} can be created", names.key);
-        let problem = Degraded.at(&node, consequence, "the name is reserved, but no collection has it");
-        problem.fix(Step::removal(format!("the reservation of {}/{name}", names.key), &node))
-    };
-    names
-        .node
-        .children()
-        .filter(|(name, _)| !used.contains(name))
-        .map(problem)
-        .collect()
+        let fix = Step::removal(format!("the reservation of {}/{name}", names.key), &node);
+        problems.push(
+            Degraded
+                .at(&node, consequence, "the name is reserved, but no collection has it")
+                .fix(fix),
+        );
+    }
+    problems
 }
 
 fn log_unused(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let id = log.plan.at("properties/implementation/parameters/groupId").value()?;
     let groups = snapshot.tree.node("Plan/CollectionGroups").child(log.database);
     let uses_log = |group: &Node<'_>| log_ids(group).iter().any(|used| *used == log.id);
+    // the log's own group first, which saves a search through all groups
     if uses_log(&groups.child(plain(Some(id)))) || groups.children().any(|(_, group)| uses_log(&group)) {
         return None;
     }

@@ -23,6 +23,7 @@ checks! {
     "index-leftover": Collections => leftover;
 }
 
+// the values of a collection's `type`
 const DOCUMENTS: u64 = 2;
 const EDGES: u64 = 3;
 
@@ -48,29 +49,33 @@ fn is_index_on(index: &Value, wanted: &str, field: &str) -> bool {
     kind(index) == Some(wanted) && matches!(fields, Some([only]) if only.as_str() == Some(field))
 }
 
+fn find_index<'a>(collection: &Collection<'a>, wanted: &str, field: &str) -> Option<&'a Value> {
+    planned(collection)
+        .iter()
+        .find(|index| is_index_on(index, wanted, field))
+}
+
 /// The problem of a collection that lacks one of the indexes of a type, which are given by id, name and field.
 fn built_in_missing(collection: &Collection<'_>, wanted: &str, required: &[[&str; 3]], lost: &str) -> Option<Problem> {
-    let find = |field: &str| {
-        planned(collection)
-            .iter()
-            .find(|index| is_index_on(index, wanted, field))
-    };
     let [_, _, field] = required
         .iter()
-        .find(|[_, _, field]| find(field).is_none())
+        .find(|[_, _, field]| find_index(collection, wanted, field).is_none())
         .filter(|_| has_shards(collection))?;
 
     let own = required.iter().map(|[id, name, field]| {
         let index = json!({
             "id": id, "type": wanted, "name": name, "fields": [field], "unique": wanted == "primary", "sparse": false,
         });
-        find(field).cloned().unwrap_or_else(|| index.into())
+        find_index(collection, wanted, field)
+            .cloned()
+            .unwrap_or_else(|| index.into())
     });
     let others = planned(collection)
         .iter()
         .filter(|index| kind(index) != Some(wanted))
         .cloned();
     let mut repaired: Vec<Value> = own.chain(others).collect();
+    // the primary index first, then the edge indexes
     repaired.sort_by_key(|index| (kind(index) != Some("primary"), kind(index) != Some("edge")));
 
     let node = collection.plan.at("indexes");
@@ -107,31 +112,43 @@ fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Proble
 fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("type");
     let has_edge_index = planned(collection).iter().any(|index| kind(index) == Some("edge"));
-    (has_edge_index && node.number() == Some(DOCUMENTS)).then(|| {
-        let cause = "the type is 2, for documents, but there are edge indexes";
-        let problem = Unavailable
+    if !has_edge_index || node.number() != Some(DOCUMENTS) {
+        return None;
+    }
+
+    let cause = "the type is 2, for documents, but there are edge indexes";
+    let fix = (!collection.has_logs()).then(|| Step::replacement(&node, EDGES));
+    Some(
+        Unavailable
             .at(&node, "cannot be used in graphs", cause)
-            .of_collection(collection);
-        problem.fix((!collection.has_logs()).then(|| Step::replacement(&node, EDGES)))
-    })
+            .of_collection(collection)
+            .fix(fix),
+    )
 }
 
 fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    let all = planned(collection);
-    let problem = |key: &str| {
-        let is_repeated = |at: usize, value| all[..at].iter().any(|earlier| earlier.get(key) == Some(value));
-        let repeated = all
+    let indexes = planned(collection);
+
+    let mut problems = Vec::new();
+    for key in ["id", "name"] {
+        if let Some(repeated) = first_repeated(indexes, key) {
+            let cause = format!("several indexes have the {key} {}", plain(Some(repeated)));
+            let problem = Unavailable.at(&collection.plan.at("indexes"), "may use the wrong index", cause);
+            problems.push(problem.of_collection(collection));
+        }
+    }
+    problems
+}
+
+/// The first value of an attribute that an earlier index has, too.
+fn first_repeated<'a>(indexes: &'a [Value], key: &str) -> Option<&'a Value> {
+    indexes.iter().enumerate().find_map(|(position, index)| {
+        let value = index.get(key)?;
+        let is_repeated = indexes[..position]
             .iter()
-            .enumerate()
-            .find_map(|(at, index)| index.get(key).filter(|it| is_repeated(at, *it)))?;
-        let cause = format!("several indexes have the {key} {}", plain(Some(repeated)));
-        Some(
-            Unavailable
-                .at(&collection.plan.at("indexes"), "may use the wrong index", cause)
-                .of_collection(collection),
-        )
-    };
-    ["id", "name"].into_iter().filter_map(problem).collect()
+            .any(|earlier| earlier.get(key) == Some(value));
+        is_repeated.then_some(value)
+    })
 }
 
 /// The problem of a planned index whose fix is to drop it.
@@ -156,37 +173,48 @@ fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
     let links = planned(collection)
         .iter()
         .filter(|index| kind(index) == Some("arangosearch"));
-    let problem = |link: &Value| {
-        // A link names its view by globallyUniqueId; that of an old view is its id, or ends with it.
-        let linked = child_str(link, "view")?;
-        let mut views = snapshot.tree.node("Plan/Views").child(collection.database).children();
-        let exists = views.any(|(id, view)| {
-            view.at("globallyUniqueId").string() == Some(linked) || linked.rsplit('/').next() == Some(id)
-        });
-        let cause = format!(
-            "the index {} links the view {linked}, which does not exist",
-            label(link)
-        );
-        (!exists).then(|| useless(collection, link, "may maintain a search index that nothing uses", cause))
-    };
-    links.filter_map(problem).collect()
+
+    let mut problems = Vec::new();
+    for link in links {
+        let Some(view) = child_str(link, "view") else {
+            continue;
+        };
+        if !view_exists(snapshot, collection.database, view) {
+            let cause = format!("the index {} links the view {view}, which does not exist", label(link));
+            problems.push(useless(
+                collection,
+                link,
+                "may maintain a search index that nothing uses",
+                cause,
+            ));
+        }
+    }
+    problems
+}
+
+/// A link names its view by `globallyUniqueId`; that of an old view is its id, or ends with it.
+fn view_exists(snapshot: &Snapshot, database: &str, linked: &str) -> bool {
+    let mut views = snapshot.tree.node("Plan/Views").child(database).children();
+    views
+        .any(|(id, view)| view.at("globallyUniqueId").string() == Some(linked) || linked.rsplit('/').next() == Some(id))
 }
 
 fn creation_stuck(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    let building = planned(collection).iter().filter(|index| is_true(index, "isBuilding"));
-    let problem = |index: &Value| {
-        let cause = "the index has isBuilding, but the coordinator that was creating it has failed or restarted";
-        useless(
-            collection,
-            index,
-            &format!("cannot use the index {}", label(index)),
-            cause.to_owned(),
-        )
-    };
-    building
-        .filter(|index| !is_creator_running(&snapshot.tree, index))
-        .map(problem)
-        .collect()
+    let cause = "the index has isBuilding, but the coordinator that was creating it has failed or restarted";
+
+    let mut problems = Vec::new();
+    for index in planned(collection) {
+        if is_true(index, "isBuilding") && !is_creator_running(&snapshot.tree, index) {
+            let consequence = format!("cannot use the index {}", label(index));
+            problems.push(useless(collection, index, &consequence, cause.to_owned()));
+        }
+    }
+    problems
+}
+
+/// The index in `indexes` that has the same id as `index`.
+fn counterpart<'a>(indexes: &'a [Value], index: &Value) -> Option<&'a Value> {
+    indexes.iter().find(|candidate| index_id(candidate) == index_id(index))
 }
 
 /// Compares planned and reported index of each shard by their ids. `compare` returns consequence and cause.
@@ -207,20 +235,18 @@ fn compare_reports(
     // The shards of a collection mostly report the same.
     let mut faultless: &[Value] = &[];
     for (shard, report) in reports {
-        let (reported, known) = (indexes(report), problems.len());
+        let reported = indexes(report);
         if reported.is_empty() || reported == faultless {
             continue;
         }
 
-        let find = |all: &[Value], index: &Value| all.iter().position(|other| index_id(other) == index_id(index));
-        let expected = planned
-            .iter()
-            .map(|index| (Some(index), find(reported, index).map(|at| &reported[at])));
+        let expected = planned.iter().map(|index| (Some(index), counterpart(reported, index)));
         let surplus = reported
             .iter()
-            .filter(|index| find(planned, index).is_none())
+            .filter(|index| counterpart(planned, index).is_none())
             .map(|index| (None, Some(index)));
 
+        let known = problems.len();
         for (consequence, cause) in expected
             .chain(surplus)
             .filter_map(|(plan, report)| compare(plan, report))

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use agencysh_agency::Value;
-use agencysh_model::{Job, JobState, Lock, Node, Role, Server, Snapshot, Tree, child_str};
+use agencysh_model::{Job, JobKind, JobState, Lock, Node, Role, Server, Snapshot, Tree, child_str};
 
 use super::Entry;
 use crate::Impact::{self, Blocked, Degraded, Leftover};
 use crate::finding::Problem;
-use crate::overview::waiting::why_waiting;
-use crate::words::{count, duration, listed, names, plain, word};
+use crate::waiting::why_waiting;
+use crate::words::{collection_of_job, count, duration, listed, names, plain, word};
 use crate::{Step, repair};
 
 checks! {
@@ -33,29 +33,8 @@ const MAX_JOB_DURATION: Duration = Duration::from_secs(15 * 60);
 /// Time for which a failed clean-out is reported; after that, the server is taken to stay.
 const MAX_CLEANOUT_AGE: Duration = Duration::from_secs(86_400);
 
-/// The attributes that each type of job needs, besides `type` and `jobId`.
-const REQUIRED_ATTRIBUTES: [(&str, &[&str]); 9] = [
-    ("reconfigureReplicatedLog", &["database", "logId", "operations"]),
-    ("cleanOutServer", &["server", "creator"]),
-    ("resignLeadership", &["server", "creator"]),
-    ("failedServer", &["server", "creator"]),
-    (
-        "moveShard",
-        &["database", "collection", "shard", "fromServer", "toServer", "creator"],
-    ),
-    ("addFollower", &["database", "collection", "shard", "creator"]),
-    ("removeFollower", &["database", "collection", "shard", "creator"]),
-    (
-        "failedLeader",
-        &["database", "collection", "shard", "fromServer", "creator"],
-    ),
-    (
-        "failedFollower",
-        &["database", "collection", "shard", "fromServer", "creator"],
-    ),
-];
-
 const CANNOT_SUCCEED: &str = "cannot succeed";
+const NO_REASON: &str = "no reason given";
 
 fn problem(tree: &Tree, impact: Impact, job: &Job, consequence: &str, cause: impl Into<String>) -> Problem {
     let problem = impact.at(&tree.node(job.path()), consequence, cause);
@@ -119,19 +98,30 @@ fn removal(tree: &Tree, job: &Job) -> Option<Step> {
     Some(step)
 }
 
+/// The attributes that a job needs, besides `type` and `jobId`.
+fn required_attributes(kind: JobKind) -> &'static [&'static str] {
+    match kind {
+        JobKind::ReconfigureReplicatedLog => &["database", "logId", "operations"],
+        JobKind::CleanOutServer | JobKind::ResignLeadership | JobKind::FailedServer => &["server", "creator"],
+        JobKind::MoveShard => &["database", "collection", "shard", "fromServer", "toServer", "creator"],
+        JobKind::AddFollower | JobKind::RemoveFollower => &["database", "collection", "shard", "creator"],
+        JobKind::FailedLeader | JobKind::FailedFollower => {
+            &["database", "collection", "shard", "fromServer", "creator"]
+        }
+    }
+}
+
 fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
     if job.blocks_all_jobs() {
         let key = if job.string("type").is_none() { "type" } else { "jobId" };
-        let cause = format!("the {key} of a job is not a string, which stops the supervision");
+        let fault = job.get(key).map_or("missing", |_| "not a string");
+        let cause = format!("the {key} of a job is {fault}, which stops the supervision");
         let problem = Blocked.at(&tree.node(job.path()), "nothing fails over, and no job runs", cause);
         return Some(problem.fix(removal(tree, job)));
     }
 
-    let required = REQUIRED_ATTRIBUTES
-        .iter()
-        .find(|(kind, _)| *kind == job.kind())
-        .map(|(_, keys)| *keys);
+    let required = job.kind().map(required_attributes);
     let missing: Vec<_> = required
         .unwrap_or_default()
         .iter()
@@ -142,12 +132,13 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         format!("its jobId is {}", plain(job.get("jobId")))
     } else if required.is_none() {
         // A newer version may know the type.
-        let cause = format!("its type {} is unknown", job.kind());
+        let cause = format!("its type {} is unknown", job.type_name());
         let fix = removal(tree, job).filter(|_| job.state == JobState::ToDo);
         return Some(problem(tree, Degraded, job, "may never start", cause).fix(fix));
     } else if !missing.is_empty() {
-        format!("a {} job needs {}", job.kind(), listed(missing))
-    } else if job.kind() == "reconfigureReplicatedLog" && !matches!(job.get("logId"), Some(Value::Int(_))) {
+        format!("a {} job needs {}", job.type_name(), listed(missing))
+    } else if job.kind() == Some(JobKind::ReconfigureReplicatedLog) && !matches!(job.get("logId"), Some(Value::Int(_)))
+    {
         "its logId is not a number".to_owned()
     } else {
         return None;
@@ -161,8 +152,8 @@ fn of_unknown_server(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         .into_iter()
         .find(|id| tree.server(id).is_removed(Role::DbServer))?;
     // A failover away from a server that is gone is just what its shards need.
-    let is_failover =
-        matches!(job.kind(), "failedLeader" | "failedFollower") && job.string("fromServer") == Some(unknown);
+    let is_failover = matches!(job.kind(), Some(JobKind::FailedLeader | JobKind::FailedFollower))
+        && job.string("fromServer") == Some(unknown);
     let cause = format!("{unknown} is not a DB-server of this cluster");
     Some(problem(tree, Blocked, job, "may never end", cause).fix(removal(tree, job).filter(|_| !is_failover)))
 }
@@ -205,13 +196,14 @@ fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
 
 fn return_subject_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let (tree, shard_move) = (&snapshot.tree, entry.node.at("moveShard"));
-    let attribute = |job: &Node<'_>, key| job.at(key).string().unwrap_or_default().to_owned();
     let subject = if shard_move.is_empty() {
         tree.node("Target/ReplicatedLogs")
-            .child(attribute(&entry.node.at("reconfigureReplicatedLog"), "database"))
+            .child(string_or_empty(&entry.node.at("reconfigureReplicatedLog"), "database"))
     } else {
-        let database = tree.node("Plan/Collections").child(attribute(&shard_move, "database"));
-        database.child(attribute(&shard_move, "collection")).at("shards")
+        let database = tree
+            .node("Plan/Collections")
+            .child(string_or_empty(&shard_move, "database"));
+        database.child(string_or_empty(&shard_move, "collection")).at("shards")
     };
 
     let missing = if subject.child(entry.key).exists() {
@@ -226,6 +218,10 @@ fn return_subject_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Prob
     let consequence = format!("the leadership of {} does not return after a restart", entry.key);
     let problem = Leftover.at(&entry.node, consequence, format!("{missing} does not exist"));
     Some(problem.fix(Step::removal(entry.node.short_path(), &entry.node)))
+}
+
+fn string_or_empty(job: &Node<'_>, key: &'static str) -> String {
+    job.at(key).string().unwrap_or_default().to_owned()
 }
 
 fn in_several_states(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
@@ -247,18 +243,20 @@ fn without_parent(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
 
 fn without_lock(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
-    let lock = match job.kind() {
+    let lock = match job.kind()? {
         _ if job.state != JobState::Pending => return None,
-        "cleanOutServer" | "resignLeadership" | "failedServer" => {
+        JobKind::CleanOutServer | JobKind::ResignLeadership | JobKind::FailedServer => {
             tree.node("Supervision/DBServers").child(job.string("server")?)
         }
-        "moveShard" | "failedLeader" | "failedFollower" => tree.node("Supervision/Shards").child(job.string("shard")?),
+        JobKind::MoveShard | JobKind::FailedLeader | JobKind::FailedFollower => {
+            tree.node("Supervision/Shards").child(job.string("shard")?)
+        }
         _ => return None,
     };
 
     let cause = format!(
         "this {} is running, but does not hold the lock {}",
-        job.kind(),
+        job.type_name(),
         lock.short_path()
     );
     let is_held = Lock::read(&lock).holders().contains(&&*job.id);
@@ -277,19 +275,24 @@ fn part_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let server = tree.server(parent.string("server").unwrap_or("its server"));
     let consequence = format!(
         "{} {} will not be complete: do not remove {}",
-        parent.kind(),
+        parent.type_name(),
         parent.id,
         server.name()
     );
     let subject = plain(job.get("shard").or_else(|| job.get("logId")));
-    let reason = job.string("reason").unwrap_or("no reason given");
-    let cause = format!("its part {}, {} of {subject}, has failed: {reason}", job.id, job.kind());
+    let reason = job.string("reason").unwrap_or(NO_REASON);
+    let cause = format!(
+        "its part {}, {} of {subject}, has failed: {reason}",
+        job.id,
+        job.type_name()
+    );
     let problem = Blocked.at(&entry.node, consequence, cause).servers([server.id]);
     Some(problem.next(format!("agencysh jobs {}", word(&job.id))))
 }
 
 fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
-    let (tree, is_running) = (&snapshot.tree, job.state == JobState::Pending);
+    let tree = &snapshot.tree;
+    let is_running = job.state == JobState::Pending;
     let node = tree.node(job.path());
     let started = node.at("timeStarted").time().filter(|_| is_running);
     let age = snapshot
@@ -300,13 +303,13 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let wait = why_waiting(snapshot, job);
     let cause = format!(
         "this {} has been {state} for {}: {}",
-        job.kind(),
+        job.type_name(),
         duration(age),
         wait.reason
     );
 
     let mut problem = problem(tree, Degraded, job, "may be stuck", cause);
-    if let Some(collection) = crate::overview::jobs::collection(&tree.without_recording(), job) {
+    if let Some(collection) = collection_of_job(&tree.without_recording(), job) {
         problem = problem.about(format!("job {} ({collection})", job.id));
     }
     Some(wait.next_step.into_iter().fold(problem, Problem::next))
@@ -315,17 +318,20 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
 fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
-    let attempts = jobs.filter(|job| job.kind() == "cleanOutServer" && job.string("server") == Some(server.id));
+    let attempts =
+        jobs.filter(|job| job.kind() == Some(JobKind::CleanOutServer) && job.string("server") == Some(server.id));
     // Within one second, a job that has not failed counts as the later one.
-    let order = |job: &Job| {
-        (
-            job.string("timeCreated").map(str::to_owned),
-            job.state != JobState::Failed,
-        )
-    };
-    let job = attempts.max_by_key(order).filter(|job| job.state == JobState::Failed)?;
+    let job = attempts
+        .max_by_key(|job| {
+            (
+                job.string("timeCreated").map(str::to_owned),
+                job.state != JobState::Failed,
+            )
+        })
+        .filter(|job| job.state == JobState::Failed)?;
 
-    let (node, reason) = (tree.node(job.path()), job.string("reason").unwrap_or("no reason given"));
+    let node = tree.node(job.path());
+    let reason = job.string("reason").unwrap_or(NO_REASON);
     let age = snapshot.since(node.at("timeFinished").time())?;
     // Whoever aborts a clean-out knows that it is incomplete.
     if age > MAX_CLEANOUT_AGE || reason.contains("abort") || server.is_cleaned() || server.is_lost() {
@@ -361,22 +367,29 @@ fn failed(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
             .push(job);
     }
 
-    let problem = |(kind, jobs): (&String, &Vec<Job>)| {
-        let last = jobs.iter().max_by_key(|job| job.string("timeFinished"))?;
-        let failed = count(jobs.len(), &format!("failed {kind} job"));
-        let removal = Step::new("remove", format!("the records of {failed}"));
-        let fix = jobs
-            .iter()
-            .fold(removal, |step, job| step.delete(&tree.node(job.path())));
-        let cause = format!(
-            "the last one failed with: {}",
-            last.string("reason").unwrap_or("no reason given")
-        );
-        Some(
-            Leftover
-                .at(&tree.node(last.path()), format!("the agency has {failed}"), cause)
-                .fix(fix),
-        )
-    };
-    by_kind.iter().filter_map(problem).collect()
+    by_kind
+        .iter()
+        .filter_map(|(kind, jobs)| failed_of_kind(tree, kind, jobs))
+        .collect()
+}
+
+/// One problem for all failed jobs of a type.
+fn failed_of_kind(tree: &Tree, kind: &str, jobs: &[Job]) -> Option<Problem> {
+    let last = jobs.iter().max_by_key(|job| job.string("timeFinished"))?;
+    let failed = count(jobs.len(), &format!("failed {kind} job"));
+
+    let removal = Step::new("remove", format!("the records of {failed}"));
+    let fix = jobs
+        .iter()
+        .fold(removal, |step, job| step.delete(&tree.node(job.path())));
+
+    let cause = format!(
+        "the last one failed with: {}",
+        last.string("reason").unwrap_or(NO_REASON)
+    );
+    Some(
+        Leftover
+            .at(&tree.node(last.path()), format!("the agency has {failed}"), cause)
+            .fix(fix),
+    )
 }

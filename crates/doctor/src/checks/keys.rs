@@ -70,14 +70,20 @@ fn version_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     }
 
     let missing = standard_keys(tree).filter(|(node, key_type)| *key_type == KeyType::Counter && is_missing(node));
-    let problem = |(node, _): (Node<'_>, KeyType)| match node.short_path() {
-        path if path == "Sync/LatestID" => Blocked.at(&node, "nothing can be created", format!("{path} is missing")),
-        path => {
-            let problem = Blocked.at(&node, "servers do not notice changes", format!("{path} is missing"));
-            problem.fix(Step::replacement(&node, 1))
-        }
-    };
-    missing.map(problem).collect()
+    missing.map(|(counter, _)| missing_counter(&counter)).collect()
+}
+
+fn missing_counter(counter: &Node<'_>) -> Problem {
+    let path = counter.short_path();
+    let cause = format!("{path} is missing");
+
+    // no fix: a counter that starts anew would give out ids a second time
+    if path == "Sync/LatestID" {
+        return Blocked.at(counter, "nothing can be created", cause);
+    }
+    Blocked
+        .at(counter, "servers do not notice changes", cause)
+        .fix(Step::replacement(counter, 1))
 }
 
 fn key_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -96,9 +102,9 @@ fn key_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
         let consequence = "tools cannot tell this cluster from another";
         problems.push(Degraded.at(&tree.node("Cluster"), consequence, "the id of the cluster is missing"));
     }
-    for (node, key_type) in
-        standard_keys(tree).filter(|(node, key_type)| *key_type != KeyType::Counter && is_missing(node))
-    {
+
+    let missing = standard_keys(tree).filter(|(node, key_type)| *key_type != KeyType::Counter && is_missing(node));
+    for (node, key_type) in missing {
         let path = node.short_path();
         // An empty list of databases or collections is an order to the DB-servers to delete theirs.
         let is_safe = !matches!(&*path, "Plan/Databases" | "Plan/Collections");
@@ -134,6 +140,7 @@ fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
     }
     for state in JobState::ALL {
         for (id, job) in tree.node(state.path()).unrecorded().children() {
+            // the parts of a job have ids such as `17-0`
             consider(id.split('-').next(), job);
         }
     }
@@ -183,25 +190,29 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 }
 
 fn short_id_above_latest(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let problem = |(role, path): (Role, &'static str)| {
-        let counter = tree.node(path);
-        let entries = tree
-            .node("Target/MapUniqueToShortID")
-            .children()
-            .filter(|(id, _)| Role::of_id(id) == Some(role));
-        let highest = entries
-            .filter_map(|(_, entry)| entry.at("TransactionID").number())
-            .max()?;
-        let latest = counter.number().filter(|latest| *latest < highest)?;
-        let cause = format!("a server has number {highest}, but {path} is {latest}");
-        let problem = Degraded.at(&counter, "a new server would get the short name of another", cause);
-        Some(problem.fix(Step::replacement(&counter, highest)))
-    };
     let counters = [
         (Role::DbServer, "Target/LatestDBServerId"),
         (Role::Coordinator, "Target/LatestCoordinatorId"),
     ];
-    counters.into_iter().filter_map(problem).collect()
+    counters
+        .into_iter()
+        .filter_map(|(role, path)| short_id_counter_too_low(tree, role, path))
+        .collect()
+}
+
+fn short_id_counter_too_low(tree: &Tree, role: Role, path: &'static str) -> Option<Problem> {
+    let counter = tree.node(path);
+    let highest = tree
+        .node("Target/MapUniqueToShortID")
+        .children()
+        .filter(|(id, _)| Role::of_id(id) == Some(role))
+        .filter_map(|(_, entry)| entry.at("TransactionID").number())
+        .max()?;
+    let latest = counter.number().filter(|latest| *latest < highest)?;
+
+    let cause = format!("a server has number {highest}, but {path} is {latest}");
+    let problem = Degraded.at(&counter, "a new server would get the short name of another", cause);
+    Some(problem.fix(Step::replacement(&counter, highest)))
 }
 
 fn ill_typed(node: &Node<'_>, expected: &str) -> Problem {
@@ -210,18 +221,18 @@ fn ill_typed(node: &Node<'_>, expected: &str) -> Problem {
 }
 
 /// The problem of a key that exists, with a value that is not valid.
-fn unless(node: &Node<'_>, expected: &str, is_valid: impl FnOnce(&Value) -> bool) -> Option<Problem> {
+fn expect_value(node: &Node<'_>, expected: &str, is_valid: impl FnOnce(&Value) -> bool) -> Option<Problem> {
     node.non_null()
         .filter(|value| !is_valid(value))
         .map(|_| ill_typed(node, expected))
 }
 
-fn integer(node: &Node<'_>) -> Option<Problem> {
-    unless(node, "an integer", |value| matches!(value, Value::Int(_)))
+fn expect_integer(node: &Node<'_>) -> Option<Problem> {
+    expect_value(node, "an integer", |value| matches!(value, Value::Int(_)))
 }
 
-fn object(node: &Node<'_>) -> Option<Problem> {
-    unless(node, "an object", |value| value.as_object().is_some())
+fn expect_object(node: &Node<'_>) -> Option<Problem> {
+    expect_value(node, "an object", |value| value.as_object().is_some())
 }
 
 fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -229,17 +240,17 @@ fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let node = |path: &'static str| tree.node(path).unrecorded();
     let mut problems: Vec<_> = SECTIONS
         .iter()
-        .filter_map(|(section, _)| object(&node(section)))
+        .filter_map(|(section, _)| expect_object(&node(section)))
         .collect();
     problems.extend(standard_keys(tree).filter_map(|(key, key_type)| match key_type {
-        KeyType::Counter => integer(&key.unrecorded()),
-        KeyType::List => unless(&key.unrecorded(), "an array", |value| value.as_array().is_some()),
-        KeyType::Object => object(&key.unrecorded()),
+        KeyType::Counter => expect_integer(&key.unrecorded()),
+        KeyType::List => expect_value(&key.unrecorded(), "an array", |value| value.as_array().is_some()),
+        KeyType::Object => expect_object(&key.unrecorded()),
     }));
     problems.extend(
         ["Target/LatestDBServerId", "Target/LatestCoordinatorId"]
             .iter()
-            .filter_map(|path| integer(&node(path))),
+            .filter_map(|path| expect_integer(&node(path))),
     );
 
     let interval = node("Sync/HeartbeatIntervalMs");
@@ -247,45 +258,43 @@ fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let is_valid = interval
         .number()
         .is_some_and(|millis| (1..=MAX_HEARTBEAT_INTERVAL_MS).contains(&millis));
-    problems.extend(unless(&interval, &expected, |_| is_valid));
+    problems.extend(expect_value(&interval, &expected, |_| is_valid));
     problems
 }
 
 fn ill_typed_database(_: &Snapshot, database: &Entry<'_>) -> Option<Problem> {
     let version = database.node.at("replicationVersion");
-    object(&database.node).or_else(|| unless(&version, "a string", |value| value.as_str().is_some()))
+    expect_object(&database.node).or_else(|| expect_value(&version, "a string", |value| value.as_str().is_some()))
 }
 
 fn ill_typed_collection(_: &Snapshot, collection: &Entry<'_>) -> Vec<Problem> {
     let plan = &collection.node;
     let mut problems = vec![
-        object(plan),
-        unless(&plan.at("replicationFactor"), "an integer or \"satellite\"", |factor| {
+        expect_object(plan),
+        expect_value(&plan.at("replicationFactor"), "an integer or \"satellite\"", |factor| {
             matches!(factor, Value::Int(0..)) || factor.as_str() == Some("satellite")
         }),
-        unless(&plan.at("type"), "2 for documents or 3 for edges", |kind| {
+        expect_value(&plan.at("type"), "2 for documents or 3 for edges", |kind| {
             matches!(kind, Value::Int(2 | 3))
         }),
-        unless(
+        expect_value(
             &plan.at("shardingStrategy"),
             "the name of a strategy, such as \"hash\"",
             |name| name.as_str().is_some_and(|name| SHARDING_STRATEGIES.contains(&name)),
         ),
-        integer(&plan.at("numberOfShards")),
-        integer(&plan.at("writeConcern")),
-        object(&plan.at("shards")),
+        expect_integer(&plan.at("numberOfShards")),
+        expect_integer(&plan.at("writeConcern")),
+        expect_object(&plan.at("shards")),
     ];
 
-    let is_id = |entry: &Value| entry.as_str().is_some_and(is_valid_key);
-    let is_list = |shard: &Node<'_>| {
-        shard
-            .value()
-            .and_then(Value::as_array)
-            .is_some_and(|all| all.iter().all(is_id))
-    };
-    let invalid = plan.at("shards").children().filter(|(_, shard)| !is_list(shard));
+    let invalid = plan.at("shards").children().filter(|(_, shard)| !is_server_list(shard));
     problems.extend(invalid.map(|(_, shard)| Some(ill_typed(&shard, "an array of server ids"))));
     problems.into_iter().flatten().collect()
+}
+
+fn is_server_list(node: &Node<'_>) -> bool {
+    let servers = node.value().and_then(Value::as_array);
+    servers.is_some_and(|servers| servers.iter().all(|id| id.as_str().is_some_and(is_valid_key)))
 }
 
 fn ill_typed_reboot_id(_: &Snapshot, server: &Entry<'_>) -> Option<Problem> {
@@ -307,10 +316,13 @@ fn ill_typed_id(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         _ => ("number", node.number().is_some()),
     };
     let is_valid = has_type && plain(node.value()) == entry.key;
-    let term = integer(&entry.node.at("currentTerm/term"));
-    (!is_valid)
-        .then(|| ill_typed(&node, &format!("the {kind} {}", entry.key)))
-        .or(term)
+    let term_problem = expect_integer(&entry.node.at("currentTerm/term"));
+
+    if is_valid {
+        term_problem
+    } else {
+        Some(ill_typed(&node, &format!("the {kind} {}", entry.key)))
+    }
 }
 
 /// The problems of an object in a log's entry. `optional` is `None` where any further attribute is allowed.
@@ -326,11 +338,13 @@ fn attributes(object: &Node<'_>, required: &[&'static str], optional: Option<&[&
         .map(|key| (key, "missing"));
     let is_unknown = |key: &&str| optional.is_some_and(|optional| !optional.contains(key) && !required.contains(key));
     let unknown = object.keys().into_iter().filter(is_unknown).map(|key| (key, "unknown"));
-    let problem = |(key, reason): (&str, &str)| {
+
+    let mut problems = Vec::new();
+    for (key, reason) in missing.chain(unknown) {
         let cause = format!("it cannot read the log, whose attribute {key} is {reason}");
-        Blocked.at(&object.child(key), "the supervision ignores a replicated log", cause)
-    };
-    missing.chain(unknown).map(problem).collect()
+        problems.push(Blocked.at(&object.child(key), "the supervision ignores a replicated log", cause));
+    }
+    problems
 }
 
 fn unreadable_log_plan(_: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
@@ -362,11 +376,8 @@ fn unreadable_log_target(_: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     ];
 
     let flags = ["forced", "allowedInQuorum", "allowedAsLeader"];
-    problems.extend(
-        target
-            .at("participants")
-            .children()
-            .map(|(_, participant)| attributes(&participant, &[], Some(&flags))),
-    );
+    for (_, participant) in target.at("participants").children() {
+        problems.push(attributes(&participant, &[], Some(&flags)));
+    }
     problems.into_iter().flatten().collect()
 }

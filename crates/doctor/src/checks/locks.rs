@@ -11,13 +11,18 @@ use crate::Step;
 use crate::finding::Problem;
 use crate::words::{duration, listed, plain, shown, word};
 
+// Ids that the overview refers to.
+pub(crate) const SUPERVISION_MAINTENANCE: &str = "supervision-maintenance";
+pub(crate) const SERVER_MAINTENANCE: &str = "server-maintenance";
+pub(crate) const LOCK_STALE: &str = "lock-stale";
+
 checks! {
     "cluster-read-only": Cluster => read_only;
     "cluster-shutdown": Cluster => shutdown;
-    "supervision-maintenance": Cluster => supervision_maintenance;
-    "supervision-stopped": Cluster => supervision_stopped;
-    "server-maintenance": Entries["Target/MaintenanceDBServers", "Current/MaintenanceDBServers"] => server_maintenance;
-    "lock-stale": Entries["Supervision/DBServers", "Supervision/Shards"] => stale;
+    SUPERVISION_MAINTENANCE: Cluster => supervision_maintenance, HealthUncertain;
+    "supervision-stopped": Cluster => supervision_stopped, HealthUncertain;
+    SERVER_MAINTENANCE: Entries["Target/MaintenanceDBServers", "Current/MaintenanceDBServers"] => server_maintenance;
+    LOCK_STALE: Entries["Supervision/DBServers", "Supervision/Shards"] => stale;
     "lock-held": Cluster => held;
     "hot-backup-lock": Cluster => hot_backup_lock;
     "hot-backup-transfer-stale": DatabaseEntries["Target/HotBackup"] => transfer_stale;
@@ -31,6 +36,7 @@ const MAX_BACKUP_DURATION: Duration = Duration::from_secs(3600);
 const CLEANUP_DELAY: Duration = Duration::from_secs(60);
 
 const NO_FAILOVER: &str = "nothing fails over, and no job runs";
+const NO_TRANSFER: &str = "a hot backup cannot be uploaded or downloaded again";
 
 fn read_only(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let node = tree.node("Readonly");
@@ -56,14 +62,16 @@ fn read_only(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
 fn shutdown(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let node = tree.node("Shutdown");
-    node.is_true().then(|| {
-        let problem = Unavailable.at(
-            &node,
-            "servers that start end again",
-            "a shutdown of the cluster is requested",
-        );
-        problem.fix(Step::removal("the request to shut down", &node))
-    })
+    if !node.is_true() {
+        return None;
+    }
+
+    let problem = Unavailable.at(
+        &node,
+        "servers that start end again",
+        "a shutdown of the cluster is requested",
+    );
+    Some(problem.fix(Step::removal("the request to shut down", &node)))
 }
 
 fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
@@ -112,6 +120,7 @@ fn supervision_stopped(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
 fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let server = snapshot.tree.server(entry.key);
+    // a maintenance with entries in both sections is reported once, for Target
     if entry.parent.starts_with("Current") && server.entry("Target/MaintenanceDBServers").exists() {
         return None;
     }
@@ -185,11 +194,13 @@ fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 /// Returns whether a job has a reason to lock a server or shard. In doubt it has.
 fn may_hold(tree: &Tree, job: &Job, lock: &Entry<'_>) -> bool {
     if lock.parent.ends_with("Shards") {
-        let Some(named) = job.string("shard") else {
+        let Some(job_shard) = job.string("shard") else {
             return job.string("server").is_none();
         };
+        // the lock of a group of shards is on its prototype
         let prototype = |name| tree.find_shard(name).map(|shard| shard.prototype().name);
-        return named == lock.key || prototype(named).is_none_or(|named| Some(named) == prototype(lock.key));
+        return job_shard == lock.key
+            || prototype(job_shard).is_none_or(|job_prototype| Some(job_prototype) == prototype(lock.key));
     }
 
     let named = super::jobs::named_servers(job);
@@ -197,14 +208,20 @@ fn may_hold(tree: &Tree, job: &Job, lock: &Entry<'_>) -> bool {
 }
 
 fn held(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let problem = |section: &'static str| {
-        let node = tree.node(section).at("Lock");
-        let lock = node.non_null().filter(|lock| lock.as_str() != Some("UNLOCKED"))?;
-        let cause = format!("its lock is {}, expected UNLOCKED", shown(Some(lock)));
-        let problem = Degraded.at(&node, format!("old tools cannot change {section}"), cause);
-        Some(problem.fix(Step::replacement(&node, "UNLOCKED")))
-    };
-    ["Plan", "Current", "Target"].into_iter().filter_map(problem).collect()
+    let sections = ["Plan", "Current", "Target"];
+    sections
+        .into_iter()
+        .filter_map(|section| section_lock(tree, section))
+        .collect()
+}
+
+fn section_lock(tree: &Tree, section: &'static str) -> Option<Problem> {
+    let node = tree.node(section).at("Lock");
+    let lock = node.non_null().filter(|lock| lock.as_str() != Some("UNLOCKED"))?;
+
+    let cause = format!("its lock is {}, expected UNLOCKED", shown(Some(lock)));
+    let problem = Degraded.at(&node, format!("old tools cannot change {section}"), cause);
+    Some(problem.fix(Step::replacement(&node, "UNLOCKED")))
 }
 
 fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
@@ -214,13 +231,11 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
         Lease::Absent => return None,
         Lease::Expired { since } => {
             let ago = snapshot.since(since).filter(|ago| *ago > CLEANUP_DELAY)?;
-            (
-                format!(
-                    "the lock of a hot backup expired {} ago, but still exists",
-                    duration(ago)
-                ),
-                true,
-            )
+            let cause = format!(
+                "the lock of a hot backup expired {} ago, but still exists",
+                duration(ago)
+            );
+            (cause, true)
         }
         Lease::Active { until: None } if may_be_running() => return None,
         Lease::Active { until: None } => (
@@ -229,10 +244,8 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
         ),
         Lease::Active { until } => {
             let left = snapshot.until(until).filter(|left| *left > MAX_BACKUP_DURATION)?;
-            (
-                format!("the lock of a hot backup lasts for {} more", duration(left)),
-                !may_be_running(),
-            )
+            let cause = format!("the lock of a hot backup lasts for {} more", duration(left));
+            (cause, !may_be_running())
         }
     };
 
@@ -242,8 +255,16 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     Some(problem.fix(is_stale.then(|| Step::removal("the lock of the hot backup", &node))))
 }
 
-/// The parts of an upload or download that have not ended, by server, and whether that server still works on each.
-fn open_parts<'a>(transfer: &Node<'a>) -> Vec<(&'a str, Node<'a>, bool)> {
+/// The share of one server in an upload or download.
+struct TransferPart<'a> {
+    server: &'a str,
+    node: Node<'a>,
+    /// False if the server has failed or restarted since it began.
+    is_running: bool,
+}
+
+/// The parts of an upload or download that have not ended.
+fn open_parts<'a>(transfer: &Node<'a>) -> Vec<TransferPart<'a>> {
     let has_ended = |part: &Node<'_>| matches!(part.at("Status").string(), Some("COMPLETED" | "FAILED" | "CANCELLED"));
     let open = transfer.at("DBServers").children().filter(|(_, part)| !has_ended(part));
     let with_state = open.map(|(id, part)| {
@@ -251,32 +272,38 @@ fn open_parts<'a>(transfer: &Node<'a>) -> Vec<(&'a str, Node<'a>, bool)> {
         let has_restarted = began_with
             .zip(server.reboot_id())
             .is_some_and(|(then, now)| then != now);
-        (id, part, !server.is_lost() && !has_restarted)
+        TransferPart {
+            server: id,
+            node: part,
+            is_running: !server.is_lost() && !has_restarted,
+        }
     });
     with_state.collect()
 }
 
-const NO_TRANSFER: &str = "a hot backup cannot be uploaded or downloaded again";
-
 fn transfer_stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+    // the second level of `Target/HotBackup` has other keys than databases
     if entry.database != "TransferJobs" {
         return Vec::new();
     }
-    let abandoned = open_parts(&entry.node)
-        .into_iter()
-        .filter(|(_, _, is_running)| !is_running);
-    let problem = |(id, part, _): (&str, Node<'_>, bool)| {
-        let name = snapshot.tree.server(id).name();
+
+    let abandoned = open_parts(&entry.node).into_iter().filter(|part| !part.is_running);
+
+    let mut problems = Vec::new();
+    for TransferPart { server, node: part, .. } in abandoned {
+        let name = snapshot.tree.server(server).name();
         let cause = format!(
             "transfer {} does not end, as {name} has failed or restarted since it began",
             entry.key
         );
         let fix = Step::new("end", format!("the part of {name} in transfer {}", entry.key));
-        Degraded
-            .at(&part, NO_TRANSFER, cause)
-            .fix(fix.set(&part.at("Status"), "FAILED"))
-    };
-    abandoned.map(problem).collect()
+        problems.push(
+            Degraded
+                .at(&part, NO_TRANSFER, cause)
+                .fix(fix.set(&part.at("Status"), "FAILED")),
+        );
+    }
+    problems
 }
 
 fn transfer_lock_stale(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -284,21 +311,17 @@ fn transfer_lock_stale(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     // while no transfer runs at all.
     let backup = tree.node("Target/HotBackup");
     let mut transfers = backup.at("TransferJobs").children();
-    if transfers.any(|(_, transfer)| open_parts(&transfer).iter().any(|(_, _, is_running)| *is_running)) {
+    if transfers.any(|(_, transfer)| open_parts(&transfer).iter().any(|part| part.is_running)) {
         return Vec::new();
     }
 
-    let problem = |(kind, locks): (&str, Node<'_>)| {
+    let mut problems = Vec::new();
+    for (kind, locks) in backup.at("Transfers").children().filter(|(_, locks)| has_leaf(locks)) {
         let cause = format!("there are locks below Transfers/{kind}, but no transfer is running");
         let fix = Step::removal(format!("the locks below {}", locks.short_path()), &locks);
-        Degraded.at(&locks, NO_TRANSFER, cause).fix(fix)
-    };
-    backup
-        .at("Transfers")
-        .children()
-        .filter(|(_, locks)| has_leaf(locks))
-        .map(problem)
-        .collect()
+        problems.push(Degraded.at(&locks, NO_TRANSFER, cause).fix(fix));
+    }
+    problems
 }
 
 /// Returns whether there is more below a node than the empty objects that removed locks leave behind.

@@ -27,7 +27,6 @@ checks! {
 
 const NO_WRITES: &str = "cannot be written";
 const NO_ELECTION: &str = "would get no new leader after a failure";
-
 const NOT_AS_REQUESTED: &str = "cannot reach the requested state, so that jobs may wait";
 
 /// The reasons that the supervision gives for not acting.
@@ -113,10 +112,8 @@ fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
         problems.push(Unavailable.at(&log.plan.at("participantsConfig"), NO_WRITES, cause));
     }
 
-    let (requested, wanted) = (
-        log.target.at("config/writeConcern"),
-        log.target.at("participants").keys().len() as u64,
-    );
+    let requested = log.target.at("config/writeConcern");
+    let wanted = log.target.at("participants").keys().len() as u64;
     if let Some(required) = requested.number().filter(|required| *required > wanted) {
         let cause = format!(
             "writeConcern is {required}, but Target has {}",
@@ -203,6 +200,7 @@ fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     }
 
     let wanted = log.target.at("leader").string().filter(|wanted| *wanted != planned)?;
+    // `log-leader-invalid` and `log-not-converged` report these
     if invalid_requested_leader(log).is_some() || !status_report(log).is_empty() {
         return None;
     }
@@ -221,67 +219,76 @@ fn participant_unknown(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
         .participants()
         .into_iter()
         .filter(|id| !snapshot.tree.server(id).is_planned());
-    let problem = |id: &str| {
-        let (requested, wanted) = (
-            log.target.at("participants").child(id),
-            log.target.at("participants").keys(),
+    unknown.map(|id| unknown_participant(snapshot, log, id)).collect()
+}
+
+fn unknown_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Problem {
+    let requested = log.target.at("participants").child(id);
+    let wanted = log.target.at("participants").keys();
+
+    // Without it, an election would need fewer votes, and could miss committed entries.
+    let is_safe = requested.exists()
+        && snapshot.tree.server(id).is_lost()
+        && log.is_established()
+        && log
+            .leader()
+            .is_some_and(|leader| leader != id && snapshot.tree.server(leader).is_good())
+        && log.target.at("leader").string() != Some(id)
+        && wanted.len() as u64 > log.write_concern();
+    let fix = is_safe.then(|| {
+        let object = format!(
+            "{id} from the requested participants of log {}/{}",
+            log.database, log.id
         );
-        // Without it, an election would need fewer votes, and could miss committed entries.
-        let is_safe = requested.exists()
-            && snapshot.tree.server(id).is_lost()
-            && log.is_established()
-            && log
-                .leader()
-                .is_some_and(|leader| leader != id && snapshot.tree.server(leader).is_good())
-            && log.target.at("leader").string() != Some(id)
-            && wanted.len() as u64 > log.write_concern();
-        let fix = is_safe.then(|| {
-            let object = format!(
-                "{id} from the requested participants of log {}/{}",
-                log.database, log.id
-            );
-            retarget(Step::removal(object, &requested), log)
-        });
-        let node = log.plan.at("participantsConfig/participants").child(id);
-        let cause = format!("the participant {id} is not a DB-server of this cluster");
-        Degraded.at(&node, REPLICA_LESS, cause).of_log(log).fix(fix)
-    };
-    unknown.map(problem).collect()
+        retarget(Step::removal(object, &requested), log)
+    });
+
+    let node = log.plan.at("participantsConfig/participants").child(id);
+    let cause = format!("the participant {id} is not a DB-server of this cluster");
+    Degraded.at(&node, REPLICA_LESS, cause).of_log(log).fix(fix)
 }
 
 fn participant_not_ready(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
-    let statuses = log.current.at("localStatus");
-    let problem = |id: &str| {
-        let (server, status) = (snapshot.tree.server(id), statuses.child(id));
-        let reason = if !server.is_planned() {
-            return None;
-        } else if !server.is_alive() {
-            let cause = format!("a participant is {}", server_with_state(snapshot, id));
-            let problem = Degraded.at(&status, REPLICA_LESS, cause).of_log(log).servers([id]);
-            return (server.is_failed() && log.leader() != Some(id)).then_some(problem);
-        } else if status.is_empty() {
-            "has not reported".to_owned()
-        } else if status.at("term").number() != log.term() {
-            "has not confirmed the planned term".to_owned()
-        } else if status.at("snapshotAvailable").boolean() == Some(false) {
-            "has no snapshot".to_owned()
-        } else {
-            format!(
-                "is in state {}",
-                status
-                    .at("state")
-                    .string()
-                    .filter(|state| *state != "ServiceOperational")?
-            )
-        };
-        let cause = format!("the participant {} {reason}, and cannot take over", server.name());
-        Some(Degraded.at(&status, REPLICA_LESS, cause).of_log(log))
-    };
-    if statuses.is_empty() {
-        Vec::new()
-    } else {
-        log.participants().into_iter().filter_map(problem).collect()
+    if log.current.at("localStatus").is_empty() {
+        return Vec::new();
     }
+
+    let participants = log.participants().into_iter();
+    participants
+        .filter_map(|id| unready_participant(snapshot, log, id))
+        .collect()
+}
+
+fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<Problem> {
+    let server = snapshot.tree.server(id);
+    let status = log.current.at("localStatus").child(id);
+
+    // a server that has left the cluster, and a failed leader, are findings of their own
+    if !server.is_planned() {
+        return None;
+    }
+    if !server.is_alive() {
+        let cause = format!("a participant is {}", server_with_state(snapshot, id));
+        let problem = Degraded.at(&status, REPLICA_LESS, cause).of_log(log).servers([id]);
+        return (server.is_failed() && log.leader() != Some(id)).then_some(problem);
+    }
+
+    let reason = if status.is_empty() {
+        "has not reported".to_owned()
+    } else if status.at("term").number() != log.term() {
+        "has not confirmed the planned term".to_owned()
+    } else if status.at("snapshotAvailable").boolean() == Some(false) {
+        "has no snapshot".to_owned()
+    } else {
+        let state = status
+            .at("state")
+            .string()
+            .filter(|state| *state != "ServiceOperational")?;
+        format!("is in state {state}")
+    };
+
+    let cause = format!("the participant {} {reason}, and cannot take over", server.name());
+    Some(Degraded.at(&status, REPLICA_LESS, cause).of_log(log))
 }
 
 fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
@@ -326,33 +333,26 @@ fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
         differing.extend(flags.map(|(flag, _)| format!("{flag} of {id}")));
     }
 
-    let differs =
-        |wanted: Node<'_>, planned: Node<'_>| wanted.exists() && planned.exists() && wanted.value() != planned.value();
-    let settings = [
-        (
-            "waitForSync",
-            differs(
-                log.target.at("config/waitForSync"),
-                log.plan.at("participantsConfig/config/waitForSync"),
-            ),
-        ),
-        (
-            "properties",
-            differs(log.target.at("properties"), log.plan.at("properties")),
-        ),
-        (
-            "writeConcern",
-            log.effective_write_concern()
-                .is_some_and(|effective| effective < log.write_concern()),
-        ),
-    ];
-    differing.extend(
-        settings
-            .into_iter()
-            .filter(|(_, differs)| *differs)
-            .map(|(key, _)| key.to_owned()),
-    );
+    if both_exist_and_differ(
+        &log.target.at("config/waitForSync"),
+        &log.plan.at("participantsConfig/config/waitForSync"),
+    ) {
+        differing.push("waitForSync".to_owned());
+    }
+    if both_exist_and_differ(&log.target.at("properties"), &log.plan.at("properties")) {
+        differing.push("properties".to_owned());
+    }
+    if log
+        .effective_write_concern()
+        .is_some_and(|effective| effective < log.write_concern())
+    {
+        differing.push("writeConcern".to_owned());
+    }
     differing
+}
+
+fn both_exist_and_differ(wanted: &Node<'_>, planned: &Node<'_>) -> bool {
+    wanted.exists() && planned.exists() && wanted.value() != planned.value()
 }
 
 fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
@@ -403,11 +403,13 @@ fn exists_in(snapshot: &Snapshot, parent: &'static str, entry: &Entry<'_>) -> bo
 }
 
 fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    (!exists_in(snapshot, "Plan/ReplicatedLogs", entry)).then(|| {
-        let cause = "it is in Target, but not in Plan: the supervision could not create it, or does not run";
-        let problem = Degraded.at(&entry.node, "cannot be used yet", cause);
-        problem.about(format!("replicated log {}/{}", entry.database, entry.key))
-    })
+    if exists_in(snapshot, "Plan/ReplicatedLogs", entry) {
+        return None;
+    }
+
+    let cause = "it is in Target, but not in Plan: the supervision could not create it, or does not run";
+    let problem = Degraded.at(&entry.node, "cannot be used yet", cause);
+    Some(problem.about(format!("replicated log {}/{}", entry.database, entry.key)))
 }
 
 fn leftover_plan(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {

@@ -2,12 +2,15 @@
 //!
 //! A check looks at one entry, such as a shard, and returns its problems. `findings.md` explains each finding to users.
 
-/// Builds a table of checks: the id of the finding, its [`Scope`] with an optional condition, and a function that
-/// returns any number of problems.
+/// Builds a table of checks: the id of the finding, its [`Scope`] with an optional condition, a function that
+/// returns any number of problems, and its [`Tag`]s.
 macro_rules! checks {
-    ($($id:literal: $scope:ident $([$($parent:expr),+])? $(if $condition:ident)? => $function:ident;)*) => {
+    ($(
+        $id:tt: $scope:ident $([$($parent:expr),+])? $(if $condition:ident)? => $function:ident $(, $tag:ident)*;
+    )*) => {
         pub(super) const CHECKS: &[super::Check] = &[$(super::Check {
             id: $id,
+            tags: &[$(super::Tag::$tag),*],
             scope: super::Scope::$scope $((&[$($parent),+]))?,
             examine: |snapshot, subject| match subject {
                 super::Subject::$scope(subject) $(if $condition(subject))? => {
@@ -33,9 +36,11 @@ mod servers;
 mod shards;
 
 use agencysh_model::{Collection, Job, JobState, Log, Node, Role, Server, Shard, Snapshot, Tree};
-pub(crate) use jobs::named_servers;
 
 use crate::finding::Problem;
+pub(crate) use agents::AGENCY_WITHOUT_LEADER;
+pub(crate) use jobs::named_servers;
+pub(crate) use locks::{LOCK_STALE, SERVER_MAINTENANCE, SUPERVISION_MAINTENANCE};
 
 /// All checks. Findings with the same impact are reported in this order.
 pub(crate) fn all() -> impl Iterator<Item = &'static Check> {
@@ -60,9 +65,19 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Check> {
 pub(crate) struct Check {
     /// The id of its finding.
     pub(crate) id: &'static str,
+    pub(crate) tags: &'static [Tag],
     pub(crate) scope: Scope,
     /// The problems of a subject of its scope.
     pub(crate) examine: fn(&Snapshot, &Subject<'_>) -> Vec<Problem>,
+}
+
+/// What the findings of a check mean for the overview.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Tag {
+    /// The health records may be out of date, so that a server may be down unnoticed.
+    HealthUncertain,
+    /// It is about the replicas of a shard, so that its beginning is an event of the collection.
+    Replicas,
 }
 
 /// The entries that a check examines, one at a time.
@@ -118,54 +133,64 @@ fn keys(first: &str, second: &str, third: &str) -> Keys {
     [first, second, third].map(str::to_owned)
 }
 
+/// The keys of the children of these paths.
+fn child_keys(tree: &Tree, parents: &[&'static str]) -> Vec<Keys> {
+    let mut entries = Vec::new();
+    for &parent in parents {
+        let children = tree.node(parent).keys();
+        entries.extend(children.into_iter().map(|key| keys(parent, key, "")));
+    }
+    entries
+}
+
+/// The keys of the entries of each database below these paths.
+fn database_entry_keys(tree: &Tree, parents: &[&'static str]) -> Vec<Keys> {
+    let mut entries = Vec::new();
+    for [parent, database, _] in &child_keys(tree, parents) {
+        let ids = tree.node(parent).child(database).keys();
+        entries.extend(ids.into_iter().map(|id| keys(parent, database, id)));
+    }
+    entries
+}
+
+impl<'a> Entry<'a> {
+    /// The child of `parent` with this key, if it exists.
+    fn find(tree: &'a Tree, parent: &'a str, key: &'a str) -> Option<Self> {
+        let node = tree.node(parent).child(key);
+        node.exists().then_some(Self {
+            parent,
+            database: key,
+            key,
+            node,
+        })
+    }
+}
+
 impl Scope {
     /// The keys of all entries that may be in this scope.
     pub(crate) fn keys(self, tree: &Tree) -> Vec<Keys> {
-        let children = |parents: &[&'static str]| -> Vec<Keys> {
-            let of = |parent: &'static str| {
-                tree.node(parent)
-                    .keys()
-                    .into_iter()
-                    .map(move |key| keys(parent, key, ""))
-            };
-            parents.iter().copied().flat_map(of).collect()
-        };
-        let of_databases = |parents: &[&'static str]| {
-            let mut entries = Vec::new();
-            for [parent, database, _] in &children(parents) {
-                let ids = tree.node(parent).child(database).keys();
-                entries.extend(ids.into_iter().map(|id| keys(parent, database, id)));
-            }
-            entries
-        };
         match self {
             Self::Cluster => vec![Keys::default()],
-            Self::Entries(parents) => children(parents),
-            Self::DatabaseEntries(parents) => of_databases(parents),
-            Self::Servers => children(&["Plan/DBServers", "Plan/Coordinators"]),
-            Self::Databases => children(&["Plan/Databases"]),
-            Self::Collections => of_databases(&["Plan/Collections"]),
+            Self::Entries(parents) => child_keys(tree, parents),
+            Self::DatabaseEntries(parents) => database_entry_keys(tree, parents),
+            Self::Servers => child_keys(tree, &["Plan/DBServers", "Plan/Coordinators"]),
+            Self::Databases => child_keys(tree, &["Plan/Databases"]),
+            Self::Collections => database_entry_keys(tree, &["Plan/Collections"]),
             Self::Shards => shards::suspects(tree)
                 .map(|shard| keys(shard.collection.database, shard.collection.id, shard.name))
                 .collect(),
             Self::Logs => tree.logs().map(|log| keys(log.database, &log.id, "")).collect(),
-            Self::OpenJobs => children(&["Target/ToDo", "Target/Pending"]),
+            Self::OpenJobs => child_keys(tree, &["Target/ToDo", "Target/Pending"]),
         }
     }
 
     /// The entry with these keys, if it exists and is in this scope.
     pub(crate) fn subject<'a>(self, tree: &'a Tree, [first, second, third]: &'a Keys) -> Option<Subject<'a>> {
-        let entry = || {
-            let node = tree.node(first).child(second);
-            node.exists().then_some(Entry {
-                parent: first,
-                database: second,
-                key: second,
-                node,
-            })
+        let entry = || Entry::find(tree, first, second);
+        let collection = |database, id| {
+            tree.collection(database, id)
+                .filter(|collection| !collection.is_building())
         };
-        let collection = |database, id| tree.collection(database, id).filter(|found| !found.is_building());
-        let shard = || collection(first, second)?.shard(third);
 
         match self {
             Self::Cluster => Some(Subject::Cluster(tree)),
@@ -185,7 +210,7 @@ impl Scope {
                 .filter(|entry| entry.node.is_object() && !entry.node.at("isBuilding").is_true())
                 .map(Subject::Databases),
             Self::Collections => collection(second, third).map(Subject::Collections),
-            Self::Shards => shard().map(Subject::Shards),
+            Self::Shards => collection(first, second)?.shard(third).map(Subject::Shards),
             Self::Logs => tree.log(first, second.into()).map(Subject::Logs),
             Self::OpenJobs => {
                 let state = if first.ends_with("ToDo") {

@@ -5,25 +5,26 @@ use std::time::Duration;
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::parse_timestamp;
-use agencysh_model::{HealthStatus, Job, JobState, Node, Role, Server, Snapshot, Tree};
+use agencysh_model::{
+    BOOTSTRAP_DONE_SUFFIX, HealthStatus, Job, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot, Tree,
+};
 use serde_json::json;
 
 use super::Entry;
 use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
 use crate::finding::Problem;
-use crate::overview::jobs;
-use crate::words::{duration, listed, server_with_state, shown, word};
+use crate::words::{collection_of_job, duration, listed, server_with_state, shown, word};
 use crate::{Step, repair};
 
 checks! {
     "server-failed": Servers => failed;
-    "server-silent": Servers => silent;
-    "server-without-health": Servers => without_health;
+    "server-silent": Servers => silent, HealthUncertain;
+    "server-without-health": Servers => without_health, HealthUncertain;
     "coordinator-zombie": Servers => coordinator_zombie;
     "server-not-planned": Entries["Current/ServersRegistered"] => not_planned;
     "server-not-registered": Servers => not_registered;
     "server-not-serving": Servers => not_serving;
-    "server-without-short-name": Servers => without_short_name;
+    "server-without-short-name": Servers => without_short_name, HealthUncertain;
     "server-record-mismatch": Servers => record_mismatch;
     "server-endpoint-not-unique": Cluster => endpoint_not_unique;
     "server-short-name-not-unique": Cluster => short_name_not_unique;
@@ -48,6 +49,8 @@ checks! {
 
 /// Difference between two clocks that is not reported.
 const MAX_CLOCK_SKEW: Duration = Duration::from_secs(60);
+
+const CLOCK_CONSEQUENCE: &str = "documents, tokens and locks may expire at the wrong time";
 
 fn all_planned(tree: &Tree) -> impl Iterator<Item = Server<'_>> {
     Role::ALL.into_iter().flat_map(|role| tree.planned_servers(role))
@@ -84,30 +87,29 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
 fn failed_over_collections(tree: &Tree, server: &Server<'_>) -> Vec<String> {
     let failed_at = server.health().at("Timestamp").time();
     let jobs = Job::all(tree, JobState::Finished).filter(|job| {
-        job.kind() == "failedLeader"
+        job.kind() == Some(JobKind::FailedLeader)
             && job.string("fromServer") == Some(server.id)
             && job.string("toServer").is_some()
             && job.string("timeFinished").and_then(parse_timestamp) >= failed_at
     });
 
-    let mut names: Vec<_> = jobs.filter_map(|job| jobs::collection(tree, &job)).collect();
+    let mut names: Vec<_> = jobs.filter_map(|job| collection_of_job(tree, &job)).collect();
     names.sort_by_cached_key(|name| (name.contains("/_"), name.clone()));
     names.dedup();
     names
 }
 
 fn silent(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
-    (server.status() == Some(HealthStatus::Bad)).then(|| {
-        let cause = format!(
-            "the heartbeats of {} are overdue",
-            server_with_state(snapshot, server.id)
-        );
-        Degraded.at(
-            &server.health(),
-            format!("requests that need {} may hang", server.name()),
-            cause,
-        )
-    })
+    if server.status() != Some(HealthStatus::Bad) {
+        return None;
+    }
+
+    let cause = format!(
+        "the heartbeats of {} are overdue",
+        server_with_state(snapshot, server.id)
+    );
+    let consequence = format!("requests that need {} may hang", server.name());
+    Some(Degraded.at(&server.health(), consequence, cause))
 }
 
 fn without_health(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -164,37 +166,47 @@ fn not_registered(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
 
 fn not_serving(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let node = server.health().at("SyncStatus");
-    let state = node.string().filter(|state| *state != "SERVING" && server.is_good())?;
+    let state = node
+        .string()
+        .filter(|state| *state != STATUS_SERVING && server.is_good())?;
     let cause = format!("it sends heartbeats, but its state is {state}");
     Some(Degraded.at(&node, format!("{} does not serve requests", server.name()), cause))
 }
 
 fn without_short_name(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let node = server.entry("Target/MapUniqueToShortID");
-    let all = snapshot.tree.node("Target/MapUniqueToShortID");
-    if node.at("ShortName").exists() || all.is_empty() {
+    let short_names = snapshot.tree.node("Target/MapUniqueToShortID");
+    if node.at("ShortName").exists() || short_names.is_empty() {
         return None;
     }
 
-    let restore = |name: &str| {
-        let number: u64 = name
-            .strip_prefix("DBServer")
-            .or_else(|| name.strip_prefix("Coordinator"))?
-            .parse()
-            .ok()?;
-        let is_free = all
-            .children()
-            .all(|(_, other)| other.at("ShortName").string() != Some(name));
-        let entry = json!({ "ShortName": name, "TransactionID": number });
-        is_free.then(|| Step::new("restore", format!("the short name {name}")).set(&node, entry))
-    };
     let consequence = format!("a failure of {} would not be noticed", server.name());
     let problem = Blocked.at(
         &node,
         consequence,
         "it has no short name, so that the supervision skips it",
     );
-    Some(problem.fix(server.health().at("ShortName").string().and_then(restore)))
+
+    // the health record keeps a copy of the short name
+    let recorded = server.health().at("ShortName").string();
+    Some(problem.fix(recorded.and_then(|name| restore_short_name(&short_names, &node, name))))
+}
+
+/// The step that writes a short name to `node`; `None` if the name is malformed, or another server has it.
+fn restore_short_name(short_names: &Node<'_>, node: &Node<'_>, name: &str) -> Option<Step> {
+    let digits = name
+        .strip_prefix("DBServer")
+        .or_else(|| name.strip_prefix("Coordinator"))?;
+    let number: u64 = digits.parse().ok()?;
+    if short_names
+        .children()
+        .any(|(_, entry)| entry.at("ShortName").string() == Some(name))
+    {
+        return None;
+    }
+
+    let entry = json!({ "ShortName": name, "TransactionID": number });
+    Some(Step::new("restore", format!("the short name {name}")).set(node, entry))
 }
 
 fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
@@ -223,21 +235,18 @@ fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
 /// Problems of servers that have the same string as another one at a key of their entries.
 fn repeated(tree: &Tree, parent: &'static str, key: &'static str) -> Vec<Problem> {
     let mut owners = BTreeMap::new();
-    let problem = |server: Server<'_>, other: &str, value: &str| {
-        let cause = format!("{other} and {} both have the {key} {value}", server.id);
-        Unavailable.at(
-            &server.entry(parent).at(key),
-            "requests may reach the wrong server",
-            cause,
-        )
-    };
-    let found = all_planned(tree).filter_map(|server| {
-        let value = server.entry(parent).at(key).string()?;
-        owners
-            .insert(value, server.id)
-            .map(|other| problem(server, other, value))
-    });
-    found.collect()
+    let mut problems = Vec::new();
+    for server in all_planned(tree) {
+        let node = server.entry(parent).at(key);
+        let Some(value) = node.string() else {
+            continue;
+        };
+        if let Some(earlier) = owners.insert(value, server.id) {
+            let cause = format!("{earlier} and {} both have the {key} {value}", server.id);
+            problems.push(Unavailable.at(&node, "requests may reach the wrong server", cause));
+        }
+    }
+    problems
 }
 
 fn endpoint_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -250,20 +259,24 @@ fn short_name_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
 fn not_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let server = snapshot.tree.server(entry.key);
-    server.is_good().then(|| {
-        let consequence = format!(
-            "{} gets no shards, and its next failure starts no failover",
-            server.name()
-        );
-        let fix = Step::removal(format!("{} from Target/FailedServers", server.name()), &entry.node);
+    if !server.is_good() {
+        return None;
+    }
+
+    let consequence = format!(
+        "{} gets no shards, and its next failure starts no failover",
+        server.name()
+    );
+    let fix = Step::removal(format!("{} from Target/FailedServers", server.name()), &entry.node);
+    Some(
         Blocked
             .at(
                 &entry.node,
                 consequence,
                 "it is GOOD, but still in Target/FailedServers",
             )
-            .fix(fix)
-    })
+            .fix(fix),
+    )
 }
 
 fn cleanout_abandoned(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -296,19 +309,20 @@ fn number_too_low(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let wanted = node.number()?;
     let usable = tree
         .planned_servers(Role::DbServer)
-        .filter(|one| one.is_alive() && !one.is_cleaned())
+        .filter(|server| server.is_alive() && !server.is_cleaned())
         .count() as u64;
-    (wanted < usable).then(|| {
-        let cause = format!("Target/NumberOfDBServers is {wanted}, but there are {usable}");
-        Degraded
-            .at(&node, "the supervision cleans out DB-servers", cause)
-            .fix(Step::replacement(&node, usable))
-    })
+    if wanted >= usable {
+        return None;
+    }
+
+    let cause = format!("Target/NumberOfDBServers is {wanted}, but there are {usable}");
+    let problem = Degraded.at(&node, "the supervision cleans out DB-servers", cause);
+    Some(problem.fix(Step::replacement(&node, usable)))
 }
 
 fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
-    for (what, registered, recorded) in [("version", "versionString", "Version"), ("engine", "engine", "Engine")] {
+    for (property, registered, recorded) in [("version", "versionString", "Version"), ("engine", "engine", "Engine")] {
         let mut servers: BTreeMap<&str, Vec<Server<'_>>> = BTreeMap::new();
         for server in all_planned(tree) {
             let value = server.entry("Current/ServersRegistered").at(registered).string();
@@ -320,18 +334,12 @@ fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
             continue;
         };
 
-        for (value, server) in servers
-            .iter()
-            .flat_map(|(value, all)| all.iter().map(move |one| (value, one)))
-        {
-            if value != usual {
+        for (value, outliers) in servers.iter().filter(|(value, _)| *value != usual) {
+            let cause = format!("the {property} is {value}, that of most servers {usual}, as only an upgrade allows");
+            for server in outliers {
                 let node = server.entry("Current/ServersRegistered").at(registered);
-                let cause = format!("the {what} is {value}, that of most servers {usual}, as only an upgrade allows");
-                problems.push(
-                    Degraded
-                        .at(&node, "may not work with the other servers", cause)
-                        .about(server.name()),
-                );
+                let problem = Degraded.at(&node, "may not work with the other servers", cause.clone());
+                problems.push(problem.about(server.name()));
             }
         }
     }
@@ -341,7 +349,8 @@ fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
 /// The version that the cluster was upgraded to, and the lowest and highest one of its servers, such as 31206.
 fn upgraded_and_running(tree: &Tree) -> Option<[u64; 3]> {
-    let running = || all_planned(tree).filter_map(|one| one.entry("Current/ServersRegistered").at("version").number());
+    let running =
+        || all_planned(tree).filter_map(|server| server.entry("Current/ServersRegistered").at("version").number());
     Some([
         tree.node("ClusterUpgradeVersion").number()?,
         running().min()?,
@@ -349,29 +358,35 @@ fn upgraded_and_running(tree: &Tree) -> Option<[u64; 3]> {
     ])
 }
 
+/// A version number without its patch level: 312 for 31206.
+fn minor_release(version: u64) -> u64 {
+    version / 100
+}
+
 fn upgrade_missing(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let [upgraded, lowest, _] = upgraded_and_running(tree)?;
-    (upgraded / 100 < lowest / 100).then(|| {
-        let cause = format!("the cluster was upgraded to version {upgraded}, but all servers run at least {lowest}");
-        let problem = Degraded.at(
-            &tree.node("ClusterUpgradeVersion"),
-            "system collections may be missing",
-            cause,
-        );
-        problem.next("start a coordinator once with --database.auto-upgrade")
-    })
+    if minor_release(upgraded) >= minor_release(lowest) {
+        return None;
+    }
+
+    let cause = format!("the cluster was upgraded to version {upgraded}, but all servers run at least {lowest}");
+    let problem = Degraded.at(
+        &tree.node("ClusterUpgradeVersion"),
+        "system collections may be missing",
+        cause,
+    );
+    Some(problem.next("start a coordinator once with --database.auto-upgrade"))
 }
 
 fn downgraded(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let [upgraded, _, highest] = upgraded_and_running(tree)?;
-    (upgraded / 100 > highest / 100).then(|| {
-        let cause = format!("the cluster was upgraded to version {upgraded}, but all servers run at most {highest}");
-        Blocked.at(
-            &tree.node("ClusterUpgradeVersion"),
-            "the servers may misread their data after a downgrade",
-            cause,
-        )
-    })
+    if minor_release(upgraded) <= minor_release(highest) {
+        return None;
+    }
+
+    let consequence = "the servers may misread their data after a downgrade";
+    let cause = format!("the cluster was upgraded to version {upgraded}, but all servers run at most {highest}");
+    Some(Blocked.at(&tree.node("ClusterUpgradeVersion"), consequence, cause))
 }
 
 fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -380,26 +395,30 @@ fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
         ("Plan/Metrics/ServerId", "the metrics of the cluster are not collected"),
         ("Bootstrap", "the bootstrap of the cluster does not end"),
     ];
-    let problem = |(path, consequence): (&'static str, &str)| {
+
+    let mut problems = Vec::new();
+    for (path, consequence) in roles {
         let node = tree.node(path);
-        let id = node.string().filter(|id| !id.is_empty() && !id.ends_with(": done"))?;
+        // a finished bootstrap needs its coordinator no more
+        let holder = node.string().filter(|id| !id.ends_with(BOOTSTRAP_DONE_SUFFIX));
+        let Some(id) = holder.filter(|id| !id.is_empty()) else {
+            continue;
+        };
         let server = tree.server(id);
         if server.plan_entry(Role::Coordinator).exists() && !server.is_failed() {
-            return None;
+            continue;
         }
 
         let cause = format!("the responsible coordinator is {}", server_with_state(snapshot, id));
-        Some(
+        problems.push(
             Degraded
                 .at(&node, consequence, cause)
                 .servers([id])
                 .fix(Step::removal(path, &node)),
-        )
-    };
-    roles.into_iter().filter_map(problem).collect()
+        );
+    }
+    problems
 }
-
-const CLOCK_CONSEQUENCE: &str = "documents, tokens and locks may expire at the wrong time";
 
 fn clock_skew(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     // The time of the last heartbeat according to the server, and to the agency.
@@ -418,38 +437,36 @@ fn clock_skew(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
 }
 
 fn timestamp_ahead(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
-    let problem = |key: &'static str| {
+    let mut problems = Vec::new();
+    for key in ["timestamp", "Timestamp", "timeCreated"] {
         let node = entry.node.at(key);
-        let ahead = snapshot.until(node.time()).filter(|ahead| *ahead >= MAX_CLOCK_SKEW)?;
-        let cause = format!(
-            "{key} is {} in the future, so that the clock of a server is wrong",
-            duration(ahead)
-        );
-        Some(Degraded.at(&node, CLOCK_CONSEQUENCE, cause))
-    };
-    ["timestamp", "Timestamp", "timeCreated"]
-        .into_iter()
-        .filter_map(problem)
-        .collect()
+        if let Some(ahead) = snapshot.until(node.time()).filter(|ahead| *ahead >= MAX_CLOCK_SKEW) {
+            let cause = format!(
+                "{key} is {} in the future, so that the clock of a server is wrong",
+                duration(ahead)
+            );
+            problems.push(Degraded.at(&node, CLOCK_CONSEQUENCE, cause));
+        }
+    }
+    problems
 }
 
-fn leftover(tree: &Tree, id: &str, node: &Node<'_>, fix: impl FnOnce(Step) -> Step) -> Option<Problem> {
-    tree.server(id).is_removed(Role::of_id(id)?).then(|| {
-        let fix = fix(Step::new(
-            "remove",
-            format!(
-                "{id} from {}",
-                node.short_path().trim_end_matches(id).trim_end_matches('/')
-            ),
-        ));
+/// The problem of an entry or a list that names a server which has left the cluster. `edit` completes the fix.
+fn leftover(tree: &Tree, id: &str, node: &Node<'_>, edit: impl FnOnce(Step) -> Step) -> Option<Problem> {
+    if !tree.server(id).is_removed(Role::of_id(id)?) {
+        return None;
+    }
+
+    let path = node.short_path();
+    let container = path.trim_end_matches(id).trim_end_matches('/');
+    let fix = edit(Step::new("remove", format!("{id} from {container}")));
+
+    let cause = format!("{id} is no longer planned");
+    Some(
         Leftover
-            .at(
-                node,
-                "tools may list a server that is gone",
-                format!("{id} is no longer planned"),
-            )
-            .fix(fix)
-    })
+            .at(node, "tools may list a server that is gone", cause)
+            .fix(fix),
+    )
 }
 
 fn leftover_entry(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -459,8 +476,9 @@ fn leftover_entry(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 fn leftover_in_lists(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
     for list in ["Target/CleanedServers", "Target/ToBeCleanedServers"].map(|path| tree.node(path)) {
-        let erase = |id| leftover(tree, id, &list, |step| step.erase(&list, &Value::from(id)));
-        problems.extend(list.strings().into_iter().filter_map(erase));
+        for id in list.strings() {
+            problems.extend(leftover(tree, id, &list, |step| step.erase(&list, &Value::from(id))));
+        }
     }
     problems
 }

@@ -3,29 +3,29 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use agencysh_model::{Job, JobState, Role, Server, Shard, ShardGroup, Snapshot, Tree};
+use agencysh_model::{Job, JobKind, JobState, Role, Shard, ShardGroup, Snapshot, Tree};
 
 use super::{NO_ACCESS, REPLICA_LESS, satellite_replicas};
 use crate::Impact::{Degraded, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
-use crate::overview::waiting::why_waiting;
 use crate::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
+use crate::waiting::why_waiting;
 use crate::words::{count, names, plain, server_with_state, word};
 
 checks! {
-    "shard-on-failed-server": Shards => on_failed_server;
-    "shard-on-unknown-server": Shards => on_unknown_server;
+    "shard-on-failed-server": Shards => on_failed_server, Replicas;
+    "shard-on-unknown-server": Shards => on_unknown_server, Replicas;
     "shard-on-cleaned-server": Shards if is_idle => on_cleaned_server;
-    "shard-without-servers": Shards => without_servers;
-    "shard-leader-resigned": Shards if is_idle => leader_resigned;
-    "shard-leader-change-stuck": Shards => leader_change_stuck;
+    "shard-without-servers": Shards => without_servers, Replicas;
+    "shard-leader-resigned": Shards if is_idle => leader_resigned, Replicas;
+    "shard-leader-change-stuck": Shards => leader_change_stuck, Replicas;
     "shard-server-repeated": Shards if is_idle => server_repeated;
     "shard-missing-in-current": Shards if is_idle => missing_in_current;
-    "shard-error": Shards => error;
-    "shard-leader-mismatch": Shards if is_idle => leader_mismatch;
-    "write-concern-unmet": Shards if is_idle => write_concern_unmet;
-    "shard-follower-not-in-sync": Shards if is_idle => follower_not_in_sync;
+    "shard-error": Shards => error, Replicas;
+    "shard-leader-mismatch": Shards if is_idle => leader_mismatch, Replicas;
+    "write-concern-unmet": Shards if is_idle => write_concern_unmet, Replicas;
+    "shard-follower-not-in-sync": Shards if is_idle => follower_not_in_sync, Replicas;
     "replication-factor-unmet": Shards if is_idle => replication_factor_unmet;
     "shard-failover-candidate-missing": Shards if is_idle => failover_candidate_missing;
     "shard-unplanned-server": Shards if is_idle => unplanned_server;
@@ -80,6 +80,17 @@ fn group_to_fix<'a>(shard: &Shard<'a>) -> Option<ShardGroup<'a>> {
     if is_covered { None } else { changeable_group(shard).ok() }
 }
 
+/// Returns whether no other server has data of the shard.
+fn has_only_copy(shard: &Shard<'_>, server: &str) -> bool {
+    let has_no_other = |ids: Vec<&str>| ids.iter().all(|id| *id == server);
+
+    // The supervision plans a follower for a failed leader even with one replica; that follower stays empty.
+    let is_unreplicated = shard.collection.replication_factor() == Some(1)
+        && has_no_other(shard.in_sync())
+        && has_no_other(shard.failover_candidates());
+    is_unreplicated || has_no_other(shard.planned())
+}
+
 /// The problem of a shard with a planned server that is `FAILED` or has left the cluster.
 fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     let tree = &snapshot.tree;
@@ -95,7 +106,7 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     let mut successors = shard.complete_copies();
     successors.retain(|id| *id != lost && !tree.server(id).is_lost());
     let failover = format!("agencysh shard failover {}", word(shard.name));
-    let (cause, next_step) = if shard.planned().iter().all(|id| *id == lost) {
+    let (cause, next_step) = if has_only_copy(shard, lost) {
         (
             format!("the only copy is on {state}"),
             format!("start {name} again, or restore a backup"),
@@ -142,18 +153,22 @@ fn distinct<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
 fn on_failed_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
     let servers = distinct(shard).into_iter().map(|id| snapshot.tree.server(id));
     let failed = servers.filter(|server| server.is_failed() && server.is_planned());
-    let problem = |server: Server<'_>| {
-        if !is_replaced(shard, server.id) {
-            return lost_server(snapshot, shard, server.id);
-        }
-        let state = server_with_state(snapshot, server.id);
-        let cause = format!("the replica on {state} has been replaced, but is still planned");
-        let problem = Note.at(&shard.plan(), "got a new replica", cause).of_shard(shard);
-        problem
-            .servers([server.id])
-            .next("nothing; the supervision removes it after the failover")
-    };
-    failed.map(problem).collect()
+    failed
+        .map(|server| failed_replica(snapshot, shard, server.id))
+        .collect()
+}
+
+fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
+    if !is_replaced(shard, id) {
+        return lost_server(snapshot, shard, id);
+    }
+
+    let state = server_with_state(snapshot, id);
+    let cause = format!("the replica on {state} has been replaced, but is still planned");
+    Note.at(&shard.plan(), "got a new replica", cause)
+        .of_shard(shard)
+        .servers([id])
+        .next("nothing; the supervision removes it after the failover")
 }
 
 /// Returns whether a shard has its replication factor in sync without this follower.
@@ -169,53 +184,60 @@ fn is_replaced(shard: &Shard<'_>, follower: &str) -> bool {
 }
 
 fn on_unknown_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
-    let is_removed = |id: &str| snapshot.tree.server(id).is_removed(Role::DbServer);
-    let fix = |removed: &str| {
-        let group = group_to_fix(shard)?;
-        let object = format!("{} from {}", snapshot.tree.server(removed).name(), describe(&group));
-        let is_leader = |shard: &Shard<'_>| shard.leader() == Some(removed);
-        if !group.shards().iter().any(is_leader) {
-            // Without a working leader, this entry may be the last hint at where the data is.
-            let is_safe = group
-                .visible_shards()
-                .all(|shard| shard.is_led_as_planned() && !is_leader_lost(shard));
-            return is_safe.then(|| replan(Step::new("remove", object), &group, None, |id| id != removed));
-        }
-
-        let successors = group.successors();
-        let leader = successors
-            .into_iter()
-            .find(|id| !snapshot.tree.server(id).has_maintenance(snapshot.now));
-        let leader = leader.filter(|_| group.shards().iter().all(is_leader))?;
-        let name = snapshot.tree.server(leader).name();
-        let step = Step::new("remove", format!("{object}, with {name} as the new leader"));
-        Some(replan(step, &group, Some(leader), |id| id != removed).irreversible(LEADER_CHANGE))
-    };
-    let problem = |id: &str| {
-        if is_removed(id) {
-            return lost_server(snapshot, shard, id).fix(fix(id));
-        }
-        let cause = format!(
-            "a replica is on {}, which is running, but not in Plan/DBServers",
-            names(snapshot, [id])
-        );
-        let problem = Degraded
-            .at(&shard.plan(), "may not fail over", cause)
-            .of_shard(shard)
-            .servers([id]);
-        problem.next("agencysh doctor --fix server-not-planned")
-    };
     distinct(shard)
         .into_iter()
         .filter(|id| !snapshot.tree.server(id).is_planned())
-        .map(problem)
+        .map(|id| unknown_replica(snapshot, shard, id))
         .collect()
+}
+
+fn unknown_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
+    if snapshot.tree.server(id).is_removed(Role::DbServer) {
+        return lost_server(snapshot, shard, id).fix(replica_removal(snapshot, shard, id));
+    }
+
+    let cause = format!(
+        "a replica is on {}, which is running, but not in Plan/DBServers",
+        names(snapshot, [id])
+    );
+    Degraded
+        .at(&shard.plan(), "may not fail over", cause)
+        .of_shard(shard)
+        .servers([id])
+        .next("agencysh doctor --fix server-not-planned")
+}
+
+/// The step that takes a server which has left the cluster out of the group of a shard; `None` if that is not safe.
+fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Option<Step> {
+    let group = group_to_fix(shard)?;
+    let object = format!("{} from {}", snapshot.tree.server(removed).name(), describe(&group));
+
+    let is_leader = |shard: &Shard<'_>| shard.leader() == Some(removed);
+    if !group.shards().iter().any(is_leader) {
+        // Without a working leader, this entry may be the last hint at where the data is.
+        let is_safe = group
+            .visible_shards()
+            .all(|shard| shard.is_led_as_planned() && !is_leader_lost(shard));
+        return is_safe.then(|| replan(Step::new("remove", object), &group, None, |id| id != removed));
+    }
+
+    let mut successors = group.successors().into_iter();
+    let leader = successors.find(|id| !snapshot.tree.server(id).has_maintenance(snapshot.now))?;
+    if !group.shards().iter().all(is_leader) {
+        return None;
+    }
+
+    let name = snapshot.tree.server(leader).name();
+    let step = Step::new("remove", format!("{object}, with {name} as the new leader"));
+    Some(replan(step, &group, Some(leader), |id| id != removed).irreversible(LEADER_CHANGE))
 }
 
 fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
     let servers = distinct(shard).into_iter().map(|id| snapshot.tree.server(id));
     let cleaned = servers.filter(|server| server.is_cleaned() && !server.is_lost());
-    let problem = |server: Server<'_>| {
+
+    let mut problems = Vec::new();
+    for server in cleaned {
         let name = server.name();
         let cause = format!("{name} is in Target/CleanedServers, but still planned");
         let problem = Degraded.at(
@@ -224,9 +246,9 @@ fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
             cause,
         );
         let next_step = format!("agencysh shard move {} {} OTHER_SERVER", word(shard.name), word(name));
-        problem.of_shard(shard).servers([server.id]).next(next_step)
-    };
-    cleaned.map(problem).collect()
+        problems.push(problem.of_shard(shard).servers([server.id]).next(next_step));
+    }
+    problems
 }
 
 fn without_servers(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
@@ -242,6 +264,8 @@ fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     if !shard.is_resigned() || leader.is_lost() {
         return None;
     }
+
+    // the Plan has the leader without the `_` that asks it to resign, so the resignation is that of a former leader
     if shard.servers[0] == leader.id {
         let former = *shard.in_sync().first()?;
         let cause = format!(
@@ -293,12 +317,12 @@ fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
 
     // The handover of a move takes a moment, and coordinators wait for it; a failed leader serves nothing meanwhile.
     let age = snapshot.since(tree.node(job.path()).at("timeStarted").time());
-    if job.kind() != "failedLeader" && age.is_none_or(|age| age <= MAX_HANDOVER_DURATION) {
+    if job.kind() != Some(JobKind::FailedLeader) && age.is_none_or(|age| age <= MAX_HANDOVER_DURATION) {
         return None;
     }
 
     let wait = why_waiting(snapshot, &job);
-    let cause = format!("a {} job is changing the leader: {}", job.kind(), wait.reason);
+    let cause = format!("a {} job is changing the leader: {}", job.type_name(), wait.reason);
     let problem = Unavailable.at(&shard.current(), NO_ACCESS, cause).of_shard(shard);
     Some(
         problem
@@ -416,27 +440,32 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
     let in_sync = shard.in_sync();
     let followers = distinct(shard).into_iter().skip(1).map(|id| snapshot.tree.server(id));
     let behind = followers.filter(|server| !in_sync.contains(&server.id) && !server.is_lost());
-    let problem = |server: Server<'_>| {
+
+    let mut problems = Vec::new();
+    for server in behind {
         let cause = format!("the follower {} is planned, but not in sync", server.name());
         let resync = format!("agencysh shard resync {} {}", word(shard.name), word(server.name()));
         let problem = Degraded
             .at(&shard.current(), REPLICA_LESS, cause)
             .of_shard(shard)
             .servers([server.id]);
-        if shard.complete_copies().contains(&server.id) {
-            return problem.next(format!(
+        let next_step = if shard.complete_copies().contains(&server.id) {
+            format!(
                 "wait: it has all writes so far; if it does not return, read the log of {}",
                 server.name()
-            ));
-        }
-        problem.next(format!("wait while it catches up; if it does not: {resync}"))
-    };
-    behind.map(problem).collect()
+            )
+        } else {
+            format!("wait while it catches up; if it does not: {resync}")
+        };
+        problems.push(problem.next(next_step));
+    }
+    problems
 }
 
 fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let factor = shard.collection.replication_factor()?;
+    // a factor of 0 stands for a satellite collection
     let required = if factor == 0 { satellite_replicas(tree) } else { factor };
     let planned = shard.servers.len() as u64;
     let running = shard.planned().iter().filter(|id| !tree.server(id).is_failed()).count() as u64;
@@ -448,10 +477,9 @@ fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Pr
     } else {
         return None;
     };
-    let (factor, required) = (
-        plain(shard.collection.attributes().at("replicationFactor").value()),
-        count(required, "replica"),
-    );
+
+    let factor = plain(shard.collection.attributes().at("replicationFactor").value());
+    let required = count(required, "replica");
     let cause = format!("replicationFactor {factor} requires {required}, the Plan has {planned}");
     Some(Degraded.at(&shard.plan(), consequence, cause).of_shard(shard))
 }
@@ -477,12 +505,12 @@ fn failover_candidate_missing(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<
         return None;
     }
 
-    let who = names(snapshot, missing.iter().copied());
+    let servers = names(snapshot, missing.iter().copied());
     let fix = may_edit_report(shard).then(|| {
-        let step = Step::new("add", format!("{who} to the failover candidates of {}", shard.name));
+        let step = Step::new("add", format!("{servers} to the failover candidates of {}", shard.name));
         step.set(&node, [candidates, missing.clone()].concat())
     });
-    let cause = format!("in sync, but no failover candidate: {who}");
+    let cause = format!("in sync, but no failover candidate: {servers}");
     Some(
         Degraded
             .at(&node, "may not fail over", cause)
@@ -509,13 +537,16 @@ fn unplanned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
         if unplanned.is_empty() || planned.is_empty() || !is_reported(shard) {
             continue;
         }
-        let (node, who) = (shard.current().at(key), names(snapshot, unplanned.iter().copied()));
+
+        let node = shard.current().at(key);
+        let servers = names(snapshot, unplanned.iter().copied());
         let fix = may_edit_report(shard).then(|| {
-            let step = Step::new("remove", format!("{who} from the {key} of {}", shard.name)).set(&node, kept);
+            let step = Step::new("remove", format!("{servers} from the {key} of {}", shard.name)).set(&node, kept);
             step.irreversible("a server that misses writes meanwhile must not count as complete again")
         });
-        let cause = format!("Current lists {who} as {role}, but the Plan has no replica there");
-        let problem = Degraded.at(&node, format!("cannot be moved to {who}"), cause);
+
+        let cause = format!("Current lists {servers} as {role}, but the Plan has no replica there");
+        let problem = Degraded.at(&node, format!("cannot be moved to {servers}"), cause);
         problems.push(problem.of_shard(shard).servers(unplanned).fix(fix));
     }
     problems

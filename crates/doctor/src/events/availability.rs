@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use agencysh_agency::Value;
-use agencysh_model::{Collection, Tree, server_id};
+use agencysh_model::{Collection, Tree, paths, server_id};
 
 use super::entry::{Changed, LogEntry};
 use super::harm::{Harm, LostServers};
@@ -28,16 +28,16 @@ pub(super) struct Availability {
 struct Incident {
     /// By the name of the shard; a log has one entry.
     harmed: HashMap<String, Harmed>,
-    /// True if a harm has ended that was told, so that the end of the incident has to be told, too.
-    is_told: bool,
-    /// The servers that have caused the harms that were told.
+    /// True if a harm has ended that was reported, so that the end of the incident has to be reported, too.
+    is_reported: bool,
+    /// The servers that have caused the harms that were reported.
     servers: BTreeSet<String>,
 }
 
 #[derive(Debug)]
 struct Harmed {
     harm: Harm,
-    /// Its occurrence if that may be withdrawn, and the harm that was told before.
+    /// Its occurrence if that may be withdrawn, and the harm that was reported before.
     passing: Option<(OccurrenceId, Option<Harm>)>,
 }
 
@@ -76,7 +76,9 @@ impl Availability {
             }
         }
 
-        for (database, id) in changed_logs(entry, &[&servers.lost_or_back[..], &servers.rebooted].concat()) {
+        // unlike a shard, a log loses its leader by a restart
+        let concerned = [&servers.lost_or_back[..], &servers.rebooted].concat();
+        for (database, id) in changed_logs(entry, &concerned) {
             let key = (database.to_owned(), id.to_owned());
             let mut incident = self.logs.remove(&key).unwrap_or_default();
             let Some(log) = entry.after.log(database, id.into()) else {
@@ -84,13 +86,8 @@ impl Availability {
                 continue;
             };
 
-            incident.update(
-                entry,
-                id,
-                Harm::of_log(&log, &mut self.lost),
-                || Affected::log(&log),
-                timeline,
-            );
+            let harm = Harm::of_log(&log, &mut self.lost);
+            incident.update(entry, id, harm, || Affected::log(&log), timeline);
             if !incident.has_ended(|| Affected::log(&log), timeline) {
                 self.logs.insert(key, incident);
             }
@@ -137,7 +134,7 @@ impl Incident {
         }
     }
 
-    /// Tells how the harm of a shard or log differs from what was told last.
+    /// Reports how the harm of a shard or log differs from what was reported last.
     fn update(
         &mut self,
         entry: &LogEntry<'_>,
@@ -149,14 +146,15 @@ impl Incident {
         if self.harmed.get(name).map(|harmed| &harmed.harm) == harm.as_ref() {
             return;
         }
-        let told = self.harmed.remove(name).and_then(|harmed| match harmed.passing {
+
+        let reported = self.harmed.remove(name).and_then(|harmed| match harmed.passing {
             Some((occurrence, earlier)) if timeline.withdraw(occurrence) => earlier,
             _ => Some(harmed.harm),
         });
-        self.is_told |= told.is_some();
-        self.servers.extend(told.iter().flat_map(Harm::servers).cloned());
+        self.is_reported |= reported.is_some();
+        self.servers.extend(reported.iter().flat_map(Harm::servers).cloned());
 
-        let was_outage = told.as_ref().is_some_and(Harm::is_outage);
+        let was_outage = reported.as_ref().is_some_and(Harm::is_outage);
         if was_outage && !harm.as_ref().is_some_and(Harm::is_outage) {
             let available = Occurrence::notice(EventKind::Available, "");
             let available = available.of(affected(), " can be read and written again");
@@ -164,30 +162,32 @@ impl Incident {
         }
 
         let Some(harm) = harm else { return };
-        let is_news = match (&told, &harm) {
-            (None, _) => true,
-            // A follower that is planned meanwhile has no leader to get the data from.
-            (Some(Harm::OnlyCopyLost(told)), Harm::LeaderLost(leader)) => told != leader,
-            (Some(told), _) if harm.is_outage() => *told != harm,
-            (Some(_), Harm::FollowersLost(ids)) if !was_outage => ids.iter().any(|id| !self.servers.contains(id)),
-            // These are steps on the way back.
-            (Some(_), _) => false,
-        };
+        let is_news = self.is_news(reported.as_ref(), &harm);
+
         let mut passing = None;
         if is_news {
-            // A server that this entry has removed has its name only in the tree before.
-            let name = |id: &str| {
-                let name = entry.after.server(id).short_name();
-                name.unwrap_or_else(|| entry.before.server(id).name()).to_owned()
-            };
-            let added = timeline.add(harm.occurrence(affected(), name));
-            passing = (harm.may_pass() || was_outage).then_some((added, told));
+            let added = timeline.add(harm.occurrence(affected(), |id| server_name(entry, id)));
+            passing = (harm.may_pass() || was_outage).then_some((added, reported));
         }
         self.harmed.insert(name.to_owned(), Harmed { harm, passing });
     }
 
+    /// Returns whether a harm deserves a line of its own after the one that was `reported` last.
+    fn is_news(&self, reported: Option<&Harm>, harm: &Harm) -> bool {
+        let Some(reported) = reported else { return true };
+        match (reported, harm) {
+            // A follower that is planned meanwhile has no leader to get the data from.
+            (Harm::OnlyCopyLost(server), Harm::LeaderLost(leader)) => server != leader,
+            _ if harm.is_outage() => reported != harm,
+            (_, Harm::FollowersLost(ids)) if !reported.is_outage() => ids.iter().any(|id| !self.servers.contains(id)),
+            // These are steps on the way back.
+            _ => false,
+        }
+    }
+
+    /// Returns whether no harm is left, and reports the recovery if the harm was reported.
     fn has_ended(&self, affected: impl Fn() -> Affected, timeline: &mut Timeline) -> bool {
-        if self.harmed.is_empty() && self.is_told {
+        if self.harmed.is_empty() && self.is_reported {
             let in_sync = Occurrence::notice(EventKind::InSync, "all replicas of ");
             timeline.add(in_sync.of(affected(), " are in sync again").servers(&self.servers));
         }
@@ -202,6 +202,18 @@ impl Incident {
     }
 }
 
+/// The short name of a server. One that this entry has removed has its name only in the tree before.
+fn server_name(entry: &LogEntry<'_>, id: &str) -> String {
+    let name = entry.after.server(id).short_name();
+    name.unwrap_or_else(|| entry.before.server(id).name()).to_owned()
+}
+
+/// Returns whether the report of a shard has changed in more than its indexes and failover candidates.
+fn may_change_harm(report: &Changed<'_>) -> bool {
+    let values = ["servers", "error", "errorMessage"].map(|key| report.child(key));
+    values.iter().any(|value| value.before != value.after)
+}
+
 /// By database and id of their collection, the shards whose harm may have changed.
 fn changed_shards<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> BTreeMap<(&'a str, &'a str), Shards<'a>> {
     let mut changed = BTreeMap::new();
@@ -213,20 +225,14 @@ fn changed_shards<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> BTreeMap<(&'a s
     };
 
     for (database, plan) in entry.database_entries("Plan", "Collections") {
-        plan.child("shards")
-            .children()
-            .for_each(|shard| add(database, plan.key, shard.key));
+        for shard in plan.child("shards").children() {
+            add(database, plan.key, shard.key);
+        }
     }
     for (database, reports) in entry.database_entries("Current", "Collections") {
-        // Reports also change with indexes and failover candidates.
-        let matters = |report: &Changed<'_>| {
-            let values = ["servers", "error", "errorMessage"].map(|key| report.child(key));
-            values.iter().any(|value| value.before != value.after)
-        };
-        reports
-            .children()
-            .filter(matters)
-            .for_each(|shard| add(database, reports.key, shard.key));
+        for shard in reports.children().filter(may_change_harm) {
+            add(database, reports.key, shard.key);
+        }
     }
     if !servers.is_empty() {
         for (database, id, name) in shards_on(entry.after, servers) {
@@ -241,18 +247,18 @@ fn changed_shards<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> BTreeMap<(&'a s
 fn shards_on<'a>(tree: &'a Tree, servers: &[&str]) -> Vec<(&'a str, &'a str, &'a str)> {
     let is_concerned = |planned: &Value| planned.as_str().is_some_and(|id| servers.contains(&server_id(id)));
 
-    let mut found = Vec::new();
-    for (database, id, plan) in tree.database_entries("/arango/Plan/Collections") {
+    let mut concerned = Vec::new();
+    for (database, id, plan) in tree.database_entries(paths::PLAN_COLLECTIONS) {
         let Some(shards) = plan.get("shards").and_then(|shards| shards.as_object()) else {
             continue;
         };
         for (name, planned) in shards.iter() {
             if planned.as_array().unwrap_or_default().iter().any(is_concerned) {
-                found.push((database, id, &**name));
+                concerned.push((database, id, &**name));
             }
         }
     }
-    found
+    concerned
 }
 
 fn changed_logs<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> BTreeSet<(&'a str, &'a str)> {
@@ -264,7 +270,7 @@ fn changed_logs<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> BTreeSet<(&'a str
         .collect();
 
     if !servers.is_empty() {
-        for (database, id, plan) in entry.after.database_entries("/arango/Plan/ReplicatedLogs") {
+        for (database, id, plan) in entry.after.database_entries(paths::PLAN_LOGS) {
             let participants = plan.get("participantsConfig").and_then(|all| all.get("participants"));
             if servers
                 .iter()

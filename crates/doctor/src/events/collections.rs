@@ -13,17 +13,20 @@ use crate::words::{listed, plain};
 
 /// Returns database and id of the collections of which more may have changed than the servers of their shards.
 pub(super) fn observe<'a>(entry: &LogEntry<'a>, timeline: &mut Timeline) -> BTreeSet<(&'a str, &'a str)> {
-    let mut told_databases = Vec::new();
+    let mut reported_databases = Vec::new();
     for name in entry.keys(&[("Plan", "Databases")]) {
         let (tree, kind, verb) = match (has_database(entry.before, name), has_database(entry.after, name)) {
             (false, true) => (entry.after, EventKind::DatabaseCreated, "created"),
             (true, false) => (entry.before, EventKind::DatabaseDropped, "dropped"),
             _ => continue,
         };
-        told_databases.push(name);
+        reported_databases.push(name);
 
         let text = format!("database {name} was {verb}");
-        let mut collections = tree.collections_of(name).filter(|each| !each.is_building()).peekable();
+        let mut collections = tree
+            .collections_of(name)
+            .filter(|collection| !collection.is_building())
+            .peekable();
         if collections.peek().is_none() {
             timeline.add(Occurrence::notice(kind, &text));
         }
@@ -35,7 +38,8 @@ pub(super) fn observe<'a>(entry: &LogEntry<'a>, timeline: &mut Timeline) -> BTre
 
     let changed = reconfigured(entry);
     for &(database, id) in &changed {
-        if told_databases.contains(&database) {
+        // the event of its database names the collection already
+        if reported_databases.contains(&database) {
             continue;
         }
 
@@ -95,7 +99,12 @@ fn reconfigured<'a>(entry: &LogEntry<'a>) -> BTreeSet<(&'a str, &'a str)> {
 
     for database in entry.keys(&[("Plan", "Databases")]) {
         if has_database(entry.before, database) != has_database(entry.after, database) {
-            changed.extend(entry.after.collections_of(database).map(|each| (database, each.id)));
+            changed.extend(
+                entry
+                    .after
+                    .collections_of(database)
+                    .map(|collection| (database, collection.id)),
+            );
         }
     }
     changed

@@ -34,10 +34,12 @@ impl Elections {
             Some(id) => {
                 let again = if former.as_deref() == Some(id) { " again" } else { "" };
                 let endpoint = tree.node("/.agency/pool").child(id).string();
-                let place = endpoint.map(|endpoint| format!(" at {endpoint}")).unwrap_or_default();
-                format!("the agency elected {id}{place} as its leader{again}, for term {term}")
+                let address = endpoint.map(|endpoint| format!(" at {endpoint}")).unwrap_or_default();
+                format!("the agency elected {id}{address} as its leader{again}, for term {term}")
             }
         };
+
+        // the first election of an agency is no sign of trouble
         let severity = if former_term == 0 {
             Severity::Notice
         } else {

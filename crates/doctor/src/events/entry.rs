@@ -1,4 +1,4 @@
-//! What one entry of the log has changed.
+//! The changes that one entry of the log makes to the tree.
 
 use std::cell::OnceCell;
 use std::sync::LazyLock;
@@ -28,11 +28,10 @@ impl<'a> Changed<'a> {
 
     /// One child, changed or not.
     pub(super) fn child(self, key: &'a str) -> Self {
-        let get = |value: Option<&'a Value>| value?.get(key);
         Self {
             key,
-            before: get(self.before),
-            after: get(self.after),
+            before: self.before.and_then(|value| value.get(key)),
+            after: self.after.and_then(|value| value.get(key)),
         }
     }
 }

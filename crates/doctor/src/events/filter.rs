@@ -34,12 +34,10 @@ impl EventFilter {
     pub(super) fn matches(&self, index: u64, time: Option<SystemTime>, occurrence: &Occurrence) -> bool {
         let has_time_limit = self.times != (Bound::Unbounded, Bound::Unbounded);
         let collection = occurrence.affected.as_ref().and_then(Affected::collection_name);
-        let is_collection = |name: &String| collection == Some(name);
-        let is_server = |id: &String| occurrence.servers.contains(id);
 
         self.indexes.contains(&index)
             && time.map_or(!has_time_limit, |time| self.times.contains(&time))
-            && (self.servers.is_empty() || self.servers.iter().any(is_server))
-            && (self.collections.is_empty() || self.collections.iter().any(is_collection))
+            && (self.servers.is_empty() || self.servers.iter().any(|id| occurrence.servers.contains(id)))
+            && (self.collections.is_empty() || self.collections.iter().any(|name| collection == Some(name)))
     }
 }

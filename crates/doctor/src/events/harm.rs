@@ -82,8 +82,10 @@ impl Harm {
             return Some(Self::NoLeader(Some(leader.to_owned())));
         }
 
-        let is_usable = |id: &&&str| !lost.contains(id) && log.flags(id).allowed_in_quorum;
-        let usable = participants.iter().filter(is_usable).count() as u64;
+        let usable = participants
+            .iter()
+            .filter(|id| !lost.contains(id) && log.flags(id).allowed_in_quorum)
+            .count() as u64;
         if let Some(required) = log.effective_write_concern().filter(|required| usable < *required) {
             return Some(Self::WriteConcernUnmet(required));
         }
@@ -129,19 +131,19 @@ impl Harm {
 
     /// Its beginning; `name` gives the short name of a server.
     pub(super) fn occurrence(&self, affected: Affected, name: impl Fn(&str) -> String) -> Occurrence {
-        let who = listed(self.servers().iter().map(|id| name(id)));
+        let servers = listed(self.servers().iter().map(|id| name(id)));
         let end = match self {
             Self::NoServer => format!(" {NO_ACCESS}: no server is planned"),
-            Self::OnlyCopyLost(_) => format!(" {NO_ACCESS}: the only copy is on {who}"),
-            Self::LeaderLost(_) => format!(" {NO_ACCESS}: the leader {who} is gone"),
+            Self::OnlyCopyLost(_) => format!(" {NO_ACCESS}: the only copy is on {servers}"),
+            Self::LeaderLost(_) => format!(" {NO_ACCESS}: the leader {servers} is gone"),
             Self::Error(message) => format!(" {NO_ACCESS}: the leader reports an error: {message}"),
             Self::NoLeader(None) => format!(" {NO_ACCESS}: no leader is elected"),
-            Self::NoLeader(Some(_)) => format!(" {NO_ACCESS}: {who} is not leading as planned"),
+            Self::NoLeader(Some(_)) => format!(" {NO_ACCESS}: {servers} is not leading as planned"),
             Self::WriteConcernUnmet(required) => {
                 format!(" cannot be written: too few replicas are in sync for writeConcern {required}")
             }
-            Self::FollowersLost(_) => format!(" lost the follower on {who}"),
-            Self::FollowersBehind(_) => format!(" fell out of sync on {who}"),
+            Self::FollowersLost(_) => format!(" lost the follower on {servers}"),
+            Self::FollowersBehind(_) => format!(" fell out of sync on {servers}"),
             Self::TooFewReplicas => " fell short of the replicationFactor".to_owned(),
         };
 

@@ -1,12 +1,12 @@
 //! Jobs of the supervision.
 //!
-//! Of a job that is part of another, only a failure is told: the parent and the shards tell the rest.
+//! Of a job that is part of another, only a failure is reported: the parent and the shards tell the rest.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::SystemTime;
 
 use agencysh_model::timestamp::parse_timestamp;
-use agencysh_model::{Job, JobState, Tree};
+use agencysh_model::{Job, JobKind, JobState, Tree};
 
 use super::EventKind;
 use super::entry::LogEntry;
@@ -36,12 +36,11 @@ impl Jobs {
         let mut moves: BTreeMap<&str, (Option<Job>, Option<Job>)> = BTreeMap::new();
         for (state, key) in STATE_KEYS {
             for job in entry.children("Target", key) {
-                let read = |value| Some(Job::read(state, job.key, value));
                 match (job.before, job.after) {
                     (Some(value), None) if JobState::OPEN.contains(&state) => {
-                        moves.entry(job.key).or_default().0 = read(value)
+                        moves.entry(job.key).or_default().0 = Some(Job::read(state, job.key, value));
                     }
-                    (None, Some(value)) => moves.entry(job.key).or_default().1 = read(value),
+                    (None, Some(value)) => moves.entry(job.key).or_default().1 = Some(Job::read(state, job.key, value)),
                     _ => {}
                 }
             }
@@ -51,7 +50,7 @@ impl Jobs {
         for (id, states) in moves {
             let (job, occurrence) = match states {
                 (_, Some(job)) => {
-                    let occurrence = is_told(entry.after, &job).then(|| step(entry.after, &job));
+                    let occurrence = is_reported(entry.after, &job).then(|| step(entry.after, &job));
                     (job, occurrence)
                 }
                 (Some(job), None) if !exists(entry.after, id) => {
@@ -94,15 +93,16 @@ fn is_part(tree: &Tree, job: &Job) -> bool {
     job.parent().is_some_and(|parent| exists(tree, parent))
 }
 
-fn is_told(tree: &Tree, job: &Job) -> bool {
+fn is_reported(tree: &Tree, job: &Job) -> bool {
     job.state == JobState::Failed || !is_part(tree, job)
 }
 
-/// The id under which the work of a job is told: that of its parent, if it has one.
-pub(super) fn told_id<'a>(tree: &Tree, job: &'a Job) -> &'a str {
+/// The id under which the work of a job is reported: that of its parent, if it has one.
+pub(super) fn reported_id<'a>(tree: &Tree, job: &'a Job) -> &'a str {
     job.parent().filter(|_| is_part(tree, job)).unwrap_or(&job.id)
 }
 
+/// The occurrence for the state that a job has entered.
 fn step(tree: &Tree, job: &Job) -> Occurrence {
     let (kind, severity, verb) = match job.state {
         JobState::ToDo => (EventKind::JobCreated, Severity::Notice, "queued"),
@@ -135,18 +135,18 @@ fn describe(tree: &Tree, job: &Job, kind: EventKind, severity: Severity, verb: &
         _ => String::new(),
     };
     let (task, rest) = match job.kind() {
-        "failedServer" => (format!("fail over {server}"), String::new()),
-        "cleanOutServer" => (format!("clean out {server}"), String::new()),
-        "resignLeadership" => (format!("take all leaderships from {server}"), String::new()),
-        "moveShard" => ("move ".to_owned(), format!(" from {from} to {}", name("toServer"))),
-        "failedLeader" => (format!("replace the leader {from} of "), String::new()),
-        "failedFollower" => (format!("replace the follower {from} of "), String::new()),
-        "addFollower" => ("add a follower to ".to_owned(), String::new()),
-        "removeFollower" => ("remove a follower from ".to_owned(), String::new()),
-        "reconfigureReplicatedLog" => ("reconfigure ".to_owned(), String::new()),
-        "" => ("without a type".to_owned(), String::new()),
-        other if affected.is_some() || !unknown.is_empty() => (format!("{other} of "), String::new()),
-        other => (other.to_owned(), String::new()),
+        Some(JobKind::FailedServer) => (format!("fail over {server}"), String::new()),
+        Some(JobKind::CleanOutServer) => (format!("clean out {server}"), String::new()),
+        Some(JobKind::ResignLeadership) => (format!("take all leaderships from {server}"), String::new()),
+        Some(JobKind::MoveShard) => ("move ".to_owned(), format!(" from {from} to {}", name("toServer"))),
+        Some(JobKind::FailedLeader) => (format!("replace the leader {from} of "), String::new()),
+        Some(JobKind::FailedFollower) => (format!("replace the follower {from} of "), String::new()),
+        Some(JobKind::AddFollower) => ("add a follower to ".to_owned(), String::new()),
+        Some(JobKind::RemoveFollower) => ("remove a follower from ".to_owned(), String::new()),
+        Some(JobKind::ReconfigureReplicatedLog) => ("reconfigure ".to_owned(), String::new()),
+        None if job.type_name().is_empty() => ("without a type".to_owned(), String::new()),
+        None if affected.is_some() || !unknown.is_empty() => (format!("{} of ", job.type_name()), String::new()),
+        None => (job.type_name().to_owned(), String::new()),
     };
 
     Occurrence::new(kind, severity, format!("{verb} ({task}{unknown}"))
@@ -170,15 +170,16 @@ fn affected(tree: &Tree, job: &Job) -> Option<Affected> {
 
 /// The latest step of each job, at the time that the job has for it.
 pub(super) fn from_timestamps(tree: &Tree) -> Vec<(SystemTime, Occurrence)> {
-    let latest_step = |job: Job| {
-        let key = match job.state {
-            JobState::ToDo => "timeCreated",
-            JobState::Pending => "timeStarted",
-            JobState::Finished | JobState::Failed => "timeFinished",
-        };
-        let time = parse_timestamp(job.string(key)?)?;
-        is_told(tree, &job).then(|| (time, step(tree, &job)))
-    };
     let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
-    jobs.filter_map(latest_step).collect()
+    jobs.filter_map(|job| dated_step(tree, &job)).collect()
+}
+
+fn dated_step(tree: &Tree, job: &Job) -> Option<(SystemTime, Occurrence)> {
+    let key = match job.state {
+        JobState::ToDo => "timeCreated",
+        JobState::Pending => "timeStarted",
+        JobState::Finished | JobState::Failed => "timeFinished",
+    };
+    let time = parse_timestamp(job.string(key)?)?;
+    is_reported(tree, job).then(|| (time, step(tree, job)))
 }

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use agencysh_model::{Job, Shard, Tree};
+use agencysh_model::{Job, Shard};
 
 use super::entry::LogEntry;
 use super::occurrence::{Affected, Occurrence};
@@ -29,7 +29,7 @@ impl Leaders {
                     && former != leader
                 {
                     let job = responsible_job(&new, jobs);
-                    let job = job.as_ref().map(|job| jobs::told_id(entry.after, job));
+                    let job = job.as_ref().map(|job| jobs::reported_id(entry.after, job));
                     timeline.add(new_leader(entry, Affected::shard(&new), former, leader, job));
                 }
             }
@@ -45,7 +45,9 @@ impl Leaders {
             let former = before.and_then(|log| log.leader()).map(str::to_owned).or(remembered);
 
             match (former, log.leader()) {
-                (Some(former), None) => drop(self.former_log_leaders.insert(key, former)),
+                (Some(former), None) => {
+                    self.former_log_leaders.insert(key, former);
+                }
                 (Some(former), Some(leader)) if former != leader => {
                     timeline.add(new_leader(entry, Affected::log(&log), &former, leader, None));
                 }
@@ -55,7 +57,7 @@ impl Leaders {
     }
 }
 
-/// Jobs name and lock the shard of the prototype.
+/// The job that has changed the leader of a shard. Jobs name and lock the shard of the prototype.
 fn responsible_job(shard: &Shard<'_>, changed_jobs: &[Job]) -> Option<Job> {
     let prototype = shard.prototype();
     let changed = changed_jobs
@@ -67,13 +69,13 @@ fn responsible_job(shard: &Shard<'_>, changed_jobs: &[Job]) -> Option<Job> {
 }
 
 fn new_leader(entry: &LogEntry<'_>, affected: Affected, former: &str, leader: &str, job: Option<&str>) -> Occurrence {
-    let name = |tree: &Tree, id: &str| tree.server(id).name().to_owned();
-    let (name, former_name) = (name(entry.after, leader), name(entry.before, former));
+    let name = entry.after.server(leader).name();
+    let former_name = entry.before.server(former).name();
 
-    let occurrence = |start: String| Occurrence::notice(EventKind::LeaderChanged, start);
+    let kind = EventKind::LeaderChanged;
     let occurrence = match job {
-        Some(job) => occurrence(format!("made {name} the leader of ")).by_job(job),
-        None => occurrence(format!("{name} became the leader of ")),
+        Some(job) => Occurrence::notice(kind, format!("made {name} the leader of ")).by_job(job),
+        None => Occurrence::notice(kind, format!("{name} became the leader of ")),
     };
     occurrence
         .of(affected, format!(", in place of {former_name}"))

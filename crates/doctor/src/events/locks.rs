@@ -28,6 +28,7 @@ impl Locks {
     pub(super) fn observe(&mut self, entry: &LogEntry<'_>, jobs: &[Job], timeline: &mut Timeline) {
         hot_backup(entry, timeline);
 
+        // a lock becomes stale when its job ends, or when it is taken for a job that is not open
         let mut suspects: BTreeSet<&str> = jobs.iter().map(|job| job.id.as_str()).collect();
         for table in [SERVERS, SHARDS] {
             for name in entry.keys(&[("Supervision", table)]) {
@@ -71,6 +72,7 @@ impl Locks {
             self.held.remove(job);
         }
 
+        // if the line about the stale lock can still be withdrawn, its end needs none
         if stale.is_some_and(|stale| !timeline.withdraw(stale)) {
             let text = format!("the stale lock of {} is gone", locked_name(tree, key));
             timeline.add(about(Occurrence::notice(LockReleased, text), key, job));
@@ -90,6 +92,7 @@ fn locked_name(tree: &Tree, (table, name): &LockKey) -> String {
     }
 }
 
+/// Adds the server and the job that a lock concerns to an occurrence.
 fn about(occurrence: Occurrence, (table, name): &LockKey, job: &str) -> Occurrence {
     let occurrence = occurrence.servers((*table == SERVERS).then_some(name));
     if job.is_empty() {

@@ -2,8 +2,8 @@
 
 use std::time::SystemTime;
 
-use agencysh_model::Lease;
 use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Lease, paths};
 
 use super::EventKind::{MaintenanceOff, MaintenanceOn};
 use super::entry::LogEntry;
@@ -12,36 +12,46 @@ use super::timeline::Timeline;
 use crate::Severity;
 
 pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
-    let on = |text: String| Occurrence::new(MaintenanceOn, Severity::Warning, text);
+    supervision(entry, timeline);
+    servers(entry, timeline);
+    read_only_mode(entry, timeline);
+}
 
-    if entry.touches("Supervision", "Maintenance") {
-        let (before, after) = (entry.before.maintenance(None), entry.after.maintenance(None));
-        match after {
-            Lease::Active { until } if before != after => {
-                let verb = if before.is_active() { "stays" } else { "is" };
-                let consequence = "nothing fails over, and no job runs";
-                timeline.add(on(format!(
-                    "the supervision {verb} in maintenance {}: {consequence}",
-                    limit(until)
-                )));
-            }
-            Lease::Absent | Lease::Expired { .. } if before.is_active() => {
-                timeline.add(Occurrence::notice(
-                    MaintenanceOff,
-                    "the maintenance of the supervision ended",
-                ));
-            }
-            _ => {}
-        }
+fn maintenance_on(text: impl Into<String>) -> Occurrence {
+    Occurrence::new(MaintenanceOn, Severity::Warning, text)
+}
+
+fn supervision(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+    if !entry.touches("Supervision", "Maintenance") {
+        return;
     }
 
+    let (before, after) = (entry.before.maintenance(None), entry.after.maintenance(None));
+    let occurrence = match after {
+        Lease::Active { until } if before != after => {
+            let verb = if before.is_active() { "stays" } else { "is" };
+            let consequence = "nothing fails over, and no job runs";
+            maintenance_on(format!(
+                "the supervision {verb} in maintenance {}: {consequence}",
+                limit(until)
+            ))
+        }
+        Lease::Absent | Lease::Expired { .. } if before.is_active() => {
+            Occurrence::notice(MaintenanceOff, "the maintenance of the supervision ended")
+        }
+        _ => return,
+    };
+    timeline.add(occurrence);
+}
+
+fn servers(entry: &LogEntry<'_>, timeline: &mut Timeline) {
     for id in entry.keys(&[("Target", "MaintenanceDBServers"), ("Current", "MaintenanceDBServers")]) {
         let (before, after) = (entry.before.server(id), entry.after.server(id));
         let occurrence = match (before.has_maintenance(None), after.has_maintenance(None)) {
             (false, true) => {
                 let until = after.entry("Target/MaintenanceDBServers").at("Until").time();
                 let until = until.or_else(|| after.entry("Current/MaintenanceDBServers").at("Until").time());
-                on(format!(
+                maintenance_on(format!(
                     "{} is in maintenance {}: its shards do not fail over",
                     after.name(),
                     limit(until)
@@ -52,16 +62,21 @@ pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
         };
         timeline.add(occurrence.servers([id]));
     }
+}
 
-    if !entry.before.is_same_at(entry.after, &["/arango/Readonly"])
-        && entry.before.is_read_only() != entry.after.is_read_only()
+fn read_only_mode(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+    if entry.before.is_same_at(entry.after, &[paths::READ_ONLY])
+        || entry.before.is_read_only() == entry.after.is_read_only()
     {
-        timeline.add(if entry.after.is_read_only() {
-            on("the cluster is in read-only mode".to_owned())
-        } else {
-            Occurrence::notice(MaintenanceOff, "the read-only mode ended")
-        });
+        return;
     }
+
+    let occurrence = if entry.after.is_read_only() {
+        maintenance_on("the cluster is in read-only mode")
+    } else {
+        Occurrence::notice(MaintenanceOff, "the read-only mode ended")
+    };
+    timeline.add(occurrence);
 }
 
 /// The end of a lease, in words.

@@ -22,6 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use agencysh_model::{Revision, Tree};
+
 use entry::LogEntry;
 pub use event::{Event, EventKind};
 pub use filter::EventFilter;

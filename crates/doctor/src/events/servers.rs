@@ -22,7 +22,7 @@ const SERVER_PARTS: [(&str, &str); 7] = [
     ("Target", "MapUniqueToShortID"),
 ];
 
-/// What an entry has done to servers, as far as it matters to their shards and logs.
+/// The changes to servers that matter to their shards and logs.
 #[derive(Default)]
 pub(super) struct ServerChanges<'a> {
     pub(super) lost_or_back: Vec<&'a str>,
@@ -87,16 +87,22 @@ impl Servers {
 
     fn membership(&mut self, before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
         if !Role::ALL.into_iter().any(|role| after.plan_entry(role).exists()) {
-            let text = || format!("{} was removed from the cluster", before.name());
-            let was_member = self.members.remove(after.id);
-            return was_member.then(|| Occurrence::notice(EventKind::ServerRemoved, text()));
+            if !self.members.remove(after.id) {
+                return None;
+            }
+            let text = format!("{} was removed from the cluster", before.name());
+            return Some(Occurrence::notice(EventKind::ServerRemoved, text));
         }
 
         // A server registers in several steps; its names come last.
         let (name, endpoint) = after.short_name().zip(after.endpoint())?;
-        let text = || format!("{name} joined the cluster at {endpoint}");
         let is_new = self.members.insert(after.id.to_owned());
-        is_new.then(|| Occurrence::notice(EventKind::ServerJoined, text()))
+        is_new.then(|| {
+            Occurrence::notice(
+                EventKind::ServerJoined,
+                format!("{name} joined the cluster at {endpoint}"),
+            )
+        })
     }
 }
 
@@ -131,10 +137,10 @@ fn new_status(server: Server<'_>, status: HealthStatus) -> Occurrence {
 
 /// The servers that are not `GOOD`, with the times of their health records.
 pub(super) fn from_timestamps(tree: &Tree) -> Vec<(SystemTime, Occurrence)> {
-    let unhealthy = |server: Server<'_>| {
+    let unhealthy = tree.known_servers().into_iter().filter_map(|server| {
         let status = server.status().filter(|status| *status != HealthStatus::Good)?;
         let time = server.health().at("Timestamp").time()?;
         Some((time, new_status(server, status).servers([server.id])))
-    };
-    tree.known_servers().into_iter().filter_map(unhealthy).collect()
+    });
+    unhealthy.collect()
 }

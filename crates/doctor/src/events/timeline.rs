@@ -14,6 +14,7 @@ use crate::words::{count, listed};
 /// The pause that ends a burst, and the time for which a passing state may be withdrawn.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
 
+/// The length at which a burst ends even without a pause.
 const MAX_BURST_DURATION: Duration = Duration::from_secs(15);
 
 /// The time that an entry without a timestamp is taken to come after the previous one.
@@ -97,14 +98,10 @@ impl Timeline {
     /// Removes the bursts that are over, given that the log has had no entry for the time `idle`.
     pub(super) fn take_settled(&mut self, filter: &EventFilter, idle: Duration) -> Vec<Event> {
         let now = self.present.elapsed.saturating_add(idle);
-        let is_settled = |burst: &&[Recorded]| {
-            burst
-                .last()
-                .is_some_and(|last| now - last.position.elapsed >= SETTLE_TIME)
-        };
 
-        let (mut events, mut length) = (Vec::new(), 0);
-        for burst in bursts(&self.recorded).take_while(is_settled) {
+        let mut events = Vec::new();
+        let mut length = 0;
+        for burst in bursts(&self.recorded).take_while(|burst| is_settled(burst, now)) {
             events.extend(group(burst, filter));
             length += burst.len();
         }
@@ -115,14 +112,22 @@ impl Timeline {
     }
 }
 
+/// Returns whether the pause after a burst is long enough to end it.
+fn is_settled(burst: &[Recorded], now: Duration) -> bool {
+    burst
+        .last()
+        .is_some_and(|last| now - last.position.elapsed >= SETTLE_TIME)
+}
+
 fn bursts(mut rest: &[Recorded]) -> impl Iterator<Item = &[Recorded]> {
     std::iter::from_fn(move || {
         let start = rest.first()?.position.elapsed;
-        let continues = |pair: &&[Recorded]| {
+        let continuations = rest.windows(2).take_while(|pair| {
             let (previous, next) = (pair[0].position.elapsed, pair[1].position.elapsed);
             next - previous < SETTLE_TIME && next - start <= MAX_BURST_DURATION
-        };
-        let (burst, later) = rest.split_at(1 + rest.windows(2).take_while(continues).count());
+        });
+
+        let (burst, later) = rest.split_at(1 + continuations.count());
         rest = later;
         Some(burst)
     })
@@ -165,7 +170,7 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
             open.clear();
         }
 
-        let at = *open.entry((*kind, start, end)).or_insert_with(|| {
+        let slot = *open.entry((*kind, start, end)).or_insert_with(|| {
             groups.push(Group {
                 kind: *kind,
                 place,
@@ -173,15 +178,15 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
             });
             groups.len() - 1
         });
-        groups[at].members.push(recorded);
+        groups[slot].members.push(recorded);
         if is_ending(*kind) {
-            groups[at].place = place;
+            groups[slot].place = place;
         }
 
         // "In sync" must not come before the line that says of the same collection that it is available.
-        if *kind == EventKind::Available && groups[at].members.len() > 1 {
-            for (_, at) in open.iter().filter(|((kind, ..), _)| *kind == EventKind::InSync) {
-                groups[*at].place = place;
+        if *kind == EventKind::Available && groups[slot].members.len() > 1 {
+            for (_, slot) in open.iter().filter(|((kind, ..), _)| *kind == EventKind::InSync) {
+                groups[*slot].place = place;
             }
         }
     }
@@ -212,8 +217,12 @@ impl Group<'_> {
         } = &first.occurrence;
 
         let occurrences = || members.iter().map(|member| &member.occurrence);
-        let affected: BTreeSet<&Affected> = occurrences().flat_map(|each| &each.affected).collect();
-        let jobs = distinct(occurrences().flat_map(|each| &each.jobs).map(String::as_str));
+        let affected: BTreeSet<&Affected> = occurrences().flat_map(|occurrence| &occurrence.affected).collect();
+        let jobs = distinct(
+            occurrences()
+                .flat_map(|occurrence| &occurrence.jobs)
+                .map(String::as_str),
+        );
 
         let actor = match jobs.len() {
             _ if !begins_with_jobs => String::new(),
@@ -231,8 +240,12 @@ impl Group<'_> {
             kind: *kind,
             severity: *severity,
             text: without_control_characters(text),
-            servers: distinct(occurrences().flat_map(|each| &each.servers).map(String::as_str)),
-            collections: distinct(affected.iter().filter_map(|each| each.collection_name())),
+            servers: distinct(
+                occurrences()
+                    .flat_map(|occurrence| &occurrence.servers)
+                    .map(String::as_str),
+            ),
+            collections: distinct(affected.iter().filter_map(|subject| subject.collection_name())),
             jobs,
         })
     }
@@ -249,8 +262,10 @@ struct OrderGuard<'a> {
 
 impl<'a> OrderGuard<'a> {
     fn needs_new_groups(&mut self, kind: EventKind, affected: &'a Affected) -> bool {
-        use EventKind::{Available, CollectionChanged, CollectionCreated, CollectionDropped};
-        use EventKind::{Degraded, InSync, LeaderChanged, Unavailable};
+        use EventKind::{
+            Available, CollectionChanged, CollectionCreated, CollectionDropped, Degraded, InSync, LeaderChanged,
+            Unavailable,
+        };
 
         let must_be_later = match kind {
             CollectionCreated if self.has_new_database => true,
@@ -279,8 +294,8 @@ fn distinct<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
 /// Such as `shop/orders (2 of 9 shards) and 8 system collections, and 3 replicated logs`.
 fn affected_phrase(affected: &BTreeSet<&Affected>) -> String {
     let (mut subjects, mut logs) = (Vec::new(), Vec::new());
-    for each in affected {
-        match each {
+    for entry in affected {
+        match entry {
             Affected::Collection(subject) => subjects.push(subject),
             Affected::Log(name) => logs.push(name),
         }

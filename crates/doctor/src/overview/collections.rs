@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use agencysh_model::{Collection, Shard, Snapshot, Tree};
 
 use super::{CollectionHealth, Problem, Replica, ReplicaState, ShardHealth};
+use crate::Impact;
 use crate::finding::Affected;
 
 /// The index of the worst problem of each harmed thing. Problems are sorted, so that a lower index is worse.
@@ -19,7 +20,7 @@ struct Harms<'a> {
 impl<'a> Harms<'a> {
     fn of(problems: &'a [Problem]) -> Self {
         let mut harms = Self::default();
-        for (index, problem) in problems.iter().enumerate().filter(|(_, it)| it.is_harmful()) {
+        for (index, problem) in problems.iter().enumerate().filter(|(_, problem)| problem.is_harmful()) {
             for affected in &problem.finding.affected {
                 match affected {
                     Affected::Collection { database, id, shard } => {
@@ -40,7 +41,7 @@ impl<'a> Harms<'a> {
     }
 }
 
-/// What is the same for all shards of a tree.
+/// The context that all shards of a tree share.
 struct ShardReader<'a> {
     tree: &'a Tree,
     problems: &'a [Problem],
@@ -63,10 +64,24 @@ pub(super) fn collections(snapshot: &Snapshot, problems: &[Problem]) -> Vec<Coll
     };
 
     let visible = tree.collections().filter(|collection| !collection.is_building());
-    let mut all: Vec<_> = visible.map(|collection| reader.collection(&collection)).collect();
-    let rank = |it: &CollectionHealth| (it.harm.is_none(), it.harm, it.is_system);
-    all.sort_by(|a, b| rank(a).cmp(&rank(b)).then_with(|| a.name.cmp(&b.name)));
-    all
+    let mut collections: Vec<_> = visible.map(|collection| reader.collection(&collection)).collect();
+    collections.sort_by(|a, b| collection_rank(a).cmp(&collection_rank(b)));
+    collections
+}
+
+/// The worst first, then the users' own, then by name.
+fn collection_rank(collection: &CollectionHealth) -> (bool, Option<Impact>, bool, &str) {
+    (
+        collection.harm.is_none(),
+        collection.harm,
+        collection.is_system,
+        &collection.name,
+    )
+}
+
+/// The worst first, then by number: of two names such as `s99` and `s100`, the shorter has the lower one.
+fn shard_rank(shard: &ShardHealth) -> (bool, Option<Impact>, usize, &str) {
+    (shard.harm.is_none(), shard.harm, shard.name.len(), &shard.name)
 }
 
 impl<'a> ShardReader<'a> {
@@ -83,8 +98,7 @@ impl<'a> ShardReader<'a> {
             .shards()
             .map(|shard| self.shard(&shard, logs.get(shard.name)))
             .collect();
-        let rank = |shard: &ShardHealth| (shard.harm.is_none(), shard.harm, shard.name.len());
-        shards.sort_by(|a, b| rank(a).cmp(&rank(b)).then_with(|| a.name.cmp(&b.name)));
+        shards.sort_by(|a, b| shard_rank(a).cmp(&shard_rank(b)));
 
         let own = self.harms.collections.get(&(database, id, None)).copied();
         let problem = shards.iter().filter_map(|shard| shard.problem).chain(own).min();
@@ -114,7 +128,12 @@ impl<'a> ShardReader<'a> {
             .into_iter()
             .map(|id| self.replica(id, &in_sync))
             .collect();
-        let job = self.has_running_jobs.then(|| shard.running_job()).flatten();
+        let job = if self.has_running_jobs {
+            shard.running_job()
+        } else {
+            None
+        };
+
         ShardHealth {
             name: shard.name.to_owned(),
             harm: problem.map(|index| self.problems[index].finding.impact),

@@ -7,20 +7,19 @@ use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::{Job, JobState, Snapshot, Tree, child_str};
 
 use super::JobSummary;
-use super::waiting::{stopped_by, why_waiting};
-use crate::words::plain;
+use crate::waiting::{stopped_by, why_waiting};
+use crate::words::{collection_of_job, plain};
 
 pub(super) fn jobs(snapshot: &Snapshot) -> Vec<JobSummary> {
     let unreadable = Job::all_open(&snapshot.tree).find(Job::blocks_all_jobs);
-    let summary = |job: Job| summary(snapshot, &job, unreadable.as_ref());
 
-    let mut all = Vec::new();
+    let mut summaries = Vec::new();
     for state in [JobState::ToDo, JobState::Pending, JobState::Failed, JobState::Finished] {
-        let first = all.len();
-        all.extend(Job::all(&snapshot.tree, state).map(summary));
-        all[first..].sort_by_key(|job: &JobSummary| (Reverse(job.created), job.id.len()));
+        let first = summaries.len();
+        summaries.extend(Job::all(&snapshot.tree, state).map(|job| summary(snapshot, &job, unreadable.as_ref())));
+        summaries[first..].sort_by_key(|job: &JobSummary| (Reverse(job.created), job.id.len()));
     }
-    all
+    summaries
 }
 
 /// `unreadable` is a job that stops the supervision.
@@ -43,11 +42,11 @@ fn summary(snapshot: &Snapshot, job: &Job, unreadable: Option<&Job>) -> JobSumma
     JobSummary {
         id: job.id.clone(),
         state: job.state.to_string(),
-        kind: job.kind().to_owned(),
+        kind: job.type_name().to_owned(),
         subject: subject(tree, job),
         parent: job.parent().map(str::to_owned),
         servers,
-        collection: collection(tree, job),
+        collection: collection_of_job(tree, job),
         created: time("timeCreated"),
         started: time("timeStarted"),
         finished: time("timeFinished"),
@@ -70,25 +69,17 @@ fn operations(job: &Job) -> impl Iterator<Item = (&str, &str)> {
     operations.filter_map(|entry| child_str(entry, "operation").zip(child_str(entry, "participant")))
 }
 
-/// The full name of the collection that a job names; with its id if it was dropped.
-pub(crate) fn collection(tree: &Tree, job: &Job) -> Option<String> {
-    let (database, id) = (job.string("database")?, job.string("collection")?);
-    let found = tree.collection(database, id);
-    Some(found.map_or_else(|| format!("{database}/{id}"), |collection| collection.full_name()))
-}
-
 fn subject(tree: &Tree, job: &Job) -> String {
-    let mut words: Vec<String> = collection(tree, job).into_iter().collect();
+    let mut words: Vec<String> = collection_of_job(tree, job).into_iter().collect();
     words.extend(job.string("shard").map(str::to_owned));
     if let Some(id) = job.get("logId") {
         words.push(format!("log {}/{}", plain(job.get("database")), plain(Some(id))));
     }
 
     for (key, preposition) in [("server", ""), ("fromServer", "from "), ("toServer", "to ")] {
-        words.extend(
-            job.string(key)
-                .map(|id| format!("{preposition}{}", tree.server(id).name())),
-        );
+        if let Some(id) = job.string(key) {
+            words.push(format!("{preposition}{}", tree.server(id).name()));
+        }
     }
     words.extend(operations(job).map(|(kind, id)| format!("{kind} {}", tree.server(id).name())));
     words.join(" ")

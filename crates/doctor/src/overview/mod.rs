@@ -5,19 +5,20 @@
 
 mod collections;
 mod headline;
-pub(crate) mod jobs;
+mod jobs;
 mod report;
 mod servers;
 mod since;
 mod size;
-pub(crate) mod waiting;
 
 use agencysh_model::{Lease, Snapshot};
+
 pub use report::{
     CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState, ServerHealth, ShardHealth,
 };
 pub use size::{Subtree, TreeSize, tree_size};
 
+use crate::waiting;
 use crate::{Event, Impact, diagnose};
 
 /// Judges a cluster. The `events` up to the snapshot, the oldest first, date the problems that the tree has no
@@ -65,7 +66,7 @@ impl Overview {
 
     /// Sets the beginning of each problem anew, for a caller that reads the log only if the tree does not tell.
     pub fn date_problems(&mut self, snapshot: &Snapshot, events: &[Event]) {
-        since::date(&mut self.problems, snapshot, events);
+        since::set_onsets(&mut self.problems, snapshot, events);
     }
 }
 

@@ -1,4 +1,4 @@
-//! What an [`Overview`] consists of. In JSON, times are Unix seconds.
+//! The parts of an [`Overview`]. In JSON, times are Unix seconds.
 
 use std::time::SystemTime;
 

@@ -13,16 +13,17 @@ pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
     let shards = replica_counts(tree.shards().map(|shard| (shard.leader(), shard.planned())));
     let logs = replica_counts(tree.logs().map(|log| (log.leader(), log.participants())));
 
-    let describe = |server: Server<'_>| {
+    let mut servers = Vec::new();
+    for server in tree.known_servers() {
         let registered = server.entry("Current/ServersRegistered").at("versionString").string();
         let version = registered.or_else(|| server.health().at("Version").string());
-        ServerHealth {
+        servers.push(ServerHealth {
             id: server.id.to_owned(),
             name: server.name().to_owned(),
             role: server.role(),
             status: server
                 .status()
-                .map_or_else(|| "UNCLEAR".to_owned(), |it| it.to_string()),
+                .map_or_else(|| "UNCLEAR".to_owned(), |status| status.to_string()),
             since: unhealthy_since(&server),
             endpoint: server.endpoint().map(str::to_owned),
             version: version.map(str::to_owned),
@@ -30,9 +31,9 @@ pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
             shards: shards.get(server.id).copied().unwrap_or_default(),
             logs: logs.get(server.id).copied().unwrap_or_default(),
             notes: notes(&server, snapshot.now),
-        }
-    };
-    let mut servers: Vec<_> = tree.known_servers().into_iter().map(describe).collect();
+        });
+    }
+
     servers.sort_by_cached_key(|server| (server.role != Some(Role::DbServer), server.name.clone()));
     servers
 }
@@ -68,11 +69,9 @@ fn replica_counts<'a>(
 fn notes(server: &Server<'_>, now: Option<SystemTime>) -> Vec<String> {
     let mut notes = Vec::new();
     let state = server.health().at("SyncStatus").string();
-    notes.extend(
-        state
-            .filter(|_| server.is_good() && !server.is_serving())
-            .map(str::to_owned),
-    );
+    if let Some(state) = state.filter(|_| server.is_good() && !server.is_serving()) {
+        notes.push(state.to_owned());
+    }
 
     if server.has_maintenance(now) {
         let end = |parent| server.entry(parent).at("Until").string();
@@ -94,7 +93,7 @@ fn notes(server: &Server<'_>, now: Option<SystemTime>) -> Vec<String> {
 
     // A dump without the list says nothing about its members.
     let entry = server.role().map(|role| (role, server.plan_entry(role)));
-    if entry.is_some_and(|(role, it)| !it.exists() && it.tree().node("Plan").at(role.key()).exists()) {
+    if entry.is_some_and(|(role, entry)| !entry.exists() && entry.tree().node("Plan").at(role.key()).exists()) {
         notes.push("not in the Plan".to_owned());
     }
     notes

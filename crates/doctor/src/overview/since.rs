@@ -7,21 +7,9 @@ use agencysh_model::{Snapshot, Tree};
 
 use super::Problem;
 use super::servers::unhealthy_since;
+use crate::checks::{AGENCY_WITHOUT_LEADER, LOCK_STALE, SERVER_MAINTENANCE, Tag};
 use crate::finding::Affected;
 use crate::{Event, EventKind, Finding, Impact};
-
-/// Findings about the replicas of a shard, whose beginning is an event of its collection.
-const REPLICA_FINDINGS: [&str; 9] = [
-    "shard-on-failed-server",
-    "shard-on-unknown-server",
-    "shard-without-servers",
-    "shard-leader-resigned",
-    "shard-leader-change-stuck",
-    "shard-leader-mismatch",
-    "shard-error",
-    "shard-follower-not-in-sync",
-    "write-concern-unmet",
-];
 
 /// By full name, since when each collection has been harmed without interruption.
 #[derive(Default)]
@@ -61,28 +49,29 @@ impl<'a> Onsets<'a> {
     fn earliest(&self, tree: &Tree, finding: &Finding) -> Option<SystemTime> {
         let is_outage = finding.impact == Impact::Unavailable;
         let onsets = if is_outage { &self.unavailable } else { &self.degraded };
-        if onsets.is_empty() || !REPLICA_FINDINGS.contains(&finding.id) {
+        if onsets.is_empty() || !finding.tags.contains(&Tag::Replicas) {
             return None;
         }
 
-        let onset = |affected: &Affected| {
+        let times = finding.affected.iter().filter_map(|affected| {
             let Affected::Collection { database, id, .. } = affected else {
                 return None;
             };
             onsets.get(&*tree.collection(database, id)?.full_name()).copied()
-        };
-        finding.affected.iter().filter_map(onset).min()
+        });
+        times.min()
     }
 }
 
 pub(super) fn needs_events(problem: &Problem) -> bool {
-    let id = problem.finding.id;
-    let has_events =
-        REPLICA_FINDINGS.contains(&id) || matches!(id, "server-maintenance" | "lock-stale" | "agency-without-leader");
+    let finding = &problem.finding;
+    let has_events = finding.tags.contains(&Tag::Replicas)
+        || matches!(finding.id, SERVER_MAINTENANCE | LOCK_STALE | AGENCY_WITHOUT_LEADER);
     has_events && problem.is_harmful() && problem.since.is_none()
 }
 
-pub(super) fn date(problems: &mut [Problem], snapshot: &Snapshot, events: &[Event]) {
+/// Sets when each problem began, from timestamps in the tree or else from `events`.
+pub(super) fn set_onsets(problems: &mut [Problem], snapshot: &Snapshot, events: &[Event]) {
     let (tree, onsets) = (&snapshot.tree, Onsets::of(events));
     for problem in problems {
         let finding = &problem.finding;
@@ -91,16 +80,29 @@ pub(super) fn date(problems: &mut [Problem], snapshot: &Snapshot, events: &[Even
             .or_else(|| by_event(tree, finding, events));
 
         // Without a leader nothing is written, so that the loss itself leaves no trace.
-        if finding.id == "agency-without-leader" {
+        if finding.id == AGENCY_WITHOUT_LEADER {
             problem.after = events.iter().filter_map(|event| event.time).max();
         }
     }
 }
 
 fn by_timestamp(tree: &Tree, finding: &Finding) -> Option<SystemTime> {
-    let of_server = |id: &str| unhealthy_since(&tree.server(id));
-    let of_path = |path: &String| match path.split('/').collect::<Vec<_>>()[..] {
-        ["Supervision", "Health", id] | ["Plan", "Coordinators", id] => of_server(id),
+    let own = finding.paths.iter().filter_map(|path| timestamp_at(tree, path)).min();
+
+    // Of several failed servers, the last one has caused the problem.
+    own.or_else(|| {
+        finding
+            .servers
+            .iter()
+            .filter_map(|id| unhealthy_since(&tree.server(id)))
+            .max()
+    })
+}
+
+/// The time at which the entry at a path got into its present state, if the tree records it.
+fn timestamp_at(tree: &Tree, path: &str) -> Option<SystemTime> {
+    match path.split('/').collect::<Vec<_>>()[..] {
+        ["Supervision", "Health", id] | ["Plan", "Coordinators", id] => unhealthy_since(&tree.server(id)),
         ["Supervision", "Maintenance"] | ["Supervision", "State", "Mode"] => {
             let state = tree.node("Supervision/State");
             state
@@ -113,23 +115,20 @@ fn by_timestamp(tree: &Tree, finding: &Finding) -> Option<SystemTime> {
             keys.into_iter().find_map(|key| tree.node(path).at(key).time())
         }
         _ => None,
-    };
-
-    // Of several failed servers, the last one has caused the problem.
-    let own = finding.paths.iter().filter_map(of_path).min();
-    own.or_else(|| finding.servers.iter().filter_map(|id| of_server(id)).max())
+    }
 }
 
 fn by_event(tree: &Tree, finding: &Finding, events: &[Event]) -> Option<SystemTime> {
     let (_, key) = finding.path.rsplit_once('/')?;
     let mut latest_first = events.iter().rev();
     let event = match finding.id {
-        "server-maintenance" => latest_first
+        // a maintenance that was extended has several events; the first one since the last end counts
+        SERVER_MAINTENANCE => latest_first
             .filter(|event| event.servers.iter().any(|id| id == key))
             .take_while(|event| event.kind != EventKind::MaintenanceOff)
             .filter(|event| event.kind == EventKind::MaintenanceOn)
             .last(),
-        "lock-stale" => {
+        LOCK_STALE => {
             let lock = agencysh_model::Lock::read(&tree.node(&finding.path));
             let is_holder = |id: &String| lock.holders().contains(&id.as_str());
             latest_first.find(|event| event.kind == EventKind::LockStale && event.jobs.iter().any(is_holder))

@@ -131,14 +131,13 @@ fn subtree(node: &Node<'_>, buffer: &mut Vec<u8>) -> Option<Subtree> {
     let (path, value) = (node.short_path(), node.value()?);
     let culprit = CULPRITS.iter().find(|culprit| culprit.paths.contains(&&*path));
 
-    let keys = |value: &Value| value.as_object().map_or(0, |object| object.len());
     let children = || value.as_object().into_iter().flat_map(|object| object.iter());
     let (entries, noun) = match (culprit, value.as_array()) {
         (_, Some(elements)) => (elements.len(), "element"),
         (Some(culprit), None) if culprit.is_by_database => {
-            (children().map(|(_, database)| keys(database)).sum(), culprit.noun)
+            (children().map(|(_, database)| key_count(database)).sum(), culprit.noun)
         }
-        (culprit, None) => (keys(value), culprit.map_or("key", |culprit| culprit.noun)),
+        (culprit, None) => (key_count(value), culprit.map_or("key", |culprit| culprit.noun)),
     };
 
     let sizes = children().map(|(key, child)| (key, json_bytes(child, buffer)));
@@ -156,6 +155,11 @@ fn subtree(node: &Node<'_>, buffer: &mut Vec<u8>) -> Option<Subtree> {
     })
 }
 
+fn key_count(value: &Value) -> usize {
+    value.as_object().map_or(0, |object| object.len())
+}
+
+/// The length of a value as JSON. `buffer` is scratch space, which saves an allocation for each value.
 fn json_bytes(value: &Value, buffer: &mut Vec<u8>) -> usize {
     buffer.clear();
     json::write(value, buffer);

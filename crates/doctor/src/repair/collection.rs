@@ -46,7 +46,8 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
             "unknown database '{database}'; the cluster has {known}"
         )));
     }
-    // A database that is dropped and created again has another id.
+
+    // Read only to become a precondition: a database that is dropped and created again has another id.
     plan.at("id").value();
 
     if let Some(name) = settings
@@ -72,55 +73,67 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
         step = set_write_concern(snapshot, step, default, &collections, write_concern)?;
     }
     if let Some(flag) = settings.wait_for_sync {
-        let is_meant = |one: &&Collection<'_>| {
-            !settings.collections.is_empty()
-                || one.plan.at("isSmartChild").is_true()
-                || !one.name().is_some_and(|name| name.starts_with('_'))
-        };
-        step = collections
-            .iter()
-            .filter(is_meant)
-            .fold(step, |step, one| set_attribute(step, one, "waitForSync", flag.into()));
+        for collection in &collections {
+            if !settings.collections.is_empty() || is_user_collection(collection) {
+                step = set_attribute(step, collection, "waitForSync", flag.into());
+            }
+        }
     }
     if let Some(strategy) = &settings.sharding_strategy {
-        let without = collections
-            .iter()
-            .filter(|one| !one.has_logs())
-            .map(|one| one.plan.at("shardingStrategy"));
-        let without: Vec<_> = without.filter(|node| node.non_null().is_none()).collect();
-        if !without.is_empty() {
-            step = step.warn("with another strategy than the one that they were written with, documents are not found");
-        }
-        step = without.iter().fold(step, |step, node| step.set(node, strategy));
+        step = set_missing_strategy(step, &collections, strategy);
     }
     Ok(step)
+}
+
+/// The hidden parts of a smart edge collection belong to the user, though their names begin with `_`.
+fn is_user_collection(collection: &Collection<'_>) -> bool {
+    collection.plan.at("isSmartChild").is_true() || !collection.name().is_some_and(|name| name.starts_with('_'))
+}
+
+fn set_missing_strategy(mut step: Step, collections: &[Collection<'_>], strategy: &str) -> Step {
+    let missing: Vec<_> = collections
+        .iter()
+        .filter(|collection| !collection.has_logs())
+        .map(|collection| collection.plan.at("shardingStrategy"))
+        .filter(|node| node.non_null().is_none())
+        .collect();
+
+    if !missing.is_empty() {
+        step = step.warn("with another strategy than the one that they were written with, documents are not found");
+    }
+    missing.iter().fold(step, |step, node| step.set(node, strategy))
 }
 
 /// The collections with these names, or all, except those that are being created.
 fn selected<'a>(snapshot: &'a Snapshot, database: &'a str, names: &[String]) -> Result<Vec<Collection<'a>>, Refusal> {
     let tree = &snapshot.tree;
-    let is_named = |one: &Collection<'_>| names.is_empty() || names.iter().any(|name| one.name() == Some(name));
+    let is_named =
+        |collection: &Collection<'_>| names.is_empty() || names.iter().any(|name| collection.name() == Some(name));
+
     // The shards of a smart edge collection are in hidden collections.
-    let named = tree.collections_of(database).filter(is_named);
-    let parts: Vec<String> = named
-        .flat_map(|one| one.plan.at("shadowCollections").elements())
+    let parts: Vec<String> = tree
+        .collections_of(database)
+        .filter(is_named)
+        .flat_map(|collection| collection.plan.at("shadowCollections").elements())
         .map(|id| plain(Some(id)))
         .collect();
-    let meant = tree
+    let collections: Vec<_> = tree
         .collections_of(database)
-        .filter(|one| is_named(one) || parts.iter().any(|id| id == one.id));
-    let found = meant.filter_map(|one| tree.collection(database, one.id));
-    let found: Vec<_> = found.filter(|one| one.name().is_some() && !one.is_building()).collect();
+        .filter(|collection| is_named(collection) || parts.iter().any(|id| id == collection.id))
+        // `collections_of` only searches; looked up by id, what is read of a collection becomes a precondition
+        .filter_map(|collection| tree.collection(database, collection.id))
+        .filter(|collection| collection.name().is_some() && !collection.is_building())
+        .collect();
 
-    match names
+    let unknown = names
         .iter()
-        .find(|name| found.iter().all(|one| one.name() != Some(name)))
-    {
-        Some(name) => Err(Refusal::UnknownName(format!(
+        .find(|name| collections.iter().all(|collection| collection.name() != Some(name)));
+    if let Some(name) = unknown {
+        return Err(Refusal::UnknownName(format!(
             "database {database} has no collection '{name}'"
-        ))),
-        None => Ok(found),
+        )));
     }
+    Ok(collections)
 }
 
 /// Sets an attribute of a collection, or of its group.
@@ -141,6 +154,15 @@ fn set_attribute(step: Step, collection: &Collection<'_>, key: &'static str, val
     }
 }
 
+/// The number of replicas that are in sync on servers that are not lost.
+fn running_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> u64 {
+    shard
+        .in_sync()
+        .iter()
+        .filter(|id| !snapshot.tree.server(id).is_lost())
+        .count() as u64
+}
+
 /// Sets the write concern where the replication factor allows it; `default` is the database, if it is meant, too.
 fn set_write_concern(
     snapshot: &Snapshot,
@@ -156,8 +178,8 @@ fn set_write_concern(
 
     let (fitting, others): (Vec<_>, Vec<_>) = collections
         .iter()
-        .partition(|one| one.replication_factor() >= Some(write_concern));
-    let mut skipped: Vec<String> = others.iter().map(|one| one.full_name()).collect();
+        .partition(|collection| collection.replication_factor() >= Some(write_concern));
+    let mut skipped: Vec<String> = others.iter().map(|collection| collection.full_name()).collect();
     let fits = |database: &&Node<'_>| database.at("replicationFactor").number().unwrap_or(1) >= write_concern;
     match default.filter(fits) {
         Some(database) => step = step.set(&database.at("writeConcern"), write_concern),
@@ -177,16 +199,9 @@ fn set_write_concern(
     let mut read_only = 0;
     for collection in fitting {
         if write_concern > collection.write_concern() {
-            let running = |shard: &Shard<'_>| {
-                shard
-                    .in_sync()
-                    .iter()
-                    .filter(|id| !snapshot.tree.server(id).is_lost())
-                    .count() as u64
-            };
             read_only += collection
                 .shards()
-                .filter(|shard| running(shard) < write_concern)
+                .filter(|shard| running_in_sync(snapshot, shard) < write_concern)
                 .count();
         }
 

@@ -1,8 +1,8 @@
 //! Jobs that the supervision does on an operator's behalf.
 
 use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Job, JobState, Snapshot};
-use serde_json::{Value as Json, json};
+use agencysh_model::{Job, JobKind, JobState, Snapshot, paths};
+use serde_json::{Map, Value as Json, json};
 
 use super::{Decision, refuse};
 use crate::{Refusal, Step};
@@ -10,10 +10,15 @@ use crate::{Refusal, Step};
 /// The `creator` of jobs that these commands create.
 pub(super) const CREATOR: &str = "agencysh";
 
-/// Adds the creation of a job to a step.
-pub(super) fn create(snapshot: &Snapshot, step: Step, mut job: Json) -> Decision {
+/// Adds the creation of a job to a step; `parameters` are the attributes that belong to its type.
+pub(super) fn create<'a>(
+    snapshot: &Snapshot,
+    step: Step,
+    kind: JobKind,
+    parameters: impl IntoIterator<Item = (&'a str, Json)>,
+) -> Decision {
     let tree = &snapshot.tree;
-    let counter = tree.node("Sync/LatestID");
+    let counter = tree.node(paths::LATEST_ID);
     let Some(id) = counter.number().map(|id| id.to_string()) else {
         refuse!("Sync/LatestID is not a number, so that the job can get no id; see `agencysh doctor`");
     };
@@ -26,17 +31,21 @@ pub(super) fn create(snapshot: &Snapshot, step: Step, mut job: Json) -> Decision
         );
     }
 
-    job["jobId"] = json!(id);
-    job["creator"] = json!(CREATOR);
-    job["timeCreated"] = json!(snapshot.now.map(timestamp));
+    let mut job = Map::new();
+    job.insert("type".to_owned(), json!(kind));
+    job.extend(parameters.into_iter().map(|(key, value)| (key.to_owned(), value)));
+    job.insert("jobId".to_owned(), json!(id));
+    job.insert("creator".to_owned(), json!(CREATOR));
+    job.insert("timeCreated".to_owned(), json!(snapshot.now.map(timestamp)));
+
     let mut step = step
-        .set(&tree.node(JobState::ToDo.path()).child(&id), job)
+        .set(&tree.node(JobState::ToDo.path()).child(&id), Json::Object(job))
         .raise(&counter);
     if tree.maintenance(snapshot.now).is_active() {
         step = step.warn("the supervision is in maintenance, and starts the job only after that has ended");
     }
     step.job = Some(id);
-    Ok(step.irreversible("the supervision starts the job at once"))
+    Ok(step.irreversible("the supervision starts the job by itself"))
 }
 
 /// The step without edits for a job that exists already, so that a command can be resumed.
@@ -55,10 +64,11 @@ pub fn abort(snapshot: &Snapshot, id: &str) -> Decision {
             "job {id} is neither queued nor running; `agencysh jobs` lists all"
         )));
     };
-    if !matches!(job.kind(), "moveShard" | "cleanOutServer") {
+
+    if !job.kind().is_some_and(JobKind::is_cancellable) {
         refuse!(
             "job {id} is a {} job; only moveShard and cleanOutServer can be aborted",
-            job.kind()
+            job.type_name()
         );
     }
 

@@ -6,7 +6,7 @@ use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Lease, Role, Snapshot, paths};
 use serde_json::json;
 
-use super::server::replicas_on;
+use super::server::{Replicas, replicas_on};
 use super::{Decision, find_server, refuse};
 use crate::words::{self, count, names, server_with_state, word};
 use crate::{Refusal, Step};
@@ -97,7 +97,7 @@ pub fn start_for_server(snapshot: &Snapshot, name: &str, duration: Duration) -> 
     );
     let step = step.set(&server.entry("Target/MaintenanceDBServers"), entry);
 
-    match replicas_on(&snapshot.tree.without_recording(), server.id, true).len() {
+    match replicas_on(&snapshot.tree.without_recording(), server.id, Replicas::Leaders).len() {
         0 => Ok(step),
         led => Ok(step.warn(format!(
             "it has {}, which cannot be used while it is down; first: agencysh server resign {}",
@@ -117,9 +117,10 @@ pub fn stop_for_server(snapshot: &Snapshot, name: &str) -> Decision {
 
     // The supervision makes Current follow Target; an entry in Current alone is left over from one that did not run.
     let request = server.entry("Target/MaintenanceDBServers");
-    Ok(step.delete(&if request.exists() {
+    let entry = if request.exists() {
         request
     } else {
         server.entry("Current/MaintenanceDBServers")
-    }))
+    };
+    Ok(step.delete(&entry))
 }

@@ -31,18 +31,18 @@ use refuse;
 /// There is none, or it has another role.
 pub fn find_server<'a>(snapshot: &'a Snapshot, name: &str, role: Option<Role>) -> Result<Server<'a>, Refusal> {
     let has_role = |server: &Server<'_>| role.is_none() || server.role() == role;
-    snapshot.tree.find_server(name).filter(has_role).ok_or_else(|| {
-        let known = snapshot
-            .tree
-            .known_servers()
-            .into_iter()
-            .filter(has_role)
-            .map(|server| server.name());
-        let kind = if role == Some(Role::DbServer) {
-            "DB-server"
-        } else {
-            "server"
-        };
-        Refusal::UnknownName(format!("unknown {kind} '{name}'; the cluster has {}", listed(known)))
-    })
+    if let Some(server) = snapshot.tree.find_server(name).filter(has_role) {
+        return Ok(server);
+    }
+
+    let known = snapshot.tree.known_servers().into_iter().filter(has_role);
+    let known = listed(known.map(|server| server.name()));
+    let kind = if role == Some(Role::DbServer) {
+        "DB-server"
+    } else {
+        "server"
+    };
+    Err(Refusal::UnknownName(format!(
+        "unknown {kind} '{name}'; the cluster has {known}"
+    )))
 }

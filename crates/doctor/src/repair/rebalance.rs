@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use agencysh_agency::Value;
-use agencysh_model::{Job, Role, Shard, Snapshot};
+use agencysh_model::{Job, JobKind, Role, Shard, Snapshot};
 use serde::Serialize;
 
 use super::job::CREATOR;
@@ -63,12 +63,6 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
             loads.entry(id).and_modify(|load| *load += weight);
         }
 
-        let is_ready = |member: &Shard<'_>| {
-            let planned = member.planned();
-            member.is_led_as_planned()
-                && member.in_sync().len() == planned.len()
-                && member.failover_candidates().iter().all(|id| planned.contains(id))
-        };
         let is_settled = group.shards().iter().all(is_ready) && group.complete_copies() == shard.planned();
         let has_leader = shard.leader().is_some_and(|leader| loads.contains_key(leader));
         if job.is_none() && is_settled && has_leader && group.busy_shard().is_none() {
@@ -77,8 +71,10 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
     }
 
     let replicas = loads.iter().map(|(id, load)| ((*id).to_owned(), *load)).collect();
-    let is_own_move = |job: &&Job| job.kind() == "moveShard" && job.string("creator") == Some(CREATOR);
-    let running = jobs.iter().filter(is_own_move).map(|job| job.id.clone()).collect();
+    let own_moves = jobs
+        .iter()
+        .filter(|job| job.kind() == Some(JobKind::MoveShard) && job.string("creator") == Some(CREATOR));
+    let running = own_moves.map(|job| job.id.clone()).collect();
     let moves = std::iter::from_fn(|| next_move(&mut loads, &mut movable))
         .take(limit)
         .collect();
@@ -97,15 +93,38 @@ fn takes_part(shard: &Shard<'_>) -> bool {
         && !collection.is_satellite()
 }
 
+/// Returns whether Current reports a shard as it is planned.
+fn is_ready(shard: &Shard<'_>) -> bool {
+    let planned = shard.planned();
+    shard.is_led_as_planned()
+        && shard.in_sync().len() == planned.len()
+        && shard.failover_candidates().iter().all(|id| planned.contains(id))
+}
+
 /// The servers of a shard after the job that is queued or running for it.
 fn servers_after<'a>(shard: &Shard<'a>, job: Option<&'a Job>) -> HashSet<&'a str> {
     let mut servers: HashSet<&str> = shard.planned().into_iter().collect();
-    if let Some(job) = job.filter(|job| job.kind() == "moveShard") {
+    if let Some(job) = job.filter(|job| job.kind() == Some(JobKind::MoveShard)) {
         servers.extend(job.string("toServer"));
         let remains = job.get("remainsFollower") == Some(&Value::Bool(true));
         servers.retain(|id| remains || job.string("fromServer") != Some(id));
     }
     servers
+}
+
+/// The position of a shard to move between two servers whose loads differ by `difference`.
+fn best_candidate(movable: &[Movable<'_>], from: &str, to: &str, difference: usize) -> Option<usize> {
+    // a move narrows the difference by twice its weight, and must not overshoot
+    let fits = |candidate: &Movable<'_>| {
+        let servers = &candidate.shard.servers;
+        2 * candidate.weight <= difference && servers.contains(&from) && !servers.contains(&to)
+    };
+
+    // A follower moves without an interruption.
+    let follower = movable
+        .iter()
+        .position(|candidate| fits(candidate) && candidate.shard.leader() != Some(from));
+    follower.or_else(|| movable.iter().position(fits))
 }
 
 /// Finds a move from a full server to an empty one, and counts it as done. Each shard moves at most once.
@@ -120,14 +139,7 @@ fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>) 
         .flat_map(|from| by_load.iter().map(move |to| (*from, *to)));
     let (position, from, to) = pairs.find_map(|((from, from_load), (to, to_load))| {
         let difference = from_load.checked_sub(to_load).filter(|difference| *difference > 1)?;
-        let fits = |one: &Movable<'_>| {
-            2 * one.weight <= difference && one.shard.servers.contains(&from) && !one.shard.servers.contains(&to)
-        };
-        // A follower moves without an interruption.
-        let follower = movable
-            .iter()
-            .position(|one| fits(one) && one.shard.leader() != Some(from));
-        Some((follower.or_else(|| movable.iter().position(fits))?, from, to))
+        Some((best_candidate(movable, from, to, difference)?, from, to))
     })?;
 
     let Movable { shard, weight } = movable.remove(position);

@@ -2,7 +2,7 @@
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Job, Role, Server, Shard, Snapshot, Tree};
+use agencysh_model::{Job, JobKind, Role, Server, Snapshot, Tree};
 use serde_json::json;
 
 use super::shard::needs_failover;
@@ -25,10 +25,22 @@ const SERVER_ENTRIES: [&str; 11] = [
     "Target/MaintenanceDBServers",
 ];
 
-/// The shards and logs that the Plan has on a server, such as `s11 of shop/orders`; or only those that it leads.
+/// Which replicas on a server are meant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Replicas {
+    /// Leaders and followers.
+    All,
+    /// Only those that lead their shard or log.
+    Leaders,
+}
+
+/// The shards and logs that the Plan has on a server, such as `s11 of shop/orders`.
 /// Followers of satellite collections do not count: each DB-server has one for as long as it exists.
-pub fn replicas_on(tree: &Tree, id: &str, leaders_only: bool) -> Vec<String> {
-    let is_on = |leader: Option<&str>, all: Vec<&str>| leader == Some(id) || !leaders_only && all.contains(&id);
+pub fn replicas_on(tree: &Tree, id: &str, which: Replicas) -> Vec<String> {
+    let is_on = |leader: Option<&str>, all: Vec<&str>| match which {
+        Replicas::All => leader == Some(id) || all.contains(&id),
+        Replicas::Leaders => leader == Some(id),
+    };
     let shards = tree.shards().filter(|shard| is_on(shard.leader(), shard.planned()));
     let shards = shards.filter(|shard| shard.leader() == Some(id) || !shard.collection.is_satellite());
     let logs = tree.logs().filter(|log| is_on(log.leader(), log.participants()));
@@ -43,12 +55,12 @@ pub fn replicas_on(tree: &Tree, id: &str, leaders_only: bool) -> Vec<String> {
 fn server_job(
     snapshot: &Snapshot,
     server: &Server<'_>,
-    kind: &str,
+    kind: JobKind,
     step: Step,
     check: impl FnOnce(Step) -> Decision,
 ) -> Decision {
     if let Some(open) = Job::all_open(&snapshot.tree).find(|job| job.string("server") == Some(server.id)) {
-        if open.kind() == kind {
+        if open.kind() == Some(kind) {
             return Ok(job::resume(step, &open));
         }
         refuse!(
@@ -84,15 +96,17 @@ fn server_job(
             listed(server.lock().holders())
         );
     }
-    job::create(snapshot, check(step)?, json!({ "type": kind, "server": server.id }))
+
+    job::create(snapshot, check(step)?, kind, [("server", json!(server.id))])
 }
 
 /// Says why the other DB-servers are too few to take the shards of this one, if they are.
 pub(crate) fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<String> {
     let tree = &snapshot.tree;
-    let is_target =
-        |other: &Server<'_>| other.id != server.id && other.accepts_shards() && !other.has_maintenance(snapshot.now);
-    let targets = tree.planned_servers(Role::DbServer).filter(is_target).count() as u64;
+    let targets = tree
+        .planned_servers(Role::DbServer)
+        .filter(|other| other.id != server.id && other.accepts_shards() && !other.has_maintenance(snapshot.now))
+        .count() as u64;
 
     let largest = tree
         .collections()
@@ -112,11 +126,12 @@ pub(crate) fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Optio
 /// # Errors
 /// The server is unknown, not `GOOD` or busy, or the others cannot take its shards.
 pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
-    let (tree, server) = (&snapshot.tree, find_server(snapshot, name, Some(Role::DbServer))?);
-    let replicas = count(replicas_on(tree, server.id, false).len(), "replica");
+    let tree = &snapshot.tree;
+    let server = find_server(snapshot, name, Some(Role::DbServer))?;
+    let replicas = count(replicas_on(tree, server.id, Replicas::All).len(), "replica");
     let step = Step::new("clean", format!("out {} with its {replicas}", server.name()));
 
-    server_job(snapshot, &server, "cleanOutServer", step, |step| {
+    server_job(snapshot, &server, JobKind::CleanOutServer, step, |step| {
         if let Some(shortage) = server_shortage(snapshot, &server) {
             refuse!("{shortage}; add one first");
         }
@@ -136,10 +151,11 @@ pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
 /// # Errors
 /// The server is unknown, not `GOOD` or busy.
 pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
-    let (tree, server) = (&snapshot.tree, find_server(snapshot, name, Some(Role::DbServer))?);
+    let tree = &snapshot.tree;
+    let server = find_server(snapshot, name, Some(Role::DbServer))?;
     let step = Step::new("move", format!("the leaderships of {} to its followers", server.name()));
 
-    server_job(snapshot, &server, "resignLeadership", step, |step| {
+    server_job(snapshot, &server, JobKind::ResignLeadership, step, |step| {
         if !tree
             .planned_servers(Role::DbServer)
             .any(|other| other.id != server.id && other.is_available())
@@ -175,6 +191,7 @@ pub fn remove(snapshot: &Snapshot, name: &str) -> Decision {
     removal(snapshot, &find_server(snapshot, name, None)?)
 }
 
+/// Like [`remove`], for a server that is known already.
 pub(crate) fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
     let (tree, name) = (&snapshot.tree, server.name());
     if !server.is_failed() {
@@ -208,10 +225,10 @@ pub(crate) fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
     for list in ["Target/CleanedServers", "Target/ToBeCleanedServers"] {
         step = step.erase(&tree.node(list), &Value::from(server.id));
     }
-    Ok(match snapshot.now {
-        Some(now) => step.set(&server.entry("Target/RemovedServers"), timestamp(now)),
-        None => step,
-    })
+    if let Some(now) = snapshot.now {
+        step = step.set(&server.entry("Target/RemovedServers"), timestamp(now));
+    }
+    Ok(step)
 }
 
 /// Requires that no shard or log may need the data of a `FAILED` DB-server.
@@ -222,7 +239,8 @@ fn require_unused(tree: &Tree, server: &Server<'_>) -> Result<(), Refusal> {
             server.name()
         );
     }
-    let mut uses = replicas_on(tree, server.id, false);
+
+    let mut uses = replicas_on(tree, server.id, Replicas::All);
     for (database, logs) in tree.node("Target/ReplicatedLogs").searched().children() {
         let requested = logs
             .children()
@@ -233,10 +251,11 @@ fn require_unused(tree: &Tree, server: &Server<'_>) -> Result<(), Refusal> {
     // Its replica of a satellite collection counts while that has no leader, and so does a shard that nobody has taken
     // over from it. A FAILED server reports nothing new, so that Current is no precondition.
     let unrecorded = tree.without_recording();
-    let is_needed = |shard: &Shard<'_>| {
+    let needed = unrecorded.shards().filter(|shard| {
         shard.planned().contains(&server.id) && needs_failover(shard) || shard.in_sync().first() == Some(&server.id)
-    };
-    uses.extend(unrecorded.shards().filter(is_needed).map(|shard| shard.name.to_owned()));
+    });
+    uses.extend(needed.map(|shard| shard.name.to_owned()));
+
     match uses.first() {
         Some(first) => refuse!(
             "{} still has shards or logs, such as {first}; see `agencysh doctor`",

@@ -1,6 +1,6 @@
 //! Moves, forced failovers, and the replacement of followers.
 
-use agencysh_model::{Job, Role, Server, Shard, ShardGroup, Snapshot, server_id};
+use agencysh_model::{Job, JobKind, Role, Server, Shard, ShardGroup, Snapshot, server_id};
 use serde_json::json;
 
 use super::{Decision, find_server, job, refuse};
@@ -11,8 +11,8 @@ use crate::{Refusal, Step};
 pub(crate) const LEADER_CHANGE: &str = "the new leader accepts writes at once, which the former one would overwrite";
 
 fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Refusal> {
-    let unknown = || Refusal::UnknownName(format!("unknown shard '{name}'; its name is like s1234"));
-    snapshot.tree.find_shard(name).ok_or_else(unknown)
+    let shard = snapshot.tree.find_shard(name);
+    shard.ok_or_else(|| Refusal::UnknownName(format!("unknown shard '{name}'; its name is like s1234")))
 }
 
 /// Such as `s11 of shop/orders and 2 shards that are distributed like it`.
@@ -143,7 +143,7 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
 
     if let Some(open) = Job::all_open(&snapshot.tree).find(|job| job.string("shard") == Some(prototype.name)) {
         let servers = ["fromServer", "toServer"].map(|key| open.string(key));
-        if open.kind() == "moveShard" && servers == [Some(from.id), Some(to.id)] {
+        if open.kind() == Some(JobKind::MoveShard) && servers == [Some(from.id), Some(to.id)] {
             return Ok(job::resume(step, &open));
         }
         refuse!(
@@ -159,7 +159,8 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
     require_fit(snapshot, &to)?;
 
     let planned = prototype.planned();
-    let (is_leader, is_swap) = (prototype.leader() == Some(from.id), planned.contains(&to.id));
+    let is_leader = prototype.leader() == Some(from.id);
+    let is_swap = planned.contains(&to.id);
     if prototype.collection.distribute_shards_like().is_some() {
         refuse!(
             "the prototype of {} is missing or has a prototype itself; see `agencysh doctor`",
@@ -188,12 +189,17 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
         );
     }
 
-    let job = json!({
-        "type": "moveShard", "database": prototype.collection.database, "collection": prototype.collection.id,
-        "shard": prototype.name, "fromServer": from.id, "toServer": to.id,
-        "isLeader": is_leader, "remainsFollower": is_swap, "tryUndo": false,
-    });
-    job::create(snapshot, step, job)
+    let parameters = [
+        ("database", json!(prototype.collection.database)),
+        ("collection", json!(prototype.collection.id)),
+        ("shard", json!(prototype.name)),
+        ("fromServer", json!(from.id)),
+        ("toServer", json!(to.id)),
+        ("isLeader", json!(is_leader)),
+        ("remainsFollower", json!(is_swap)),
+        ("tryUndo", json!(false)),
+    ];
+    job::create(snapshot, step, JobKind::MoveShard, parameters)
 }
 
 /// The followers of a shard with replication version 1 that lack writes, while no job is working on it.
@@ -221,12 +227,10 @@ pub fn stale_followers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
 /// # Errors
 /// A name is unknown, the shard is busy or has no working leader, or the follower holds every write of a shard.
 pub fn resync(snapshot: &Snapshot, shard: &str, server: &str) -> Decision {
-    let (shard, server) = (
-        find_shard(snapshot, shard)?,
-        find_server(snapshot, server, Some(Role::DbServer))?,
-    );
+    let shard = find_shard(snapshot, shard)?;
+    let server = find_server(snapshot, server, Some(Role::DbServer))?;
     let group = changeable_group(&shard)?;
-    if !shard.planned().contains(&server.id) || group.shards().iter().any(|one| one.leader() == Some(server.id)) {
+    if !shard.planned().contains(&server.id) || group.shards().iter().any(|member| member.leader() == Some(server.id)) {
         refuse!("{} is not a follower of {}", server.name(), shard.name);
     }
 
@@ -273,13 +277,68 @@ pub fn needs_failover(shard: &Shard<'_>) -> bool {
         && !shard.collection.is_building()
 }
 
+/// The living follower to promote: the `requested` one, or else one that has all writes and can take over.
+fn choose_leader<'a>(
+    snapshot: &'a Snapshot,
+    shard: &Shard<'a>,
+    group: &ShardGroup<'a>,
+    followers: &[&'a str],
+    requested: Option<&str>,
+) -> Result<Server<'a>, Refusal> {
+    let tree = &snapshot.tree;
+    let successor = group
+        .successors()
+        .into_iter()
+        .find(|id| require_fit(snapshot, &tree.server(id)).is_ok());
+
+    let leader = match (requested, successor) {
+        (Some(name), _) => find_server(snapshot, name, Some(Role::DbServer))?,
+        (None, Some(successor)) => tree.server(successor),
+        (None, None) if followers.is_empty() => {
+            refuse!("{} has no living follower; start its leader again", shard.name)
+        }
+        (None, None) => {
+            if let Some(complete) = group.complete_copies().into_iter().find(|id| followers.contains(id)) {
+                refuse!(
+                    "{} has all writes, but cannot take over at present; wait for it",
+                    server_with_state(snapshot, complete)
+                );
+            }
+            refuse!(
+                "no living follower of {} has all writes; name the one to promote: {}",
+                shard.name,
+                names(snapshot, followers.iter().copied())
+            )
+        }
+    };
+
+    if !followers.contains(&leader.id) {
+        refuse!(
+            "{} is not a living follower of {}; these are: {}",
+            leader.name(),
+            shard.name,
+            names(snapshot, followers.iter().copied())
+        );
+    }
+    Ok(leader)
+}
+
+/// The names of the shards in a group of which a server is not known to have all writes.
+fn incomplete_on<'a>(group: &ShardGroup<'a>, id: &str) -> Vec<&'a str> {
+    let incomplete = group
+        .visible_shards()
+        .filter(|shard| !shard.complete_copies().contains(&id));
+    incomplete.map(|shard| shard.name).collect()
+}
+
 /// Makes a follower the leader of a shard whose leader is lost. Without `server`, it is one that holds every write.
 /// A follower that lacks writes is promoted only if no living server has more, and the step warns of the loss.
 ///
 /// # Errors
 /// A name is unknown, the shard is busy, its leader is not lost, or another follower is the better choice.
 pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decision {
-    let (tree, shard) = (&snapshot.tree, find_shard(snapshot, shard)?);
+    let tree = &snapshot.tree;
+    let shard = find_shard(snapshot, shard)?;
     let group = changeable_group(&shard)?;
     let Some(former) = shard.leader() else {
         refuse!("{} has no planned server", shard.name)
@@ -301,35 +360,7 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
 
     let mut followers = shard.planned();
     followers.retain(|id| *id != former && !tree.server(id).is_lost());
-    let is_fit = |id: &&str| require_fit(snapshot, &tree.server(id)).is_ok();
-    let leader = match (server, group.successors().into_iter().find(is_fit)) {
-        (Some(name), _) => find_server(snapshot, name, Some(Role::DbServer))?,
-        (None, Some(successor)) => tree.server(successor),
-        (None, None) if followers.is_empty() => {
-            refuse!("{} has no living follower; start its leader again", shard.name)
-        }
-        (None, None) => {
-            if let Some(complete) = group.complete_copies().into_iter().find(|id| followers.contains(id)) {
-                refuse!(
-                    "{} has all writes, but cannot take over at present; wait for it",
-                    server_with_state(snapshot, complete)
-                );
-            }
-            let followers = names(snapshot, followers);
-            refuse!(
-                "no living follower of {} has all writes; name the one to promote: {followers}",
-                shard.name
-            )
-        }
-    };
-    if !followers.contains(&leader.id) {
-        refuse!(
-            "{} is not a living follower of {}; these are: {}",
-            leader.name(),
-            shard.name,
-            names(snapshot, followers)
-        );
-    }
+    let leader = choose_leader(snapshot, &shard, &group, &followers, server)?;
     require_fit(snapshot, &leader)?;
     if let Some(other) = group
         .visible_shards()
@@ -342,19 +373,12 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
         );
     }
 
-    let incomplete_on = |id: &str| -> Vec<&str> {
-        group
-            .visible_shards()
-            .filter(|one| !one.complete_copies().contains(&id))
-            .map(|one| one.name)
-            .collect()
-    };
-    let losing = incomplete_on(leader.id);
-    let is_better = |id: &&str| {
-        let theirs = incomplete_on(id);
+    let losing = incomplete_on(&group, leader.id);
+    let better = followers.iter().find(|id| {
+        let theirs = incomplete_on(&group, id);
         theirs.len() < losing.len() && theirs.iter().all(|name| losing.contains(name))
-    };
-    if let Some(better) = followers.iter().copied().find(is_better) {
+    });
+    if let Some(better) = better {
         let better = server_with_state(snapshot, better);
         refuse!(
             "{} lacks writes that {better} has; promote that one, when it is ready",

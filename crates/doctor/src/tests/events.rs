@@ -305,17 +305,18 @@ fn the_last_event_of_a_collection_agrees_with_the_diagnosis() {
             let (name, path) = (format!("d/c{id}"), format!("/Collections/d/{id}/"));
 
             let last = events.iter().rfind(|event| event.collections.contains(&name));
-            let told = match last.map(|event| event.kind) {
+            let reported = match last.map(|event| event.kind) {
                 Some(EventKind::Unavailable) => Some(Impact::Unavailable),
                 Some(EventKind::Degraded | EventKind::Available) => Some(Impact::Degraded),
                 _ => None,
             };
-            let found = findings
+
+            let diagnosed = findings
                 .iter()
-                .find(|finding| finding.paths.iter().any(|at| at.contains(&path)));
+                .find(|finding| finding.paths.iter().any(|evidence| evidence.contains(&path)));
             assert_eq!(
-                told,
-                found.map(|finding| finding.impact),
+                reported,
+                diagnosed.map(|finding| finding.impact),
                 "seed {seed}, {name}: {:#?}",
                 story.texts()
             );
@@ -343,16 +344,10 @@ fn following_a_log_gives_the_same_events_as_reading_it() {
 
 #[test]
 fn any_value_at_any_path_gives_lines_without_control_characters() {
-    fn paths(value: &Json, path: &str, found: &mut Vec<String>) {
-        for (key, child) in value.as_object().into_iter().flatten() {
-            found.push(format!("{path}{key}"));
-            paths(child, &format!("{path}{key}/"), found);
-        }
-    }
     let mut story = failover();
     story.after(1, TestCluster::replication2);
-    let (intact, mut all) = (story.cluster.clone(), Vec::new());
-    paths(&intact.tree, "", &mut all);
+    let intact = story.cluster.clone();
+    let all = intact.paths();
 
     let values = [
         Json::Null,

@@ -22,7 +22,7 @@ fn healthy() -> TestCluster {
     cluster
 }
 
-fn found(changes: Json) -> Vec<Finding> {
+fn findings_with(changes: Json) -> Vec<Finding> {
     diagnose(&healthy().with(changes).snapshot(), &[])
 }
 
@@ -265,8 +265,34 @@ fn states_that_are_intended_or_pass_are_no_problems() {
         json!({"Target/HotBackup": {"Transfers": {"Upload": {"s3": {"b": "1"}}},
             "TransferJobs": {"1": {"DBServers": {"PRMR-A": {"Status": "STARTED", "rebootId": 1}}}}}}),
     ] {
-        let findings = found(changes.clone());
+        let findings = findings_with(changes.clone());
         assert!(findings.is_empty(), "{changes}: {findings:#?}");
+    }
+}
+
+#[test]
+fn an_empty_follower_of_a_shard_with_one_replica_is_no_copy() {
+    for (in_sync, candidates, is_only_copy) in [("C", "C", true), ("C", "CA", false), ("CA", "C", false)] {
+        let mut cluster = TestCluster::new();
+        cluster.collection(10, "CA").report(10, in_sync, candidates);
+        cluster.set("Plan/Collections/d/10/replicationFactor", json!(1));
+
+        let findings = diagnose(&cluster.health("C", "FAILED").snapshot(), &["shard-on-failed-server"]);
+        let Finding { cause, next_step, .. } = &findings[0];
+        assert_eq!(cause.starts_with("the only copy is on"), is_only_copy, "{cause}");
+        assert_eq!(next_step.contains("shard failover"), !is_only_copy, "{next_step}");
+    }
+}
+
+#[test]
+fn a_missing_attribute_of_a_job_is_told_from_one_of_another_type() {
+    for (job, expected) in [
+        (json!({"type": "moveShard"}), "the jobId of a job is missing"),
+        (json!({"type": 1, "jobId": "7"}), "the type of a job is not a string"),
+    ] {
+        let mut cluster = TestCluster::new();
+        let findings = diagnose(&cluster.set("Target/ToDo/7", job).snapshot(), &["job-malformed"]);
+        assert!(findings[0].cause.starts_with(expected), "{}", findings[0].cause);
     }
 }
 
@@ -284,7 +310,7 @@ fn the_consequence_comes_first_and_tells_unavailable_from_degraded() {
     let findings = diagnose(&cluster.snapshot(), &["shard-on-failed-server", "collection-leftover"]);
     let summary: Vec<_> = findings
         .iter()
-        .map(|one| (one.impact, &*one.consequence, &*one.cause))
+        .map(|finding| (finding.impact, &*finding.consequence, &*finding.cause))
         .collect();
     let no_follower = "the leader is DBServer0003 (FAILED for 4 min), \
         and no running follower is known to have all writes";
@@ -338,7 +364,7 @@ fn a_lock_keeps_its_running_holders() {
 #[test]
 fn a_running_hot_backup_and_a_replication_target_are_left_alone() {
     let soon = "2025-01-01T12:02:00Z";
-    let backup = found(json!({"Target/HotBackup/Create": soon, "Supervision/Maintenance": soon}));
+    let backup = findings_with(json!({"Target/HotBackup/Create": soon, "Supervision/Maintenance": soon}));
 
     let mut root = json!({"arango": healthy().set("Readonly", json!(true)).tree});
     root["arangodb"] = json!({"arangosync": {"synchronizationState": {"incoming": {"state": "running"}}}});
@@ -398,8 +424,8 @@ fn any_part_of_a_healthy_tree_has_no_finding_but_that_it_is_a_part() {
             part.set(path, whole.pointer(&format!("/{path}")).unwrap().clone());
         }
         let snapshot = Snapshot::of_dump(json!({"arango": part.tree}).into(), None, Agents::default());
-        let found: Vec<_> = diagnose(&snapshot, &[]).iter().map(|finding| finding.id).collect();
-        assert_eq!(found, ["tree-incomplete"], "{read:?}");
+        let reported: Vec<_> = diagnose(&snapshot, &[]).iter().map(|finding| finding.id).collect();
+        assert_eq!(reported, ["tree-incomplete"], "{read:?}");
     }
 }
 
@@ -420,16 +446,9 @@ fn a_fault_is_found_in_a_part_of_the_tree_but_gets_no_fix() {
 
 #[test]
 fn no_value_at_any_path_causes_a_panic() {
-    fn paths(prefix: &str, value: &Json, all: &mut Vec<String>) {
-        for (key, child) in value.as_object().into_iter().flatten() {
-            all.push(format!("{prefix}{key}"));
-            paths(&format!("{prefix}{key}/"), child, all);
-        }
-    }
     let mut cluster = healthy();
     cluster.with(json!({"Target/Pending/7": move_of_s11(), "Supervision/Shards/s11": "7"}));
-    let mut all = Vec::new();
-    paths("", &cluster.tree, &mut all);
+    let all = cluster.paths();
 
     let rubbish = [
         Json::Null,

@@ -23,6 +23,14 @@ fn ids(letters: &str) -> Vec<String> {
     letters.chars().map(|letter| format!("PRMR-{letter}")).collect()
 }
 
+/// Appends the paths of all keys below a value.
+fn collect_paths(value: &Json, prefix: &str, paths: &mut Vec<String>) {
+    for (key, child) in value.as_object().into_iter().flatten() {
+        paths.push(format!("{prefix}{key}"));
+        collect_paths(child, &format!("{prefix}{key}/"), paths);
+    }
+}
+
 /// The tree below `/arango`, and the configuration of each agent.
 #[derive(Clone, Debug)]
 struct TestCluster {
@@ -222,6 +230,13 @@ impl TestCluster {
         ));
         self.tree = store.get("/arango").unwrap().into();
         matches!(outcome, TransactionOutcome::Applied { .. })
+    }
+
+    /// The paths of all keys in the tree, parents before their children.
+    fn paths(&self) -> Vec<String> {
+        let mut paths = Vec::new();
+        collect_paths(&self.tree, "", &mut paths);
+        paths
     }
 
     /// The value at a path; `null` if there is none.

@@ -88,28 +88,28 @@ fn the_headline_says_whether_anything_is_unavailable_and_how_certain_that_is() {
 fn collections_are_sorted_by_harm_and_name_their_problem() {
     let mut cluster = cluster();
     cluster.system_collections().collection(40, "DC").health("C", "FAILED");
-    let found = overview(&cluster.snapshot(), &[]);
+    let report = overview(&cluster.snapshot(), &[]);
 
-    let first: Vec<_> = found
+    let first: Vec<_> = report
         .collections
         .iter()
         .take(3)
-        .map(|it| (&*it.name, it.harm))
+        .map(|collection| (&*collection.name, collection.harm))
         .collect();
     let harms = [Some(Impact::Unavailable), Some(Impact::Degraded), None];
     assert_eq!(
         first,
         ["d/c30", "d/c40", "d/c10"].into_iter().zip(harms).collect::<Vec<_>>()
     );
-    assert!(found.collections.last().unwrap().is_system);
+    assert!(report.collections.last().unwrap().is_system);
 
-    let shard = &found.collections[0].shards[0];
-    let problem = &found.problems[shard.problem.unwrap()];
+    let shard = &report.collections[0].shards[0];
+    let problem = &report.problems[shard.problem.unwrap()];
     assert!(problem.finding.cause.starts_with("the only copy is on DBServer0003"));
     assert_eq!(problem.since, parse_timestamp("2025-01-01T11:56:00Z"));
     assert_eq!(shard.replicas[0].state, ReplicaState::Lost);
 
-    let server = &found.servers[2];
+    let server = &report.servers[2];
     assert_eq!(
         (&*server.status, server.shards.led, server.shards.followed),
         ("FAILED", 1, 1)
@@ -135,21 +135,29 @@ fn a_replaced_follower_does_no_harm() {
     cluster
         .collection(40, "BD")
         .set("Plan/Collections/d/40/shards/s41", json!(ids("BCD")));
-    let found = overview(&cluster.health("C", "FAILED").snapshot(), &[]);
+    let report = overview(&cluster.health("C", "FAILED").snapshot(), &[]);
     assert_eq!(
-        found.collections.iter().find(|it| it.name == "d/c40").unwrap().harm,
+        report
+            .collections
+            .iter()
+            .find(|collection| collection.name == "d/c40")
+            .unwrap()
+            .harm,
         None
     );
 }
 
 #[test]
 fn a_failover_is_an_outage_until_the_new_leader_has_taken_over() {
-    let found = overview_with(json!({
+    let report = overview_with(json!({
         "Target/Pending/7": shard_job("7", "failedLeader"), "Target/Pending/7/toServer": "PRMR-B",
         "Supervision/Shards/s11": "7", "Supervision/Health/PRMR-A/Status": "FAILED",
         "Plan/Collections/d/10/shards/s11": ids("BA"), "Plan/Collections/d/20/shards/s21": ids("BA"),
     }));
-    assert_eq!(found.headline, "Unavailable: d/c10 and d/c20 cannot be read or written");
+    assert_eq!(
+        report.headline,
+        "Unavailable: d/c10 and d/c20 cannot be read or written"
+    );
 }
 
 #[test]
@@ -174,9 +182,9 @@ fn events_date_the_harm_that_has_not_ended() {
         event(EventKind::Degraded, "2025-01-01T11:00:00Z"),
         event(EventKind::Degraded, NOW),
     ];
-    let found = overview(&snapshot, &events);
-    assert_eq!(found.problems[0].since, parse_timestamp("2025-01-01T11:00:00Z"));
-    assert!(!found.needs_events());
+    let report = overview(&snapshot, &events);
+    assert_eq!(report.problems[0].since, parse_timestamp("2025-01-01T11:00:00Z"));
+    assert!(!report.needs_events());
 }
 
 #[test]
@@ -208,8 +216,8 @@ fn a_job_says_why_it_waits() {
         (json!({queued: job("7", "newKind", json!({}))}), "unknown, as agencysh does not know newKind jobs"),
     ] {
         let jobs = job_summaries(&cluster().with(changes).snapshot());
-        let found = jobs.iter().find(|job| job.id == "7").and_then(|job| job.waiting.clone()).unwrap();
-        assert!(found.starts_with(reason), "{found}; expected: {reason}");
+        let waiting = jobs.iter().find(|job| job.id == "7").and_then(|job| job.waiting.clone()).unwrap();
+        assert!(waiting.starts_with(reason), "{waiting}; expected: {reason}");
     }
 
     let tree = cluster().with(json!({running: shard_move})).tree.clone();

@@ -54,17 +54,17 @@ fn a_failover_takes_the_follower_with_all_writes_and_cannot_be_undone() {
     let mut cluster = group();
     assert_refused(
         &cluster,
-        |s| shard::failover(s, "s11", None),
+        |snapshot| shard::failover(snapshot, "s11", None),
         "the leader of s11 is DBServer0001 (GOOD)",
     );
     cluster.health("A", "FAILED").report(20, "A", "AC");
     assert_refused(
         &cluster,
-        |s| shard::failover(s, "s11", Some("PRMR-B")),
+        |snapshot| shard::failover(snapshot, "s11", Some("PRMR-B")),
         "DBServer0002 lacks writes that DBServer0003",
     );
 
-    let change = repair(&mut cluster, |s| shard::failover(s, "s11", None));
+    let change = repair(&mut cluster, |snapshot| shard::failover(snapshot, "s11", None));
     assert_eq!([cluster.planned(10), cluster.planned(20)], ["CBA", "CBA"]);
     assert!(change.steps()[0].warnings.is_empty() && change.undo().is_err());
     assert_eq!(*cluster.get("Plan/Version"), 2);
@@ -74,7 +74,11 @@ fn a_failover_takes_the_follower_with_all_writes_and_cannot_be_undone() {
 fn a_failover_that_may_lose_writes_needs_a_name_and_warns() {
     let mut cluster = group();
     cluster.health("A", "FAILED").report(20, "A", "A");
-    assert_refused(&cluster, |s| shard::failover(s, "s11", None), "name the one to promote");
+    assert_refused(
+        &cluster,
+        |snapshot| shard::failover(snapshot, "s11", None),
+        "name the one to promote",
+    );
     let to_b = |snapshot: &Snapshot| shard::failover(snapshot, "s11", Some("PRMR-B"));
     assert_refused(
         cluster.clone().clone_of_10(30, "AC"),
@@ -88,7 +92,9 @@ fn a_failover_that_may_lose_writes_needs_a_name_and_warns() {
         "has a prototype itself",
     );
 
-    let change = repair(&mut cluster, |s| shard::failover(s, "s11", Some("DBServer0002")));
+    let change = repair(&mut cluster, |snapshot| {
+        shard::failover(snapshot, "s11", Some("DBServer0002"))
+    });
     assert!(
         change.steps()[0].warnings[0]
             .starts_with("DATA MAY BE LOST: DBServer0002 is not known to have all writes of s21")
@@ -190,7 +196,7 @@ fn a_move_is_a_job_for_the_prototype_and_is_resumed_rather_than_repeated() {
     );
     assert_refused(
         &cluster,
-        |s| shard::move_replica(s, "s11", "PRMR-B", "PRMR-C"),
+        |snapshot| shard::move_replica(snapshot, "s11", "PRMR-B", "PRMR-C"),
         "has a replica of s11 already",
     );
 
@@ -219,7 +225,10 @@ fn a_rebalancing_leaves_out_what_cannot_move_and_counts_moves_under_way() {
         "Current/Collections/d/14": null, "Current/MaintenanceDBServers/PRMR-D": {}}),
     );
     let moves = rebalance::plan(&cluster.snapshot(), 100).moves;
-    let planned: Vec<_> = moves.iter().map(|one| (&*one.shard, &*one.to)).collect();
+    let planned: Vec<_> = moves
+        .iter()
+        .map(|shard_move| (&*shard_move.shard, &*shard_move.to))
+        .collect();
     assert_eq!(
         planned,
         [
@@ -248,7 +257,7 @@ fn a_server_is_cleaned_out_only_if_the_others_can_take_its_shards() {
     assert_refused(group().health("A", "FAILED"), clean_out, "not a running DB-server");
     assert_refused(
         &group(),
-        |s| server::clean_out(s, "CRDN-1"),
+        |snapshot| server::clean_out(snapshot, "CRDN-1"),
         "unknown DB-server 'CRDN-1'",
     );
     assert_eq!(repair(&mut group(), clean_out).steps()[0].job.as_deref(), Some("10000"));
@@ -336,14 +345,18 @@ fn settings_go_to_the_collections_that_they_suit_and_to_the_database() {
     };
     assert_refused(
         &cluster,
-        |s| collection::set(s, "d", &too_high),
+        |snapshot| collection::set(snapshot, "d", &too_high),
         "higher than the replicationFactor",
     );
     let misspelt = Settings {
         collections: vec!["c11".to_owned()],
         ..settings
     };
-    assert_refused(&cluster, |s| collection::set(s, "d", &misspelt), "no collection 'c11'");
+    assert_refused(
+        &cluster,
+        |snapshot| collection::set(snapshot, "d", &misspelt),
+        "no collection 'c11'",
+    );
 }
 
 #[test]

@@ -21,7 +21,7 @@ fn assert_no(verdict: Verdict, reason: &str) {
     let Verdict::No(obstacles) = &verdict else {
         panic!("expected '{reason}': {verdict:?}")
     };
-    let has_reason = obstacles.iter().any(|one| one.explanation.contains(reason));
+    let has_reason = obstacles.iter().any(|obstacle| obstacle.explanation.contains(reason));
     assert!(has_reason, "expected '{reason}': {verdict:?}");
 }
 

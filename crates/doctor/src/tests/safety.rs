@@ -161,7 +161,7 @@ impl Generator {
     fn repair(&mut self, cluster: &TestCluster) -> Option<(&'static str, Change)> {
         let snapshot = &cluster.snapshot();
         let name = format!("s{}", self.one_of(&COLLECTIONS) + 1);
-        let [one, other] = [0, 1].map(|_| format!("PRMR-{}", self.one_of(&SERVERS[..4])));
+        let [first, second] = [0, 1].map(|_| format!("PRMR-{}", self.one_of(&SERVERS[..4])));
         let settings = Settings {
             write_concern: Some(2),
             sharding_strategy: Some("hash".to_owned()),
@@ -181,18 +181,20 @@ impl Generator {
         ]);
         let change = match kind {
             "fix" => Ok(fix(snapshot, &[])),
-            "failover" => Change::of(snapshot, |s| {
-                shard::failover(s, &name, self.chance(0.8).then_some(&one))
+            "failover" => Change::of(snapshot, |snapshot| {
+                shard::failover(snapshot, &name, self.chance(0.8).then_some(&first))
             }),
-            "resync" => Change::of(snapshot, |s| shard::resync(s, &name, &one)),
-            "remove" => Change::of(snapshot, |s| server::remove(s, &one)),
-            "set" => Change::of(snapshot, |s| collection::set(s, "d", &settings)),
-            "clean out" => Change::of(snapshot, |s| server::clean_out(s, &one)),
+            "resync" => Change::of(snapshot, |snapshot| shard::resync(snapshot, &name, &first)),
+            "remove" => Change::of(snapshot, |snapshot| server::remove(snapshot, &first)),
+            "set" => Change::of(snapshot, |snapshot| collection::set(snapshot, "d", &settings)),
+            "clean out" => Change::of(snapshot, |snapshot| server::clean_out(snapshot, &first)),
             _ => match rebalance::plan(snapshot, 1).moves.pop() {
-                Some(planned) => Change::of(snapshot, |s| {
-                    shard::move_replica(s, &planned.shard, &planned.from, &planned.to)
+                Some(planned) => Change::of(snapshot, |snapshot| {
+                    shard::move_replica(snapshot, &planned.shard, &planned.from, &planned.to)
                 }),
-                None => Change::of(snapshot, |s| shard::move_replica(s, &name, &one, &other)),
+                None => Change::of(snapshot, |snapshot| {
+                    shard::move_replica(snapshot, &name, &first, &second)
+                }),
             },
         };
         change
@@ -218,34 +220,33 @@ impl ShardFacts {
 }
 
 fn shards(cluster: &TestCluster) -> BTreeMap<String, ShardFacts> {
-    let servers = |list: &Json| -> Vec<String> {
-        list.as_array()
-            .into_iter()
-            .flatten()
-            .map(|id| id.as_str().unwrap().replace('_', ""))
-            .collect()
-    };
-    let facts = |(id, plan): (&String, &Json)| {
+    let mut shards = BTreeMap::new();
+    for (id, plan) in cluster.get("Plan/Collections/d").as_object().into_iter().flatten() {
         let name = format!("s{}", id.parse::<u32>().unwrap() + 1);
         let report = cluster.get(&format!("Current/Collections/d/{id}/{name}"));
-        let reported = [servers(&report["servers"]), servers(&report["failoverCandidates"])].concat();
-        let planned = servers(&plan["shards"][&name]);
-        (
-            name,
-            ShardFacts {
-                planned,
-                reported: reported.into_iter().collect(),
-                is_building: plan["isBuilding"] == true,
-            },
-        )
-    };
-    cluster
-        .get("Plan/Collections/d")
-        .as_object()
-        .into_iter()
-        .flatten()
-        .map(facts)
-        .collect()
+        let reported = [
+            server_ids(&report["servers"]),
+            server_ids(&report["failoverCandidates"]),
+        ]
+        .concat();
+        let facts = ShardFacts {
+            planned: server_ids(&plan["shards"][&name]),
+            reported: reported.into_iter().collect(),
+            is_building: plan["isBuilding"] == true,
+        };
+        shards.insert(name, facts);
+    }
+    shards
+}
+
+/// The ids in a list of servers, without the mark of a resigned leader.
+fn server_ids(list: &Json) -> Vec<String> {
+    let entries = list.as_array().into_iter().flatten();
+    entries.map(|id| id.as_str().unwrap().replace('_', "")).collect()
+}
+
+fn ensure(holds: bool, violation: String) -> Result<(), String> {
+    if holds { Ok(()) } else { Err(violation) }
 }
 
 /// Sends a transaction and checks the invariants; returns whether it was applied. `warning` is what the user was told.
@@ -254,7 +255,7 @@ fn apply_safely(cluster: &mut TestCluster, transaction: &Transaction, warning: &
     if !cluster.apply(transaction) {
         return Ok(false);
     }
-    let ensure = |holds: bool, violation: String| if holds { Ok(()) } else { Err(violation) };
+
     let status = |id: &String| before.get(&format!("Supervision/Health/{id}/Status"));
     let (old_shards, new_shards) = (shards(&before), shards(cluster));
 

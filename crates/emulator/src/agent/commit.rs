@@ -21,8 +21,9 @@ impl Agent {
         loop {
             let commit_index = progress.borrow_and_update().index;
             if commit_index >= index {
-                let logged = self.machine.read(|state| state.term_at(index));
-                if logged.is_some() && term.is_some() && logged != term {
+                // a later leader may have put another entry at this index
+                let logged_term = self.machine.read(|state| state.term_at(index));
+                if logged_term.is_some() && term.is_some() && logged_term != term {
                     return Err(ApiError::LeadershipLost);
                 }
                 self.polls.wait_for_responses(commit_index).await;
@@ -59,11 +60,14 @@ pub(super) struct PendingPolls {
 }
 
 /// Removes a poll when dropped.
-struct PollGuard(watch::Sender<BTreeSet<PollKey>>, PollKey);
+struct PollGuard {
+    polls: watch::Sender<BTreeSet<PollKey>>,
+    key: PollKey,
+}
 
 impl Drop for PollGuard {
     fn drop(&mut self) {
-        self.0.send_if_modified(|polls| polls.remove(&self.1));
+        self.polls.send_if_modified(|polls| polls.remove(&self.key));
     }
 }
 
@@ -82,19 +86,23 @@ impl PendingPolls {
 
     /// Registers a poll that waits for `index`. The guard is an extension of its response.
     pub(super) fn register(&self, index: u64) -> ResponseGuard {
-        let mut poll = (index, 0);
+        let mut key = (index, 0);
         self.polls.send_modify(|polls| {
             let last = polls.range((index, 0)..=(index, u64::MAX)).next_back();
-            poll.1 = last.map_or(0, |(_, number)| number + 1);
-            polls.insert(poll);
+            key = (index, last.map_or(0, |(_, number)| number + 1));
+            polls.insert(key);
         });
-        ResponseGuard::new(PollGuard(self.polls.clone(), poll))
+        ResponseGuard::new(PollGuard {
+            polls: self.polls.clone(),
+            key,
+        })
     }
 
     /// Returns when no poll waits for an index up to `commit_index`.
     pub(super) async fn wait_for_responses(&self, commit_index: u64) {
         let mut polls = self.polls.subscribe();
-        let all = polls.wait_for(|p| p.first().is_none_or(|(index, _)| *index > commit_index));
-        let _ = tokio::time::timeout(POLL_RESPONSE_TIMEOUT, all).await;
+        let responded = polls.wait_for(|polls| polls.first().is_none_or(|(index, _)| *index > commit_index));
+        // a stuck poll is no reason to fail a committed write
+        let _ = tokio::time::timeout(POLL_RESPONSE_TIMEOUT, responded).await;
     }
 }

@@ -40,7 +40,7 @@ pub struct AgentConfig {
     pub limits: ServerLimits,
     /// Log levels of the process.
     pub log: LogControl,
-    /// Also receive the trace of Raft.
+    /// Logs of the host, which also receive the trace of Raft.
     pub host_logs: HostLogs,
     /// Names of the agents in the trace of Raft, by id; the default is the beginning of the id.
     pub names: BTreeMap<String, String>,
@@ -88,6 +88,8 @@ impl Default for SupervisionConfig {
 
 /// Factor of all Raft timeouts in `arangod`; constant here.
 const TIMEOUT_MULT: u32 = 1;
+/// Time for sending a snapshot to a follower and installing it there.
+const INSTALL_SNAPSHOT_TIMEOUT_MILLIS: u64 = 150_000;
 
 impl AgentConfig {
     /// The defaults for an agent of the given id, endpoint and pool.
@@ -142,7 +144,7 @@ impl AgentConfig {
     /// openraft's configuration. It calls an election after its maximum timeout (as the lease) plus a
     /// random time between both timeouts, so half of our timeouts results in ours.
     pub fn raft_config(&self) -> openraft::Config {
-        let millis = |d: Duration| u64::try_from(d.as_millis()).unwrap_or(u64::MAX / 4);
+        // openraft requires heartbeat < min < max
         let heartbeat = millis(self.heartbeat()).max(1);
         let min = millis(self.min_ping / 2).max(heartbeat + 1);
         let max = millis(self.lease()).max(min + 1);
@@ -152,7 +154,7 @@ impl AgentConfig {
             heartbeat_interval: heartbeat,
             election_timeout_min: min,
             election_timeout_max: max,
-            install_snapshot_timeout: 150_000,
+            install_snapshot_timeout: INSTALL_SNAPSHOT_TIMEOUT_MILLIS,
             // snapshots and purges follow the agency's own compaction
             snapshot_policy: openraft::SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: u64::MAX,
@@ -204,4 +206,9 @@ impl AgentConfig {
     fn agent_ids(&self) -> Vec<&str> {
         self.pool.iter().map(|(id, _)| id.as_str()).collect()
     }
+}
+
+/// Milliseconds for openraft; an overflow gives a value to which it can still add.
+fn millis(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX / 4)
 }

@@ -7,7 +7,10 @@ use openraft::ServerState;
 use openraft::raft::VoteRequest;
 
 use super::Agent;
-use super::raft::{LogId, NO_NODE, RaftCommand, Vote};
+use super::raft::{LogId, NO_NODE, NodeId, RaftCommand, Vote};
+
+/// Lower limit of the interval at which a leader checks that it has a majority.
+const MIN_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Raft role of an agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +40,7 @@ impl RaftRole {
     pub fn leader_term(&self) -> Option<u64> {
         match self {
             Self::Preparing { term } | Self::Leader { term } => Some(*term),
-            _ => None,
+            Self::Leaderless | Self::Follower { .. } => None,
         }
     }
 }
@@ -46,14 +49,14 @@ impl RaftRole {
 pub(super) async fn track_role(agent: Arc<Agent>) {
     let mut metrics = agent.raft.server_metrics();
     let mut resigned = agent.resigned_term.subscribe();
-    let interval = agent.config.heartbeat().max(Duration::from_millis(5));
+    let interval = agent.config.heartbeat().max(MIN_CHECK_INTERVAL);
     let mut clock = tokio::time::interval(interval);
     clock.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
 
     loop {
         let (state, term, leader) = {
-            let m = metrics.borrow_and_update();
-            (m.state, m.vote.leader_id().term, m.current_leader)
+            let current = metrics.borrow_and_update();
+            (current.state, current.vote.leader_id().term, current.current_leader)
         };
         let is_leader = state == ServerState::Leader && leader == Some(agent.node_id);
 
@@ -68,19 +71,11 @@ pub(super) async fn track_role(agent: Arc<Agent>) {
                 agent.tasks.spawn(async move { prepare(&new_leader, term).await });
             } else if !agent.has_majority() {
                 agent.resign(term);
+                // step down without waiting for the next tick
                 continue;
             }
         } else {
-            agent.set_role(match leader.filter(|leader| *leader != agent.node_id) {
-                None => RaftRole::Leaderless,
-                Some(leader) => {
-                    let (leader, endpoint) = agent.pool.member(leader).unzip();
-                    RaftRole::Follower {
-                        leader: leader.unwrap_or_default(),
-                        endpoint,
-                    }
-                }
-            });
+            agent.set_role(non_leader_role(&agent, leader));
         }
 
         tokio::select! {
@@ -92,6 +87,18 @@ pub(super) async fn track_role(agent: Arc<Agent>) {
             _ = clock.tick() => {}
             _ = resigned.changed() => {}
         }
+    }
+}
+
+/// The role of an agent that does not lead, given the leader that openraft reports.
+fn non_leader_role(agent: &Agent, leader: Option<NodeId>) -> RaftRole {
+    let Some(leader) = leader.filter(|leader| *leader != agent.node_id) else {
+        return RaftRole::Leaderless;
+    };
+    let (id, endpoint) = agent.pool.member(leader).unzip();
+    RaftRole::Follower {
+        leader: id.unwrap_or_default(),
+        endpoint,
     }
 }
 
@@ -110,6 +117,7 @@ async fn prepare(agent: &Arc<Agent>, term: u64) {
 /// Makes openraft step down, which it never does by itself: the agent votes for no node in
 /// the next term. openraft rejects that during the leader's own lease, so the caller repeats it.
 async fn step_down(agent: &Agent, term: u64) {
+    // a vote is granted only to a candidate whose log is up to date
     let beyond_any_log = LogId {
         leader_id: openraft::CommittedLeaderId::new(u64::MAX, NO_NODE),
         index: u64::MAX,

@@ -1,5 +1,5 @@
 //! Gossip before Raft starts: agents that know only each other's addresses exchange ids and endpoints
-//! until the pool is complete (protocol §1.8).
+//! until the pool is complete (agency-protocol.md §1.8).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -15,13 +15,10 @@ use tokio::net::TcpListener;
 use tokio::time::Instant;
 
 use super::AgentConfig;
-use crate::environment;
-use crate::lock;
 use crate::tasks::BackgroundTasks;
-use crate::web::listener;
 use crate::web::peer_client::{PeerClient, PeerError};
-use crate::web::response;
-use crate::web::{ApiError, ApiResult, ListenerConfig, ServerLimits, auth, to_url};
+use crate::web::{ApiError, ApiResult, ListenerConfig, ServerLimits, auth, listener, response, to_url};
+use crate::{environment, lock};
 
 const GOSSIP_ROUTE: &str = "/_api/agency_priv/gossip";
 /// Time between two rounds of requests.
@@ -44,7 +41,8 @@ pub enum GossipError {
     TooMany { found: usize, size: usize, pool: String },
     /// The agency is complete without this agent.
     #[error(
-        "the agency of {url} is complete and does not know this agent, {id}; to restart one of its agents, use that agent's data directory, or if that is lost, --agency.disaster-recovery-id with that agent's id"
+        "the agency of {url} is complete and does not know this agent, {id}; to restart one of its agents, use that \
+         agent's data directory, or if that is lost, --agency.disaster-recovery-id with that agent's id"
     )]
     NotInPool { url: String, id: String },
 }
@@ -117,10 +115,10 @@ pub async fn discover(
     peers: &[String],
     size: usize,
 ) -> Result<DiscoveredPool, GossipError> {
-    let own = |value: String| BTreeMap::from([(config.id.clone(), value)]);
+    let incarnation = environment::uuid().to_string();
     let known = DiscoveredPool {
-        members: own(config.endpoint.clone()),
-        incarnations: own(environment::uuid().to_string()),
+        members: BTreeMap::from([(config.id.clone(), config.endpoint.clone())]),
+        incarnations: BTreeMap::from([(config.id.clone(), incarnation)]),
         is_in_use: false,
     };
     let state = Arc::new(GossipState {
@@ -130,14 +128,18 @@ pub async fn discover(
 
     tokio::select! {
         biased;
-        found = find_agents(&state, peers, size) => found?,
+        result = find_agents(&state, peers, size) => result?,
         never = serve(listener, &state) => match never {},
     }
 
     let known = lock(&state.known).clone();
     let found = known.members.len();
     if found > size {
-        let pool: Vec<_> = known.members.iter().map(|(id, at)| format!("{id} at {at}")).collect();
+        let pool: Vec<_> = known
+            .members
+            .iter()
+            .map(|(id, endpoint)| format!("{id} at {endpoint}"))
+            .collect();
         return Err(GossipError::TooMany {
             found,
             size,
@@ -151,7 +153,7 @@ pub async fn discover(
 /// Announces this agent's endpoint to the others until each of them knows it.
 pub async fn announce_endpoint(config: AgentConfig, peers: Vec<String>) {
     let client = PeerClient::new(config.authentication.as_ref());
-    let mut urls = urls_of_others(&config, config.pool.iter().map(|(_, at)| at).chain(&peers));
+    let mut urls = urls_of_others(&config, config.pool.iter().map(|(_, endpoint)| endpoint).chain(&peers));
     let pool = BTreeMap::from([(config.id.clone(), config.endpoint.clone())]);
     let message = json!({ "id": config.id, "endpoint": config.endpoint, "pool": pool });
 
@@ -205,8 +207,9 @@ async fn find_agents(state: &GossipState, peers: &[String], size: usize) -> Resu
             };
             outcomes.push(format!("{url}: {outcome}"));
         }
-        let found = lock(&state.known).members.len();
-        if found >= size {
+
+        let known = lock(&state.known).members.len();
+        if known >= size {
             break;
         }
 
@@ -217,7 +220,7 @@ async fn find_agents(state: &GossipState, peers: &[String], size: usize) -> Resu
             } else {
                 outcomes.join("; ")
             };
-            tracing::warn!("waiting for the other agents, {found} of {size} are known ({outcomes})");
+            tracing::warn!("waiting for the other agents, {known} of {size} are known ({outcomes})");
         }
 
         tokio::time::sleep(ROUND_INTERVAL).await;
@@ -271,6 +274,8 @@ async fn handle(state: Arc<GossipState>, request: Request<Body>) -> Response {
     if let Err(error) = check(&state, &head) {
         return response::encode_json(Err(error));
     }
+
+    // a body that cannot be read counts as empty, which is a bad parameter below
     let body = body::to_bytes(body, MAX_MESSAGE_BYTES).await.unwrap_or_default();
     let message = serde_json::from_slice(&body).map_err(|_| ApiError::BadParameter);
     response::encode_json(message.map(|message| {

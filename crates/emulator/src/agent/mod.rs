@@ -3,6 +3,10 @@
 //! ```text
 //! listener -> api -> Agent (election, spearhead, commit, polls) -> raft -> store
 //! ```
+//!
+//! Begin with `api`, and follow a write through `spearhead`, `raft` and `commit`. `election` starts and ends a
+//! leadership; `gossip`, `pool` and `rejoin` find the other agents. `config` and `pool` use types of `raft`, which is
+//! built from both.
 
 mod api;
 mod commit;
@@ -19,46 +23,49 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, UNIX_EPOCH};
 
-pub use agencysh_agency::store;
 use agencysh_agency::{LogEntry, Value};
+use serde_json::json;
+use store::Store;
+use tokio::sync::{mpsc, watch};
+
+use crate::environment;
+use crate::lock;
+use crate::tasks::{BackgroundTasks, run_blocking};
+use crate::web::async_jobs::AsyncJobs;
+use crate::web::peer_client::PeerClient;
+use crate::web::statistics::ServerStatistics;
+use crate::web::{FailurePoints, Listener, ListenerConfig, listener};
 use commit::PendingPolls;
-pub use config::{AgentConfig, SupervisionConfig};
-pub use election::RaftRole;
-pub use gossip::{DiscoveredPool, GossipError, announce_endpoint, discover};
 use pool::pool_json;
-pub use pool::{Pool, PoolMembers, PoolState};
-pub use raft::committed_state::CompactionRule;
-pub(crate) use raft::disk::agent_id_or_create;
-pub use raft::disk::{DataDirectoryError, agent_id, new_agent_id};
 use raft::network::{self, AgentNetwork, Outboxes};
 use raft::proposer::{self, Batch};
 use raft::storage::OpenedStorage;
-pub use raft::storage::Storage;
-pub use raft::trace::HostLogs;
 use raft::{AgentNode, NodeId, PeerContacts, Raft, RaftLog, RaftTrace, StateMachine, compaction, node_id};
 use rejoin::Rejoin;
-use serde_json::json;
 use spearhead::{PATH_TOO_DEEP, Spearhead, TransactionResult, WritesInProgress, client_id, has_too_deep_path};
-use store::Store;
-pub(crate) use supervision_handle::{Leadership, LeadershipLost, SupervisionHandle};
-use tokio::sync::{mpsc, watch};
 
-use super::lock;
-use super::tasks::BackgroundTasks;
-use super::web::FailurePoints;
-use super::web::async_jobs::AsyncJobs;
-use super::web::peer_client::PeerClient;
-use super::web::statistics::ServerStatistics;
+pub use agencysh_agency::store;
+
 pub use super::web::{
     JwtSecrets, KeyFileError, LogControl, LogLevel, LogLevelError, LogMessages, ServerCertificate, ServerLimits,
     TopicLevels,
 };
-use super::web::{Listener, ListenerConfig, listener};
-use crate::environment;
-use crate::tasks::run_blocking;
+pub use crate::wal::DataDirectoryError;
+pub use config::{AgentConfig, SupervisionConfig};
+pub use election::RaftRole;
+pub use gossip::{DiscoveredPool, GossipError, announce_endpoint, discover};
+pub use pool::{Pool, PoolMembers, PoolState};
+pub use raft::committed_state::CompactionRule;
+pub(crate) use raft::disk::agent_id_or_create;
+pub use raft::disk::{agent_id, new_agent_id};
+pub use raft::storage::Storage;
+pub use raft::trace::HostLogs;
+pub(crate) use supervision_handle::{Leadership, LeadershipLost, SupervisionHandle};
 
 /// Background tasks that run longer than this after a shutdown are aborted.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
+/// Lower limit of the time for which the agents of a new agency leave its initialization to the first one.
+const MIN_INITIALIZATION_DELAY: Duration = Duration::from_millis(500);
 
 /// Reason why an agent cannot be started.
 #[derive(Debug, thiserror::Error)]
@@ -146,6 +153,7 @@ impl Agent {
     /// Returns whether a majority of the agents responded recently.
     fn has_majority(&self) -> bool {
         let period = self.config.leadership_timeout();
+        // a new leader has a full period to reach the others; with itself, half of the pool is a majority
         self.peers.leadership_age() <= period || self.peers.count_responding_within(period) >= self.config.size() / 2
     }
 
@@ -155,8 +163,8 @@ impl Agent {
         let responding = self.peers.count_responding_within(self.config.lease());
         let metrics = self.raft.server_metrics();
         let is_leader = {
-            let now = metrics.borrow();
-            now.state == openraft::ServerState::Leader && now.vote.leader_id().term == term
+            let current = metrics.borrow();
+            current.state == openraft::ServerState::Leader && current.vote.leader_id().term == term
         };
         is_leader && responding >= self.config.size() / 2
     }
@@ -165,6 +173,7 @@ impl Agent {
     fn start_serving(&self, term: u64) {
         let mut spearhead = lock(&self.spearhead);
         let (store, last) = self.machine.read(|state| (state.store(), state.position()));
+        // a later leader has committed an entry meanwhile
         if last.term != term {
             return;
         }
@@ -237,7 +246,8 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
         .url(&config.endpoint, config.certificate.is_some())
         .map_err(AgentError::Listener)?;
     let raft_config = config.raft_config().validate();
-    let raft_config = raft_config.map_err(|e| AgentError::Timeouts(Box::new(e)))?;
+    let raft_config = raft_config.map_err(|error| AgentError::Timeouts(Box::new(error)))?;
+
     let peers = Arc::new(PeerContacts::default());
     let own_id = node_id(&config.id);
     let OpenedStorage {
@@ -256,12 +266,14 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
     let network = AgentNetwork::new(peers.clone(), outboxes, pool.clone(), trace.clone(), &config);
     let raft_config = Arc::new(raft_config);
     let raft = Raft::new(own_id, raft_config, network, raft_log.clone(), machine.clone());
-    let raft = raft.await.map_err(|e| AgentError::Raft(Box::new(e)))?;
+    let raft = raft.await.map_err(|error| AgentError::Raft(Box::new(error)))?;
+    // an agent that lost its data must not become the leader before it has caught up
     raft.runtime_config().elect(!config.rejoins);
 
     if restarted {
         machine.forget_before_snapshot();
         if let Err(error) = check_pool(&raft, &config).await {
+            // the error of the pool is the one to report
             let _ = raft.shutdown().await;
             close_storage(machine, &raft_log).await;
             return Err(error);
@@ -297,37 +309,42 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
         tasks,
         config,
     });
-    let peer_agent = Arc::clone(&agent);
+    spawn_tasks(&agent, listener, proposed);
+    Ok(AgentGuard { agent, url })
+}
+
+/// Starts the HTTP server and the background tasks of an agent.
+fn spawn_tasks(agent: &Arc<Agent>, listener: Listener, proposed: mpsc::UnboundedReceiver<Batch>) {
+    let peer_agent = Arc::clone(agent);
     let listener_config = ListenerConfig {
-        handler: listener::handler(&agent, api::respond),
+        handler: listener::handler(agent, api::respond),
         is_peer: Arc::new(move |head| api::is_peer(&peer_agent, head)),
         limits: agent.config.limits.clone(),
         statistics: Arc::clone(&agent.statistics),
         certificate: agent.config.certificate.clone(),
     };
-    let shutdown = agent.tasks.shutdown.clone();
-    agent
-        .tasks
-        .spawn_graceful(listener::run(listener, listener_config, shutdown));
-    agent.tasks.spawn(election::track_role(agent.clone()));
-    agent.tasks.spawn(proposer::run(agent.raft.clone(), proposed));
-    agent
-        .tasks
-        .spawn(compaction::run(agent.raft.clone(), agent.machine.clone()));
-    agent.tasks.spawn(initialize_agency(agent.clone()));
-    Ok(AgentGuard { agent, url })
+
+    let tasks = &agent.tasks;
+    tasks.spawn_graceful(listener::run(listener, listener_config, tasks.shutdown.clone()));
+    tasks.spawn(election::track_role(agent.clone()));
+    tasks.spawn(proposer::run(agent.raft.clone(), proposed));
+    tasks.spawn(compaction::run(agent.raft.clone(), agent.machine.clone()));
+    tasks.spawn(initialize_agency(agent.clone()));
 }
 
 /// Opens the storage; a directory on a blocking thread.
 async fn open_storage(config: &AgentConfig) -> Result<OpenedStorage, AgentError> {
-    let (is_directory, config) = (matches!(config.storage, Storage::Disk(_)), config.clone());
+    let is_directory = matches!(config.storage, Storage::Disk(_));
+    let config = config.clone();
     let open = move || config.storage.open(&config.id, config.compaction, config.wait_for_sync);
     if !is_directory {
         return Ok(open()?);
     }
-    Ok(run_blocking(open)
+
+    let opened = run_blocking(open)
         .await
-        .map_err(|error| AgentError::Raft(Box::new(error)))??)
+        .map_err(|error| AgentError::Raft(Box::new(error)))?;
+    Ok(opened?)
 }
 
 /// Closes the storage and releases the data directory.
@@ -345,7 +362,8 @@ async fn check_pool(raft: &Raft, config: &AgentConfig) -> Result<(), AgentError>
             .voter_ids()
             .collect::<BTreeSet<NodeId>>()
     });
-    let before = before.await.map_err(|e| AgentError::Raft(Box::new(e)))?;
+    let before = before.await.map_err(|error| AgentError::Raft(Box::new(error)))?;
+
     let pool: BTreeSet<NodeId> = config.pool.iter().map(|(id, _)| node_id(id)).collect();
     if before.is_empty() || before == pool {
         return Ok(());
@@ -357,11 +375,14 @@ async fn check_pool(raft: &Raft, config: &AgentConfig) -> Result<(), AgentError>
     })
 }
 
+async fn is_initialized(raft: &Raft) -> bool {
+    raft.is_initialized().await.unwrap_or(false)
+}
+
 /// Initializes Raft in a new agency: the first agent of the pool at once, the others if it has not
 /// contacted them after a timeout. Several initializations do no harm, as all begin with the same entry.
 async fn initialize_agency(agent: Arc<Agent>) {
-    let is_initialized = async || agent.raft.is_initialized().await.unwrap_or(false);
-    if is_initialized().await {
+    if is_initialized(&agent.raft).await {
         if agent.config.size() == 1 {
             // no other agent can be the leader, so there is no timeout to wait for
             let _ = agent.raft.trigger().elect().await;
@@ -373,26 +394,21 @@ async fn initialize_agency(agent: Arc<Agent>) {
         // the leader sends the log
         return;
     }
-    if agent
-        .config
-        .pool
-        .first()
-        .is_some_and(|(first, _)| *first != agent.config.id)
-    {
-        tokio::time::sleep(agent.config.max_ping.max(Duration::from_millis(500))).await;
-        if is_initialized().await {
+
+    let first_member = agent.config.pool.first();
+    if first_member.is_some_and(|(id, _)| *id != agent.config.id) {
+        tokio::time::sleep(agent.config.max_ping.max(MIN_INITIALIZATION_DELAY)).await;
+        if is_initialized(&agent.raft).await {
             return;
         }
     }
 
     let members = agent.config.pool.iter().map(|(id, endpoint)| {
-        (
-            node_id(id),
-            AgentNode {
-                agent_id: id.clone(),
-                endpoint: endpoint.clone(),
-            },
-        )
+        let node = AgentNode {
+            agent_id: id.clone(),
+            endpoint: endpoint.clone(),
+        };
+        (node_id(id), node)
     });
     if let Err(error) = agent.raft.initialize(members.collect::<BTreeMap<_, _>>()).await {
         tracing::debug!(%error, "the agency is already initialized");

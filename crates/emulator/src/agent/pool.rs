@@ -1,5 +1,5 @@
 //! Endpoints of the agents. The set of agents is fixed, but an agent can announce a new endpoint
-//! (protocol §7.3).
+//! (agency-protocol.md §7.3).
 
 use std::sync::Arc;
 
@@ -103,14 +103,14 @@ mod tests {
     fn endpoints_of_known_agents_change_and_nothing_else() {
         let pool = pool();
         let before = pool.members();
-        for other in [
+        for configuration in [
             json!({}),
             json!({ "pool": 7 }),
             json!({ "pool": { "c": "tcp://h:3", "a": 7 } }),
             json!({ "pool": { "a": "tcp://h:1" } }),
         ] {
-            pool.update_endpoints(&other);
-            assert_eq!((pool.members(), pool.version()), (before.clone(), 1), "{other}");
+            pool.update_endpoints(&configuration);
+            assert_eq!((pool.members(), pool.version()), (before.clone(), 1), "{configuration}");
         }
 
         pool.update_endpoints(&json!({ "pool": { "c": "tcp://h:3", "b": "tcp://h:9" } }));

@@ -24,6 +24,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 /// Progress of an agent that is catching up.
 pub(super) struct Rejoin {
     finished: watch::Sender<bool>,
+    /// When a message of the leader first showed that nothing committed is missing.
     first_contact: Mutex<Option<Instant>>,
 }
 
@@ -90,6 +91,7 @@ impl Agent {
                 .await;
             match response {
                 Ok((status, last)) if status.is_success() && last <= candidate_last => {}
+                // an agent that does not respond may have a newer log
                 _ => return false,
             }
         }

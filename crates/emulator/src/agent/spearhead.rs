@@ -37,13 +37,12 @@ pub(super) struct Spearhead {
 impl Spearhead {
     /// The state at the start of a leadership.
     pub(super) fn new(term: u64, store: Store, last_index: u64) -> Self {
-        let cleanup_threshold = MIN_CLEANUP_SIZE;
         Self {
             term: Some(term),
             store,
             last_index,
             clients: HashMap::new(),
-            cleanup_threshold,
+            cleanup_threshold: MIN_CLEANUP_SIZE,
         }
     }
 
@@ -134,15 +133,17 @@ impl Agent {
     /// Evaluates a chunk of transactions. If one is malformed, none is accepted.
     pub(super) fn write_chunk(&self, term: u64, chunk: &[Value]) -> ApiResult<SpeculativeResults> {
         self.write_speculatively(term, |store, first_index| {
-            let (mut entries, mut results) = (Vec::new(), Vec::with_capacity(chunk.len()));
+            let mut entries = Vec::new();
+            let mut results = Vec::with_capacity(chunk.len());
             for (position, transaction) in chunk.iter().enumerate() {
-                results.push(match evaluate(store, transaction, position + 1 == chunk.len())? {
-                    Ok(entry) => {
+                let is_last = position + 1 == chunk.len();
+                match evaluate(store, transaction, is_last)? {
+                    Evaluation::Accepted(entry) => {
+                        results.push(TransactionResult::Applied(first_index + entries.len() as u64));
                         entries.push(entry);
-                        TransactionResult::Applied(first_index + entries.len() as u64 - 1)
                     }
-                    Err(result) => result,
-                });
+                    Evaluation::Rejected(result) => results.push(result),
+                }
             }
             Ok((entries, results))
         })
@@ -152,8 +153,8 @@ impl Agent {
     pub(super) fn indices_of_clients(&self, client_ids: &[&str]) -> Vec<u64> {
         let accepted: Option<Vec<Option<u64>>> = {
             let spearhead = lock(&self.spearhead);
-            let index_of = |id: &&str| spearhead.clients.get(*id).copied();
-            spearhead.term.map(|_| client_ids.iter().map(index_of).collect())
+            let indices = client_ids.iter().map(|id| spearhead.clients.get(*id).copied());
+            spearhead.term.map(|_| indices.collect())
         };
 
         // a leader that does not serve clients yet finds the entries of earlier leaders in its log
@@ -163,51 +164,57 @@ impl Agent {
         });
 
         self.machine.read(|state| {
-            let both = client_ids.iter().zip(accepted);
-            both.map(|(client_id, accepted)| {
-                // the committed state may have dropped the client id since
-                let accepted = accepted.filter(|index| *index > state.commit_index());
-                accepted.max(state.index_of_client(client_id)).unwrap_or(0)
-            })
-            .collect()
+            client_ids
+                .iter()
+                .zip(accepted)
+                .map(|(client_id, accepted)| {
+                    // the committed state may have dropped the client id since
+                    let accepted = accepted.filter(|index| *index > state.commit_index());
+                    accepted.max(state.index_of_client(client_id)).unwrap_or(0)
+                })
+                .collect()
         })
     }
 }
 
-/// Runs one transaction. Returns the entry to log, or the result if it is not accepted.
-fn evaluate(store: &mut Store, transaction: &Value, is_last: bool) -> ApiResult<Result<LogEntry, TransactionResult>> {
+/// Whether a well-formed transaction gets into the log.
+enum Evaluation {
+    Accepted(LogEntry),
+    Rejected(TransactionResult),
+}
+
+/// Runs one transaction; `is_last` is true for the last of its chunk.
+fn evaluate(store: &mut Store, transaction: &Value, is_last: bool) -> ApiResult<Evaluation> {
     let operations = transaction
         .as_array()
         .and_then(|elements| elements.first()?.as_object());
     if operations.is_some_and(has_too_deep_path) {
         return Err(ApiError::agency_bad_request(PATH_TOO_DEEP));
     }
-    Ok(Err(match transaction::apply(store, transaction) {
-        TransactionOutcome::Applied { operations, client_id } => {
-            let epoch_millis = now_millis();
-            return Ok(Ok(LogEntry {
-                request: operations,
-                client_id,
-                epoch_millis,
-            }));
+
+    match transaction::apply(store, transaction) {
+        TransactionOutcome::Applied { operations, client_id } => Ok(Evaluation::Accepted(LogEntry {
+            request: operations,
+            client_id,
+            epoch_millis: now_millis(),
+        })),
+        TransactionOutcome::PreconditionFailed { .. } => {
+            Ok(Evaluation::Rejected(TransactionResult::PreconditionFailed))
         }
-        TransactionOutcome::PreconditionFailed { .. } => TransactionResult::PreconditionFailed,
-        TransactionOutcome::Forbidden => TransactionResult::Forbidden,
-        TransactionOutcome::OperationFailed => TransactionResult::Failed,
-        TransactionOutcome::Structural { .. } if is_last => TransactionResult::Failed,
-        TransactionOutcome::Structural { .. } => {
-            return Err(ApiError::agency_bad_request("Invalid transaction syntax"));
-        }
-        TransactionOutcome::Malformed { message } => {
-            return Err(ApiError::agency_bad_request(message));
-        }
-    }))
+        TransactionOutcome::Forbidden => Ok(Evaluation::Rejected(TransactionResult::Forbidden)),
+        TransactionOutcome::OperationFailed => Ok(Evaluation::Rejected(TransactionResult::Failed)),
+        TransactionOutcome::Structural { .. } if is_last => Ok(Evaluation::Rejected(TransactionResult::Failed)),
+        TransactionOutcome::Structural { .. } => Err(ApiError::agency_bad_request("Invalid transaction syntax")),
+        TransactionOutcome::Malformed { message } => Err(ApiError::agency_bad_request(message)),
+    }
 }
 
 /// Returns whether a path of the operations exceeds the limit.
 pub(super) fn has_too_deep_path(operations: &Object) -> bool {
     operations.keys().any(|path| {
-        path.len() > MAX_PATH_SEGMENTS && path.split('/').filter(|s| !s.is_empty()).count() > MAX_PATH_SEGMENTS
+        // the length spares short paths the split
+        path.len() > MAX_PATH_SEGMENTS
+            && path.split('/').filter(|segment| !segment.is_empty()).count() > MAX_PATH_SEGMENTS
     })
 }
 
@@ -228,8 +235,10 @@ impl WritesInProgress {
     /// Returns whether a request with this client id is in progress.
     pub(super) fn contains(&self, client_id: &str) -> bool {
         let requests = lock(&self.0);
-        let mut ids = requests.iter().filter_map(Weak::upgrade);
-        ids.any(|ids| ids.iter().any(|id| **id == *client_id))
+        requests
+            .iter()
+            .filter_map(Weak::upgrade)
+            .any(|ids| ids.iter().any(|id| **id == *client_id))
     }
 }
 

@@ -70,7 +70,7 @@ impl AgencyAccess for Leadership {
             match self.agent.write_chunk(self.term, &chunk) {
                 Ok(evaluated) => {
                     let results = evaluated.results.iter();
-                    applied.extend(results.map(|r| matches!(r, TransactionResult::Applied(_))));
+                    applied.extend(results.map(|result| matches!(result, TransactionResult::Applied(_))));
                 }
                 Err(ApiError::LeadershipLost) => return Err(LeadershipLost),
                 Err(error) => {

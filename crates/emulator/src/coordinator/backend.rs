@@ -4,21 +4,18 @@ use std::future::Future;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use agencysh_agency::Value;
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_client::Outcome;
-use agencysh_model::Transaction;
+use agencysh_model::{Transaction, paths};
 use axum::http::{Method, StatusCode};
 use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;
 
 use super::http_json::unavailable;
 use crate::member::{AgencyView, Member, PeerError};
-use crate::web::{ApiResult, BoxFuture};
+use crate::web::{ApiError, ApiResult, BoxFuture};
 
 const COMMIT_INDEX_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// In the transient store.
-const HEARTBEATS: &str = "/arango/Sync/ServerStates";
 
 /// Status and body.
 pub(crate) type PeerResponse = Result<(StatusCode, Value), PeerError>;
@@ -62,14 +59,19 @@ impl CoordinatorBackend for Member {
     }
 
     fn write(&self, transaction: Transaction) -> BoxFuture<'_, ApiResult<Outcome>> {
-        Box::pin(async move { self.agency.write(transaction).await.map_err(|e| unavailable(&e)) })
+        Box::pin(async move {
+            self.agency
+                .write(transaction)
+                .await
+                .map_err(|error| unavailable(&error))
+        })
     }
 
     fn commit_index(&self) -> BoxFuture<'_, ApiResult<u64>> {
         Box::pin(async move {
             let config = self.agency.client.with_timeout(COMMIT_INDEX_TIMEOUT).config().await;
             let config = config.map_err(|error| unavailable(&error))?;
-            Ok(config["commitIndex"].as_u64().unwrap_or_default())
+            commit_index_of(&config)
         })
     }
 
@@ -79,11 +81,11 @@ impl CoordinatorBackend for Member {
 
     fn heartbeats(&self) -> BoxFuture<'_, ApiResult<Json>> {
         Box::pin(async move {
-            let trees = self.agency.client.transient(&[json!([HEARTBEATS])]).await;
+            let trees = self.agency.client.transient(&[json!([paths::HEARTBEATS])]).await;
             let trees = trees.map_err(|error| unavailable(&error))?;
             Ok(trees
                 .first()
-                .and_then(|tree| tree.pointer(HEARTBEATS))
+                .and_then(|tree| tree.pointer(paths::HEARTBEATS))
                 .cloned()
                 .unwrap_or_default())
         })
@@ -101,24 +103,54 @@ impl CoordinatorBackend for Member {
     }
 }
 
+/// Reads the commit index from the response to `GET /_api/agency/config`.
+fn commit_index_of(config: &Json) -> ApiResult<u64> {
+    let missing = || ApiError::new(ErrorCode::HttpServiceUnavailable, "the agency reports no commit index");
+    config["commitIndex"].as_u64().ok_or_else(missing)
+}
+
+/// A request for the commit index that has ended.
+#[derive(Debug, Default)]
+struct FinishedRequest {
+    /// Position in start order, from 1; 0 before the first request.
+    number: u64,
+    /// `None` if the request failed.
+    commit_index: Option<u64>,
+}
+
+/// Lets concurrent callers share one request for the agency's commit index.
 #[derive(Debug, Default)]
 pub(super) struct CommitIndexReader {
     /// Number of requests that were started.
     started: AtomicU64,
-    /// Number and result of the latest request that has ended.
-    last: Mutex<(u64, Option<u64>)>,
+    /// Locked during a request, so that other callers wait for its result.
+    last: Mutex<FinishedRequest>,
 }
 
 impl CommitIndexReader {
     /// Returns the result of a request that started after this call, possibly another caller's.
     pub(super) async fn read(&self, request: impl Future<Output = Option<u64>>) -> Option<u64> {
+        // a request that is already under way does not count: it may miss a write that the caller knows of
         let before = self.started.load(Ordering::SeqCst);
 
         let mut last = self.last.lock().await;
-        if last.0 <= before {
+        if last.number <= before {
             let number = self.started.fetch_add(1, Ordering::SeqCst) + 1;
-            *last = (number, request.await);
+            let commit_index = request.await;
+            *last = FinishedRequest { number, commit_index };
         }
-        last.1
+
+        last.commit_index
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_commit_index_is_an_error() {
+        assert_eq!(commit_index_of(&json!({"commitIndex": 7})).ok(), Some(7));
+        assert!(commit_index_of(&json!({})).is_err());
     }
 }

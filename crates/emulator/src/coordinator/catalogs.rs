@@ -2,6 +2,8 @@
 //!
 //! Drivers read them when they open a database. They are empty, except for the views of a loaded dump.
 
+use agencysh_agency::Value;
+use agencysh_model::paths;
 use serde_json::{Value as Json, json};
 
 use super::http_json::{self, ok};
@@ -34,15 +36,15 @@ pub(super) fn routes() -> Routes<Coordinator> {
 
 fn views(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {
     let tree = coordinator.view().tree();
-    let views = tree.node("Plan/Views").child(&*request.database).children();
+    let views = tree.node(paths::PLAN_VIEWS).child(&*request.database).children();
+    http_json::result(views.map(|(_, view)| view_summary(view.value())).collect::<Vec<Json>>())
+}
 
-    let summaries = views.map(|(_, view)| {
-        let properties = ["id", "name", "type", "globallyUniqueId"].into_iter();
-        properties
-            .filter_map(|key| Some((key, Json::from(view.at(key).value()?))))
-            .collect()
-    });
-    http_json::result(summaries.collect::<Vec<Json>>())
+fn view_summary(view: Option<&Value>) -> Json {
+    ["id", "name", "type", "globallyUniqueId"]
+        .into_iter()
+        .filter_map(|key| Some((key, Json::from(view?.get(key)?))))
+        .collect()
 }
 
 #[cfg(test)]

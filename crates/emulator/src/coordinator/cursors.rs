@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use agencysh_agency::{Object, Value, from_value};
+use agencysh_agency::{ErrorCode, Object, Value, from_value};
 use agencysh_aql::QueryResult;
+use agencysh_os::lock;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
@@ -67,10 +68,9 @@ impl Coordinator {
         }
 
         let start = Instant::now();
-        let (text, fail_on_warning) = (body.query.unwrap_or_default(), options.fail_on_warning);
-        let result = self
-            .run_query(request, text, parameters, fail_on_warning == Some(true))
-            .await?;
+        let text = body.query.unwrap_or_default();
+        let fail_on_warning = options.fail_on_warning == Some(true);
+        let result = self.run_query(request, text, parameters, fail_on_warning).await?;
 
         let ttl = body.ttl.filter(|&seconds| seconds > 0.0);
         let ttl = ttl.map(|seconds| Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX));
@@ -97,7 +97,7 @@ async fn read_body(request: &ApiRequest) -> ApiResult<(CreateCursor, Object)> {
     let parameters = match body.get("bindVars") {
         None | Some(Value::Null) => Object::new(),
         Some(Value::Object(parameters)) => parameters.clone(),
-        Some(_) => return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1550)),
+        Some(_) => return Err(ErrorCode::QueryBindParametersInvalid.into()),
     };
 
     let body = from_value(&body).map_err(|error| bad_request(error.to_string()))?;
@@ -120,7 +120,7 @@ fn extra(result: &QueryResult, duration: Duration, has_full_count: bool) -> Valu
     }
 
     let warnings = result.warnings.iter();
-    let warnings = warnings.map(|warning| json!({ "code": warning.number(), "message": warning.to_string() }));
+    let warnings = warnings.map(|warning| json!({ "code": warning.code().number(), "message": warning.to_string() }));
     json!({ "warnings": warnings.collect::<Vec<_>>(), "stats": stats }).into()
 }
 
@@ -172,7 +172,7 @@ impl Cursors {
         reject_transaction(request)?;
         let key = CursorKey::new(request, request.path_parameter("id"));
         let entry = self.unexpired().remove_entry(&key);
-        entry.ok_or_else(|| ApiError::standard(StatusCode::NOT_FOUND, 1600))
+        entry.ok_or_else(|| ApiError::from(ErrorCode::CursorNotFound))
     }
 
     /// Takes a batch from the cursor, and stores the cursor if it has more.
@@ -195,20 +195,15 @@ impl Cursors {
         let mut cursors = self.unexpired();
         if has_more {
             body.ensure_object().insert("id".into(), key.id.as_str().into());
-            cursors.insert(
-                key,
-                Cursor {
-                    last_use: Instant::now(),
-                    ..cursor
-                },
-            );
+            cursor.last_use = Instant::now();
+            cursors.insert(key, cursor);
         }
         response::value(status, &body)
     }
 
     /// Drops the expired cursors, and returns the others. Every request does this, so no timer is needed.
     fn unexpired(&self) -> MutexGuard<'_, BTreeMap<CursorKey, Cursor>> {
-        let mut cursors = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cursors = lock(&self.0);
         cursors.retain(|_, cursor| cursor.last_use.elapsed() < cursor.ttl);
         cursors
     }

@@ -2,7 +2,8 @@
 
 use std::error::Error;
 
-use agencysh_agency::{Value, from_value};
+use agencysh_agency::{ErrorCode, Value, from_value};
+use agencysh_os::with_causes;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::{Map, Value as Json, json};
@@ -35,27 +36,24 @@ pub(super) fn result(result: impl Into<Json>) -> ApiResult {
 }
 
 pub(super) fn bad_request(message: impl Into<String>) -> ApiError {
-    ApiError::numbered(StatusCode::BAD_REQUEST, 10, message)
+    ApiError::new(ErrorCode::BadParameter, message)
 }
 
-/// Status 404 with one of ArangoDB's error numbers.
-pub(super) fn not_found(error_num: u32, message: impl Into<String>) -> ApiError {
-    ApiError::numbered(StatusCode::NOT_FOUND, error_num, message)
+pub(super) fn not_found(message: impl Into<String>) -> ApiError {
+    ApiError::new(ErrorCode::HttpNotFound, message)
 }
 
 pub(super) fn precondition_failed(message: impl Into<String>) -> ApiError {
-    ApiError::numbered(StatusCode::PRECONDITION_FAILED, 412, message)
+    ApiError::new(ErrorCode::HttpPreconditionFailed, message)
 }
 
 pub(super) fn request_timeout(message: impl Into<String>) -> ApiError {
-    ApiError::numbered(StatusCode::REQUEST_TIMEOUT, 408, message)
+    ApiError::new(ErrorCode::HttpRequestTimeout, message)
 }
 
 /// Status 503 for an agency that does not respond; the message has all causes.
-pub(super) fn unavailable(error: &(dyn Error + 'static)) -> ApiError {
-    let causes = std::iter::successors(Some(error), |&error| error.source());
-    let causes: Vec<String> = causes.map(ToString::to_string).collect();
-    ApiError::numbered(StatusCode::SERVICE_UNAVAILABLE, 503, causes.join(": "))
+pub(super) fn unavailable(error: &dyn Error) -> ApiError {
+    ApiError::new(ErrorCode::HttpServiceUnavailable, with_causes(error))
 }
 
 /// The object in the body of a request; a field that is `null` counts as absent.

@@ -1,9 +1,9 @@
-//! Ids that are unique in a cluster, reserved in the agency in blocks (§7.2).
+//! Ids that are unique in a cluster, reserved in the agency in blocks (cluster-model.md §7.2).
 
 use std::ops::Range;
 
-use agencysh_model::{Transaction, Tree, paths};
-use axum::http::StatusCode;
+use agencysh_agency::ErrorCode;
+use agencysh_model::{Transaction, paths};
 
 use super::Coordinator;
 use super::http_json::bad_request;
@@ -37,6 +37,7 @@ impl Coordinator {
     /// As [`Self::unique_ids`]; these and all later ids are at least `minimum`.
     pub(super) async fn unique_ids_at_least(&self, count: u64, minimum: u64) -> ApiResult<u64> {
         let mut reserved = self.reserved_ids.lock().await;
+        // the rest of the block is given up, as its ids are too small
         if reserved.start < minimum {
             *reserved = 0..0;
         }
@@ -45,10 +46,10 @@ impl Coordinator {
 
     /// Increases the agency's latest id by compare-and-swap.
     async fn reserve_ids(&self, count: u64, minimum: u64) -> ApiResult<Range<u64>> {
-        let reserve = |tree: &Tree| {
+        self.read_and_write(|tree| {
             let latest = tree.number(paths::LATEST_ID).ok_or_else(|| {
                 let message = "Sync/LatestID in the agency is not a number";
-                ApiError::numbered(StatusCode::SERVICE_UNAVAILABLE, 503, message)
+                ApiError::new(ErrorCode::HttpServiceUnavailable, message)
             })?;
 
             let before = latest.max(minimum.saturating_sub(1));
@@ -57,8 +58,8 @@ impl Coordinator {
 
             let transaction = Transaction::new().set(paths::LATEST_ID, after);
             Ok((transaction.when_equal(paths::LATEST_ID, latest), before + 1..after + 1))
-        };
-        self.read_and_write(reserve).await
+        })
+        .await
     }
 }
 
@@ -74,19 +75,20 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn s2_coordinators_and_scripts_never_get_the_same_number() {
         let cluster = TestCluster::bootstrapped();
-        let (one, other) = (cluster.coordinator("CRDN-1"), cluster.coordinator("CRDN-2"));
+        let (crdn1, crdn2) = (cluster.coordinator("CRDN-1"), cluster.coordinator("CRDN-2"));
         let mut seen = BTreeSet::new();
         for _ in 0..3 {
-            assert!(seen.insert(one.unique_id().await.unwrap()));
-            assert!(seen.insert(other.unique_id().await.unwrap()));
+            assert!(seen.insert(crdn1.unique_id().await.unwrap()));
+            assert!(seen.insert(crdn2.unique_id().await.unwrap()));
             cluster.apply(Transaction::new().increment(paths::LATEST_ID));
             assert!(seen.insert(cluster.tree().number(paths::LATEST_ID).unwrap()));
-            let first = one.unique_ids(ID_BLOCK_SIZE - 1).await.unwrap();
+            let first = crdn1.unique_ids(ID_BLOCK_SIZE - 1).await.unwrap();
             assert!(seen.range(first..first + ID_BLOCK_SIZE - 1).next().is_none());
             seen.extend([first, first + ID_BLOCK_SIZE - 2]);
         }
-        assert_eq!(other.unique_ids_at_least(2, 1 << 40).await.unwrap(), 1 << 40);
-        assert!(other.unique_id().await.unwrap() > (1 << 40) + 1);
+
+        assert_eq!(crdn2.unique_ids_at_least(2, 1 << 40).await.unwrap(), 1 << 40);
+        assert!(crdn2.unique_id().await.unwrap() > (1 << 40) + 1);
     }
 
     #[tokio::test(start_paused = true)]

@@ -2,10 +2,9 @@
 //!
 //! Such a name may contain a `/`: it is looked up as a key before it becomes part of a path.
 
-use agencysh_agency::{Object, Value};
+use agencysh_agency::{ErrorCode, Object, Value};
 use agencysh_model::collection::is_true;
 use agencysh_model::{ServerId, Tree, child_str, paths};
-use axum::http::StatusCode;
 
 use super::http_json::not_found;
 use crate::web::{ApiError, ApiResult};
@@ -18,15 +17,15 @@ pub(super) fn child_at<'a>(tree: &'a Tree, path: &str, key: &str) -> Option<&'a 
 }
 
 /// The result of an operation of several servers, from their reports in Current: `None` while one is missing,
-/// otherwise the first error message.
-pub(super) fn combined_result<'a>(reports: impl Iterator<Item = Option<&'a Value>>) -> Option<Result<(), String>> {
+/// otherwise the first error.
+pub(super) fn combined_result<'a>(reports: impl Iterator<Item = Option<&'a Value>>) -> Option<ApiResult<()>> {
     let mut is_complete = true;
     for report in reports {
         match report {
             None => is_complete = false,
             Some(report) if is_true(report, "error") => {
                 let message = child_str(report, "errorMessage").unwrap_or("unknown error");
-                return Some(Err(message.to_owned()));
+                return Some(Err(ApiError::internal(message)));
             }
             Some(_) => {}
         }
@@ -38,9 +37,9 @@ pub(super) fn combined_result<'a>(reports: impl Iterator<Item = Option<&'a Value
 /// The id of the server with this short name, such as `DBServer0001`; other names are returned
 /// unchanged.
 pub(super) fn server_id(tree: &Tree, name: &str) -> ServerId {
-    let mut short_names = tree.children("/arango/Target/MapUniqueToShortID");
-    let found = short_names.find(|(_, entry)| child_str(entry, "ShortName") == Some(name));
-    found.map_or(name, |(id, _)| id).into()
+    let mut short_names = tree.children(paths::SHORT_IDS);
+    let server = short_names.find(|(_, entry)| child_str(entry, "ShortName") == Some(name));
+    server.map_or(name, |(id, _)| id).into()
 }
 
 /// The short names of servers; the id of one that has none.
@@ -54,34 +53,35 @@ pub(super) fn check_server_count(required: u64, available: usize) -> ApiResult<(
         return Ok(());
     }
     let detail = format!("{required} DB-servers are required, {available} available");
-    Err(ApiError::standard_with_detail(
-        StatusCode::INTERNAL_SERVER_ERROR,
-        1487,
-        &detail,
-    ))
+    Err(ApiError::with_detail(ErrorCode::ClusterInsufficientDbservers, &detail))
 }
 
 /// Resolves the id or short name of a DB-server in the Plan.
 pub(super) fn db_server_id(tree: &Tree, name: &str) -> ApiResult<ServerId> {
     let id = server_id(tree, name);
-    let planned = child_at(tree, "/arango/Plan/DBServers", &id);
-    planned.ok_or_else(|| not_found(404, format!("DB-server '{name}' not found")))?;
+    if child_at(tree, paths::PLAN_DB_SERVERS, &id).is_none() {
+        return Err(not_found(format!("DB-server '{name}' not found")));
+    }
     Ok(id)
 }
 
-/// Returns whether a database or collection may have this name, by the extended naming constraints, which 3.12 has by default.
-/// Names of system collections begin with `_`.
-pub(super) fn is_valid_name(name: &str, max_bytes: usize, is_system: bool) -> bool {
-    let may_begin = |c: char| !matches!(c, '0'..='9' | '.' | ' ') && (c != '_' || is_system);
+/// Returns whether a database or collection may have this name, by the extended naming constraints, which 3.12 has by
+/// default.
+pub(super) fn is_valid_name(name: &str, max_bytes: usize) -> bool {
     name.len() <= max_bytes
-        && name.starts_with(may_begin)
+        && name.starts_with(|c: char| !matches!(c, '0'..='9' | '.' | ' '))
         && !name.ends_with(' ')
         && !name.contains(|c: char| c < ' ' || c == '/' || c == ':')
 }
 
+/// Returns whether a name is reserved for system collections and the system database.
+pub(super) fn is_system_name(name: &str) -> bool {
+    name.starts_with('_')
+}
+
 /// The DB-servers in Current that have not failed.
 pub(super) fn running_db_servers(tree: &Tree) -> Vec<ServerId> {
-    let current = tree.children("/arango/Current/DBServers").map(|(id, _)| id);
+    let current = tree.children(paths::CURRENT_DB_SERVERS).map(|(id, _)| id);
     current
         .filter(|id| !tree.has(&paths::failed_server(id)))
         .map(ServerId::from)
@@ -90,7 +90,7 @@ pub(super) fn running_db_servers(tree: &Tree) -> Vec<ServerId> {
 
 /// The running DB-servers that may get new shards: they are not cleaned out, nor about to be.
 pub(super) fn available_db_servers(tree: &Tree) -> Vec<ServerId> {
-    let cleaned = ["/arango/Target/CleanedServers", "/arango/Target/ToBeCleanedServers"];
+    let cleaned = [paths::CLEANED_SERVERS, paths::TO_BE_CLEANED_SERVERS];
     let cleaned: Vec<&str> = cleaned.iter().flat_map(|path| tree.strings(path)).collect();
     let mut servers = running_db_servers(tree);
     servers.retain(|id| !cleaned.contains(&&**id));
@@ -99,7 +99,7 @@ pub(super) fn available_db_servers(tree: &Tree) -> Vec<ServerId> {
 
 /// The entry of a database in the Plan.
 pub(super) fn database<'a>(tree: &'a Tree, name: &str) -> Option<&'a Object> {
-    child_at(tree, "/arango/Plan/Databases", name)?.as_object()
+    child_at(tree, paths::PLAN_DATABASES, name)?.as_object()
 }
 
 /// The entry of a database that no coordinator is still creating.
@@ -144,12 +144,12 @@ mod tests {
     #[test]
     fn names_have_the_extended_constraints() {
         for name in ["a-1_b", "München", "😀", "@abc123", "abc? <> 123!"] {
-            assert!(is_valid_name(name, 128, false), "{name}");
+            assert!(is_valid_name(name, 128), "{name}");
         }
-        for name in ["", "1a", ".a", "_a", " a", "a ", "a/b", "a:b", "a\tb", &"a".repeat(129)] {
-            assert!(!is_valid_name(name, 128, false), "{name}");
+        for name in ["", "1a", ".a", " a", "a ", "a/b", "a:b", "a\tb", &"a".repeat(129)] {
+            assert!(!is_valid_name(name, 128), "{name}");
         }
-        assert!(is_valid_name("_a", 128, true));
+        assert!(is_valid_name("_a", 128) && is_system_name("_a"));
     }
 
     #[test]

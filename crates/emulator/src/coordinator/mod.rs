@@ -41,22 +41,25 @@ mod tests;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use agencysh_agency::ErrorCode;
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{ServerId, Transaction, Tree};
-use axum::http::{Method, StatusCode};
-use backend::{CommitIndexReader, CoordinatorBackend, PeerResponse};
-pub use bootstrap::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
-use cursors::Cursors;
-use http_json::{not_found, request_timeout};
-use ids::ReservedIds;
+use axum::http::Method;
 use serde_json::{Map, Value as Json, json};
 use tokio::task::JoinSet;
-pub(crate) use users::AgencyUsers;
 
+use self::backend::{CommitIndexReader, CoordinatorBackend, PeerResponse};
+use self::cursors::Cursors;
+use self::http_json::{not_found, request_timeout};
+use self::ids::ReservedIds;
+use self::lookup::SYSTEM_DATABASE;
 use super::member::{AgencyView, CreationPolicy, MemberConfig, MemberTiming};
 use super::web::routes::Segments;
 use super::web::{ApiError, ApiRequest, ApiResult, Routes};
 use crate::environment;
+
+pub use bootstrap::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
+pub(crate) use users::AgencyUsers;
 
 /// Attempts to write a change while others change the same part of the tree.
 const MAX_WRITE_ATTEMPTS: usize = 100;
@@ -64,6 +67,9 @@ const MAX_WRITE_ATTEMPTS: usize = 100;
 /// Time for DB-servers to remove their reports of something that was dropped. Those that take longer may be suspended,
 /// so the coordinator does it for them.
 const DROP_REPORT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Longest wait for a change of the tree between two attempts.
+const NEWER_TREE_TIMEOUT: Duration = Duration::from_secs(1);
 
 static ROUTES: LazyLock<Routes<Coordinator>> = LazyLock::new(|| {
     cluster::routes()
@@ -97,6 +103,13 @@ pub(crate) struct Coordinator {
     reserved_ids: ReservedIds,
     commit_index: CommitIndexReader,
     cursors: Cursors,
+}
+
+/// The response of a server to a request that went to several.
+struct Probe {
+    id: String,
+    endpoint: String,
+    response: PeerResponse,
 }
 
 impl Coordinator {
@@ -142,9 +155,10 @@ impl Coordinator {
         self.check_database(&request.database)?;
         let tree = self.view().tree();
         match segments[..] {
+            // these concern documents: see `collection_for_documents`
             ["_api", "collection", _, "truncate" | "responsibleShard"] => Ok(()),
             ["_api", "collection" | "database" | "index", ..] if !request.is_read() && tree.is_read_only() => {
-                Err(ApiError::standard(StatusCode::FORBIDDEN, 11))
+                Err(ErrorCode::Forbidden.into())
             }
             ["_api", "log", ..] if !tree.uses_replication2(&request.database) => {
                 let message = "only databases of replication version 2 have replicated logs";
@@ -164,7 +178,7 @@ impl Coordinator {
 
     fn check_database(&self, name: &str) -> ApiResult<()> {
         // `_system` always exists, even before the agency is initialized.
-        if name == "_system" || lookup::complete_database(&self.view().tree(), name).is_some() {
+        if name == SYSTEM_DATABASE || lookup::complete_database(&self.view().tree(), name).is_some() {
             Ok(())
         } else {
             Err(ApiError::DatabaseNotFound)
@@ -176,7 +190,7 @@ impl Coordinator {
         let request = async {
             let index = self.backend.commit_index().await;
             index
-                .inspect_err(|e| tracing::debug!(error = %e, "using a possibly stale tree"))
+                .inspect_err(|error| tracing::debug!(%error, "using a possibly stale tree"))
                 .ok()
         };
         if let Some(index) = self.commit_index.read(request).await {
@@ -220,18 +234,18 @@ impl Coordinator {
         }
 
         let message = "conflict: others changed the same part of the agency in each attempt";
-        Err(ApiError::numbered(StatusCode::CONFLICT, 1200, message))
+        Err(ApiError::new(ErrorCode::ArangoConflict, message))
     }
 
     /// Sends `GET target` to servers, given by id and endpoint, at the same time.
-    async fn probe_all(&self, servers: Vec<(String, String)>, target: &str) -> Vec<(String, String, PeerResponse)> {
+    async fn probe_all(&self, servers: Vec<(String, String)>, target: &str) -> Vec<Probe> {
         let mut probes = JoinSet::new();
         for (id, endpoint) in servers {
             let (backend, target) = (Arc::clone(&self.backend), target.to_owned());
             let timeout = self.timing.probe_timeout;
             environment::spawn_in(&mut probes, async move {
                 let response = backend.send(&endpoint, &Method::GET, &target, None, timeout).await;
-                (id, endpoint, response)
+                Probe { id, endpoint, response }
             });
         }
         probes.join_all().await
@@ -246,10 +260,11 @@ impl Coordinator {
         }))
     }
 
-    /// Waits up to a second for a tree newer than `index`.
+    /// Waits briefly for a tree newer than `index`.
     async fn wait_for_newer_tree(&self, index: u64) {
         let newer = self.view().wait_for_index(index + 1);
-        let _ = tokio::time::timeout(Duration::from_secs(1), newer).await;
+        // a timeout is no error: the caller tries again with the tree that there is
+        let _ = tokio::time::timeout(NEWER_TREE_TIMEOUT, newer).await;
     }
 
     /// Calls `find` for each new tree until it returns something or the timeout expires.
@@ -257,9 +272,10 @@ impl Coordinator {
         let mut changes = self.view().changes();
         let waiting = async {
             loop {
+                // marked as seen before the tree is read, so that no change is missed
                 changes.borrow_and_update();
-                if let Some(found) = find(&self.view().tree()) {
-                    return Some(found);
+                if let Some(value) = find(&self.view().tree()) {
+                    return Some(value);
                 }
                 changes.changed().await.ok()?;
             }
@@ -272,12 +288,10 @@ impl Coordinator {
     async fn wait_for_result(
         &self,
         message: impl Into<String>,
-        result: impl Fn(&Tree) -> Option<Result<(), String>>,
+        result: impl Fn(&Tree) -> Option<ApiResult<()>>,
     ) -> ApiResult<()> {
         let result = self.wait_for(self.timing.completion_timeout, result).await;
-        result
-            .ok_or_else(|| request_timeout(message))?
-            .map_err(ApiError::internal)
+        result.ok_or_else(|| request_timeout(message))?
     }
 
     /// As [`Self::wait_for_result`], until a condition holds.
@@ -308,13 +322,12 @@ fn fallback_error(request: &ApiRequest) -> ApiError {
 }
 
 fn unknown_path(path: &str) -> ApiError {
-    not_found(404, format!("unknown path '{path}'"))
+    not_found(format!("unknown path '{path}'"))
 }
 
 fn documents_not_supported(path: &str) -> ApiError {
-    ApiError::numbered(
-        StatusCode::NOT_IMPLEMENTED,
-        9,
+    ApiError::new(
+        ErrorCode::NotImplemented,
         format!(
             "'{path}' not implemented: this server emulates how a cluster coordinates itself, \
              and has only the basic operations on documents"

@@ -25,6 +25,14 @@ struct PreparedQuery {
     random_seed: u64,
 }
 
+/// One of the two runs of a query.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Pass {
+    /// Checks the writes without doing them.
+    Trial,
+    Real,
+}
+
 impl Coordinator {
     /// Computes the whole result of a query.
     pub(super) async fn run_query(
@@ -38,7 +46,7 @@ impl Coordinator {
         let prepared = self.prepare_query(request, query).await?;
 
         // There are no transactions to roll back, so errors have to show before the first write.
-        let trial = self.execute_query(&prepared, true).await?;
+        let trial = self.execute_query(&prepared, Pass::Trial).await?;
         if fail_on_warning && let Some(warning) = trial.warnings.first() {
             return Err(warning.clone().into());
         }
@@ -47,7 +55,7 @@ impl Coordinator {
         }
 
         drop(trial);
-        self.execute_query(&prepared, false).await
+        self.execute_query(&prepared, Pass::Real).await
     }
 
     async fn prepare_query(&self, request: &ApiRequest, query: Query) -> ApiResult<PreparedQuery> {
@@ -76,8 +84,9 @@ impl Coordinator {
         })
     }
 
-    async fn execute_query(&self, prepared: &PreparedQuery, dry_run: bool) -> ApiResult<QueryResult> {
+    async fn execute_query(&self, prepared: &PreparedQuery, pass: Pass) -> ApiResult<QueryResult> {
         let (query, documents) = (Arc::clone(&prepared.query), Arc::clone(&prepared.documents));
+        // the same seed makes the trial and the real run compute the same values
         let mut rng = StdRng::seed_from_u64(prepared.random_seed);
         let random = Box::new(move || rng.random());
 
@@ -88,7 +97,7 @@ impl Coordinator {
                 Progress::Write(write) => write,
             };
             let collection = &prepared.targets[&write.collection];
-            let results = self.write_for_query(collection, &write, dry_run).await?;
+            let results = self.write_for_query(collection, &write, pass).await?;
             progress = compute(move || write.resume(results)).await?;
         }
     }
@@ -98,7 +107,7 @@ impl Coordinator {
         &self,
         collection: &PlannedCollection,
         write: &PendingWrite,
-        dry_run: bool,
+        pass: Pass,
     ) -> ApiResult<Vec<Option<Value>>> {
         let options = WriteOptions {
             overwrite_mode: write.options.overwrite_mode,
@@ -108,7 +117,7 @@ impl Coordinator {
             return_new: write.needs_documents,
             return_old: write.needs_documents,
             wait_for_sync: write.options.wait_for_sync,
-            dry_run,
+            dry_run: pass == Pass::Trial,
         };
 
         let outcomes = self
@@ -137,6 +146,6 @@ impl From<QueryError> for ApiError {
             QueryError::IdAsKey(_) => StatusCode::NOT_FOUND,
             _ => StatusCode::BAD_REQUEST,
         };
-        Self::numbered(status, error.number(), error.to_string())
+        Self::numbered(status, error.code().number(), error.to_string())
     }
 }

@@ -5,7 +5,7 @@ use agencysh_model::{Tree, paths};
 use serde_json::{Value as Json, json};
 
 use super::Coordinator;
-use super::collections::{PlannedCollection, PlannedShard, all_collections, properties};
+use super::collections::{PlannedCollection, all_collections, properties};
 use super::http_json::object;
 use super::lookup::child_at;
 use crate::web::{ApiRequest, ApiResult, response};
@@ -19,10 +19,15 @@ impl Coordinator {
         }
 
         collections.sort_by(|a, b| a.name.cmp(&b.name));
-        let collections: Vec<Json> = collections.iter().map(|it| describe(&tree, it)).collect();
-        let views = child_at(&tree, "/arango/Plan/Views", &request.database);
+        let collections: Vec<Json> = collections
+            .iter()
+            .map(|collection| describe(&tree, collection))
+            .collect();
+
+        let views = child_at(&tree, paths::PLAN_VIEWS, &request.database);
         let views = views.and_then(Value::as_object).into_iter().flat_map(Object::iter);
-        let database = child_at(&tree, "/arango/Plan/Databases", &request.database).map(Json::from);
+        let database = child_at(&tree, paths::PLAN_DATABASES, &request.database).map(Json::from);
+
         Ok(response::ok(&json!({
             "properties": database,
             "collections": collections,
@@ -36,6 +41,7 @@ impl Coordinator {
 fn describe(tree: &Tree, collection: &PlannedCollection) -> Json {
     let mut parameters = object(Value::Object(collection.entry.clone()).into());
     let mut indexes = parameters.remove("indexes").unwrap_or_else(|| json!([]));
+    // the inventory has only the indexes that a client has created
     if let Some(indexes) = indexes.as_array_mut() {
         indexes.retain(|index| !matches!(index["type"].as_str(), Some("primary" | "edge")));
     }
@@ -44,17 +50,20 @@ fn describe(tree: &Tree, collection: &PlannedCollection) -> Json {
     parameters.insert("planId".to_owned(), json!(collection.id));
     parameters.entry("shards").or_insert_with(|| json!({}));
     parameters.insert("deleted".to_owned(), json!(false));
-    let shards = collection.shards();
-    let current = |shard: &PlannedShard| collection.in_sync_servers(tree, &shard.name);
-    let is_in_sync = |shard: &PlannedShard| {
-        let current = current(shard);
-        shard.servers.iter().all(|server| current.contains(server))
-    };
+
+    let mut is_ready = true;
+    let mut all_in_sync = true;
+    for shard in collection.shards() {
+        let in_sync = collection.in_sync_servers(tree, &shard.name);
+        is_ready &= !in_sync.is_empty();
+        all_in_sync &= shard.servers.iter().all(|server| in_sync.contains(server));
+    }
+
     json!({
         "parameters": parameters,
         "indexes": indexes,
         "planVersion": tree.number(paths::PLAN_VERSION),
-        "isReady": shards.iter().all(|shard| !current(shard).is_empty()),
-        "allInSync": shards.iter().all(is_in_sync),
+        "isReady": is_ready,
+        "allInSync": all_in_sync,
     })
 }

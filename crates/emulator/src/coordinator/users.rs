@@ -4,8 +4,9 @@
 
 use std::collections::BTreeMap;
 
+use agencysh_agency::ErrorCode;
 use agencysh_client::auth::sign_session;
-use agencysh_model::{Transaction, Tree};
+use agencysh_model::{Transaction, Tree, paths};
 use axum::http::{Method, StatusCode};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
@@ -14,6 +15,7 @@ use sha2::{Digest, Sha256};
 
 use super::documents::Access;
 use super::http_json::{self, JsonBody, bad_request, object, success};
+use super::lookup::SYSTEM_DATABASE;
 use super::{Coordinator, unknown_path};
 use crate::environment;
 use crate::member::AgencyView;
@@ -21,7 +23,6 @@ use crate::web::{ApiError, ApiRequest, ApiResult, Routes, UserDirectory, respons
 
 const USERS: &str = "/agencysh/Users";
 const ROOT_USER: &str = "root";
-const SYSTEM_DATABASE: &str = "_system";
 /// Stands for all databases and collections without an access level of their own.
 const WILDCARD: &str = "*";
 
@@ -63,14 +64,13 @@ impl User {
     fn new(name: &str) -> Self {
         let salt = environment::uuid().to_string();
         let hash = password_hash(&salt, "");
-        let (extra, databases) = (json!({}), BTreeMap::new());
         Self {
             user: name.to_owned(),
             active: true,
-            extra,
+            extra: json!({}),
             salt,
             hash,
-            databases,
+            databases: BTreeMap::new(),
         }
     }
 
@@ -136,12 +136,13 @@ fn users(tree: &Tree) -> Vec<User> {
     let users = tree
         .children(USERS)
         .map(|(_, user)| serde_json::from_value(user.into()));
+    // a malformed entry is no user: it grants nothing, and must not lock out the others
     users.filter_map(Result::ok).collect()
 }
 
 fn find_user(tree: &Tree, name: &str) -> ApiResult<User> {
     let user = users(tree).into_iter().find(|user| user.user == name);
-    user.ok_or_else(|| ApiError::standard(StatusCode::NOT_FOUND, 1703))
+    user.ok_or_else(|| ApiError::from(ErrorCode::UserNotFound))
 }
 
 /// The users in the local copy of the agency's tree.
@@ -215,9 +216,10 @@ impl Coordinator {
     /// `POST /_open/auth`: a session token for a user with a password.
     async fn log_in(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
-        let (name, password) = (body.required_string("username")?, body.required_string("password")?);
+        let name = body.required_string("username")?;
+        let password = body.required_string("password")?;
         if !AgencyUsers(self.view().clone()).has_password(name, password) {
-            return Err(ApiError::numbered(StatusCode::UNAUTHORIZED, 401, "Wrong credentials"));
+            return Err(ApiError::new(ErrorCode::HttpUnauthorized, "Wrong credentials"));
         }
         self.start_session(name)
     }
@@ -258,7 +260,8 @@ impl Coordinator {
         // decoded as for the lookup, so that `/%5fapi` is as protected as `/_api`
         let segments = request.path.decoded_segments();
         let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
-        let required = match segments.as_slice() {
+
+        let needs_write_access_to = match segments.as_slice() {
             ["_api", "database", "user"] | ["_open", ..] => return Ok(()),
             ["_api", "user", own] if **name == **own && request.method != Method::DELETE => {
                 return Ok(());
@@ -279,10 +282,9 @@ impl Coordinator {
         if user.level(&request.database) == AccessLevel::None {
             return Err(unauthorized);
         }
-        match required {
-            Some(database) if user.level(database) < AccessLevel::Rw => {
-                Err(ApiError::standard(StatusCode::FORBIDDEN, 11))
-            }
+
+        match needs_write_access_to {
+            Some(database) if user.level(database) < AccessLevel::Rw => Err(ErrorCode::Forbidden.into()),
             _ => Ok(()),
         }
     }
@@ -293,8 +295,8 @@ impl Coordinator {
         let user = find_user(&self.view().tree(), name).map_err(|_| ApiError::Unauthorized { silent: false })?;
 
         match (user.collection_level(&request.database, collection), access) {
-            (AccessLevel::None, _) => Err(ApiError::standard(StatusCode::FORBIDDEN, 11)),
-            (AccessLevel::Ro, Access::Write) => Err(ApiError::standard(StatusCode::FORBIDDEN, 1004)),
+            (AccessLevel::None, _) => Err(ErrorCode::Forbidden.into()),
+            (AccessLevel::Ro, Access::Write) => Err(ErrorCode::ArangoReadOnly.into()),
             _ => Ok(()),
         }
     }
@@ -305,20 +307,22 @@ impl Coordinator {
         user: &User,
         condition: impl FnOnce(Transaction, String) -> Transaction,
     ) -> ApiResult<bool> {
+        // until the first change, `root` is only implied: it has to be stored, or it would disappear
         let root = User::root();
         if !self.view().tree().has(USERS) {
             self.write(Transaction::new().set(root.path(), &root).when_missing(USERS))
                 .await?;
         }
-        self.write(condition(Transaction::new().set(user.path(), user), user.path()))
-            .await
+
+        let transaction = Transaction::new().set(user.path(), user);
+        self.write(condition(transaction, user.path())).await
     }
 
     async fn change_user(&self, user: &User) -> ApiResult<()> {
         if self.write_user(user, Transaction::when_exists).await? {
             Ok(())
         } else {
-            Err(ApiError::standard(StatusCode::NOT_FOUND, 1703))
+            Err(ErrorCode::UserNotFound.into())
         }
     }
 
@@ -368,14 +372,14 @@ impl Coordinator {
         let body = JsonBody::read(request).await?;
         let name = body.string("user")?.or(body.string("username")?).unwrap_or_default();
         if name.is_empty() {
-            return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1700));
+            return Err(ErrorCode::UserInvalidName.into());
         }
 
         let user = User::new(name).apply(&body)?;
         if self.write_user(&user, Transaction::when_missing).await? {
             Ok(success(StatusCode::CREATED, user.summary()))
         } else {
-            Err(ApiError::standard(StatusCode::CONFLICT, 1702))
+            Err(ErrorCode::UserDuplicate.into())
         }
     }
 
@@ -393,6 +397,7 @@ impl Coordinator {
 
     async fn delete_user(&self, request: &ApiRequest) -> ApiResult {
         let user = self.named_user(request)?;
+        // stores the implied `root` first, which could not be deleted otherwise
         self.change_user(&user).await?;
         self.write(Transaction::new().delete(user.path())).await?;
         Ok(success(StatusCode::ACCEPTED, json!({})))
@@ -400,8 +405,10 @@ impl Coordinator {
 
     /// The access levels of a user for all databases.
     fn list_levels(&self, request: &ApiRequest) -> ApiResult {
-        let (user, tree) = (self.named_user(request)?, self.view().tree());
-        let databases = tree.children("/arango/Plan/Databases").map(|(name, _)| name);
+        let user = self.named_user(request)?;
+        let tree = self.view().tree();
+
+        let databases = tree.children(paths::PLAN_DATABASES).map(|(name, _)| name);
         let levels = databases.chain([WILDCARD]).map(|database| {
             let mut level = json!(user.level(database));
             if request.flag("full", false) {

@@ -14,18 +14,19 @@ mod reports;
 mod shards;
 mod store;
 
+#[cfg(test)]
+mod tests;
+
 use std::sync::{Arc, Mutex};
 
-use engine::{LogEngine, LogEngineHandle};
-use shards::Shards;
+use agencysh_model::paths;
 
+use self::engine::{LogEngine, LogEngineHandle};
+use self::shards::Shards;
 use crate::lock;
 use crate::member::{Member, MemberTiming};
 use crate::web::routes::Segments;
 use crate::web::{ApiRequest, ApiResult};
-
-#[cfg(test)]
-mod tests;
 
 pub(crate) use store::{LogDisk, LogStore, ShardDisk, ShardStore, StoreError};
 
@@ -53,8 +54,7 @@ impl DbServer {
 
     pub(crate) fn has_database(&self, name: &str) -> bool {
         let tree = self.member.view.tree();
-        tree.children("/arango/Plan/Databases")
-            .any(|(planned, _)| planned == name)
+        tree.children(paths::PLAN_DATABASES).any(|(planned, _)| planned == name)
     }
 
     /// Runs the replicated logs and the shards until a store fails.

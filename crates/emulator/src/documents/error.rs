@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::Value;
-use agencysh_agency::error_codes::error_code;
+use agencysh_agency::{ErrorCode, Value};
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 
@@ -34,27 +33,30 @@ pub(crate) enum DocumentError {
 }
 
 impl DocumentError {
-    /// The HTTP status if it is the only document, and ArangoDB's error number.
-    pub(crate) fn status_and_number(&self) -> (StatusCode, u32) {
+    /// The HTTP status if it is the only document, and ArangoDB's error code.
+    pub(crate) fn status_and_code(&self) -> (StatusCode, ErrorCode) {
         match self {
-            Self::NotFound => (StatusCode::NOT_FOUND, 1202),
-            Self::KeyExists(_) => (StatusCode::CONFLICT, 1210),
-            Self::Conflict(_) => (StatusCode::PRECONDITION_FAILED, 1200),
-            Self::NotAnObject => (StatusCode::BAD_REQUEST, 1227),
-            Self::TooDeep => (StatusCode::BAD_REQUEST, 10),
-            Self::InvalidKey => (StatusCode::BAD_REQUEST, 1221),
-            Self::InvalidSelector => (StatusCode::BAD_REQUEST, 1205),
-            Self::OtherCollection => (StatusCode::BAD_REQUEST, 1213),
-            Self::UnexpectedKey => (StatusCode::BAD_REQUEST, 1222),
-            Self::KeyWithShardKeys => (StatusCode::BAD_REQUEST, 1466),
-            Self::ShardKeyChanged => (StatusCode::BAD_REQUEST, 1469),
-            Self::InvalidEdge => (StatusCode::BAD_REQUEST, 1233),
-            Self::FailurePoint => (StatusCode::INTERNAL_SERVER_ERROR, 22),
+            Self::NotFound => (StatusCode::NOT_FOUND, ErrorCode::ArangoDocumentNotFound),
+            Self::KeyExists(_) => (StatusCode::CONFLICT, ErrorCode::ArangoUniqueConstraintViolated),
+            Self::Conflict(_) => (StatusCode::PRECONDITION_FAILED, ErrorCode::ArangoConflict),
+            Self::NotAnObject => (StatusCode::BAD_REQUEST, ErrorCode::ArangoDocumentTypeInvalid),
+            Self::TooDeep => (StatusCode::BAD_REQUEST, ErrorCode::BadParameter),
+            Self::InvalidKey => (StatusCode::BAD_REQUEST, ErrorCode::ArangoDocumentKeyBad),
+            Self::InvalidSelector => (StatusCode::BAD_REQUEST, ErrorCode::ArangoDocumentHandleBad),
+            Self::OtherCollection => (StatusCode::BAD_REQUEST, ErrorCode::ArangoCrossCollectionRequest),
+            Self::UnexpectedKey => (StatusCode::BAD_REQUEST, ErrorCode::ArangoDocumentKeyUnexpected),
+            Self::KeyWithShardKeys => (StatusCode::BAD_REQUEST, ErrorCode::ClusterMustNotSpecifyKey),
+            Self::ShardKeyChanged => (
+                StatusCode::BAD_REQUEST,
+                ErrorCode::ClusterMustNotChangeShardingAttributes,
+            ),
+            Self::InvalidEdge => (StatusCode::BAD_REQUEST, ErrorCode::ArangoInvalidEdgeAttribute),
+            Self::FailurePoint => (StatusCode::INTERNAL_SERVER_ERROR, ErrorCode::Debug),
         }
     }
 
     fn message(&self) -> String {
-        let standard = error_code(self.status_and_number().1).map_or("", |error| error.message);
+        let standard = self.status_and_code().1.message();
         match self {
             Self::KeyExists(key) => {
                 format!("{standard} - in index primary of type primary over '_key'; conflicting key: {key}")
@@ -68,7 +70,7 @@ impl DocumentError {
     pub(crate) fn to_value(&self) -> Value {
         response::object([
             ("error", Value::Bool(true)),
-            ("errorNum", u64::from(self.status_and_number().1).into()),
+            ("errorNum", u64::from(self.status_and_code().1.number()).into()),
             ("errorMessage", self.message().as_str().into()),
         ])
     }
@@ -76,7 +78,7 @@ impl DocumentError {
 
 impl From<DocumentError> for ApiError {
     fn from(error: DocumentError) -> Self {
-        let (status, number) = error.status_and_number();
-        Self::numbered(status, number, error.message())
+        let (status, code) = error.status_and_code();
+        Self::numbered(status, code.number(), error.message())
     }
 }

@@ -15,14 +15,20 @@ use std::sync::Arc;
 
 use agencysh_agency::Value;
 use agencysh_model::{LogName, Tree, paths, server_id};
+use serde::{Deserialize, Serialize};
+
 pub(crate) use error::DocumentError;
 pub(crate) use operation::{Item, Operation, Write, WriteOptions, shard_key};
 pub(crate) use replica::{Change, Replica};
-use serde::{Deserialize, Serialize};
 
 /// Where a DB-server takes a [`ShardRequest`]. The parameter `to` names the server, as another one may reuse its port;
 /// `index` is that of the coordinator's copy of the agency.
 pub(crate) const REQUEST_PATH: &str = "/_api/shard/internal/request";
+
+/// Maximum nesting of a document or of an entry of a log. Messages and journals add some levels.
+pub(crate) const MAX_DEPTH: usize = 180;
+
+const MAX_KEY_BYTES: usize = 254;
 
 /// The result for one document.
 pub(crate) type Outcome = Result<Value, DocumentError>;
@@ -67,11 +73,8 @@ impl ShardName {
 
     /// Path of its entry in Current.
     pub(crate) fn current(&self) -> String {
-        format!(
-            "{}/{}",
-            paths::current_collection(&self.database, &self.collection),
-            self.shard
-        )
+        let collection = paths::current_collection(&self.database, &self.collection);
+        format!("{collection}/{}", self.shard)
     }
 
     /// Its replicated log; `None` with replication version 1.
@@ -99,9 +102,6 @@ pub(crate) fn to_value(message: &impl Serialize) -> Value {
     serde_json::to_value(message).unwrap_or_default().into()
 }
 
-/// Maximum nesting of a document or of an entry of a log. Messages and journals add some levels.
-pub(crate) const MAX_DEPTH: usize = 180;
-
 /// Returns whether arrays and objects are nested more than `levels` deep.
 pub(crate) fn is_deeper(value: &Value, levels: usize) -> bool {
     let is_child_deeper = |child: &Value| levels == 0 || is_deeper(child, levels - 1);
@@ -114,6 +114,8 @@ pub(crate) fn is_deeper(value: &Value, levels: usize) -> bool {
 
 /// Returns whether a string may be the key of a document.
 pub(crate) fn is_valid_key(key: &str) -> bool {
-    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-:.@()+,=;$!*'%".contains(&byte);
-    (1..=254).contains(&key.len()) && key.bytes().all(is_allowed)
+    (1..=MAX_KEY_BYTES).contains(&key.len())
+        && key
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b"_-:.@()+,=;$!*'%".contains(&byte))
 }

@@ -12,7 +12,7 @@ use super::{Change, DocumentError, Outcome, Replica, is_valid_key};
 /// The attributes that the server sets.
 const META: [&str; 3] = ["_id", "_key", "_rev"];
 
-/// What a coordinator asks of a shard.
+/// An operation that a coordinator requests of a shard.
 #[derive(Debug, Deserialize, Serialize)]
 pub(crate) enum Operation {
     /// Gives one outcome, the number of documents.
@@ -145,13 +145,11 @@ impl Operation {
 
         let write_id = self.write_id();
         let is_new = !changed.is_empty() && !write_id.is_some_and(|id| replica.has_applied(id));
-        (
-            outcomes,
-            is_new.then_some(Change {
-                write_id,
-                documents: changed,
-            }),
-        )
+        let change = Change {
+            write_id,
+            documents: changed,
+        };
+        (outcomes, is_new.then_some(change))
     }
 }
 
@@ -177,8 +175,8 @@ struct Versions {
 impl Write {
     fn evaluate(&self, mut documents: Object) -> (Vec<Outcome>, NewVersions) {
         let ignores_existing = self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
-        let (mut outcomes, mut has_effect) = (Vec::new(), false);
-
+        let mut outcomes = Vec::new();
+        let mut has_effect = false;
         for (position, item) in self.items.iter().enumerate() {
             if ignores_existing && let Some(stored) = documents.get(&item.key) {
                 outcomes.push(Ok(meta(stored)));
@@ -203,13 +201,13 @@ impl Write {
 
         // also the keys of the items that have failed: a repeated write must find them as the first attempt did
         let keys = self.items.iter().map(|item| &item.key);
-        (
-            outcomes,
-            keys.map(|key| (key.clone(), documents.get(key).cloned())).collect(),
-        )
+        let changed = keys.map(|key| (key.clone(), documents.get(key).cloned())).collect();
+        (outcomes, changed)
     }
 
+    /// Evaluates the item at `position` of the request.
     fn versions(&self, item: &Item, position: usize, documents: &Object) -> Result<Versions, DocumentError> {
+        // an insert that may overwrite a stored document becomes a replacement or an update
         let (kind, old) = match (self.kind, documents.get(&item.key), self.options.overwrite_mode) {
             (WriteKind::Insert, None, _) => (WriteKind::Insert, None),
             (WriteKind::Insert, old, OverwriteMode::Replace) => (WriteKind::Replace, old),
@@ -254,7 +252,6 @@ impl Write {
         };
 
         let mut merged = stored.as_object().cloned().unwrap_or_default();
-
         for (name, value) in patch.iter() {
             if *value == Value::Null && !self.options.keep_null {
                 merged.remove(name);
@@ -266,28 +263,23 @@ impl Write {
         Value::Object(merged)
     }
 
+    /// Checks the attributes of an edge, and that the shard keys stay the same.
     fn check(&self, old: Option<&Value>, new: &Value) -> Result<(), DocumentError> {
-        let is_id = |name| {
-            let parts = new.get(name).and_then(Value::as_str).and_then(|id| id.split_once('/'));
-            parts.is_some_and(|(collection, key)| !collection.is_empty() && is_valid_key(key))
-        };
-        if self.has_edges && !(is_id("_from") && is_id("_to")) {
+        if self.has_edges && !(has_document_id(new, "_from") && has_document_id(new, "_to")) {
             return Err(DocumentError::InvalidEdge);
         }
-
-        let moves = |old| {
-            self.shard_keys
+        if let Some(old) = old
+            && self
+                .shard_keys
                 .iter()
                 .any(|name| shard_key(old, name) != shard_key(new, name))
-        };
-        if old.is_some_and(moves) {
-            Err(DocumentError::ShardKeyChanged)
-        } else {
-            Ok(())
+        {
+            return Err(DocumentError::ShardKeyChanged);
         }
+        Ok(())
     }
 
-    /// What the HTTP API gives for a written document.
+    /// The result of the HTTP API for a written document.
     fn response(&self, Versions { old, new }: Versions) -> Value {
         let mut response = new.as_ref().or(old.as_ref()).map(meta).unwrap_or_default();
         let old_revision = new.as_ref().and(old.as_ref()).and_then(|old| old.get("_rev")).cloned();
@@ -301,6 +293,15 @@ impl Write {
         }
         response
     }
+}
+
+/// Returns whether the attribute `name` has the form `COLLECTION/KEY`.
+fn has_document_id(document: &Value, name: &str) -> bool {
+    let parts = document
+        .get(name)
+        .and_then(Value::as_str)
+        .and_then(|id| id.split_once('/'));
+    parts.is_some_and(|(collection, key)| !collection.is_empty() && is_valid_key(key))
 }
 
 /// The value of a shard key; null if it is missing.

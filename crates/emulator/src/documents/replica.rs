@@ -31,14 +31,14 @@ impl Change {
         }
     }
 
-    /// Returns the change that undoes this one.
+    /// Applies this change and returns the one that undoes it.
     fn apply_to(&self, documents: &mut Object) -> Self {
         let undo = self.documents.iter().map(|(key, document)| match document {
             Some(document) => (key.clone(), documents.insert(key.clone(), document.clone())),
             None => (key.clone(), documents.remove(key)),
         });
-
         let mut undo: Vec<_> = undo.collect();
+        // a key may occur several times
         undo.reverse();
         Self {
             write_id: self.write_id,
@@ -52,7 +52,7 @@ impl Change {
 pub(crate) struct Replica {
     /// By key.
     pub(crate) documents: Object,
-    /// What would undo each of the latest writes. A coordinator that got no response sends a write again, perhaps to
+    /// The changes that undo the latest writes. A coordinator that got no response sends a write again, perhaps to
     /// another leader; from these, it gets the same result without a second effect.
     recent: VecDeque<Arc<Change>>,
 }

@@ -7,8 +7,8 @@ use agencysh_model::ServerId;
 use crate::agent::raft::emulated_disk::AgentDisk;
 use crate::dbserver::{LogDisk, ShardDisk};
 
-/// What a server in this process keeps over a restart, in memory and without a file format. It knows which writes have
-/// been synced, so that a crash of the machine can be imitated. Clones share it.
+/// The data that a server in this process keeps over a restart, in memory and without a file format. It knows which
+/// writes have been synced, so that a crash of the machine can be imitated. Clones share it.
 #[derive(Clone, Debug, Default)]
 pub struct EmulatedDisk {
     pub(crate) agent: AgentDisk,

@@ -13,7 +13,7 @@
 //!
 //! * `node`: the tasks of one server, which can be suspended and killed together
 //! * `network`: faults, and the ports of a simulation
-//! * `disk`: what a server in this process keeps over a restart
+//! * `disk`: the data that a server in this process keeps over a restart
 //! * `simulation`: the thread and the clock of a simulation
 
 #![allow(clippy::disallowed_methods, reason = "this module is the way to the system")]
@@ -24,30 +24,35 @@ mod node;
 mod simulation;
 
 use std::io;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError, SendError};
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::detached::spawn_detached;
-use agencysh_client::{Deadline, POLL_INTERVAL, Stop};
-pub use disk::EmulatedDisk;
-pub use network::{Address, Network};
-pub(crate) use network::{Delivery, Ports, SimulatedError, deliver, transmit};
+use agencysh_client::{Deadline, Stop};
+use agencysh_os::POLL_INTERVAL;
+use agencysh_os::detached::spawn_detached;
 use nix::sys::signal::{Signal, raise};
-pub(crate) use node::Node;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
-pub use simulation::Simulation;
-use simulation::World;
-#[cfg(test)]
-pub(crate) use simulation::simulate;
 use tokio::runtime::{Handle, Runtime};
 use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 
 use crate::port_reservation::{PortReservation, loopback};
-use crate::tasks::boxed;
 use crate::web::Listener;
+use simulation::World;
+
+pub use disk::EmulatedDisk;
+pub use network::{Address, Network};
+pub(crate) use network::{Delivery, Ports, SimulatedError, deliver, transmit};
+pub(crate) use node::Node;
+pub use simulation::Simulation;
+#[cfg(test)]
+pub(crate) use simulation::simulate;
+
+/// A message or a synced write in a simulation takes from one to this many milliseconds.
+const MAX_LATENCY_MILLIS: u64 = 3;
 
 /// Wall-clock time. Monotonic time is that of [`tokio::time::Instant`].
 pub(crate) fn system_now() -> SystemTime {
@@ -79,10 +84,11 @@ pub(crate) fn is_simulated() -> bool {
 /// Waits as long as a message or a synced write takes in a simulation; elsewhere they take their own time.
 pub(crate) async fn latency() {
     if is_simulated() {
-        tokio::time::sleep(Duration::from_millis(1 + random() % 3)).await;
+        tokio::time::sleep(Duration::from_millis(1 + random() % MAX_LATENCY_MILLIS)).await;
     }
 }
 
+/// Reads the simulation of the running task; `None` outside of one.
 fn with_world<T>(read: impl FnOnce(&World) -> T) -> Option<T> {
     Node::with_current(|node| node.environment().world.as_deref().map(read)).flatten()
 }
@@ -105,6 +111,7 @@ pub(crate) async fn crash() {
         None => IS_SERVER_PROCESS.load(Ordering::Relaxed) && raise(Signal::SIGKILL).is_ok(),
     };
     if is_killed {
+        // the caller must not go on before its task is dropped
         std::future::pending::<()>().await;
     }
 }
@@ -248,9 +255,9 @@ impl Driver {
         let (sender, result) = mpsc::channel();
         let task = node.spawn(async move { drop(sender.send(task.await)) });
 
-        match &self.threads {
-            Threads::Simulation(simulation) => simulation.drive(async { drop(task.await) }, deadline)?,
-            Threads::Own(_) => {}
+        // a simulation runs only while it is driven
+        if let Threads::Simulation(simulation) = &self.threads {
+            simulation.drive(async { drop(task.await) }, deadline)?;
         }
         receive(&result, deadline)
     }
@@ -278,8 +285,14 @@ impl Drop for Driver {
 
         let (sender, receiver) = mpsc::channel();
         let _ = spawn_detached("embedded-shutdown", move || drop(receiver.recv()));
+        // if that thread has not started, the runtime comes back
         if let Err(SendError(Some(runtime))) = sender.send(runtime.take()) {
             runtime.shutdown_background();
         }
     }
+}
+
+/// Erases the type of a task. Tokio compiles several hundred functions for each type that is spawned.
+pub(crate) fn boxed<T>(task: impl Future<Output = T> + Send + 'static) -> Pin<Box<dyn Future<Output = T> + Send>> {
+    Box::pin(task)
 }

@@ -69,8 +69,10 @@ pub struct Network(watch::Sender<Faults>);
 impl Network {
     /// Separates groups of servers from each other, and from all others; replaces an earlier partition.
     pub fn partition(&self, groups: &[Vec<Address>]) {
-        let numbered = groups.iter().enumerate();
-        let groups = numbered.flat_map(|(number, group)| group.iter().map(move |server| (server.port, number)));
+        let groups = groups
+            .iter()
+            .enumerate()
+            .flat_map(|(number, group)| group.iter().map(move |server| (server.port, number)));
         self.0.send_modify(|faults| faults.groups = groups.collect());
     }
 
@@ -101,6 +103,7 @@ impl Network {
         Node::with_current(|node| Some((node.environment().network.clone(), node.port()?))).flatten()
     }
 
+    /// Waits for the delay of the messages of `sender`, if it has one.
     async fn wait_delay(&self, sender: u16) {
         let delay = self.0.borrow().delays.get(&sender).copied();
         if let Some(delay) = delay.filter(|delay| !delay.is_zero()) {
@@ -108,6 +111,7 @@ impl Network {
         }
     }
 
+    /// Waits until no fault drops messages in this direction.
     async fn wait_open(&self, from: u16, to: u16) {
         // cannot fail: self holds the sender
         let _ = self.0.subscribe().wait_for(|faults| faults.is_open(from, to)).await;
@@ -142,8 +146,14 @@ pub(crate) async fn deliver<T>(respond: impl Future<Output = T>) -> Option<T> {
 
     network.wait_delay(port).await;
     let loss = network.0.borrow().losses.get(&port).copied();
-    let is_lost = loss.is_some_and(|loss| ((random() >> 11) as f64) < loss * (1_u64 << 53) as f64);
+    let is_lost = loss.is_some_and(happens);
     (!is_lost).then_some(response)
+}
+
+/// Returns true with this probability.
+fn happens(probability: f64) -> bool {
+    // 53 random bits, which an `f64` represents exactly
+    ((random() >> 11) as f64) < probability * (1_u64 << 53) as f64
 }
 
 /// A request to a simulated server, and the way back.

@@ -106,7 +106,9 @@ impl Node {
         handle
     }
 
+    /// Registers a task that is about to be spawned.
     fn adopt<T>(self: &Arc<Self>, future: Pin<Box<dyn Future<Output = T> + Send>>) -> Task<T> {
+        // the numbers order the wake-ups of a simulation, so they are unique in all of it
         let counter = self
             .environment
             .world
@@ -122,6 +124,7 @@ impl Node {
         }
     }
 
+    /// Stores the handle of a spawned task, or aborts the task if the node has been killed since [`Self::adopt`].
     fn record(&self, number: u64, handle: AbortHandle) {
         let mut tasks = lock(&self.tasks);
         if tasks.is_killed {
@@ -145,6 +148,7 @@ impl Node {
     /// Stops all tasks at their next `await`, and returns when none runs. Not for a task of this node.
     pub(crate) fn suspend(&self) {
         lock(&self.tasks).is_suspended = true;
+        // waits for the tasks that are running
         drop(self.running.write());
     }
 
@@ -252,6 +256,7 @@ impl<T> Future for Task<T> {
 
         let step = || node.enter(|| future.as_mut().poll(&mut Context::from_waker(waker)));
         catch_unwind(AssertUnwindSafe(step)).unwrap_or_else(|panic| {
+            // a task that belongs to no server takes no others with it
             if node.port.is_some() {
                 node.crash(&*panic);
             }
@@ -271,6 +276,8 @@ impl<T> Drop for Task<T> {
             let mut tasks = lock(&node.tasks);
             let removed = (tasks.all.remove(number), tasks.held.remove(number));
             let has_ended = tasks.is_killed && tasks.all.is_empty();
+
+            // dropped without the lock
             drop(tasks);
             drop(removed);
             if has_ended {

@@ -10,13 +10,13 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::task::{Wake, Waker};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh_client::detached::spawn_detached_with;
 use agencysh_client::http::{HttpError, HttpPhase};
 use agencysh_client::{AsyncTransport, Deadline, Stop};
+use agencysh_os::detached::spawn_detached_with;
 use axum::http;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
-use tokio::runtime::{Builder, Handle};
+use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::oneshot;
 
 use super::network::{Ports, SimulatedError};
@@ -28,7 +28,7 @@ use crate::{STACK_BYTES, lock};
 /// Unix time at which every simulation begins, 2025-01-01, so that timestamps can be repeated, too.
 const START_TIME: Duration = Duration::from_secs(1_735_689_600);
 
-/// What the tasks of a simulation share.
+/// The state that the tasks of a simulation share.
 pub(super) struct World {
     start: tokio::time::Instant,
     random: Mutex<StdRng>,
@@ -77,6 +77,7 @@ impl WakeOrder {
     }
 }
 
+/// Passes the collected wake-ups on when dropped; `None` within another step, which does that.
 pub(super) struct CollectedWakes<'a>(Option<&'a WakeOrder>);
 
 impl Drop for CollectedWakes<'_> {
@@ -114,6 +115,27 @@ struct Turn {
     ended: mpsc::Sender<()>,
 }
 
+impl Turn {
+    /// Lets the tasks of `runtime` run, and publishes the virtual time since `start` before the caller goes on.
+    fn run(self, runtime: &Runtime, start: tokio::time::Instant, elapsed: &Mutex<Duration>) {
+        let Self {
+            until,
+            is_wanted,
+            ended,
+        } = self;
+        runtime.block_on(async {
+            tokio::select! {
+                biased;
+                () = until => {}
+                _ = is_wanted => {}
+            }
+            *lock(elapsed) = start.elapsed();
+        });
+        // the caller may have stopped waiting
+        let _ = ended.send(());
+    }
+}
+
 /// Virtual time, a network in memory and seeded randomness, for any number of clusters and one script. With the same
 /// seed, the same calls have the same effects.
 ///
@@ -136,7 +158,7 @@ impl Simulation {
     /// # Errors
     /// Its thread cannot be started.
     pub fn start(seed: u64) -> io::Result<Arc<Self>> {
-        let (turns, queue) = mpsc::channel();
+        let (turns, queue) = mpsc::channel::<Turn>();
         let (sender, started) = mpsc::channel();
         let elapsed = Arc::<Mutex<Duration>>::default();
 
@@ -151,23 +173,11 @@ impl Simulation {
                 Err(error) => return drop(sender.send(Err(error))),
             };
             let start = runtime.block_on(async { tokio::time::Instant::now() });
+            // without a receiver the queue is closed, too, and the thread ends
             let _ = sender.send(Ok((runtime.handle().clone(), start)));
 
-            for Turn {
-                until,
-                is_wanted,
-                ended,
-            } in queue
-            {
-                runtime.block_on(async {
-                    tokio::select! {
-                        biased;
-                        () = until => {}
-                        _ = is_wanted => {}
-                    }
-                    *lock(&published) = start.elapsed();
-                });
-                let _ = ended.send(());
+            for turn in queue {
+                turn.run(&runtime, start, &published);
             }
         })?;
 
@@ -207,11 +217,10 @@ impl Simulation {
     }
 
     pub(super) fn environment(&self) -> Environment {
-        let (runtime, world) = (self.runtime.clone(), Some(Arc::clone(&self.world)));
         Environment {
-            runtime,
+            runtime: self.runtime.clone(),
             network: Network::default(),
-            world,
+            world: Some(Arc::clone(&self.world)),
         }
     }
 
@@ -223,6 +232,7 @@ impl Simulation {
     ) -> Result<(), Stop> {
         let (wanted, is_wanted) = oneshot::channel();
         let (ended, has_ended) = mpsc::channel();
+        // if the thread has ended, `receive` reports that
         let _ = self.turns.send(Turn {
             until: Box::pin(until),
             is_wanted,
@@ -231,6 +241,7 @@ impl Simulation {
 
         let result = receive(&has_ended, deadline);
         if result.is_err() {
+            // ends the turn and waits for that, so that no server runs after the return
             drop(wanted);
             let _ = has_ended.recv();
         }

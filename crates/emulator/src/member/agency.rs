@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AsyncAgencyClient, ClientError, ClientOptions, Outcome, Transaction as ClientTransaction};
+use agencysh_client::{AsyncAgencyClient, ClientError, ClientOptions, Outcome};
 use agencysh_model::{Transaction, Tree};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -13,6 +13,11 @@ use super::{MemberConfig, MemberError, PeerClient, Result};
 use crate::environment;
 
 const MAX_TRANSACTIONS_PER_REQUEST: usize = 200;
+/// Timeout of one operation, including retries.
+const OPERATION_TIMEOUT: Duration = Duration::from_secs(15);
+const RETRY_DELAY: Duration = Duration::from_millis(200);
+/// Minimum time between two warnings that the agency does not respond.
+const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Errors of requests to the agency.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -33,8 +38,9 @@ impl From<ClientError> for AgencyError {
 
 type WriteResult = Result<Outcome, AgencyError>;
 
+/// A queued transaction, and the way to its caller.
 struct Write {
-    transaction: ClientTransaction,
+    transaction: Transaction,
     result: oneshot::Sender<WriteResult>,
 }
 
@@ -57,7 +63,6 @@ impl MemberAgency {
     /// Runs a transaction.
     pub(crate) async fn write(&self, transaction: Transaction) -> WriteResult {
         let (result, receiver) = oneshot::channel();
-        let transaction = ClientTransaction::from(transaction);
         self.writes
             .send(Write { transaction, result })
             .map_err(|_| AgencyError::ShuttingDown)?;
@@ -78,32 +83,23 @@ async fn write_all(client: AsyncAgencyClient, mut queue: mpsc::UnboundedReceiver
     }
 }
 
-async fn write_batch(client: &AsyncAgencyClient, transactions: &[ClientTransaction]) -> Vec<WriteResult> {
+async fn write_batch(client: &AsyncAgencyClient, transactions: &[Transaction]) -> Vec<WriteResult> {
     match client.write(transactions).await {
-        Ok(outcome) => (0..transactions.len()).map(|at| Ok(outcome.outcome(at))).collect(),
+        Ok(outcome) => (0..transactions.len())
+            .map(|position| Ok(outcome.outcome(position)))
+            .collect(),
         // one invalid transaction must not fail the whole batch
         Err(ClientError::Rejected { .. }) if transactions.len() > 1 => {
             let mut results = Vec::new();
             for single in transactions.chunks(1) {
-                results.push(
-                    client
-                        .write(single)
-                        .await
-                        .map(|outcome| outcome.outcome(0))
-                        .map_err(Into::into),
-                );
+                let written = client.write(single).await;
+                results.push(written.map(|outcome| outcome.outcome(0)).map_err(Into::into));
             }
             results
         }
         Err(error) => vec![Err(error.into()); transactions.len()],
     }
 }
-
-/// Timeout of one operation, including retries.
-const OPERATION_TIMEOUT: Duration = Duration::from_secs(15);
-const RETRY_DELAY: Duration = Duration::from_millis(200);
-/// Minimum time between two warnings that the agency does not respond.
-const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Waits for an agent that responds, and takes the endpoints of the others from it.
 pub(crate) async fn connect(config: &MemberConfig) -> Result<AsyncAgencyClient> {
@@ -119,16 +115,7 @@ pub(crate) async fn connect(config: &MemberConfig) -> Result<AsyncAgencyClient> 
     }
 
     let transport = Arc::new(PeerClient::new(config.authentication.as_ref()));
-    let client = |endpoints| {
-        let options = ClientOptions {
-            endpoints,
-            timeout: OPERATION_TIMEOUT,
-            ..ClientOptions::default()
-        };
-        AsyncAgencyClient::new(options, transport.clone()).map_err(|error| MemberError::Rejected(Arc::new(error)))
-    };
-
-    let first = client(endpoints.clone())?;
+    let first = new_client(endpoints.clone(), &transport)?;
     let mut backoff = ErrorBackoff::new(&config.agency.join(", "));
     let agents = loop {
         match first.agents().await {
@@ -138,7 +125,16 @@ pub(crate) async fn connect(config: &MemberConfig) -> Result<AsyncAgencyClient> 
     };
 
     endpoints.extend(agents.iter().filter_map(|agent| Endpoint::parse(&agent.endpoint).ok()));
-    client(endpoints)
+    new_client(endpoints, &transport)
+}
+
+fn new_client(endpoints: Vec<Endpoint>, transport: &Arc<PeerClient>) -> Result<AsyncAgencyClient> {
+    let options = ClientOptions {
+        endpoints,
+        timeout: OPERATION_TIMEOUT,
+        ..ClientOptions::default()
+    };
+    AsyncAgencyClient::new(options, transport.clone()).map_err(|error| MemberError::Rejected(Arc::new(error)))
 }
 
 /// Waits after transient errors, and logs a warning now and then.

@@ -3,6 +3,8 @@
 use std::str::FromStr;
 use std::time::Duration;
 
+use agencysh_model::paths;
+
 use super::CreationPolicy;
 use crate::ARANGODB_VERSION;
 use crate::agent::Storage;
@@ -131,7 +133,7 @@ impl MemberRole {
 
     /// Path of a server of this role in the Plan.
     pub(crate) fn plan_path(self, id: &str) -> String {
-        format!("/arango/Plan/{}/{id}", self.agency_list_key())
+        paths::plan_server(self.agency_list_key(), id)
     }
 
     /// Prefix of server ids.
@@ -184,8 +186,8 @@ mod tests {
         assert_eq!("primary".parse(), Ok(MemberRole::DbServer));
         assert_eq!("DBSERVER".parse(), Ok(MemberRole::DbServer));
         assert_eq!(" Coordinator ".parse(), Ok(MemberRole::Coordinator));
-        for other in ["", "SINGLE", "AGENT", "DBSERVERS"] {
-            assert!(other.parse::<MemberRole>().is_err(), "{other}");
+        for text in ["", "SINGLE", "AGENT", "DBSERVERS"] {
+            assert!(text.parse::<MemberRole>().is_err(), "{text}");
         }
     }
 
@@ -193,8 +195,8 @@ mod tests {
     fn c2_1_a_role_is_decided_from_the_prefix_only() {
         assert_eq!(MemberRole::from_server_id("PRMR-ab12cd34"), Some(MemberRole::DbServer));
         assert_eq!(MemberRole::from_server_id("CRDN-"), Some(MemberRole::Coordinator));
-        for other in ["", "PRMR", "PRMRx", "AGNT-1", "prmr-1"] {
-            assert_eq!(MemberRole::from_server_id(other), None, "{other}");
+        for text in ["", "PRMR", "PRMRx", "AGNT-1", "prmr-1"] {
+            assert_eq!(MemberRole::from_server_id(text), None, "{text}");
         }
     }
 }

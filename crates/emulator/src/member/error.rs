@@ -38,7 +38,10 @@ pub enum MemberError {
         role: MemberRole,
     },
     /// The id file has no valid server id.
-    #[error("'{}' has no valid server id; restore it, or empty the directory to begin as a new server", .path.display())]
+    #[error(
+        "'{}' has no valid server id; restore it, or empty the directory to begin as a new server",
+        .path.display()
+    )]
     InvalidId { path: PathBuf },
     /// The persisted data cannot be read or written.
     #[error("cannot use the persisted data")]

@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 use agencysh_client::AsyncAgencyClient;
 use agencysh_model::paths::{CURRENT_VERSION, FOXXMASTER, reboot_id};
 use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Transaction, Tree};
+use agencysh_model::{STATUS_SERVING, Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;
 use tokio::time::MissedTickBehavior;
@@ -18,11 +18,6 @@ use crate::environment;
 
 /// Timeout of a heartbeat; short, because the next one supersedes it.
 const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Status in the heartbeats of a running member.
-pub(super) const STATUS_SERVING: &str = "SERVING";
-/// Status in the last heartbeat.
-pub(super) const STATUS_SHUTDOWN: &str = "SHUTDOWN";
 
 fn heartbeat(role: MemberRole, status: &str, now: SystemTime) -> Json {
     let mut beat = json!({ "status": status, "time": timestamp(now) });
@@ -54,7 +49,7 @@ impl Heartbeats {
 
     /// Sends a heartbeat; a lost one is only logged and counted.
     pub(super) async fn send(&self, member: &Member, status: &str) {
-        let path = format!("/arango/Sync/ServerStates/{}", member.id);
+        let path = paths::heartbeat(&member.id);
         let beat = heartbeat(member.role, status, environment::system_now());
         let items = vec![json!([{ path: { "op": "set", "new": beat } }])];
         if let Err(error) = self.client.lock().await.transient(&items).await {
@@ -79,6 +74,7 @@ impl Heartbeats {
 pub(super) async fn watch_tree(member: Arc<Member>) {
     let mut changes = member.view.changes();
     loop {
+        // before the tree is read, so that no later change is missed
         changes.mark_unchanged();
         let tree = member.view.tree();
         if let Some(number) = tree.number(&reboot_id(&member.id)) {
@@ -102,16 +98,18 @@ pub(super) async fn watch_tree(member: Arc<Member>) {
 
 /// Transaction that makes this coordinator the Foxxmaster, if there is none.
 fn foxxmaster_claim(tree: &Tree, id: &str) -> Option<Transaction> {
-    let take = || Transaction::new().set(FOXXMASTER, id).increment(CURRENT_VERSION);
+    let claim = Transaction::new().set(FOXXMASTER, id).increment(CURRENT_VERSION);
     match tree.get(FOXXMASTER) {
-        None if tree.has("/arango/Current") => Some(take().when_missing(FOXXMASTER)),
-        Some(master) if master.as_str() == Some("") => Some(take().when_equal(FOXXMASTER, "")),
+        None if tree.has(paths::CURRENT) => Some(claim.when_missing(FOXXMASTER)),
+        Some(master) if master.as_str() == Some("") => Some(claim.when_equal(FOXXMASTER, "")),
         _ => None,
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use agencysh_model::STATUS_SHUTDOWN;
+
     use super::super::tests::Agency;
     use super::*;
 
@@ -134,21 +132,18 @@ mod tests {
         assert_eq!(foxxmaster_claim(&agency.tree(), "CRDN-a"), None);
 
         agency.set("/arango/Current/Version", json!(1));
-        let (one, other) = (
-            foxxmaster_claim(&agency.tree(), "CRDN-a").unwrap(),
-            foxxmaster_claim(&agency.tree(), "CRDN-b").unwrap(),
-        );
-        assert!(agency.run(&one) && !agency.run(&other));
+        let winner = foxxmaster_claim(&agency.tree(), "CRDN-a").unwrap();
+        let loser = foxxmaster_claim(&agency.tree(), "CRDN-b").unwrap();
+        assert!(agency.run(&winner) && !agency.run(&loser));
         assert_eq!(agency.json(FOXXMASTER), json!("CRDN-a"));
         assert_eq!(agency.json("/arango/Current/Version"), json!(2));
         assert_eq!(foxxmaster_claim(&agency.tree(), "CRDN-b"), None);
 
         agency.set(FOXXMASTER, json!(""));
-        let (one, other) = (
-            foxxmaster_claim(&agency.tree(), "CRDN-b").unwrap(),
-            foxxmaster_claim(&agency.tree(), "CRDN-a").unwrap(),
-        );
-        assert!(agency.run(&one) && !agency.run(&other));
+        let winner = foxxmaster_claim(&agency.tree(), "CRDN-b").unwrap();
+        let loser = foxxmaster_claim(&agency.tree(), "CRDN-a").unwrap();
+        assert!(agency.run(&winner) && !agency.run(&loser));
+
         for invalid in [json!(1), json!({}), json!(null)] {
             agency.set(FOXXMASTER, invalid);
             assert_eq!(foxxmaster_claim(&agency.tree(), "CRDN-a"), None);

@@ -3,10 +3,11 @@
 use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
 
+use agencysh_agency::ErrorCode;
 use agencysh_client::Outcome;
-use agencysh_model::{ServerId, Transaction};
+use agencysh_model::{STATUS_SERVING, ServerId, Transaction, paths};
 use axum::body::Body;
-use axum::http::{HeaderValue, Request, StatusCode, header};
+use axum::http::{HeaderValue, Request, header};
 use axum::response::Response;
 use serde_json::{Value as Json, json};
 use tokio::sync::watch;
@@ -60,6 +61,7 @@ pub(crate) enum ShutdownMode {
     RemoveFromCluster,
 }
 
+/// The parts of a member that exist only after its registration.
 #[derive(Clone)]
 pub(super) struct RegisteredMember {
     pub(super) member: Arc<Member>,
@@ -130,8 +132,10 @@ impl RunningMember {
         let tree = member.view.tree();
         let Some(endpoint) = tree.endpoint(server) else {
             let detail = format!("server '{server}'");
-            return Err(ApiError::standard_with_detail(StatusCode::NOT_FOUND, 404, &detail));
+            return Err(ApiError::with_detail(ErrorCode::HttpNotFound, &detail));
         };
+
+        // without `serverId`, so that the request is not forwarded again
         let query = form_urlencoded::parse(request.query.as_deref().unwrap_or_default().as_bytes());
         let query = query.filter(|(name, _)| name != "serverId");
         let query = form_urlencoded::Serializer::new(String::new())
@@ -146,9 +150,13 @@ impl RunningMember {
             timeout: FORWARD_TIMEOUT,
             max_response_bytes: MAX_FORWARDED_BYTES,
         };
-        let (status, body) = member.peers.send(forwarded).await.map_err(|error| {
-            ApiError::standard_with_detail(StatusCode::SERVICE_UNAVAILABLE, 503, &error.to_string())
-        })?;
+
+        let (status, body) = member
+            .peers
+            .send(forwarded)
+            .await
+            .map_err(|error| ApiError::with_detail(ErrorCode::HttpServiceUnavailable, &error.to_string()))?;
+
         let mut response = response::raw_json(body.into());
         *response.status_mut() = status;
         if request.path.text.contains("/metrics") {
@@ -158,10 +166,11 @@ impl RunningMember {
         Ok(response)
     }
 
+    /// Fails while the member is starting.
     fn registered(&self) -> ApiResult<&RegisteredMember> {
         self.registered.get().ok_or_else(|| {
             let message = "the server is starting: it is not registered in the agency yet";
-            ApiError::numbered(StatusCode::SERVICE_UNAVAILABLE, 503, message)
+            ApiError::new(ErrorCode::HttpServiceUnavailable, message)
         })
     }
 
@@ -173,7 +182,7 @@ impl RunningMember {
 
         let mut status = self.info().status(phase, read_only);
         let server = &mut status["serverInfo"];
-        server["state"] = json!(if member.is_some() { "SERVING" } else { "STARTUP" });
+        server["state"] = json!(if member.is_some() { STATUS_SERVING } else { "STARTUP" });
         server["address"] = json!(self.config.endpoint);
         server["serverId"] = json!(&*self.id);
         server["rebootId"] = json!(member.map_or(0, |member| member.reboot_id()));
@@ -202,7 +211,7 @@ impl RunningMember {
         };
 
         let member = &self.registered()?.member;
-        let transaction = Transaction::new().set("/arango/Readonly", read_only);
+        let transaction = Transaction::new().set(paths::READ_ONLY, read_only);
         let written = member.agency.write(transaction).await;
         match written.map_err(|error| ApiError::internal(error.to_string()))? {
             Outcome::Applied { index } => member.view.catch_up(index).await,
@@ -216,17 +225,18 @@ impl RunningMember {
         if self.config.role != MemberRole::Coordinator {
             return Err(ApiError::MethodNotSupported);
         }
-        let (pending, done) = self.jobs.counts();
+
+        let jobs = self.jobs.counts();
         Ok(response::ok(&json!({
             "softShutdownOngoing": false,
             "AQLcursors": 0,
             "transactions": 0,
-            "pendingJobs": pending,
-            "doneJobs": done,
+            "pendingJobs": jobs.pending,
+            "doneJobs": jobs.done,
             "pregelConductors": 0,
             "lowPrioOngoingRequests": 0,
             "lowPrioQueuedRequests": 0,
-            "allClear": pending + done == 0,
+            "allClear": jobs.pending + jobs.done == 0,
         })))
     }
 
@@ -262,8 +272,11 @@ impl Server for RunningMember {
             return Vec::new();
         };
 
-        let failures = heartbeats.failures() as f64;
-        let mut metrics = vec![("arangodb_heartbeat_failures_total", "Failed heartbeats", failures)];
+        let mut metrics = vec![Metric {
+            name: "arangodb_heartbeat_failures_total",
+            help: "Failed heartbeats",
+            value: heartbeats.failures() as f64,
+        }];
         if member.role == MemberRole::DbServer {
             metrics.extend(shard_metrics(&member.view.tree(), &member.id));
         }

@@ -15,8 +15,6 @@ use crate::initial_tree::{initial_tree, write_initial_tree};
 /// Default interval of heartbeats, if the agency has none.
 const DEFAULT_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 
-const HEARTBEAT_INTERVAL: &str = "/arango/Sync/HeartbeatIntervalMs";
-
 /// Registers a member in the agency. Returns the interval of its heartbeats.
 pub(super) async fn join_cluster(member: &Member, config: &MemberConfig, identity: &Identity) -> Result<Duration> {
     let mut agency = RetryingAgency::new(&member.agency);
@@ -31,8 +29,12 @@ pub(super) async fn join_cluster(member: &Member, config: &MemberConfig, identit
     let registered = register(&mut agency, config, identity).await?;
 
     let reboot_id = reboot_id(id);
-    let tree = agency.read([reboot_id.clone(), HEARTBEAT_INTERVAL.to_owned()]).await?;
+    let tree = agency
+        .read([reboot_id.clone(), paths::HEARTBEAT_INTERVAL.to_owned()])
+        .await?;
     member.adopt_reboot_id(tree.number(&reboot_id).unwrap_or(1));
+
+    // the local tree must show the registration; if its index is unknown, at least the first poll must be complete
     member.view.wait_for_index(registered.max(1)).await;
     Ok(heartbeat_interval(&tree))
 }
@@ -71,7 +73,7 @@ async fn register(agency: &mut RetryingAgency<'_>, config: &MemberConfig, identi
 }
 
 fn heartbeat_interval(tree: &Tree) -> Duration {
-    match tree.number(HEARTBEAT_INTERVAL) {
+    match tree.number(paths::HEARTBEAT_INTERVAL) {
         Some(millis) if millis > 0 => Duration::from_millis(millis),
         _ => DEFAULT_HEARTBEAT_INTERVAL,
     }

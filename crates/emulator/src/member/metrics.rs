@@ -12,39 +12,44 @@ pub(super) fn shard_metrics(tree: &Tree, server: &str) -> Vec<Metric> {
         .collect();
     let led: Vec<_> = shards.iter().filter(|shard| shard.leader() == Some(server)).collect();
 
-    let followers_in_sync = |shard: &Shard<'_>| {
-        let in_sync = shard.in_sync();
-        shard.planned().iter().skip(1).filter(|id| in_sync.contains(id)).count()
-    };
     let out_of_sync = led
         .iter()
         .filter(|shard| followers_in_sync(shard) + 1 < shard.servers.len());
     let not_replicated = led.iter().filter(|shard| followers_in_sync(shard) == 0);
 
-    let counts = [
-        ("arangodb_shards_number", "Shards on this server", shards.len()),
-        (
-            "arangodb_shards_leader_number",
-            "Shards that this server leads",
-            led.len(),
-        ),
-        (
-            "arangodb_shards_follower_number",
-            "Shards that it follows",
-            shards.len() - led.len(),
-        ),
-        (
-            "arangodb_shards_out_of_sync",
-            "Led shards with a follower behind",
-            out_of_sync.count(),
-        ),
-        (
-            "arangodb_shards_not_replicated",
-            "Led shards without a follower",
-            not_replicated.count(),
-        ),
-    ];
-    counts.map(|(name, help, count)| (name, help, count as f64)).into()
+    vec![
+        Metric {
+            name: "arangodb_shards_number",
+            help: "Shards on this server",
+            value: shards.len() as f64,
+        },
+        Metric {
+            name: "arangodb_shards_leader_number",
+            help: "Shards that this server leads",
+            value: led.len() as f64,
+        },
+        Metric {
+            name: "arangodb_shards_follower_number",
+            help: "Shards that it follows",
+            value: (shards.len() - led.len()) as f64,
+        },
+        Metric {
+            name: "arangodb_shards_out_of_sync",
+            help: "Led shards with a follower behind",
+            value: out_of_sync.count() as f64,
+        },
+        Metric {
+            name: "arangodb_shards_not_replicated",
+            help: "Led shards without a follower",
+            value: not_replicated.count() as f64,
+        },
+    ]
+}
+
+/// Number of planned followers that are in sync.
+fn followers_in_sync(shard: &Shard<'_>) -> usize {
+    let in_sync = shard.in_sync();
+    shard.planned().iter().skip(1).filter(|id| in_sync.contains(id)).count()
 }
 
 #[cfg(test)]
@@ -66,7 +71,7 @@ mod tests {
             }}}},
         }}));
 
-        let values: Vec<f64> = shard_metrics(&tree, "A").iter().map(|metric| metric.2).collect();
+        let values: Vec<f64> = shard_metrics(&tree, "A").iter().map(|metric| metric.value).collect();
         assert_eq!(values, [6.0, 5.0, 1.0, 3.0, 3.0]);
     }
 }

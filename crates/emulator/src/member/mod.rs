@@ -26,19 +26,20 @@ mod view;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use agencysh_model::ServerId;
+
+use crate::web::FailurePoints;
+
+pub(crate) use crate::web::peer_client::{PeerClient, PeerError};
 pub(crate) use agency::MemberAgency;
 #[cfg(test)]
 pub(crate) use agency::connect;
-use agencysh_model::ServerId;
 pub use config::{MemberConfig, MemberRole, MemberTiming, UnknownMemberRole};
 pub use error::MemberError;
 pub(crate) use http::ShutdownMode;
 pub use policy::CreationPolicy;
 pub(crate) use start::{MemberHandle, start};
 pub(crate) use view::AgencyView;
-
-use crate::web::FailurePoints;
-pub(crate) use crate::web::peer_client::{PeerClient, PeerError};
 
 /// Result of this module's functions, by default with [`MemberError`].
 type Result<T, E = MemberError> = std::result::Result<T, E>;

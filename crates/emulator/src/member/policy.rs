@@ -3,8 +3,8 @@
 /// No collection has more shards, whatever the options say.
 const MAX_SHARDS: u64 = 10_000;
 
-/// What a coordinator assumes and permits when clients create databases and collections. The defaults are those of
-/// arangod.
+/// The defaults and limits that a coordinator applies when clients create databases and collections. The defaults are
+/// those of arangod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CreationPolicy {
     /// Replication factor of new databases, and of new collections in `_system`.

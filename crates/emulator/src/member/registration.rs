@@ -7,19 +7,19 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use agencysh_agency::Value;
-use agencysh_client::proc_stat::physical_memory;
 use agencysh_model::paths::{self, CURRENT_VERSION, PLAN_VERSION, reboot_id};
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{ServerId, Transaction, Tree};
+use agencysh_os::proc_stat::physical_memory;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::{MemberConfig, MemberError, MemberRole, Result};
 use crate::agent::Storage;
-use crate::atomic_file;
+use crate::agent::raft::disk;
 use crate::directory_lock::{DirectoryLock, LOCK_FILE};
-use crate::environment;
 use crate::web::server_info::version_number;
+use crate::{atomic_file, environment};
 
 /// Entry of a member in `Current/ServersRegistered`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -50,17 +50,17 @@ impl Registration {
 
     /// Returns whether the tree contains exactly this entry.
     pub(super) fn is_registered_in(&self, tree: &Tree, id: &str) -> bool {
-        let there = tree.get(&paths::registered_server(id)).map(Json::from);
-        there.is_some() && there == serde_json::to_value(self).ok()
+        let entry = tree.get(&paths::registered_server(id)).map(Json::from);
+        entry.is_some() && entry == serde_json::to_value(self).ok()
     }
 }
 
 fn current_path(role: MemberRole, id: &str) -> String {
-    format!("/arango/Current/{}/{id}", role.agency_list_key())
+    paths::current_server(role.agency_list_key(), id)
 }
 
 pub(super) fn latest_short_id_path(role: MemberRole) -> String {
-    format!("/arango/Target/Latest{}Id", role.short_name())
+    paths::latest_short_id(role.short_name())
 }
 
 /// Step 1a: adds a new member to the Plan.
@@ -128,7 +128,7 @@ pub(super) fn remove_from_current(role: MemberRole, id: &str) -> Transaction {
 /// Removes a member permanently.
 pub(super) fn remove_permanently(role: MemberRole, id: &str) -> Transaction {
     remove_from_current(role, id)
-        .delete(format!("/arango/Current/ServersKnown/{id}"))
+        .delete(paths::known_server(id))
         .delete(role.plan_path(id))
         .increment(PLAN_VERSION)
 }
@@ -156,6 +156,7 @@ impl HostInfo {
             };
         }
 
+        // the host is only informational, and stays empty on systems without `/proc`
         let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
         Self {
             host: name.trim().to_owned(),
@@ -165,10 +166,8 @@ impl HostInfo {
     }
 }
 
+/// File in the data directory with the server id.
 const ID_FILE: &str = "UUID";
-
-/// Exists only in data directories of agents.
-const AGENT_FILE: &str = "agent.json";
 
 /// A server id and the lock of its data directory.
 #[derive(Debug)]
@@ -182,43 +181,47 @@ pub(super) struct Identity {
 impl Identity {
     /// Reads the id from the data directory, or creates and persists one. Without persistence the id is always new.
     pub(super) fn load(storage: &Storage, role: MemberRole) -> Result<Self> {
-        let directory = match storage {
-            Storage::Memory => {
-                return Ok(Self {
-                    id: new_id(role),
-                    is_new: true,
-                    _lock: None,
-                });
-            }
+        match storage {
+            Storage::Memory => Ok(Self {
+                id: new_id(role),
+                is_new: true,
+                _lock: None,
+            }),
             Storage::Emulated(disk) => {
                 let is_new = disk.member_id.get().is_none();
-                return Ok(Self {
+                Ok(Self {
                     id: disk.member_id.get_or_init(|| new_id(role)).clone(),
                     is_new,
                     _lock: None,
-                });
+                })
             }
-            Storage::Disk(directory) => directory.as_path(),
-        };
+            Storage::Disk(directory) => Self::load_from(directory, role),
+        }
+    }
 
+    fn load_from(directory: &Path, role: MemberRole) -> Result<Self> {
         fs::create_dir_all(directory).map_err(failed("create", directory))?;
         let lock = DirectoryLock::acquire(directory, LOCK_FILE)?;
-        if directory.join(AGENT_FILE).exists() {
-            let (directory, id) = (directory.to_owned(), "an agent".to_owned());
-            return Err(MemberError::RoleMismatch { directory, id, role });
+        if directory.join(disk::IDENTITY_FILE).exists() {
+            return Err(MemberError::RoleMismatch {
+                directory: directory.to_owned(),
+                id: "an agent".to_owned(),
+                role,
+            });
         }
-        let (id, is_new) = match read(&directory.join(ID_FILE))? {
+
+        let path = directory.join(ID_FILE);
+        let (id, is_new) = match read_id(&path)? {
             Some(id) => (id, false),
             None => {
-                let (id, path) = (new_id(role), directory.join(ID_FILE));
+                let id = new_id(role);
                 atomic_file::write(&path, format!("{id}\n").as_bytes(), 0o600).map_err(failed("write", &path))?;
                 (id, true)
             }
         };
         if MemberRole::from_server_id(&id) != Some(role) {
-            let directory = directory.to_owned();
             return Err(MemberError::RoleMismatch {
-                directory,
+                directory: directory.to_owned(),
                 id: id.as_ref().to_owned(),
                 role,
             });
@@ -236,22 +239,24 @@ fn new_id(role: MemberRole) -> ServerId {
     format!("{}-{}", role.id_prefix(), environment::uuid()).into()
 }
 
+/// Converts an error of the operating system, for `map_err`.
 fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> MemberError {
     let path = path.to_owned();
     move |source| MemberError::Directory { action, path, source }
 }
 
-fn read(path: &Path) -> Result<Option<ServerId>> {
+/// Reads the id file; `None` if it does not exist.
+fn read_id(path: &Path) -> Result<Option<ServerId>> {
     let text = match fs::read_to_string(path) {
         Ok(text) => text,
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        // not UTF-8, which is reported as an invalid id
         Err(error) if error.kind() == ErrorKind::InvalidData => String::new(),
         Err(error) => return Err(failed("read", path)(error)),
     };
 
     let id = text.trim();
-    let usable = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    if id.is_empty() || !id.chars().all(usable) {
+    if id.is_empty() || !id.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_') {
         return Err(MemberError::InvalidId { path: path.to_owned() });
     }
     Ok(Some(id.into()))
@@ -334,11 +339,9 @@ mod tests {
     #[test]
     fn c2_2_numbers_are_unique_and_counting_restarts_after_an_invalid_value() {
         let mut agency = bootstrapped();
-        let (one, other) = (
-            assign_short_id(&agency.tree(), DB, "a").unwrap(),
-            assign_short_id(&agency.tree(), DB, "b").unwrap(),
-        );
-        assert!(agency.run(&one) && !agency.run(&other));
+        let winner = assign_short_id(&agency.tree(), DB, "a").unwrap();
+        let loser = assign_short_id(&agency.tree(), DB, "b").unwrap();
+        assert!(agency.run(&winner) && !agency.run(&loser));
         assert!(agency.run(&assign_short_id(&agency.tree(), DB, "b").unwrap()));
 
         for invalid in [
@@ -463,9 +466,9 @@ mod identity_tests {
         assert_eq!((&*identity.id, identity.is_new), ("CRDN-ab12cd34", false));
 
         drop(identity);
-        let other = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::DbServer).unwrap_err();
-        assert!(matches!(other, MemberError::RoleMismatch { .. }));
-        assert!(other.to_string().contains("CRDN-ab12cd34"), "{other}");
+        let error = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::DbServer).unwrap_err();
+        assert!(matches!(error, MemberError::RoleMismatch { .. }));
+        assert!(error.to_string().contains("CRDN-ab12cd34"), "{error}");
     }
 
     #[test]
@@ -473,9 +476,10 @@ mod identity_tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
         let refused = || Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap_err();
-        fs::write(path.join(AGENT_FILE), "{}").unwrap();
+        fs::write(path.join(disk::IDENTITY_FILE), "{}").unwrap();
         assert!(matches!(refused(), MemberError::RoleMismatch { .. }));
-        fs::remove_file(path.join(AGENT_FILE)).unwrap();
+
+        fs::remove_file(path.join(disk::IDENTITY_FILE)).unwrap();
         for invalid in [&b""[..], b"  \n", b"PRMR-a/../b", b"\xff\xfe", b"PRMR-a\nPRMR-b"] {
             fs::write(path.join(ID_FILE), invalid).unwrap();
             assert!(matches!(refused(), MemberError::InvalidId { .. }), "{invalid:?}");

@@ -7,7 +7,7 @@ use agencysh_client::JwtSecret;
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
 use crate::agent::Storage;
 use crate::coordinator::Coordinator;
-use crate::dbserver::{DbServer, LogStore, ShardStore};
+use crate::dbserver::{DbServer, LogStore, ShardStore, StoreError};
 use crate::web::{ApiError, ApiRequest, ApiResult, JwtSecrets};
 
 #[derive(Clone)]
@@ -21,30 +21,16 @@ impl MemberService {
     pub(super) fn new(member: &Arc<Member>, config: &MemberConfig) -> Result<Self> {
         match config.role {
             MemberRole::DbServer => {
-                let unusable = |error| MemberError::Data(Box::new(error));
-                let (logs, shards) = match &config.storage {
-                    Storage::Disk(directory) => (
-                        LogStore::on_disk(directory).map_err(unusable)?,
-                        ShardStore::on_disk(directory).map_err(unusable)?,
-                    ),
-                    Storage::Emulated(disk) => (
-                        LogStore::emulated(disk.logs.clone()),
-                        ShardStore::emulated(disk.shards.clone()),
-                    ),
-                    Storage::Memory => Default::default(),
-                };
-                Ok(Self::DbServer(DbServer::new(
-                    member.clone(),
-                    logs,
-                    shards,
-                    config.timing,
-                )))
+                let (logs, shards) =
+                    open_stores(&config.storage).map_err(|error| MemberError::Data(Box::new(error)))?;
+                let server = DbServer::new(member.clone(), logs, shards, config.timing);
+                Ok(Self::DbServer(server))
             }
             MemberRole::Coordinator => {
                 let secret = config.authentication.as_ref().map(JwtSecrets::secret).cloned();
                 let secret = secret.unwrap_or_else(JwtSecret::random);
-                let (id, member) = (member.id.clone(), member.clone());
-                Ok(Self::Coordinator(Coordinator::new(id, member, config, secret)))
+                let coordinator = Coordinator::new(member.id.clone(), member.clone(), config, secret);
+                Ok(Self::Coordinator(coordinator))
             }
         }
     }
@@ -88,4 +74,16 @@ impl MemberService {
             }
         }
     }
+}
+
+/// Opens the replicated logs and the shards of a DB-server.
+fn open_stores(storage: &Storage) -> Result<(LogStore, ShardStore), StoreError> {
+    Ok(match storage {
+        Storage::Disk(directory) => (LogStore::on_disk(directory)?, ShardStore::on_disk(directory)?),
+        Storage::Emulated(disk) => (
+            LogStore::emulated(disk.logs.clone()),
+            ShardStore::emulated(disk.shards.clone()),
+        ),
+        Storage::Memory => Default::default(),
+    })
 }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_model::Transaction;
 use agencysh_model::paths::CURRENT_VERSION;
+use agencysh_model::{STATUS_SERVING, STATUS_SHUTDOWN, Transaction};
 
 use super::agency::{RetryingAgency, connect};
 use super::heartbeat::{self, Heartbeats};
@@ -35,30 +35,38 @@ pub(crate) async fn start(listener: Listener, config: MemberConfig) -> Result<Me
     let url = listener
         .url(&config.endpoint, config.certificate.is_some())
         .map_err(MemberError::Listener)?;
-    let (storage, own_role) = (config.storage.clone(), config.role);
-    let identity = run_blocking(move || Identity::load(&storage, own_role)).await;
+
+    let storage = config.storage.clone();
+    let role = config.role;
+    let identity = run_blocking(move || Identity::load(&storage, role)).await;
     let identity = Arc::new(identity.map_err(|_| MemberError::ShuttingDown)??);
     let running = Arc::new(RunningMember::new(identity.id.clone(), config));
-    let shutdown = running.tasks.shutdown.clone();
-    running
-        .tasks
-        .spawn_graceful(listener::run(listener, listener_config(&running), shutdown));
-    let (starting, own_identity) = (running.clone(), identity.clone());
-    running.tasks.spawn(async move {
-        let result = join_and_serve(&starting, &own_identity).await;
-        if result.is_ok() {
-            tracing::info!("{} serves at {}", own_identity.id, starting.config.endpoint);
-        }
-        // the member may have failed since
-        starting.started.send_if_modified(|started| {
-            let is_starting = started.is_none();
-            if is_starting {
-                *started = Some(result.map_err(Arc::new));
-            }
-            is_starting
-        });
-    });
+
+    let tasks = &running.tasks;
+    tasks.spawn_graceful(listener::run(
+        listener,
+        listener_config(&running),
+        tasks.shutdown.clone(),
+    ));
+    tasks.spawn(join_and_report(running.clone(), identity.clone()));
     Ok(MemberHandle { url, identity, running })
+}
+
+/// Runs [`join_and_serve`] and publishes its result.
+async fn join_and_report(running: Arc<RunningMember>, identity: Arc<Identity>) {
+    let result = join_and_serve(&running, &identity).await;
+    if result.is_ok() {
+        tracing::info!("{} serves at {}", identity.id, running.config.endpoint);
+    }
+
+    // the member may have failed since
+    running.started.send_if_modified(|started| {
+        let is_starting = started.is_none();
+        if is_starting {
+            *started = Some(result.map_err(Arc::new));
+        }
+        is_starting
+    });
 }
 
 fn listener_config(running: &Arc<RunningMember>) -> ListenerConfig {
@@ -101,13 +109,16 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
     }
     // set only here
     let _ = running.registered.set(registered);
-    let (started, config) = (running.started.clone(), config.clone());
+
+    let started = running.started.clone();
+    let config = config.clone();
     tasks.spawn(async move {
         if let Err(error) = service.run_background_tasks(&config).await {
             started.send_replace(Some(Err(Arc::new(error))));
         }
     });
-    heartbeats.send(&member, heartbeat::STATUS_SERVING).await;
+
+    heartbeats.send(&member, STATUS_SERVING).await;
     tasks.spawn(heartbeats.run(member.clone(), interval));
     tasks.spawn(heartbeat::watch_tree(member.clone()));
 
@@ -130,7 +141,11 @@ impl MemberHandle {
     pub(crate) fn wait_serving(&self) -> impl Future<Output = Result<(), Arc<MemberError>>> + Send + use<> {
         let mut started = self.running.started.subscribe();
         async move {
-            let result = started.wait_for(Option::is_some).await.ok().and_then(|one| one.clone());
+            let result = started
+                .wait_for(Option::is_some)
+                .await
+                .ok()
+                .and_then(|result| result.clone());
             result.unwrap_or_else(|| Err(Arc::new(MemberError::ShuttingDown)))
         }
     }
@@ -140,7 +155,7 @@ impl MemberHandle {
         let mut started = self.running.started.subscribe();
         async move {
             let failed = started.wait_for(|result| matches!(result, Some(Err(_)))).await;
-            match failed.ok().and_then(|one| one.clone()) {
+            match failed.ok().and_then(|result| result.clone()) {
                 Some(Err(error)) => error,
                 _ => Arc::new(MemberError::ShuttingDown),
             }
@@ -183,7 +198,8 @@ impl MemberHandle {
 /// Sends the last heartbeat and removes the registration.
 async fn unregister(registered: &RegisteredMember, mode: ShutdownMode) {
     let RegisteredMember { member, heartbeats, .. } = registered;
-    heartbeats.send(member, heartbeat::STATUS_SHUTDOWN).await;
+    heartbeats.send(member, STATUS_SHUTDOWN).await;
+
     let (role, id) = (member.role, &*member.id);
     let transaction = match mode {
         ShutdownMode::KeepRegistered => registration::remove_from_current(role, id),

@@ -4,7 +4,7 @@ use std::io;
 use std::time::{Duration, Instant};
 
 use agencysh_client::AsyncTransport;
-use agencysh_client::http::{Endpoint, HttpError, HttpPhase, Request, Response};
+use agencysh_client::http::{Endpoint, HttpError, HttpOptions, HttpPhase, Request, Response};
 use axum::http::Method;
 
 use super::{PeerClient, PeerError};
@@ -40,15 +40,12 @@ async fn send(peers: &PeerClient, request: Request) -> Result<Response, HttpErro
         max_body_bytes,
         ..
     } = request;
-    let invalid = |reason: String| HttpError::BadRequest {
-        url: url.clone(),
-        reason,
-    };
-    let (endpoint, target) = Endpoint::split_url(&url).map_err(|error| invalid(error.to_string()))?;
-    let method = Method::try_from(method.as_str()).map_err(|error| invalid(error.to_string()))?;
-    let Some(timeout) = timeout.filter(|timeout| !timeout.is_zero()) else {
+    let (endpoint, target) = Endpoint::split_url(&url).map_err(|error| bad_request(&url, error))?;
+    let method = Method::try_from(method.as_str()).map_err(|error| bad_request(&url, error))?;
+    let timeout = timeout.unwrap_or_else(|| HttpOptions::default().timeout);
+    if timeout.is_zero() {
         return Err(HttpError::NoTimeLeft { url });
-    };
+    }
 
     let request = PeerRequest {
         method,
@@ -59,26 +56,8 @@ async fn send(peers: &PeerClient, request: Request) -> Result<Response, HttpErro
         timeout,
         max_response_bytes: usize::try_from(max_body_bytes).unwrap_or(usize::MAX),
     };
-    let response = peers.exchange(request).await.map_err(|error| {
-        let (endpoint, phase) = (endpoint.to_string(), HttpPhase::Read);
-        match error {
-            PeerError::Unreachable { source, .. } => HttpError::Unreachable {
-                endpoint,
-                source: io::Error::other(source),
-            },
-            PeerError::Timeout { .. } => HttpError::Timeout {
-                endpoint,
-                after: timeout,
-                phase,
-            },
-            PeerError::InvalidEndpoint { .. } | PeerError::NoToken { .. } => invalid(error.to_string()),
-            _ => HttpError::Broken {
-                endpoint,
-                phase,
-                source: io::Error::other(error),
-            },
-        }
-    })?;
+    let response = peers.exchange(request).await;
+    let response = response.map_err(|error| to_http_error(error, &url, &endpoint, timeout))?;
 
     let (head, body) = response.into_parts();
     let headers = head.headers.iter();
@@ -91,4 +70,32 @@ async fn send(peers: &PeerClient, request: Request) -> Result<Response, HttpErro
         url,
         endpoint,
     })
+}
+
+fn bad_request(url: &str, reason: impl ToString) -> HttpError {
+    HttpError::BadRequest {
+        url: url.to_owned(),
+        reason: reason.to_string(),
+    }
+}
+
+fn to_http_error(error: PeerError, url: &str, endpoint: &Endpoint, timeout: Duration) -> HttpError {
+    let endpoint = endpoint.to_string();
+    match error {
+        PeerError::Unreachable { source, .. } => HttpError::Unreachable {
+            endpoint,
+            source: io::Error::other(source),
+        },
+        PeerError::Timeout { .. } => HttpError::Timeout {
+            endpoint,
+            after: timeout,
+            phase: HttpPhase::Read,
+        },
+        PeerError::InvalidEndpoint { .. } | PeerError::NoToken { .. } => bad_request(url, error),
+        _ => HttpError::Broken {
+            endpoint,
+            phase: HttpPhase::Read,
+            source: io::Error::other(error),
+        },
+    }
 }

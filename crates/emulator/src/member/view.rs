@@ -71,6 +71,7 @@ impl AgencyView {
     pub(crate) async fn poll_changes(self, client: AsyncAgencyClient) {
         loop {
             let next = match self.index() {
+                // index 0 requests the whole tree
                 0 => 0,
                 index => index + 1,
             };
@@ -84,6 +85,7 @@ impl AgencyView {
         }
     }
 
+    /// Applies the result of a poll for the index `requested`.
     fn apply(&self, poll: PollResult, requested: u64) {
         let mut store = lock(&self.shared.tree);
         let index = if let Some(snapshot) = poll.snapshot {

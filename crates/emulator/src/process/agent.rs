@@ -5,9 +5,12 @@ use std::io;
 use std::net::TcpListener as StdListener;
 use std::path::{Path, PathBuf};
 
+use tokio::sync::watch;
+
 use super::{ServerProcessError, termination_signal, tokio_listener};
 use crate::agent::{
-    self, AgentConfig, AgentGuard, PoolMembers, Storage, agent_id_or_create, announce_endpoint, discover, new_agent_id,
+    self, AgentConfig, AgentGuard, PoolMembers, PoolState, Storage, agent_id_or_create, announce_endpoint, discover,
+    new_agent_id,
 };
 use crate::{WORKER_THREADS, atomic_file, environment, runtime, supervision};
 
@@ -95,13 +98,38 @@ fn write_pool(directory: &Path, pool: &PoolMembers) -> Result<(), ServerProcessE
         .map_err(|source| ServerProcessError::Pool { path, source })
 }
 
+/// Saves a pool that gossip has found, after the marker of an agent that rejoins.
+fn save_discovered(directory: Option<&Path>, pool: &PoolMembers, rejoins: bool) -> Result<(), ServerProcessError> {
+    // the marker first: a start that finds the pool does not gossip, and would not learn of the loss
+    if rejoins {
+        ResumableTask::Rejoin.create(directory)?;
+    }
+    directory.map_or(Ok(()), |directory| write_pool(directory, pool))
+}
+
+/// Saves the pool now and after each change, until the agent ends.
+async fn keep_pool_saved(directory: Option<&Path>, mut changes: watch::Receiver<PoolState>) {
+    // the file may have the endpoint before a move, and others may have announced theirs already
+    changes.mark_changed();
+    while changes.changed().await.is_ok() {
+        let pool = changes.borrow_and_update().members.clone();
+        // not fatal: the pool is in the log, too
+        if let Some(directory) = directory
+            && let Err(error) = write_pool(directory, &pool)
+        {
+            let error: &dyn std::error::Error = &error;
+            tracing::error!(error, "cannot save the new pool");
+        }
+    }
+}
+
 impl AgentProcess {
     /// Serves until SIGTERM, SIGINT or a client's shutdown request, or until the log cannot be written.
     ///
     /// # Errors
     /// [`ServerProcessError`].
     pub fn run(self) -> Result<(), ServerProcessError> {
-        crate::environment::dedicate_process();
+        environment::dedicate_process();
         let runtime = runtime("agent", WORKER_THREADS).map_err(ServerProcessError::Runtime)?;
         runtime.block_on(self.serve())
     }
@@ -120,19 +148,8 @@ impl AgentProcess {
         }
         environment::spawn(ResumableTask::Rejoin.finish(directory.clone(), agent.caught_up()));
         environment::spawn(supervision::run(agent.supervision_handle()));
-        let mut changes = agent.pool_changes();
-        // the file may have the endpoint before a move, and others may have announced theirs already
-        changes.mark_changed();
-        let save_pool = async {
-            while changes.changed().await.is_ok() {
-                let pool = changes.borrow_and_update().members.clone();
-                // not fatal: the pool is in the log, too
-                if let Some(Err(error)) = directory.as_deref().map(|d| write_pool(d, &pool)) {
-                    let error: &dyn std::error::Error = &error;
-                    tracing::error!(error, "cannot save the new pool");
-                }
-            }
-        };
+
+        let save_pool = keep_pool_saved(directory.as_deref(), agent.pool_changes());
         let result = tokio::select! {
             () = terminated => Ok(()),
             _ = agent.shutdown_requested() => Ok(()),
@@ -152,14 +169,11 @@ impl AgentProcess {
         }
     }
 
-    /// Starts the agent. If the others may know another endpoint of it, also returns the task that announces the new one.
-    async fn start(
-        mut self,
-    ) -> Result<(AgentGuard, Option<impl Future<Output = ()> + Send + use<>>), ServerProcessError> {
-        let directory = self.directory().map(Path::to_owned);
+    /// Takes the id from the data directory; a new agent gets the recovery id or a random one.
+    fn determine_id(&mut self, directory: Option<&Path>) -> Result<(), ServerProcessError> {
         let recovery_id = self.recovery_id.take();
         let new_id = recovery_id.clone().unwrap_or_else(new_agent_id);
-        self.config.id = match &directory {
+        self.config.id = match directory {
             Some(directory) => agent_id_or_create(directory, &new_id)?,
             None => new_id,
         };
@@ -170,6 +184,16 @@ impl AgentProcess {
                 self.config.id
             );
         }
+        Ok(())
+    }
+
+    /// Starts the agent. If the others may know another endpoint of it, also returns the task that announces the new
+    /// one.
+    async fn start(
+        mut self,
+    ) -> Result<(AgentGuard, Option<impl Future<Output = ()> + Send + use<>>), ServerProcessError> {
+        let directory = self.directory().map(Path::to_owned);
+        self.determine_id(directory.as_deref())?;
         let listener = tokio_listener(self.listener)?;
 
         let config = &self.config;
@@ -180,22 +204,19 @@ impl AgentProcess {
         let mut pool = match known {
             Some(pool) => pool,
             None => {
-                let found = discover(&listener, config, &self.peers, self.size).await?;
-                incarnations = found.incarnations;
-                if found.is_in_use {
+                let discovered = discover(&listener, config, &self.peers, self.size).await?;
+                incarnations = discovered.incarnations;
+                if discovered.is_in_use {
                     tracing::warn!(
                         "agent {} rejoins its agency and gets the data from the others",
                         config.id
                     );
-                    (rejoins, has_moved) = (true, true);
+                    rejoins = true;
+                    has_moved = true;
                 }
-                let pool = found.members.into_iter().collect();
-                if rejoins {
-                    ResumableTask::Rejoin.create(directory.as_deref())?;
-                }
-                if let Some(directory) = &directory {
-                    write_pool(directory, &pool)?;
-                }
+
+                let pool = discovered.members.into_iter().collect();
+                save_discovered(directory.as_deref(), &pool, rejoins)?;
                 pool
             }
         };

@@ -1,4 +1,6 @@
 //! Servers as processes.
+//!
+//! Begin with [`AgentProcess`]. This file has the listener and the signals of all roles, and runs the other two.
 
 mod agent;
 
@@ -6,14 +8,14 @@ use std::net::TcpListener as StdListener;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-pub use agent::AgentProcess;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::agent::{AgentError, DataDirectoryError, GossipError};
-use super::member::MemberError;
-use crate::member::{self, MemberConfig, ShutdownMode};
-use crate::{WORKER_THREADS, runtime};
+use crate::agent::{AgentError, DataDirectoryError, GossipError};
+use crate::member::{self, MemberConfig, MemberError, ShutdownMode};
+use crate::{WORKER_THREADS, environment, runtime};
+
+pub use agent::AgentProcess;
 
 /// Reason why a server does not start, or ends with an error.
 #[derive(Debug, thiserror::Error)]
@@ -79,7 +81,7 @@ impl MemberProcess {
     /// # Errors
     /// [`ServerProcessError`].
     pub fn run(self) -> Result<(), ServerProcessError> {
-        crate::environment::dedicate_process();
+        environment::dedicate_process();
         let runtime = runtime("member", WORKER_THREADS).map_err(ServerProcessError::Runtime)?;
         runtime.block_on(self.serve())
     }
@@ -90,7 +92,9 @@ impl MemberProcess {
         let member = member::start(listener.into(), self.config).await;
         let member = member.map_err(|error| ServerProcessError::Member(Arc::new(error)))?;
         tracing::info!("{} listens at {}", member.id(), member.url());
-        let (failed, shutdown_requested) = (member.failed(), member.shutdown_requested());
+
+        let failed = member.failed();
+        let shutdown_requested = member.shutdown_requested();
         let mode = tokio::select! {
             () = terminated => ShutdownMode::KeepRegistered,
             mode = shutdown_requested => mode.unwrap_or(ShutdownMode::KeepRegistered),

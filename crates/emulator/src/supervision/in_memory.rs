@@ -1,4 +1,4 @@
-//! An agency in memory, for tests and benchmarks.
+//! An agency in memory, for tests.
 
 use std::time::{Duration, SystemTime};
 
@@ -41,7 +41,9 @@ impl AgencyAccess for InMemoryAgency {
     fn write(&mut self, transactions: &[Transaction]) -> RoundResult<Vec<bool>> {
         let results = transactions.iter().map(|transaction| {
             let applied = apply_transaction(&mut self.persisted, transaction);
-            self.written.extend(applied.then(|| transaction.clone()));
+            if applied {
+                self.written.push(transaction.clone());
+            }
             applied
         });
         Ok(results.collect())
@@ -54,7 +56,7 @@ impl AgencyAccess for InMemoryAgency {
 
 /// The supervision of replicated logs alone, on a tree in memory.
 #[derive(Debug)]
-pub struct InMemoryLogSupervision {
+pub(crate) struct InMemoryLogSupervision {
     agency: InMemoryAgency,
     logs: LogSupervisor,
     settings: SupervisionConfig,
@@ -63,7 +65,7 @@ pub struct InMemoryLogSupervision {
 
 impl InMemoryLogSupervision {
     /// Supervises the logs of a tree.
-    pub fn new(tree: Store) -> Self {
+    pub(crate) fn new(tree: Store) -> Self {
         Self {
             agency: InMemoryAgency {
                 persisted: tree,
@@ -76,12 +78,12 @@ impl InMemoryLogSupervision {
     }
 
     /// The tree, to be changed as servers and scripts do.
-    pub fn tree(&mut self) -> &mut Store {
+    pub(crate) fn tree(&mut self) -> &mut Store {
         &mut self.agency.persisted
     }
 
     /// Runs a round; returns the number of applied transactions.
-    pub fn round(&mut self) -> usize {
+    pub(crate) fn round(&mut self) -> usize {
         let before = self.agency.written.len();
         let round = &mut Round {
             agency: &mut self.agency,

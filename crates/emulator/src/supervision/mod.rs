@@ -9,11 +9,12 @@
 //! * `jobs`: work that takes several rounds
 //! * `groups`: collection groups
 //! * `logs`: replicated logs
+//! * `invalid_entry`: why the entry of a group or log is skipped
 //! * `orphaned_builds`: databases, collections and indexes whose coordinator is gone before they were complete
-//! * `in_memory`: an agency in memory, for tests and benchmarks
+//! * `in_memory`: an agency in memory, for tests
 
 mod groups;
-mod in_memory;
+mod invalid_entry;
 mod jobs;
 mod logs;
 mod orphaned_builds;
@@ -22,11 +23,16 @@ mod servers;
 mod supervisor;
 
 #[cfg(test)]
+mod in_memory;
+#[cfg(test)]
 mod tests;
 
 use groups::GroupSupervisor;
-pub use in_memory::InMemoryLogSupervision;
+use invalid_entry::InvalidEntry;
 use logs::LogSupervisor;
-pub(crate) use round::{AgencyAccess, RoundResult};
 use round::{HealthMap, IdPool, Round};
+
+#[cfg(test)]
+pub(crate) use in_memory::InMemoryLogSupervision;
+pub(crate) use round::{AgencyAccess, RoundResult};
 pub(crate) use supervisor::run;

@@ -5,6 +5,7 @@
 
 use agencysh_agency::{Value, from_value};
 use agencysh_model::collection::{has_index, index_id, indexes, is_true};
+use agencysh_model::paths::PLAN_ANALYZERS;
 use agencysh_model::{ServerId, Transaction, Tree, paths};
 use serde::Deserialize;
 use serde_json::json;
@@ -14,17 +15,13 @@ use super::{Round, RoundResult};
 /// Attributes that an entry has only while it is under construction.
 const BUILDING_ATTRIBUTES: [&str; 3] = ["isBuilding", "coordinator", "coordinatorRebootId"];
 
-const DATABASES: &str = "/arango/Plan/Databases";
-const ANALYZERS: &str = "/arango/Plan/Analyzers";
-const COLLECTIONS: &str = "/arango/Plan/Collections";
-
 /// Paths that decide whether there is anything to clean up.
 const WATCHED_PATHS: [&str; 5] = [
-    DATABASES,
-    ANALYZERS,
-    COLLECTIONS,
-    "/arango/Current/ServersKnown",
-    "/arango/Supervision/Health",
+    paths::PLAN_DATABASES,
+    PLAN_ANALYZERS,
+    paths::PLAN_COLLECTIONS,
+    paths::KNOWN_SERVERS,
+    paths::HEALTH,
 ];
 
 /// The coordinator that creates something.
@@ -43,20 +40,21 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree
     };
 
     let mut transactions = Vec::new();
-    for (database, plan) in tree.children(DATABASES) {
-        transactions.extend(orphaned(&tree, plan).map(|coordinator| {
-            let transaction = Transaction::new().delete_database(database);
-            coordinator.when_building(transaction, &paths::plan_database(database))
-        }));
+    for (database, plan) in tree.children(paths::PLAN_DATABASES) {
+        if let Some(coordinator) = lost_coordinator(&tree, plan) {
+            let removal = Transaction::new().delete_database(database);
+            transactions.push(coordinator.when_building(removal, &paths::plan_database(database)));
+        }
     }
-    for (database, plan) in tree.children(ANALYZERS) {
+
+    for (database, plan) in tree.children(PLAN_ANALYZERS) {
         transactions.extend(repair_analyzers(&tree, database, plan));
     }
 
     // The supervision of groups would plan removed members again.
     for (database, id, plan) in tree
-        .database_entries(COLLECTIONS)
-        .filter(|it| it.2.get("groupId").is_none())
+        .database_entries(paths::PLAN_COLLECTIONS)
+        .filter(|(.., plan)| plan.get("groupId").is_none())
     {
         transactions.extend(clean_up_collection(&tree, database, id, plan));
     }
@@ -71,9 +69,12 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree
 }
 
 /// Returns the coordinator that was creating something, if it is gone.
-fn orphaned(tree: &Tree, object: &Value) -> Option<BuildingCoordinator> {
-    let coordinator = is_true(object, "isBuilding").then(|| from_value(object).ok()).flatten();
-    coordinator.filter(|coordinator: &BuildingCoordinator| coordinator.is_gone(tree))
+fn lost_coordinator(tree: &Tree, object: &Value) -> Option<BuildingCoordinator> {
+    if !is_true(object, "isBuilding") {
+        return None;
+    }
+    let coordinator: BuildingCoordinator = from_value(object).ok()?;
+    coordinator.is_gone(tree).then_some(coordinator)
 }
 
 impl BuildingCoordinator {
@@ -94,7 +95,7 @@ impl BuildingCoordinator {
 
 /// Resets the analyzers to their last complete revision.
 fn repair_analyzers(tree: &Tree, database: &str, plan: &Value) -> Option<Transaction> {
-    let path = format!("{ANALYZERS}/{database}");
+    let path = format!("{PLAN_ANALYZERS}/{database}");
     let revision = tree.number(&format!("{path}/revision"))?;
     let building_revision = tree.number(&format!("{path}/buildingRevision"))?;
     let coordinator: BuildingCoordinator = from_value(plan).ok()?;
@@ -110,35 +111,41 @@ fn repair_analyzers(tree: &Tree, database: &str, plan: &Value) -> Option<Transac
 /// Removes an orphaned collection, or completes or removes its orphaned indexes.
 fn clean_up_collection(tree: &Tree, database: &str, id: &str, plan: &Value) -> Option<Transaction> {
     let path = paths::plan_collection(database, id);
-    if let Some(coordinator) = orphaned(tree, plan) {
+    if let Some(coordinator) = lost_coordinator(tree, plan) {
         let transaction = Transaction::new().delete(path.as_str()).increment(paths::PLAN_VERSION);
         return Some(coordinator.when_building(transaction, &path));
     }
-    let is_orphaned = |index: &Value| orphaned(tree, index).is_some();
-    let all_shards_have = |index: &str| {
-        let current = paths::current_collection(database, id);
-        tree.children(&format!("{path}/shards")).all(|(shard, _)| {
-            tree.get(&format!("{current}/{shard}"))
-                .is_some_and(|shard| has_index(shard, index))
-        })
-    };
+
     let old = indexes(plan);
-    if !old.iter().any(is_orphaned) {
+    if old.iter().all(|index| lost_coordinator(tree, index).is_none()) {
         return None;
     }
-    let new = old.iter().filter_map(|index| {
-        let mut index = index.clone();
-        if is_orphaned(&index) {
-            index_id(&index).filter(|id| all_shards_have(id))?;
+
+    let mut new = Vec::new();
+    for index in old {
+        if lost_coordinator(tree, index).is_none() {
+            new.push(index.clone());
+        } else if index_id(index).is_some_and(|index| all_shards_have_index(tree, database, id, index)) {
+            let mut completed = index.clone();
             for attribute in BUILDING_ATTRIBUTES {
-                index.ensure_object().remove(attribute);
+                completed.ensure_object().remove(attribute);
             }
+            new.push(completed);
         }
-        Some(index)
-    });
+    }
+
     let path = format!("{path}/indexes");
-    let transaction = Transaction::new().set(path.as_str(), new.collect::<Vec<_>>());
+    let transaction = Transaction::new().set(path.as_str(), new);
     Some(transaction.increment(paths::PLAN_VERSION).when_equal(path, old))
+}
+
+fn all_shards_have_index(tree: &Tree, database: &str, collection: &str, index: &str) -> bool {
+    let planned_shards = format!("{}/shards", paths::plan_collection(database, collection));
+    let current = paths::current_collection(database, collection);
+    tree.children(&planned_shards).all(|(shard, _)| {
+        let report = tree.get(&format!("{current}/{shard}"));
+        report.is_some_and(|report| has_index(report, index))
+    })
 }
 
 #[cfg(test)]
@@ -158,11 +165,11 @@ mod tests {
 
     fn supervised(agency: &mut TestAgency) -> Tree {
         let mut checked = Tree::default();
-        again(agency, &mut checked);
+        run_stage(agency, &mut checked);
         checked
     }
 
-    fn again(agency: &mut TestAgency, checked: &mut Tree) {
+    fn run_stage(agency: &mut TestAgency, checked: &mut Tree) {
         agency.stage(|round| clean_up_orphaned_builds(round, checked)).unwrap();
     }
 
@@ -206,8 +213,8 @@ mod tests {
                 "Plan/Analyzers",
                 "Target/CollectionGroups",
             ] {
-                let there = agency.get(&format!("/arango/{part}/shop")).is_some();
-                assert_eq!(there, !removed, "{name}: {part}");
+                let exists = agency.get(&format!("/arango/{part}/shop")).is_some();
+                assert_eq!(exists, !removed, "{name}: {part}");
             }
 
             assert_eq!(version(&agency), before + u64::from(removed), "{name}");
@@ -235,12 +242,12 @@ mod tests {
         assert!(agency.get(path).is_some());
 
         agency.set("/arango/Current/ServersKnown/CRDN-a/rebootId", json!(4));
-        again(&mut agency, &mut checked);
+        run_stage(&mut agency, &mut checked);
         assert_eq!(agency.get(path), None);
         assert!(agency.get("/arango/Plan/Collections/_system/10").is_some());
 
         let before = version(&agency);
-        again(&mut agency, &mut checked);
+        run_stage(&mut agency, &mut checked);
         assert_eq!(version(&agency), before);
     }
 
@@ -261,7 +268,7 @@ mod tests {
     #[test]
     fn an_orphaned_index_is_completed_if_all_shards_have_it_and_removed_otherwise() {
         let index = |id: &str| json!({"id": id, "type": "persistent", "fields": ["a"]});
-        for (here, there, is_complete) in [
+        for (on_s1, on_s2, is_complete) in [
             (json!([index("7")]), json!([index("7")]), true),
             (json!([index("7")]), json!([index("8")]), false),
             (json!([index("7")]), json!([{"id": "7", "error": true}]), false),
@@ -278,7 +285,7 @@ mod tests {
             agency.set(
                 "/arango/Current/Collections/_system/9",
                 json!({
-                    "s1": {"indexes": here, "servers": ["PRMR-a"]}, "s2": {"indexes": there},
+                    "s1": {"indexes": on_s1, "servers": ["PRMR-a"]}, "s2": {"indexes": on_s2},
                 }),
             );
 

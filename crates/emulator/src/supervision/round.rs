@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use agencysh_model::timestamp::timestamp;
-use agencysh_model::{LATEST_ID, ServerId, Transaction, Tree};
+use agencysh_model::{LATEST_ID, ServerId, Transaction, Tree, paths};
 use rand::rngs::StdRng;
 use serde_json::json;
 
@@ -33,7 +33,8 @@ impl Round<'_> {
 
     /// Returns the newest tree, unless nothing has changed at these paths since `checked`.
     pub(super) fn changed_tree(&self, checked: &Tree, paths: &[&str]) -> RoundResult<Option<Tree>> {
-        Ok(Some(self.tree()?).filter(|tree| !tree.is_same_at(checked, paths)))
+        let tree = self.tree()?;
+        Ok((!tree.is_same_at(checked, paths)).then_some(tree))
     }
 
     /// Runs transactions one by one; those with a failed precondition have no effect.
@@ -81,6 +82,9 @@ pub(crate) trait AgencyAccess {
 /// Minimum number of ids in a block.
 const BLOCK_SIZE: u64 = 10_000;
 
+/// Ids stay well below the limit of the signed integers that the agency increments.
+const ID_LIMIT: u64 = 1 << 62;
+
 /// Reserved ids that are not used yet.
 #[derive(Debug, Default)]
 pub(super) struct IdPool {
@@ -117,7 +121,7 @@ impl IdPool {
         let step = count.saturating_add(1).max(BLOCK_SIZE);
         let end = latest
             .and_then(|latest| latest.checked_add(step))
-            .filter(|end| *end < 1 << 62);
+            .filter(|end| *end < ID_LIMIT);
         let Some(end) = end else {
             if !std::mem::replace(&mut self.error_logged, true) {
                 tracing::error!("cannot reserve ids: {LATEST_ID} is not a valid number");
@@ -139,11 +143,12 @@ impl IdPool {
 
     /// Returns the next id; `None` if all are used.
     pub(super) fn next_id(&mut self) -> Option<u64> {
+        if self.next >= self.end {
+            return None;
+        }
         let id = self.next;
-        (id < self.end).then(|| {
-            self.next += 1;
-            id
-        })
+        self.next += 1;
+        Some(id)
     }
 }
 
@@ -163,15 +168,13 @@ pub(super) struct HealthMap(pub(super) BTreeMap<ServerId, ServerHealth>);
 impl HealthMap {
     /// Reads the persisted health.
     pub(super) fn read(tree: &Tree) -> Self {
-        let servers = tree.children("/arango/Plan/DBServers").filter_map(|(id, _)| {
+        let servers = tree.children(paths::PLAN_DB_SERVERS).filter_map(|(id, _)| {
             let server = tree.server(id);
-            Some((
-                id.into(),
-                ServerHealth {
-                    reboot_id: server.reboot_id()?,
-                    ok: server.is_alive(),
-                },
-            ))
+            let health = ServerHealth {
+                reboot_id: server.reboot_id()?,
+                ok: server.is_alive(),
+            };
+            Some((id.into(), health))
         });
         Self(servers.collect())
     }
@@ -278,9 +281,13 @@ mod health_map_tests {
             ("d", None, Some(4)),
             ("e", Some("GOOD"), None),
         ]));
-        let found: Vec<_> = map.0.iter().map(|(id, h)| (&**id, h.reboot_id, h.ok)).collect();
+        let servers: Vec<_> = map
+            .0
+            .iter()
+            .map(|(id, health)| (&**id, health.reboot_id, health.ok))
+            .collect();
         assert_eq!(
-            found,
+            servers,
             [("a", 1, true), ("b", 2, true), ("c", 3, false), ("d", 4, false)]
         );
         assert!(map.is_ok("a") && !map.is_ok("c") && !map.is_ok("e") && !map.is_ok("unplanned"));
@@ -294,8 +301,12 @@ mod health_map_tests {
             "Current": {"ServersKnown": {"a": {"rebootId": "1"}, "b": {"rebootId": 2.0}}},
             "Supervision": {"Health": {"a": "GOOD", "b": {"Status": 1}}},
         }})));
-        let found: Vec<_> = map.0.iter().map(|(id, h)| (&**id, h.reboot_id, h.ok)).collect();
-        assert_eq!(found, [("b", 2, false)]);
+        let servers: Vec<_> = map
+            .0
+            .iter()
+            .map(|(id, health)| (&**id, health.reboot_id, health.ok))
+            .collect();
+        assert_eq!(servers, [("b", 2, false)]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use agencysh_model::{Transaction, Tree};
+use agencysh_model::{Transaction, Tree, paths};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -17,13 +17,13 @@ use crate::tasks::run_blocking;
 
 /// Changes below these paths start the next round without delay.
 const URGENT_PATHS: [&str; 7] = [
-    "/arango/Target/ReplicatedLogs",
-    "/arango/Plan/ReplicatedLogs",
-    "/arango/Current/ReplicatedLogs",
-    "/arango/Target/CollectionGroups",
-    "/arango/Plan/CollectionGroups",
-    "/arango/Target/Collections",
-    "/arango/Current/Collections",
+    paths::TARGET_LOGS,
+    paths::PLAN_LOGS,
+    paths::CURRENT_LOGS,
+    paths::TARGET_GROUPS,
+    paths::PLAN_GROUPS,
+    paths::TARGET_COLLECTIONS,
+    paths::CURRENT_COLLECTIONS,
 ];
 
 /// Delay before the supervision restarts after a round that panicked.
@@ -65,6 +65,7 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
                 Err(error) => {
                     tracing::error!(%error, "a round of the supervision panicked");
                     tokio::time::sleep(RESTART_DELAY).await;
+                    // the panic has taken the supervisor with it; `run` starts a new one, as for a new leadership
                     return Err(LeadershipLost);
                 }
             };
@@ -84,7 +85,7 @@ fn delay(settings: &SupervisionConfig, took: Duration) -> Duration {
 
 /// Waits for a time or an urgent change, whichever comes first.
 async fn wait(leadership: &Leadership, before: &Tree, delay: Duration) -> RoundResult {
-    let deadline = tokio::time::Instant::now() + delay;
+    let deadline = Instant::now() + delay;
     let mut commits = leadership.subscribe_to_commits();
     loop {
         if !before.is_same_at(&leadership.tree()?, &URGENT_PATHS) {
@@ -117,7 +118,7 @@ impl Supervisor {
     /// Runs one round.
     pub(super) fn round(&mut self, round: &mut Round<'_>) -> RoundResult {
         // The first server of a cluster has not written the initial tree yet.
-        if round.tree()?.children("/arango/Supervision").next().is_none() {
+        if round.tree()?.children(paths::SUPERVISION).next().is_none() {
             return Ok(());
         }
 
@@ -149,12 +150,12 @@ impl Supervisor {
 
 fn set_mode(round: &Round<'_>, mode: &str) -> Transaction {
     let state = json!({ "Mode": mode, "Timestamp": round.timestamp() });
-    Transaction::new().set("/arango/Supervision/State", state)
+    Transaction::new().set(paths::SUPERVISION_STATE, state)
 }
 
 /// Writes the mode to the persisted tree if it has changed.
 fn persist_mode(round: &mut Round<'_>, mode: &str) -> RoundResult {
-    if round.tree()?.string("/arango/Supervision/State/Mode") != Some(mode) {
+    if round.tree()?.string(paths::SUPERVISION_MODE) != Some(mode) {
         round.apply(set_mode(round, mode))?;
     }
     Ok(())

@@ -16,19 +16,20 @@ use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;
 
 use super::auth::{self, Access};
+use super::service::{ASYNC_HEADER, AuthenticatedUser};
 use super::{
     ApiError, ApiRequest, ApiResult, BoxFuture, JwtSecrets, ResponseFormat, ServerLimits, TrackedConnection,
     UserDirectory, body, response,
 };
-use crate::environment;
-use crate::lock;
 use crate::tasks::BackgroundTasks;
+use crate::{environment, lock};
 
-pub(super) static ASYNC_HEADER: HeaderName = HeaderName::from_static("x-arango-async");
 static ASYNC_ID_HEADER: HeaderName = HeaderName::from_static("x-arango-async-id");
 
 /// Maximum time between two checks for expired results.
 const MAX_CLEANUP_INTERVAL: Duration = Duration::from_secs(60);
+/// Number of ids in a list of jobs, unless the request has a `count`.
+const DEFAULT_LIST_LENGTH: usize = 100;
 
 /// Response extension that is dropped when the response is ready, or stored as the result of a job.
 #[derive(Clone)]
@@ -43,10 +44,6 @@ impl ResponseGuard {
         }
     }
 }
-
-/// Request extension: the user that has sent the request; absent for superusers.
-#[derive(Clone)]
-pub(super) struct AuthenticatedUser(pub(super) Arc<str>);
 
 /// Async jobs of one server and their stored results.
 #[derive(Debug)]
@@ -73,11 +70,18 @@ struct JobTable {
 
 #[derive(Debug)]
 enum AsyncJob {
+    /// Without a handle until the job has a task of its own.
     Running(Option<AbortHandle>),
     Done {
         result: Box<http::Response<Bytes>>,
         since: SystemTime,
     },
+}
+
+impl AsyncJob {
+    fn is_done(&self) -> bool {
+        matches!(self, Self::Done { .. })
+    }
 }
 
 impl JobTable {
@@ -102,11 +106,12 @@ impl JobTable {
         };
 
         while self.results > limits.max_job_results || self.result_bytes > limits.max_job_result_bytes {
-            let mut done = self.jobs.iter().filter(|(_, job)| matches!(job, AsyncJob::Done { .. }));
-            let Some(oldest) = done.find(|(other, _)| **other != id) else {
-                return;
-            };
-            self.remove(*oldest.0);
+            let oldest = self
+                .jobs
+                .iter()
+                .find(|(candidate, job)| **candidate != id && job.is_done());
+            let Some((&oldest, _)) = oldest else { return };
+            self.remove(oldest);
         }
     }
 
@@ -137,6 +142,12 @@ impl JobTable {
     }
 }
 
+pub(crate) struct JobCounts {
+    pub(crate) pending: usize,
+    /// Jobs whose result is stored.
+    pub(crate) done: usize,
+}
+
 impl AsyncJobs {
     pub(crate) fn new(
         limits: &ServerLimits,
@@ -155,10 +166,12 @@ impl AsyncJobs {
         jobs
     }
 
-    /// Numbers of running jobs and of stored results.
-    pub(crate) fn counts(&self) -> (usize, usize) {
+    pub(crate) fn counts(&self) -> JobCounts {
         let table = lock(&self.table);
-        (table.jobs.len() - table.results, table.results)
+        JobCounts {
+            pending: table.jobs.len() - table.results,
+            done: table.results,
+        }
     }
 
     /// Allows users to authenticate.
@@ -172,8 +185,7 @@ impl AsyncJobs {
         let lifetime = self.limits.job_result_lifetime;
         loop {
             tokio::time::sleep(lifetime.min(MAX_CLEANUP_INTERVAL)).await;
-            let expired = |since: SystemTime| since + lifetime < environment::system_now();
-            lock(&self.table).remove_done(None, expired);
+            lock(&self.table).remove_done(None, |since| since + lifetime < environment::system_now());
         }
     }
 }
@@ -217,6 +229,7 @@ pub(crate) async fn authenticate_and_run(jobs: Arc<AsyncJobs>, request: Request<
     format.encode(start_job(jobs, request, next, store_result).await)
 }
 
+/// Runs a request that is no async job.
 async fn respond_now(next: Next, request: Request<Body>) -> Response {
     let mut response = next(request).await;
     response.extensions_mut().remove::<ResponseGuard>();
@@ -258,9 +271,14 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
         if let Some(id) = id {
             let guard = response.extensions_mut().remove::<ResponseGuard>();
             let (head, body) = response.into_parts();
-            let body = body.collect().await.map(|b| b.to_bytes()).unwrap_or_default();
+            let body = body
+                .collect()
+                .await
+                .map(|collected| collected.to_bytes())
+                .unwrap_or_default();
             let result = http::Response::from_parts(head, body);
             lock(&owner.table).finish(id, result, &owner.limits);
+            // only now, as the writers that wait for a poll expect its result to be available
             drop(guard);
         }
         drop(permit);
@@ -292,9 +310,6 @@ async fn poll_once(mut job: BoxFuture<'static, ()>) -> Option<BoxFuture<'static,
 /// Handles the endpoints below `/_api/job`.
 pub(crate) fn respond(jobs: &AsyncJobs, request: &ApiRequest, path: &[&str]) -> ApiResult {
     let mut table = lock(&jobs.table);
-    let acknowledged = || Ok(response::json(StatusCode::OK, &json!({ "result": true })));
-    // other strings than numbers are ids of no job
-    let parse_id = |id: &str| id.parse::<u64>().map_err(|_| ApiError::NotFound);
     let user = request.user.as_ref();
     if let [id, ..] = path
         && let Ok(id) = id.parse()
@@ -313,13 +328,13 @@ pub(crate) fn respond(jobs: &AsyncJobs, request: &ApiRequest, path: &[&str]) -> 
         ("PUT", [id]) => fetch_result(&mut table, parse_id(id)?),
         ("DELETE", ["all"]) => {
             table.remove_done(user, |_| true);
-            acknowledged()
+            acknowledge()
         }
         ("DELETE", ["expired"]) => {
-            let stamp = request.parameter("stamp").and_then(|s| s.parse::<f64>().ok());
+            let stamp = request.parameter("stamp").and_then(|text| text.parse::<f64>().ok());
             let stamp = stamp.ok_or(ApiError::BadParameter)?;
             table.remove_done(user, |since| unix_seconds(since) < stamp);
-            acknowledged()
+            acknowledge()
         }
         ("PUT", [id, "cancel"]) | ("DELETE", [id]) => {
             match table.remove(parse_id(id)?) {
@@ -327,11 +342,20 @@ pub(crate) fn respond(jobs: &AsyncJobs, request: &ApiRequest, path: &[&str]) -> 
                 Some(_) => {}
                 None => return Err(ApiError::NotFound),
             }
-            acknowledged()
+            acknowledge()
         }
         ("GET" | "PUT" | "DELETE", _) => Err(ApiError::BadParameter),
         _ => Err(ApiError::MethodNotSupported),
     }
+}
+
+/// A string that is not a number is the id of no job.
+fn parse_id(id: &str) -> ApiResult<u64> {
+    id.parse().map_err(|_| ApiError::NotFound)
+}
+
+fn acknowledge() -> ApiResult {
+    Ok(response::ok(&json!({ "result": true })))
 }
 
 /// Whole seconds since 1970.
@@ -339,6 +363,7 @@ fn unix_seconds(at: SystemTime) -> f64 {
     at.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() as f64
 }
 
+/// Responds with the result of a job and removes it; with status 204 while the job runs.
 fn fetch_result(table: &mut JobTable, id: u64) -> ApiResult {
     if let Some(AsyncJob::Running(_)) = table.jobs.get(&id) {
         return Ok(response::empty(StatusCode::NO_CONTENT));
@@ -353,16 +378,17 @@ fn fetch_result(table: &mut JobTable, id: u64) -> ApiResult {
 }
 
 fn list_ids(table: &JobTable, list: &str, request: &ApiRequest) -> Response {
-    let count = request.parameter("count").and_then(|c| c.parse().ok()).unwrap_or(100);
+    let count = request.parameter("count").and_then(|text| text.parse().ok());
     let wants_done = list == "done";
-    let is_listed = |job: &AsyncJob| matches!(job, AsyncJob::Done { .. }) == wants_done;
     let user = request.user.as_ref();
-    let ids = table
+
+    let ids: Vec<String> = table
         .jobs
         .iter()
-        .filter(|(id, job)| is_listed(job) && table.is_visible(**id, user));
-    let ids = ids.take(count);
-    let ids: Vec<String> = ids.map(|(id, _)| id.to_string()).collect();
+        .filter(|(id, job)| job.is_done() == wants_done && table.is_visible(**id, user))
+        .take(count.unwrap_or(DEFAULT_LIST_LENGTH))
+        .map(|(id, _)| id.to_string())
+        .collect();
     response::json(StatusCode::OK, &json!(ids))
 }
 

@@ -1,4 +1,4 @@
-//! Authentication of requests with superuser tokens (protocol §11).
+//! Authentication of requests with superuser tokens (agency-protocol.md §11).
 
 use std::fmt::Debug;
 use std::sync::Arc;

@@ -1,4 +1,8 @@
 //! Reading and parsing of request bodies.
+//!
+//! The size is limited by `http_body_util::Limited`, not by tower-http's layer around it: that responds at once and in
+//! plain text, whereas arangod's errors are objects, and an unknown path is reported first. tower-http's decompression
+//! does not fit either: it knows only one of the two formats called `deflate`, and would occupy the worker threads.
 
 use std::io::{Cursor, Read};
 
@@ -24,22 +28,7 @@ const MAX_INLINE_DECODE_BYTES: usize = 256 << 10;
 /// Reads a body and undoes its content encoding. `limit` applies before and after decompression.
 pub(crate) async fn read(headers: &HeaderMap, body: Body, limit: usize) -> ApiResult<Bytes> {
     let bytes = receive(headers, body, limit).await?;
-    let encoding = headers
-        .get(header::CONTENT_ENCODING)
-        .map(|e| e.as_bytes().to_ascii_lowercase());
-    let compressed = Cursor::new(bytes.clone());
-    let decoder: Option<Box<dyn Read + Send>> = match encoding.as_deref() {
-        Some(b"gzip") => Some(Box::new(MultiGzDecoder::new(compressed))),
-        Some(b"deflate") if has_zlib_header(&bytes) => Some(Box::new(ZlibDecoder::new(compressed))),
-        Some(b"deflate") => Some(Box::new(DeflateDecoder::new(compressed))),
-        Some(b"x-arango-lz4") => {
-            return Err(ApiError::UnsupportedEncoding {
-                encoding: "content encoding x-arango-lz4",
-            });
-        }
-        _ => None,
-    };
-    let bytes = match decoder {
+    let bytes = match decoder_for(headers, &bytes)? {
         Some(decoder) => {
             // few bytes can become very many
             let task = run_blocking(move || decompress(limit, decoder));
@@ -49,10 +38,28 @@ pub(crate) async fn read(headers: &HeaderMap, body: Body, limit: usize) -> ApiRe
     };
 
     let media_type = headers.get(header::CONTENT_TYPE).map(HeaderValue::as_bytes);
-    if media_type.is_some_and(|t| t.starts_with(b"application/x-arango-dump")) {
+    if media_type.is_some_and(|media_type| media_type.starts_with(b"application/x-arango-dump")) {
         return Ok(Bytes::new());
     }
     Ok(bytes)
+}
+
+/// The decoder for the content encoding of a body; `None` without one, or if it is unknown.
+fn decoder_for(headers: &HeaderMap, bytes: &Bytes) -> ApiResult<Option<Box<dyn Read + Send>>> {
+    let encoding = headers
+        .get(header::CONTENT_ENCODING)
+        .map(|encoding| encoding.as_bytes().to_ascii_lowercase());
+    let compressed = Cursor::new(bytes.clone());
+
+    match encoding.as_deref() {
+        Some(b"gzip") => Ok(Some(Box::new(MultiGzDecoder::new(compressed)))),
+        Some(b"deflate") if has_zlib_header(bytes) => Ok(Some(Box::new(ZlibDecoder::new(compressed)))),
+        Some(b"deflate") => Ok(Some(Box::new(DeflateDecoder::new(compressed)))),
+        Some(b"x-arango-lz4") => Err(ApiError::UnsupportedEncoding {
+            encoding: "content encoding x-arango-lz4",
+        }),
+        _ => Ok(None),
+    }
 }
 
 /// Replaces the body of a request without a token: only a login keeps it, if it is small. It is
@@ -65,6 +72,8 @@ pub(super) async fn limit_public_request(request: Request<Body>, has_users: bool
     } else {
         Bytes::new()
     };
+
+    // these describe the body as it was sent
     for name in [
         header::CONTENT_ENCODING,
         header::CONTENT_LENGTH,
@@ -100,7 +109,7 @@ pub(crate) async fn receive(headers: &HeaderMap, body: Body, limit: usize) -> Ap
 
 fn is_chunked(headers: &HeaderMap) -> bool {
     let mut encodings = headers.get_all(header::TRANSFER_ENCODING).iter();
-    encodings.any(|v| v.as_bytes().to_ascii_lowercase().ends_with(b"chunked"))
+    encodings.any(|encoding| encoding.as_bytes().to_ascii_lowercase().ends_with(b"chunked"))
 }
 
 fn content_length(headers: &HeaderMap) -> Option<u64> {
@@ -123,11 +132,13 @@ async fn discard(mut body: Body, limit: usize) {
 /// under the same name.
 fn has_zlib_header(bytes: &[u8]) -> bool {
     let [method, flags, ..] = bytes else { return false };
+    // compression method 8 is deflate, and the two bytes are a multiple of 31
     method & 0x0f == 8 && u16::from_be_bytes([*method, *flags]).is_multiple_of(31)
 }
 
 fn decompress(limit: usize, decoder: impl Read) -> ApiResult<Bytes> {
     let mut bytes = Vec::new();
+    // one byte more shows that the limit is exceeded
     let mut decoder = decoder.take((limit as u64).saturating_add(1));
     decoder.read_to_end(&mut bytes).map_err(|_| ApiError::BodyUnreadable)?;
     if bytes.len() > limit {
@@ -150,16 +161,29 @@ pub(crate) async fn decode<T: Send + 'static>(
         .map_err(|_| ApiError::ShuttingDown)
 }
 
-/// Parses a body in the format of its content type; `None` if it is empty. The inner error is the
-/// parser's message.
-pub(crate) async fn parse(headers: &HeaderMap, body: Bytes) -> ApiResult<Result<Option<Value>, String>> {
+/// A body that is invalid in its format. The routes differ in how they report it.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum MalformedBody {
+    #[error(transparent)]
+    Json(serde_json::Error),
+    #[error(transparent)]
+    VelocyPack(vpack::VpackError),
+}
+
+/// Parses a body in the format of its content type; `None` if it is empty.
+pub(crate) async fn parse(headers: &HeaderMap, body: Bytes) -> ApiResult<Result<Option<Value>, MalformedBody>> {
     let format = BodyFormat::named(headers.get(header::CONTENT_TYPE));
-    let parse = move |bytes: &[u8]| match format {
-        _ if bytes.is_empty() => Ok(None),
-        BodyFormat::Json => json::parse(bytes).map(Some).map_err(|e| e.to_string()),
-        BodyFormat::VelocyPack => vpack::decode(bytes).map(Some).map_err(|e| e.to_string()),
-    };
-    decode(body, parse).await
+    decode(body, move |bytes| parse_as(format, bytes)).await
+}
+
+fn parse_as(format: BodyFormat, bytes: &[u8]) -> Result<Option<Value>, MalformedBody> {
+    if bytes.is_empty() {
+        return Ok(None);
+    }
+    match format {
+        BodyFormat::Json => json::parse(bytes).map(Some).map_err(MalformedBody::Json),
+        BodyFormat::VelocyPack => vpack::decode(bytes).map(Some).map_err(MalformedBody::VelocyPack),
+    }
 }
 
 #[cfg(test)]

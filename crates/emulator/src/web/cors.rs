@@ -1,10 +1,15 @@
 //! Cross-origin requests of web pages (CORS).
+//!
+//! tower-http's `CorsLayer` cannot give arangod's responses: it answers every `OPTIONS` request itself, without the
+//! `Allow` header, and never sends `Access-Control-Allow-Credentials: false`.
 
 use axum::extract::Request;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, header};
 use axum::response::Response;
 use url::{Host, Url};
+
+use super::service::ALLOWED_METHODS;
 
 /// Response headers that web pages may read.
 const EXPOSED_HEADERS: &str = "content-length, location, x-arango-async-id";
@@ -17,23 +22,31 @@ pub(crate) async fn allow_origin<F: Future<Output = Response>>(
     request: Request,
     next: impl FnOnce(Request) -> F,
 ) -> Response {
-    let [origin, requested] =
-        [header::ORIGIN, header::ACCESS_CONTROL_REQUEST_HEADERS].map(|name| request.headers().get(name).cloned());
+    let origin = request.headers().get(header::ORIGIN).cloned();
+    let requested = request.headers().get(header::ACCESS_CONTROL_REQUEST_HEADERS).cloned();
     let is_preflight = request.method() == Method::OPTIONS;
 
     let mut response = next(request).await;
     let Some(origin) = origin else { return response };
 
     let headers = response.headers_mut();
-    let mut add = |name, value| drop(headers.insert(name, HeaderValue::from_static(value)));
-    add(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, "false");
-    add(header::ACCESS_CONTROL_EXPOSE_HEADERS, EXPOSED_HEADERS);
+    headers.insert(
+        header::ACCESS_CONTROL_ALLOW_CREDENTIALS,
+        HeaderValue::from_static("false"),
+    );
+    headers.insert(
+        header::ACCESS_CONTROL_EXPOSE_HEADERS,
+        HeaderValue::from_static(EXPOSED_HEADERS),
+    );
     if is_preflight {
-        add(
+        headers.insert(
             header::ACCESS_CONTROL_ALLOW_METHODS,
-            "DELETE, GET, HEAD, OPTIONS, PATCH, POST, PUT",
+            HeaderValue::from_static(ALLOWED_METHODS),
         );
-        add(header::ACCESS_CONTROL_MAX_AGE, MAX_AGE_SECONDS);
+        headers.insert(
+            header::ACCESS_CONTROL_MAX_AGE,
+            HeaderValue::from_static(MAX_AGE_SECONDS),
+        );
         if let Some(requested) = requested {
             headers.insert(header::ACCESS_CONTROL_ALLOW_HEADERS, requested);
         }

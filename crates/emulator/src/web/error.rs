@@ -1,6 +1,6 @@
 //! Errors of request handlers, and the only place that turns them into HTTP responses.
 
-use agencysh_agency::error_codes::error_code;
+use agencysh_agency::ErrorCode;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use serde_json::json;
@@ -106,7 +106,17 @@ impl ApiError {
         }
     }
 
-    /// An error object with one of ArangoDB's error numbers.
+    /// An error object with an error code, and the status that belongs to it.
+    pub(crate) fn new(code: ErrorCode, message: impl Into<String>) -> Self {
+        Self::numbered(status_of(code), code.number(), message)
+    }
+
+    /// As [`Self::new`], with the standard message followed by a detail.
+    pub(crate) fn with_detail(code: ErrorCode, detail: &str) -> Self {
+        Self::new(code, format!("{}: {detail}", code.message()))
+    }
+
+    /// An error object whose status does not follow from its number, or whose number is not an [`ErrorCode`].
     pub(crate) fn numbered(status: StatusCode, number: u32, message: impl Into<String>) -> Self {
         Self::Numbered {
             status,
@@ -115,24 +125,14 @@ impl ApiError {
         }
     }
 
-    /// An error object with one of ArangoDB's error numbers and its standard message.
-    pub(crate) fn standard(status: StatusCode, number: u32) -> Self {
-        Self::numbered(status, number, error_code(number).map_or("", |error| error.message))
-    }
-
-    /// As [`Self::standard`], followed by a detail.
-    pub(crate) fn standard_with_detail(status: StatusCode, number: u32, detail: &str) -> Self {
-        Self::numbered(status, number, format!("{}: {detail}", Self::standard(status, number)))
-    }
-
     /// Status 400 with an error object.
     pub(crate) fn invalid_request(message: impl Into<String>) -> Self {
-        Self::numbered(StatusCode::BAD_REQUEST, 400, message)
+        Self::new(ErrorCode::HttpBadParameter, message)
     }
 
     /// Status 403 with an error object.
     pub(crate) fn forbidden(message: impl Into<String>) -> Self {
-        Self::numbered(StatusCode::FORBIDDEN, 403, message)
+        Self::new(ErrorCode::HttpForbidden, message)
     }
 
     /// The response of other servers to a request for coordinators.
@@ -142,13 +142,13 @@ impl ApiError {
 
     /// Status 500 with an error object.
     pub(crate) fn internal(message: impl Into<String>) -> Self {
-        Self::numbered(StatusCode::INTERNAL_SERVER_ERROR, 4, message)
+        Self::new(ErrorCode::Internal, message)
     }
 
     /// The response for the client, not encoded yet.
     pub(crate) fn into_response(self) -> Response {
         let message = self.to_string();
-        let (status, number) = match self {
+        let code = match self {
             Self::UnknownMethod => return response::empty(StatusCode::METHOD_NOT_ALLOWED),
             Self::InternalWithoutBody => return response::empty(StatusCode::INTERNAL_SERVER_ERROR),
             Self::Message { status, .. } => return short_message(status, &message),
@@ -156,20 +156,71 @@ impl ApiError {
             Self::Redirect { location } => return redirect(&location),
             Self::NotAQuery => return response::json(StatusCode::IM_A_TEAPOT, &json!([])),
             Self::Unauthorized { silent } => return unauthorized(&message, silent),
-            Self::NotFound => (StatusCode::NOT_FOUND, 404),
-            Self::MethodNotSupported => (StatusCode::METHOD_NOT_ALLOWED, 405),
-            Self::NotImplemented { .. } | Self::UnsupportedEncoding { .. } => (StatusCode::NOT_IMPLEMENTED, 9),
-            Self::DatabaseNotFound => (StatusCode::NOT_FOUND, 1228),
-            Self::BodyTooLarge => (StatusCode::PAYLOAD_TOO_LARGE, 413),
-            Self::BodyUnreadable | Self::BadParameter => (StatusCode::BAD_REQUEST, 400),
-            Self::Numbered { status, number, .. } => (status, number),
-            Self::WrongRecipient => (StatusCode::FORBIDDEN, 403),
-            Self::LeaderResigned | Self::LeadershipLost | Self::Starting => (StatusCode::SERVICE_UNAVAILABLE, 503),
-            Self::CommitTimeout | Self::BodyTimeout | Self::JobTimeout => (StatusCode::REQUEST_TIMEOUT, 408),
-            Self::QueueFull | Self::TooManyPolls | Self::TooManyClients => (StatusCode::SERVICE_UNAVAILABLE, 21003),
-            Self::ShuttingDown => (StatusCode::SERVICE_UNAVAILABLE, 30),
+            Self::NotFound => ErrorCode::HttpNotFound,
+            Self::MethodNotSupported => ErrorCode::HttpMethodNotAllowed,
+            Self::NotImplemented { .. } | Self::UnsupportedEncoding { .. } => ErrorCode::NotImplemented,
+            Self::DatabaseNotFound => ErrorCode::ArangoDatabaseNotFound,
+            // ArangoDB has no error code for this status, which therefore is the number, too
+            Self::BodyTooLarge => return error_object(StatusCode::PAYLOAD_TOO_LARGE, 413, &message),
+            Self::BodyUnreadable | Self::BadParameter => ErrorCode::HttpBadParameter,
+            Self::Numbered { status, number, .. } => return error_object(status, number, &message),
+            Self::WrongRecipient => ErrorCode::HttpForbidden,
+            Self::LeaderResigned | Self::LeadershipLost | Self::Starting => ErrorCode::HttpServiceUnavailable,
+            Self::CommitTimeout | Self::BodyTimeout | Self::JobTimeout => ErrorCode::HttpRequestTimeout,
+            Self::QueueFull | Self::TooManyPolls | Self::TooManyClients => ErrorCode::QueueFull,
+            Self::ShuttingDown => ErrorCode::ShuttingDown,
         };
-        error_object(status, number, &message)
+        error_object(status_of(code), code.number(), &message)
+    }
+}
+
+/// An error object with the standard message.
+impl From<ErrorCode> for ApiError {
+    fn from(code: ErrorCode) -> Self {
+        Self::new(code, code.message())
+    }
+}
+
+/// The status of a response with this error code. A code that is not listed counts as a failure of the server.
+fn status_of(code: ErrorCode) -> StatusCode {
+    match code {
+        ErrorCode::BadParameter
+        | ErrorCode::ResourceLimit
+        | ErrorCode::HttpBadParameter
+        | ErrorCode::HttpCorruptedJson
+        | ErrorCode::ArangoCollectionParameterMissing
+        | ErrorCode::ArangoIllegalName
+        | ErrorCode::ArangoDatabaseNameInvalid
+        | ErrorCode::ClusterTooManyShards
+        | ErrorCode::ClusterNotAllShardingAttributesGiven
+        | ErrorCode::ClusterUnknownDistributeshardslike
+        | ErrorCode::QueryBindParametersInvalid
+        | ErrorCode::UserInvalidName => StatusCode::BAD_REQUEST,
+        ErrorCode::HttpUnauthorized => StatusCode::UNAUTHORIZED,
+        ErrorCode::Forbidden
+        | ErrorCode::HttpForbidden
+        | ErrorCode::ArangoReadOnly
+        | ErrorCode::ArangoUseSystemDatabase
+        | ErrorCode::ClusterMustNotDropCollOtherDistributeshardslike => StatusCode::FORBIDDEN,
+        ErrorCode::HttpNotFound
+        | ErrorCode::ArangoDataSourceNotFound
+        | ErrorCode::ArangoIndexNotFound
+        | ErrorCode::ArangoDatabaseNotFound
+        | ErrorCode::ReplicationReplicatedLogNotFound
+        | ErrorCode::CursorNotFound
+        | ErrorCode::UserNotFound => StatusCode::NOT_FOUND,
+        ErrorCode::HttpMethodNotAllowed => StatusCode::METHOD_NOT_ALLOWED,
+        ErrorCode::HttpRequestTimeout => StatusCode::REQUEST_TIMEOUT,
+        ErrorCode::ArangoConflict | ErrorCode::ArangoDuplicateName | ErrorCode::UserDuplicate => StatusCode::CONFLICT,
+        ErrorCode::HttpPreconditionFailed => StatusCode::PRECONDITION_FAILED,
+        ErrorCode::NotImplemented => StatusCode::NOT_IMPLEMENTED,
+        ErrorCode::ShuttingDown
+        | ErrorCode::HttpServiceUnavailable
+        | ErrorCode::ReplicationReplicatedLogLeaderResigned
+        | ErrorCode::ReplicationWriteConcernNotFulfilled
+        | ErrorCode::ClusterBackendUnavailable
+        | ErrorCode::QueueFull => StatusCode::SERVICE_UNAVAILABLE,
+        _ => StatusCode::INTERNAL_SERVER_ERROR,
     }
 }
 
@@ -184,7 +235,7 @@ fn short_message(status: StatusCode, message: &str) -> Response {
 }
 
 fn unauthorized(message: &str, silent: bool) -> Response {
-    let mut response = error_object(StatusCode::UNAUTHORIZED, 11, message);
+    let mut response = error_object(StatusCode::UNAUTHORIZED, ErrorCode::Forbidden.number(), message);
     if !silent {
         for scheme in [
             r#"Basic, realm="ArangoDB""#,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use axum::http::StatusCode;
+use agencysh_agency::ErrorCode;
 use percent_encoding::percent_decode_str;
 use serde_json::json;
 
@@ -65,10 +65,11 @@ pub(super) fn routes<S: Server>() -> Routes<S> {
             environment::crash().await;
 
             let message = "this server cannot crash without ending the program that it is a part of";
-            Err(ApiError::numbered(StatusCode::NOT_IMPLEMENTED, 9, message))
+            Err(ApiError::new(ErrorCode::NotImplemented, message))
         })
 }
 
+/// Handles `GET failat/all`, which lists the failure points that are set.
 fn list(server: &impl Server, request: &ApiRequest) -> ApiResult {
     if name(request) != "all" {
         return Err(ApiError::NotFound);
@@ -77,7 +78,8 @@ fn list(server: &impl Server, request: &ApiRequest) -> ApiResult {
 }
 
 fn set(server: &impl Server, request: &ApiRequest) -> ApiResult {
-    let (info, name) = (server.info(), name(request));
+    let info = server.info();
+    let name = name(request);
     if info.role != "PRIMARY" || !DB_SERVER_POINTS.contains(&name.as_str()) {
         tracing::warn!(
             "the failure point {name:?} has no effect on the emulated server {}",

@@ -9,15 +9,28 @@ use std::sync::{Arc, Mutex};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use agencysh_agency::Value;
-pub use agencysh_client::log_levels::{LogLevel, LogLevelError, TopicLevels};
 use agencysh_model::timestamp::timestamp;
 use axum::http::Method;
 use axum::response::Response;
 use serde_json::{Map, Value as Json, json};
 
 use super::{ApiError, ApiRequest, ApiResult, body, response};
-use crate::environment;
-use crate::lock;
+use crate::{environment, lock};
+
+pub use agencysh_logging::{LogLevel, LogLevelError, TopicLevels};
+
+/// Number of log messages that are kept for clients.
+const MAX_ENTRIES: usize = 2048;
+
+/// The numbers that clients use for levels, by position.
+const LEVELS: [LogLevel; 6] = [
+    LogLevel::Fatal,
+    LogLevel::Error,
+    LogLevel::Warning,
+    LogLevel::Info,
+    LogLevel::Debug,
+    LogLevel::Trace,
+];
 
 /// Log levels of a running server. Clones share them.
 #[derive(Clone, derive_more::Debug)]
@@ -110,20 +123,22 @@ impl Default for LogControl {
 
 /// Responds with the level of each topic. `PUT` changes some of them before, `DELETE` resets all.
 pub(crate) async fn respond(control: &LogControl, request: &ApiRequest) -> ApiResult {
-    match request.method {
-        Method::GET => return Ok(levels_response(&control.levels())),
-        Method::PUT => {}
-        Method::DELETE => {
-            let levels = control.change(|levels| {
-                levels.clone_from(&control.initial_levels);
-                Ok::<(), ApiError>(())
-            })?;
-            return Ok(levels_response(&levels));
-        }
+    let levels = match request.method {
+        Method::GET => control.levels(),
+        Method::PUT => change_levels(control, request).await?,
+        Method::DELETE => control.change(|levels| {
+            levels.clone_from(&control.initial_levels);
+            Ok::<(), ApiError>(())
+        })?,
         _ => return Err(ApiError::MethodNotSupported),
-    }
+    };
+    Ok(levels_response(&levels))
+}
+
+/// Applies the levels in the body of a request, and returns all levels.
+async fn change_levels(control: &LogControl, request: &ApiRequest) -> ApiResult<TopicLevels> {
     let changes = body::parse(&request.headers, request.body()?).await?;
-    let changes = changes.map_err(ApiError::invalid_request)?;
+    let changes = changes.map_err(|error| ApiError::invalid_request(error.to_string()))?;
     let Some(changes @ Value::Object(_)) = changes else {
         return Err(ApiError::invalid_request(
             "expecting an object of log topics and levels",
@@ -133,7 +148,7 @@ pub(crate) async fn respond(control: &LogControl, request: &ApiRequest) -> ApiRe
     let changes = Json::from(changes);
     let levels = control.change(|levels| apply(levels, &changes))?;
     tracing::info!(%changes, "log levels changed");
-    Ok(levels_response(&levels))
+    Ok(levels)
 }
 
 fn apply(levels: &mut TopicLevels, changes: &Json) -> ApiResult<()> {
@@ -161,8 +176,6 @@ fn levels_response(levels: &TopicLevels) -> Response {
         .map(|(topic, level)| (topic.to_owned(), level.to_string().into()));
     response::ok(&Json::Object(levels.collect::<Map<String, Json>>()))
 }
-
-const MAX_ENTRIES: usize = 2048;
 
 /// A log message.
 #[derive(Clone, Debug)]
@@ -195,11 +208,13 @@ impl LogMessages {
         }
     }
 
+    /// The number of messages that match the parameters of a request, and the requested page of them.
     fn select(&self, request: &ApiRequest) -> ApiResult<(usize, Vec<LogMessage>)> {
-        let level = |name: &str| request.parameter(name).map(|text| parse_level(&text)).transpose();
-        let (only, max) = (level("level")?, level("upto")?.unwrap_or(LogLevel::Info));
+        let only = level_parameter(request, "level")?;
+        let max = level_parameter(request, "upto")?.unwrap_or(LogLevel::Info);
         let start = request.number("start")?.unwrap_or(0);
-        let (offset, size) = (request.number("offset")?, request.number("size")?);
+        let offset = request.number("offset")?;
+        let size = request.number("size")?;
         let search = request.parameter("search").unwrap_or_default().to_lowercase();
 
         let mut selected: Vec<LogMessage> = lock(&self.0).iter().cloned().collect();
@@ -245,16 +260,11 @@ impl LogMessages {
     }
 }
 
-/// The numbers that clients use for levels, by position.
-const LEVELS: [LogLevel; 6] = [
-    LogLevel::Fatal,
-    LogLevel::Error,
-    LogLevel::Warning,
-    LogLevel::Info,
-    LogLevel::Debug,
-    LogLevel::Trace,
-];
+fn level_parameter(request: &ApiRequest, name: &str) -> ApiResult<Option<LogLevel>> {
+    request.parameter(name).map(|text| parse_level(&text)).transpose()
+}
 
+/// Parses the number or the name of a level.
 fn parse_level(text: &str) -> ApiResult<LogLevel> {
     let by_number = text
         .parse::<usize>()

@@ -1,5 +1,15 @@
 //! HTTP server parts of all emulated servers: listener with limits, TLS, authentication, request and
 //! response bodies as JSON or VelocyPack, and ArangoDB's error format.
+//!
+//! A request passes through these modules, in this order:
+//!
+//! 1. `listener` accepts its connection, with `tls` and within `limits`.
+//! 2. `async_jobs` has it authenticated (`auth`, `cors`), and runs it now or in the background.
+//! 3. `service` and `body` parse it, and `routes` selects its handler.
+//! 4. `response` encodes the result; `error` turns an error into such a response.
+//!
+//! `server_info`, `statistics`, `log` and `failure_points` have the routes of all servers; `peer_client` sends requests
+//! to other servers.
 
 pub(crate) mod async_jobs;
 pub(crate) mod auth;
@@ -20,6 +30,11 @@ pub(crate) mod tls;
 
 use std::pin::Pin;
 
+use listener::{BodyError, TrackedConnection};
+use response::{BodyFormat, ResponseFormat};
+use service::RequestPath;
+use tls::{PeerConnector, TlsHandshakes};
+
 pub use auth::JwtSecrets;
 pub(crate) use auth::UserDirectory;
 pub(crate) use error::ApiError;
@@ -27,16 +42,12 @@ pub(crate) use failure_points::FailurePoints;
 pub use limits::ServerLimits;
 pub use listener::Listener;
 pub(crate) use listener::ListenerConfig;
-use listener::{BodyError, TrackedConnection};
 pub use log::{LogControl, LogLevel, LogLevelError, LogMessages, TopicLevels};
 pub(crate) use response::ApiResult;
-use response::{BodyFormat, ResponseFormat};
 pub(crate) use routes::Routes;
 pub(crate) use service::ApiRequest;
-use service::RequestPath;
 pub use service::to_url;
 pub use tls::{KeyFileError, ServerCertificate};
-use tls::{PeerConnector, TlsHandshakes};
 
 /// A boxed future, for object-safe async methods.
 pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

@@ -51,6 +51,26 @@ pub(crate) enum PeerError {
     NoToken { endpoint: String },
 }
 
+impl PeerError {
+    /// The error of a connection, by whether the request may have reached the server.
+    fn connection(endpoint: &str, may_have_arrived: bool, source: impl Into<BoxedError>) -> Self {
+        let endpoint = endpoint.to_owned();
+        let source = source.into();
+        if may_have_arrived {
+            Self::Disconnected { endpoint, source }
+        } else {
+            Self::Unreachable { endpoint, source }
+        }
+    }
+
+    fn codec(endpoint: &str, source: impl Into<BoxedError>) -> Self {
+        Self::Codec {
+            endpoint: endpoint.to_owned(),
+            source: source.into(),
+        }
+    }
+}
+
 /// A request to another server.
 #[derive(Debug, Clone)]
 pub(crate) struct PeerRequest<'a> {
@@ -132,33 +152,23 @@ impl PeerClient {
         }
     }
 
+    /// Sends a complete message over TCP or within the simulation, and reads the response.
     async fn send_message(
         &self,
         message: Request<Bytes>,
         endpoint: &str,
         max_response_bytes: usize,
     ) -> Result<Response<Bytes>, PeerError> {
-        let failed = |may_have_arrived, source| {
-            let endpoint = endpoint.to_owned();
-            if may_have_arrived {
-                PeerError::Disconnected { endpoint, source }
-            } else {
-                PeerError::Unreachable { endpoint, source }
-            }
-        };
-
         let response = match &self.tcp {
-            Some(tcp) => {
-                let response = tcp.request(message.map(Body::from)).await;
-                response
-                    .map_err(|error| failed(!error.is_connect(), error.into()))?
-                    .map(Body::new)
-            }
-            None => {
-                let response = Ports::request(message).await;
-                let response = response.map_err(|error| failed(matches!(error, SimulatedError::Closed), error.into()));
-                response?.map(Body::from)
-            }
+            Some(tcp) => tcp
+                .request(message.map(Body::from))
+                .await
+                .map_err(|error| PeerError::connection(endpoint, !error.is_connect(), error))?
+                .map(Body::new),
+            None => Ports::request(message)
+                .await
+                .map_err(|error| PeerError::connection(endpoint, matches!(error, SimulatedError::Closed), error))?
+                .map(Body::from),
         };
 
         let (head, body) = response.into_parts();
@@ -180,24 +190,20 @@ impl PeerClient {
         body: Option<&(impl Serialize + ?Sized)>,
         timeout: Duration,
     ) -> Result<(StatusCode, T), PeerError> {
-        let codec = |source| PeerError::Codec {
-            endpoint: endpoint.to_owned(),
-            source,
-        };
         let body = match body {
-            Some(body) => serde_json::to_vec(body).map_err(|error| codec(error.into()))?.into(),
+            Some(body) => serde_json::to_vec(body)
+                .map_err(|error| PeerError::codec(endpoint, error))?
+                .into(),
             None => Bytes::new(),
         };
-        let max_response_bytes = MAX_BODY_BYTES as usize;
-        let header = None;
         let request = PeerRequest {
             method,
             endpoint,
             target,
-            header,
+            header: None,
             body,
             timeout,
-            max_response_bytes,
+            max_response_bytes: MAX_BODY_BYTES as usize,
         };
 
         let (status, bytes) = self.send(request).await?;
@@ -205,13 +211,15 @@ impl PeerClient {
             return Ok((status, T::default()));
         }
         if json::has_too_many_values(&bytes) {
-            return Err(codec(format!("more than {} values", json::MAX_VALUES).into()));
+            return Err(PeerError::codec(
+                endpoint,
+                format!("more than {} values", json::MAX_VALUES),
+            ));
         }
 
         // entries of logs may exceed the nesting limit of serde_json
-        let value = json::parse(&bytes).map_err(|error| codec(error.into()))?;
-        from_value(&value)
-            .map(|value| (status, value))
-            .map_err(|error| codec(error.into()))
+        let value = json::parse(&bytes).map_err(|error| PeerError::codec(endpoint, error))?;
+        let response = from_value(&value).map_err(|error| PeerError::codec(endpoint, error))?;
+        Ok((status, response))
     }
 }

@@ -79,7 +79,7 @@ pub(crate) fn raw_json(body: Vec<u8>) -> Response {
 
 /// Builds an object value.
 pub(crate) fn object<const N: usize>(members: [(&str, Value); N]) -> Value {
-    let members = members.into_iter().map(|(k, v)| (Arc::from(k), v));
+    let members = members.into_iter().map(|(name, value)| (Arc::from(name), value));
     Value::Object(members.collect::<Object>())
 }
 

@@ -4,6 +4,7 @@
 //! well.
 
 use std::any::Any;
+use std::borrow::Cow;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ use hyper::service::Service;
 use hyper_util::service::TowerToHyperService;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::{ApiError, ApiRequest, ApiResult, BoxFuture};
+use super::{ApiError, ApiRequest, ApiResult, BoxFuture, RequestPath};
 
 /// Characters that are percent-encoded in a path segment; the paths of routes must not contain them.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-');
@@ -127,20 +128,27 @@ pub(crate) enum Segments {
     Decoded,
 }
 
-async fn call(router: &Router, segments: Segments, routed: RoutedRequest) -> ApiResult {
-    let ApiRequest { method, path, .. } = &routed.request;
+/// The path that the router matches. Each segment is percent-encoded, which axum undoes for path parameters.
+fn router_path(path: &RequestPath, segments: Segments) -> String {
+    let segments: Vec<Cow<'_, str>> = match segments {
+        Segments::Raw => path.segments().into_iter().map(Cow::Borrowed).collect(),
+        Segments::Decoded => path.decoded_segments(),
+    };
+
     let mut uri = String::with_capacity(path.text.len());
-    let mut append = |segment: &str| {
+    for segment in &segments {
         uri.push('/');
         uri.extend(utf8_percent_encode(segment, ENCODED));
-    };
-    match segments {
-        Segments::Raw => path.segments().into_iter().for_each(append),
-        Segments::Decoded => path.decoded_segments().iter().for_each(|segment| append(segment)),
     }
     if uri.is_empty() {
         uri.push('/');
     }
+    uri
+}
+
+async fn call(router: &Router, segments: Segments, routed: RoutedRequest) -> ApiResult {
+    let ApiRequest { method, path, .. } = &routed.request;
+    let uri = router_path(path, segments);
     let Ok(mut request) = Request::builder().method(method).uri(uri).body(Body::empty()) else {
         // too long after encoding
         return Err(ApiError::NotImplemented {
@@ -181,6 +189,7 @@ impl Endpoint {
         }))
     }
 
+    /// Calls the handler; `None` if the request lacks its arguments.
     async fn respond(self, request: Request) -> Option<ApiResult> {
         let (mut head, _) = request.into_parts();
         let mut routed = head.extensions.remove::<RoutedRequest>()?;
@@ -232,10 +241,8 @@ mod tests {
         assert!(response.headers().keys().all(|name| name == header::CONTENT_TYPE));
 
         let status = response.status().as_u16();
-        (
-            status,
-            axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap(),
-        )
+        let body = axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap();
+        (status, body)
     }
 
     #[tokio::test]

@@ -6,7 +6,7 @@ use std::time::UNIX_EPOCH;
 use axum::body::Body;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
-use serde_json::{Value as Json, json};
+use serde_json::{Map, Value as Json, json};
 
 use super::async_jobs::{self, AsyncJobs};
 use super::failure_points::{self, FailurePoints};
@@ -84,7 +84,7 @@ pub(crate) fn routes<S: Server>() -> Routes<S> {
         .get("/_admin/metrics", metrics)
         .get("/_admin/metrics/v2", metrics)
         .get("/_admin/license", async |_, _| ok(license()))
-        // there are no documents and no Foxx services, so there is nothing to do
+        // the emulator has neither RocksDB nor Foxx services, so there is nothing to do
         .put("/_admin/compact", async |_, _| ok(json!({})))
         .post("/_admin/routing/reload", async |_, _| {
             ok(json!({ "error": false, "code": 200 }))
@@ -169,10 +169,12 @@ impl ServerInfo<'_> {
 /// Converts `3.12.7` to 31207.
 pub(crate) fn version_number(version: &str) -> u64 {
     let mut parts = version.split(['.', '-']).map(|part| part.parse::<u64>().unwrap_or(0));
-    let mut next = || parts.next().unwrap_or(0).min(99);
-    next() * 10_000 + next() * 100 + next()
+    // two digits for each part
+    let [major, minor, patch] = std::array::from_fn(|_| parts.next().unwrap_or(0).min(99));
+    major * 10_000 + minor * 100 + patch
 }
 
+/// A response in the text format of Prometheus.
 fn text(body: String) -> Response {
     let mut response = Response::new(Body::from(body));
     let content_type = HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
@@ -197,15 +199,16 @@ fn license() -> Json {
 
 /// The request as the server has received it.
 fn echo(request: &ApiRequest) -> Json {
-    let headers = request
+    let headers: Map<String, Json> = request
         .headers
         .iter()
-        .filter(|(name, _)| **name != header::AUTHORIZATION);
-    let headers =
-        headers.map(|(name, value)| (name.to_string(), Json::from(String::from_utf8_lossy(value.as_bytes()))));
+        .filter(|(name, _)| **name != header::AUTHORIZATION)
+        .map(|(name, value)| (name.to_string(), Json::from(String::from_utf8_lossy(value.as_bytes()))))
+        .collect();
     let query = request.query.as_deref().unwrap_or_default();
-    let parameters = url::form_urlencoded::parse(query.as_bytes());
-    let parameters = parameters.map(|(name, value)| (name.into_owned(), Json::from(value.into_owned())));
+    let parameters: Map<String, Json> = url::form_urlencoded::parse(query.as_bytes())
+        .map(|(name, value)| (name.into_owned(), Json::from(value.into_owned())))
+        .collect();
     let body = request.body().unwrap_or_default();
 
     json!({
@@ -215,9 +218,9 @@ fn echo(request: &ApiRequest) -> Json {
         "database": request.database,
         "url": request.path.text,
         "protocol": "http",
-        "headers": headers.collect::<serde_json::Map<String, Json>>(),
+        "headers": headers,
         "requestType": request.method.as_str(),
         "requestBody": String::from_utf8_lossy(&body),
-        "parameters": parameters.collect::<serde_json::Map<String, Json>>(),
+        "parameters": parameters,
     })
 }

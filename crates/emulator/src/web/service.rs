@@ -3,15 +3,24 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use agencysh_agency::Value;
 use agencysh_agency::path::with_single_slashes;
+use agencysh_agency::{ErrorCode, Value};
 use axum::body::{Body, Bytes};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, Method, Request, StatusCode, header};
+use axum::http::{HeaderMap, HeaderName, Method, Request, StatusCode, header};
 use axum::response::Response;
 
-use super::async_jobs::AuthenticatedUser;
 use super::{ApiError, ApiResult, ResponseFormat, body, response};
+
+/// The methods that responses to `OPTIONS` name.
+pub(super) const ALLOWED_METHODS: &str = "DELETE, GET, HEAD, OPTIONS, PATCH, POST, PUT";
+
+/// Asks for a request to run in the background.
+pub(super) static ASYNC_HEADER: HeaderName = HeaderName::from_static("x-arango-async");
+
+/// Request extension: the user that has sent the request; absent for superusers.
+#[derive(Clone)]
+pub(super) struct AuthenticatedUser(pub(super) Arc<str>);
 
 /// An authorized request with its body.
 #[derive(Clone, Debug)]
@@ -100,7 +109,7 @@ impl ApiRequest {
     }
 
     /// Takes and parses the body; see [`body::parse`].
-    pub(crate) async fn parse_body(&mut self) -> ApiResult<Result<Option<Value>, String>> {
+    pub(crate) async fn parse_body(&mut self) -> ApiResult<Result<Option<Value>, body::MalformedBody>> {
         let body = std::mem::replace(&mut self.body, Ok(Bytes::new()))?;
         body::parse(&self.headers, body).await
     }
@@ -108,9 +117,9 @@ impl ApiRequest {
     /// The parsed body; `None` if it is empty.
     pub(crate) async fn value(&self) -> ApiResult<Option<Value>> {
         let parsed = body::parse(&self.headers, self.body()?).await?;
-        parsed.map_err(|message| {
-            let message = format!("the body cannot be parsed: {message}");
-            ApiError::numbered(StatusCode::BAD_REQUEST, 600, message)
+        parsed.map_err(|error| {
+            let message = format!("the body cannot be parsed: {error}");
+            ApiError::new(ErrorCode::HttpCorruptedJson, message)
         })
     }
 }
@@ -135,10 +144,9 @@ pub(crate) async fn respond<F: Future<Output = ApiResult>>(
 /// The response to `OPTIONS`.
 fn allowed_methods() -> Response {
     let mut response = response::empty(StatusCode::OK);
-    let methods = "DELETE, GET, HEAD, OPTIONS, PATCH, POST, PUT";
     response
         .headers_mut()
-        .insert(header::ALLOW, header::HeaderValue::from_static(methods));
+        .insert(header::ALLOW, header::HeaderValue::from_static(ALLOWED_METHODS));
     response
 }
 
@@ -171,8 +179,10 @@ impl RequestPath {
 
     /// The percent-decoded segments.
     pub(crate) fn decoded_segments(&self) -> Vec<Cow<'_, str>> {
-        let decode = |segment| percent_encoding::percent_decode_str(segment).decode_utf8_lossy();
-        self.segments().into_iter().map(decode).collect()
+        self.segments()
+            .into_iter()
+            .map(|segment| percent_encoding::percent_decode_str(segment).decode_utf8_lossy())
+            .collect()
     }
 }
 
@@ -198,9 +208,11 @@ pub fn to_url(endpoint: &str) -> String {
 /// Returns whether a string is an endpoint of an agent: `tcp://` or `ssl://`, host and port.
 pub(crate) fn is_agent_endpoint(endpoint: &str) -> bool {
     let plain = endpoint.strip_prefix("http+").unwrap_or(endpoint);
-    let known = plain.starts_with("tcp://") || plain.starts_with("ssl://");
+    let has_scheme = plain.starts_with("tcp://") || plain.starts_with("ssl://");
+    // not from the HTTP URL, which drops the default port of its scheme
+    let has_port = url::Url::parse(plain).is_ok_and(|url| url.port().is_some());
     let url = url::Url::parse(&to_url(endpoint));
-    known && url.is_ok_and(|url| url.port().is_some() && url.path() == "/" && url.query().is_none())
+    has_scheme && has_port && url.is_ok_and(|url| url.path() == "/" && url.query().is_none())
 }
 
 #[cfg(test)]
@@ -244,6 +256,13 @@ mod tests {
             "tcp://h:x",
         ] {
             assert!(!is_agent_endpoint(bad), "{bad}");
+        }
+    }
+
+    #[test]
+    fn endpoints_may_have_the_default_ports_of_http() {
+        for endpoint in ["tcp://h:80", "ssl://h:443", "http+ssl://[::1]:443/"] {
+            assert!(is_agent_endpoint(endpoint), "{endpoint}");
         }
     }
 

@@ -4,13 +4,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, UNIX_EPOCH};
 
-use agencysh_client::proc_stat::{ProcessStat, physical_memory};
+use agencysh_os::proc_stat::{ProcessStat, physical_memory};
 use axum::http::Method;
 use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
-use crate::environment;
-use crate::lock;
+use crate::{environment, lock};
 
 /// HTTP methods with the identifiers and names of their figures; the last entry is for all others.
 const METHODS: [(&str, &str, &str); 8] = [
@@ -28,23 +27,52 @@ const TOTAL_TIME: &str = "arangodb_client_connection_statistics_total_time";
 /// Upper limits of the buckets of response times, in seconds; there is one bucket more.
 const RESPONSE_TIME_BUCKETS: [f64; 9] = [0.01, 0.05, 0.1, 0.2, 0.5, 1.0, 5.0, 15.0, 30.0];
 
-/// Groups of figures: identifier, name, prefix of the metrics.
-const GROUPS: [(&str, &str, &str); 4] = [
-    ("system", "Process Statistics", "arangodb_process_statistics"),
-    (
-        "client",
-        "Client Connection Statistics",
-        "arangodb_client_connection_statistics",
-    ),
-    ("http", "HTTP Request Statistics", "arangodb_http_request_statistics"),
-    ("server", "Server Statistics", "arangodb_server_statistics"),
+struct FigureGroup {
+    id: &'static str,
+    name: &'static str,
+    metric_prefix: &'static str,
+}
+
+const GROUPS: [FigureGroup; 4] = [
+    FigureGroup {
+        id: "system",
+        name: "Process Statistics",
+        metric_prefix: "arangodb_process_statistics",
+    },
+    FigureGroup {
+        id: "client",
+        name: "Client Connection Statistics",
+        metric_prefix: "arangodb_client_connection_statistics",
+    },
+    FigureGroup {
+        id: "http",
+        name: "HTTP Request Statistics",
+        metric_prefix: "arangodb_http_request_statistics",
+    },
+    FigureGroup {
+        id: "server",
+        name: "Server Statistics",
+        metric_prefix: "arangodb_server_statistics",
+    },
 ];
 
-/// Identifier in `/_admin/statistics`, metric name without the prefix of the group, description, value.
-type Figure = (&'static str, &'static str, &'static str, f64);
+/// A value that is served both as JSON and as a metric.
+struct Figure {
+    /// Key in `/_admin/statistics`.
+    id: &'static str,
+    /// Name of the metric without the prefix of the group.
+    name: &'static str,
+    help: &'static str,
+    value: f64,
+}
 
-/// Name, description and value of a metric. The names of counters end with `_total`.
-pub(crate) type Metric = (&'static str, &'static str, f64);
+/// A counter or gauge for Prometheus.
+pub(crate) struct Metric {
+    /// Ends with `_total` for a counter.
+    pub(crate) name: &'static str,
+    pub(crate) help: &'static str,
+    pub(crate) value: f64,
+}
 
 /// Requests and connections of a running server.
 #[derive(Debug)]
@@ -104,41 +132,64 @@ impl ServerStatistics {
 
     /// The figures of each group in [`GROUPS`].
     fn figures(&self) -> [Vec<Figure>; GROUPS.len()] {
-        let load = |number: &AtomicU64| number.load(Ordering::Relaxed) as f64;
-        let (open, in_background) = (load(&self.connections), load(&self.async_requests));
-        let total = self.requests.iter().map(load).sum();
-        let by_method = METHODS
-            .into_iter()
-            .zip(&self.requests)
-            .map(|((_, id, name), number)| (id, name, "HTTP requests with this method", load(number)));
-        let mut http = vec![
-            ("requestsTotal", "total_requests_total", "HTTP requests", total),
-            (
-                "requestsAsync",
-                "async_requests_total",
-                "Asynchronous requests",
-                in_background,
-            ),
-        ];
-        http.extend(by_method);
         let memory = physical_memory().unwrap_or(0) as f64;
-        let uptime = self.started.elapsed().as_secs_f64();
-        let server = vec![
-            (
-                "uptime",
-                "server_uptime_total",
-                "Seconds since the start of the server",
-                uptime,
-            ),
-            (
-                "physicalMemory",
-                "physical_memory",
-                "Memory of the system in bytes",
-                memory,
-            ),
+        let client = vec![Figure {
+            id: "httpConnections",
+            name: "client_connections",
+            help: "Open client connections",
+            value: load(&self.connections),
+        }];
+        [
+            process_figures(memory).unwrap_or_default(),
+            client,
+            self.http_figures(),
+            self.server_figures(memory),
+        ]
+    }
+
+    fn http_figures(&self) -> Vec<Figure> {
+        let total = self.requests.iter().map(load).sum();
+        let mut figures = vec![
+            Figure {
+                id: "requestsTotal",
+                name: "total_requests_total",
+                help: "HTTP requests",
+                value: total,
+            },
+            Figure {
+                id: "requestsAsync",
+                name: "async_requests_total",
+                help: "Asynchronous requests",
+                value: load(&self.async_requests),
+            },
         ];
-        let client = vec![("httpConnections", "client_connections", "Open client connections", open)];
-        [process_figures(memory).unwrap_or_default(), client, http, server]
+
+        for ((_, id, name), count) in METHODS.into_iter().zip(&self.requests) {
+            figures.push(Figure {
+                id,
+                name,
+                help: "HTTP requests with this method",
+                value: load(count),
+            });
+        }
+        figures
+    }
+
+    fn server_figures(&self, memory: f64) -> Vec<Figure> {
+        vec![
+            Figure {
+                id: "uptime",
+                name: "server_uptime_total",
+                help: "Seconds since the start of the server",
+                value: self.started.elapsed().as_secs_f64(),
+            },
+            Figure {
+                id: "physicalMemory",
+                name: "physical_memory",
+                help: "Memory of the system in bytes",
+                value: memory,
+            },
+        ]
     }
 
     /// The body of `/_admin/statistics`.
@@ -149,11 +200,11 @@ impl ServerStatistics {
             .as_secs_f64();
 
         let mut body = json!({ "error": false, "code": 200, "time": time, "enabled": true });
-        for ((group, ..), figures) in GROUPS.into_iter().zip(self.figures()) {
-            for (id, _, _, value) in figures {
+        for (group, figures) in GROUPS.into_iter().zip(self.figures()) {
+            for Figure { id, value, .. } in figures {
                 // clients expect integers without a fraction
                 let is_integer = value.fract() == 0.0;
-                body[group][id] = if is_integer { json!(value as u64) } else { json!(value) };
+                body[group.id][id] = if is_integer { json!(value as u64) } else { json!(value) };
             }
         }
 
@@ -165,16 +216,17 @@ impl ServerStatistics {
 
     /// The body of `/_admin/statistics-description`.
     pub(crate) fn descriptions(&self) -> Json {
-        let groups = GROUPS.map(|(group, name, _)| json!({ "group": group, "name": name, "description": name }));
+        let groups = GROUPS.map(|group| json!({ "group": group.id, "name": group.name, "description": group.name }));
         let mut figures = vec![json!({
             "group": "client", "identifier": "totalTime", "name": "Total time",
             "description": "Time until the response", "type": "distribution",
             "cuts": RESPONSE_TIME_BUCKETS, "units": "seconds",
         })];
-        for ((group, ..), described) in GROUPS.into_iter().zip(self.figures()) {
-            figures.extend(described.into_iter().map(|(id, name, help, _)| {
+
+        for (group, described) in GROUPS.into_iter().zip(self.figures()) {
+            figures.extend(described.into_iter().map(|Figure { id, name, help, .. }| {
                 let kind = if is_counter(name) { "accumulated" } else { "current" };
-                json!({ "group": group, "identifier": id, "name": help, "description": help,
+                json!({ "group": group.id, "identifier": id, "name": help, "description": help,
                     "type": kind, "units": "number" })
             }));
         }
@@ -185,25 +237,23 @@ impl ServerStatistics {
     /// All figures and `others` in the text format of Prometheus.
     pub(crate) fn to_prometheus(&self, role: &str, others: Vec<Metric>) -> String {
         let mut text = String::new();
-        let header = |name: &str, help: &str, kind: &str| format!("# HELP {name} {help}.\n# TYPE {name} {kind}\n");
-        let mut add = |name: &str, help: &str, value: f64| {
-            text += &header(name, help, if is_counter(name) { "counter" } else { "gauge" });
-            text += &format!("{name}{{role=\"{role}\"}} {value}\n");
-        };
-        for ((.., prefix), figures) in GROUPS.into_iter().zip(self.figures()) {
-            for (_, name, help, value) in figures {
-                add(&format!("{prefix}_{name}"), help, value);
+        for (group, figures) in GROUPS.into_iter().zip(self.figures()) {
+            for Figure { name, help, value, .. } in figures {
+                text += &sample(&format!("{}_{name}", group.metric_prefix), help, role, value);
             }
         }
-        for (name, help, value) in others {
-            add(name, help, value);
+
+        for Metric { name, help, value } in others {
+            text += &sample(name, help, role, value);
         }
-        text += &header(TOTAL_TIME, "Seconds until the response", "histogram");
+
+        text += &metric_header(TOTAL_TIME, "Seconds until the response", "histogram");
         let ResponseTimes { sum, buckets } = lock(&self.response_times).clone();
         let limits = RESPONSE_TIME_BUCKETS
             .iter()
             .map(f64::to_string)
             .chain(["+Inf".to_owned()]);
+        // the buckets of Prometheus are cumulative
         let mut count = 0;
         for (limit, number) in limits.zip(buckets) {
             count += number;
@@ -215,6 +265,21 @@ impl ServerStatistics {
     }
 }
 
+fn load(counter: &AtomicU64) -> f64 {
+    counter.load(Ordering::Relaxed) as f64
+}
+
+/// The lines that precede the values of a metric in the text format of Prometheus.
+fn metric_header(name: &str, help: &str, kind: &str) -> String {
+    format!("# HELP {name} {help}.\n# TYPE {name} {kind}\n")
+}
+
+/// A counter or gauge in the text format of Prometheus.
+fn sample(name: &str, help: &str, role: &str, value: f64) -> String {
+    let kind = if is_counter(name) { "counter" } else { "gauge" };
+    format!("{}{name}{{role=\"{role}\"}} {value}\n", metric_header(name, help, kind))
+}
+
 fn is_counter(metric: &str) -> bool {
     metric.ends_with("_total")
 }
@@ -222,44 +287,60 @@ fn is_counter(metric: &str) -> bool {
 /// Processor time and memory of this process; `None` if the system does not report them.
 fn process_figures(system_memory: f64) -> Option<Vec<Figure>> {
     let stat = ProcessStat::current()?;
-    let (minor, major) = (stat.minor_page_faults as f64, stat.major_page_faults as f64);
+    let minor = stat.minor_page_faults as f64;
+    let major = stat.major_page_faults as f64;
     let resident = stat.resident_size as f64;
     let fraction = resident / system_memory.max(1.0);
 
     Some(vec![
-        ("minorPageFaults", "minor_page_faults_total", "Minor page faults", minor),
-        ("majorPageFaults", "major_page_faults_total", "Major page faults", major),
-        (
-            "userTime",
-            "user_time",
-            "Seconds of processor time in user mode",
-            stat.user_time,
-        ),
-        (
-            "systemTime",
-            "system_time",
-            "Seconds of processor time in kernel mode",
-            stat.system_time,
-        ),
-        ("numberOfThreads", "number_of_threads", "Threads", stat.threads as f64),
-        (
-            "residentSize",
-            "resident_set_size",
-            "Resident memory in bytes",
-            resident,
-        ),
-        (
-            "residentSizePercent",
-            "resident_set_size_percent",
-            "Resident share of memory",
-            fraction,
-        ),
-        (
-            "virtualSize",
-            "virtual_memory_size",
-            "Virtual memory in bytes",
-            stat.virtual_size as f64,
-        ),
+        Figure {
+            id: "minorPageFaults",
+            name: "minor_page_faults_total",
+            help: "Minor page faults",
+            value: minor,
+        },
+        Figure {
+            id: "majorPageFaults",
+            name: "major_page_faults_total",
+            help: "Major page faults",
+            value: major,
+        },
+        Figure {
+            id: "userTime",
+            name: "user_time",
+            help: "Seconds of processor time in user mode",
+            value: stat.user_time,
+        },
+        Figure {
+            id: "systemTime",
+            name: "system_time",
+            help: "Seconds of processor time in kernel mode",
+            value: stat.system_time,
+        },
+        Figure {
+            id: "numberOfThreads",
+            name: "number_of_threads",
+            help: "Threads",
+            value: stat.threads as f64,
+        },
+        Figure {
+            id: "residentSize",
+            name: "resident_set_size",
+            help: "Resident memory in bytes",
+            value: resident,
+        },
+        Figure {
+            id: "residentSizePercent",
+            name: "resident_set_size_percent",
+            help: "Resident share of memory",
+            value: fraction,
+        },
+        Figure {
+            id: "virtualSize",
+            name: "virtual_memory_size",
+            help: "Virtual memory in bytes",
+            value: stat.virtual_size as f64,
+        },
     ])
 }
 
@@ -299,7 +380,7 @@ mod tests {
             "arangodb_client_connection_statistics_total_time_bucket{role=\"AGENT\",le=\"0.05\"} 2",
             "arangodb_client_connection_statistics_total_time_bucket{role=\"AGENT\",le=\"+Inf\"} 3",
         ] {
-            assert!(text.lines().any(|other| other == line), "{line} is not in\n{text}");
+            assert!(text.lines().any(|actual| actual == line), "{line} is not in\n{text}");
         }
     }
 }

@@ -6,11 +6,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::http::PemError;
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::connect::HttpConnector;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::ring::default_provider;
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
+use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ResolvesServerCert;
 use rustls::sign::{CertifiedKey, SigningKey, SingleCertAndKey};
@@ -19,6 +21,11 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::oneshot;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
+
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Handshakes in progress on one listener.
+const MAX_HANDSHAKES: usize = 256;
 
 /// A certificate chain and its private key, which `Debug` does not show.
 #[derive(Clone, derive_more::Debug)]
@@ -40,7 +47,7 @@ enum KeyFileProblem {
     #[error(transparent)]
     Unreadable(std::io::Error),
     #[error("invalid PEM")]
-    InvalidPem(#[source] std::io::Error),
+    InvalidPem(#[source] PemError),
     #[error("it contains no certificate")]
     NoCertificate,
     #[error("it contains no private key, or only an encrypted one")]
@@ -71,13 +78,16 @@ impl ServerCertificate {
 
 fn read_key_file(path: &Path) -> Result<ServerConfig, KeyFileProblem> {
     let pem = std::fs::read(path).map_err(KeyFileProblem::Unreadable)?;
-    let chain: Result<Vec<_>, _> = rustls_pemfile::certs(&mut pem.as_slice()).collect();
-    let chain = chain.map_err(KeyFileProblem::InvalidPem)?;
+    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
+    let chain = chain.map_err(|error| KeyFileProblem::InvalidPem(PemError(error)))?;
     if chain.is_empty() {
         return Err(KeyFileProblem::NoCertificate);
     }
-    let key = rustls_pemfile::private_key(&mut pem.as_slice());
-    let key = key.map_err(KeyFileProblem::InvalidPem)?.ok_or(KeyFileProblem::NoKey)?;
+
+    let key = PrivateKeyDer::from_pem_slice(&pem).map_err(|error| match error {
+        pem::Error::NoItemsFound => KeyFileProblem::NoKey,
+        other => KeyFileProblem::InvalidPem(PemError(other)),
+    })?;
     let key = load_key(key).map_err(KeyFileProblem::InvalidKey)?;
     let chain = matching_certificate_first(chain, &key).ok_or(KeyFileProblem::Mismatch)?;
     Ok(config(CertifiedKey::new(chain, key)))
@@ -92,14 +102,15 @@ fn matching_certificate_first(
     mut chain: Vec<CertificateDer<'static>>,
     key: &Arc<dyn SigningKey>,
 ) -> Option<Vec<CertificateDer<'static>>> {
-    let belongs = |certificate: &CertificateDer<'static>| {
-        CertifiedKey::new(vec![certificate.clone()], Arc::clone(key))
-            .keys_match()
-            .is_ok()
-    };
-    let own = chain.iter().position(belongs)?;
+    let own = chain.iter().position(|certificate| belongs_to(certificate, key))?;
     chain[..=own].rotate_right(1);
     Some(chain)
+}
+
+fn belongs_to(certificate: &CertificateDer<'static>, key: &Arc<dyn SigningKey>) -> bool {
+    CertifiedKey::new(vec![certificate.clone()], Arc::clone(key))
+        .keys_match()
+        .is_ok()
 }
 
 /// TLS 1.2 and 1.3 without client certificates; offers HTTP/2 and HTTP/1.1.
@@ -113,10 +124,6 @@ fn config(certificate: CertifiedKey) -> ServerConfig {
     config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
     config
 }
-
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-
-const MAX_HANDSHAKES: usize = 256;
 
 /// Starts handshakes and limits their number: beyond the limit the oldest is evicted, as its client
 /// probably does not mean to finish it.
@@ -154,6 +161,7 @@ impl TlsHandshakes {
         &mut self,
         stream: S,
     ) -> impl Future<Output = Result<TlsStream<S>, HandshakeError>> + use<S> {
+        // finished handshakes make room first
         if self.ongoing.len() >= self.max_ongoing {
             self.ongoing.retain(|handshake| !handshake.is_closed());
         }
@@ -221,8 +229,8 @@ impl ServerCertVerifier for AnyCertificate {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let known = &self.0.signature_verification_algorithms;
-        verify_tls12_signature(message, certificate, signature, known)
+        let algorithms = &self.0.signature_verification_algorithms;
+        verify_tls12_signature(message, certificate, signature, algorithms)
     }
 
     fn verify_tls13_signature(
@@ -231,8 +239,8 @@ impl ServerCertVerifier for AnyCertificate {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let known = &self.0.signature_verification_algorithms;
-        verify_tls13_signature(message, certificate, signature, known)
+        let algorithms = &self.0.signature_verification_algorithms;
+        verify_tls13_signature(message, certificate, signature, algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -352,6 +360,7 @@ mod handshakes_tests {
 
         let mut response = Vec::new();
         client.read_to_end(&mut response).await.unwrap();
+        // the record type of an alert, and the major version
         assert_eq!(response[..2], [21, 3], "{response:?}");
     }
 

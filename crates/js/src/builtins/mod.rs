@@ -1,4 +1,6 @@
 //! What JavaScript's own names stand for: for the translator, and as values in scripts.
+//!
+//! The names are declared in `table`; this file looks them up.
 
 mod table;
 
@@ -6,7 +8,7 @@ use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::sync::{LazyLock, Mutex};
 
-use agencysh_agency::error_codes::error_codes;
+use agencysh_agency::ErrorCode;
 use agencysh_macros::natives;
 use agencysh_runtime::lock;
 use rhai::Dynamic;
@@ -96,13 +98,11 @@ static NODES: LazyLock<HashMap<String, Node>> = LazyLock::new(|| {
     let definitions = definitions();
     let mut nodes: HashMap<String, Node> = HashMap::new();
     for (path, definition) in &definitions {
-        nodes.insert(
-            path.clone(),
-            Node {
-                definition: *definition,
-                members: Vec::new(),
-            },
-        );
+        let node = Node {
+            definition: *definition,
+            members: Vec::new(),
+        };
+        nodes.insert(path.clone(), node);
     }
 
     for (parent, name) in definitions.iter().filter_map(|(path, _)| path.rsplit_once('.')) {
@@ -113,6 +113,7 @@ static NODES: LazyLock<HashMap<String, Node>> = LazyLock::new(|| {
     nodes
 });
 
+/// Every path with its definition, in the order in which members are added to their objects.
 fn definitions() -> Vec<(String, Definition)> {
     let mut all = Vec::new();
     let mut add = |path: &str, definition| all.push((path.to_owned(), definition));
@@ -144,11 +145,12 @@ fn definitions() -> Vec<(String, Definition)> {
             );
         }
     }
-    for error in error_codes() {
-        let path = format!("errors.ERROR_{}", error.name);
+
+    for &error in ErrorCode::ALL {
+        let path = format!("errors.ERROR_{}", error.name());
         add(&path, Definition::Namespace);
-        add(&format!("{path}.code"), Definition::Number(error.number.into()));
-        add(&format!("{path}.message"), Definition::Text(error.message));
+        add(&format!("{path}.code"), Definition::Number(error.number().into()));
+        add(&format!("{path}.message"), Definition::Text(error.message()));
     }
     all
 }

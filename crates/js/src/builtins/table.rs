@@ -39,9 +39,10 @@ pub(super) const CONSTANTS: &[(&str, f64)] = &[
     ("Math.PI", consts::PI),
     ("Math.SQRT2", consts::SQRT_2),
     ("Number.EPSILON", f64::EPSILON),
-    ("Number.MAX_SAFE_INTEGER", MAX_SAFE_INTEGER - 1.0),
+    ("Number.MAX_SAFE_INTEGER", MAX_SAFE_INTEGER),
     ("Number.MAX_VALUE", f64::MAX),
-    ("Number.MIN_SAFE_INTEGER", 1.0 - MAX_SAFE_INTEGER),
+    ("Number.MIN_SAFE_INTEGER", -MAX_SAFE_INTEGER),
+    // the smallest subnormal number, which is less than `f64::MIN_POSITIVE`
     ("Number.MIN_VALUE", 5e-324),
     ("Number.NEGATIVE_INFINITY", f64::NEG_INFINITY),
     ("Number.NaN", f64::NAN),

@@ -23,6 +23,10 @@ fn iteratees(by: &Dynamic) -> Vec<Iteratee> {
     }
 }
 
+fn is_descending(order: Dynamic) -> bool {
+    order.into_immutable_string().is_ok_and(|order| order == "desc")
+}
+
 /// Sorts stably by several iteratees; `orders` has "desc" for those in descending order.
 fn sort(ctx: &Call, collection: &Dynamic, by: &Dynamic, orders: &Dynamic) -> Result {
     let by = iteratees(by);
@@ -31,12 +35,8 @@ fn sort(ctx: &Call, collection: &Dynamic, by: &Dynamic, orders: &Dynamic) -> Res
     } else {
         elements_of(orders)
     };
-    let is_descending = |index: usize| {
-        let order = orders
-            .get(index)
-            .and_then(|order| order.clone().into_immutable_string().ok());
-        order.is_some_and(|order| order == "desc")
-    };
+    let descending: Vec<bool> = orders.into_iter().map(is_descending).collect();
+
     let mut keyed = Vec::new();
     for value in values_of(ctx, collection)? {
         let keys = by.iter().map(|by| by.of(ctx, &value)).collect::<Result<Vec<_>>>()?;
@@ -47,7 +47,7 @@ fn sort(ctx: &Call, collection: &Dynamic, by: &Dynamic, orders: &Dynamic) -> Res
         for (index, (a, b)) in a.iter().zip(b).enumerate() {
             let order = order(ctx, a, b)?;
             if order.is_ne() {
-                return Ok(order.is_gt() != is_descending(index));
+                return Ok(order.is_gt() != descending.get(index).copied().unwrap_or(false));
             }
         }
         Ok(false)
@@ -75,8 +75,11 @@ fn extreme(ctx: &Call, collection: &Dynamic, by: &Dynamic, wanted: Ordering) -> 
     let mut best: Option<(Dynamic, Dynamic)> = None;
     for value in values_of(ctx, collection)? {
         let key = by.of(ctx, &value)?;
+        if rank(&key) > 0 {
+            continue;
+        }
+
         let is_better = match &best {
-            _ if rank(&key) > 0 => false,
             Some((known, _)) => order(ctx, &key, known)? == wanted,
             None => true,
         };
@@ -94,8 +97,10 @@ fn total(ctx: &Call, list: &Dynamic, by: &Dynamic) -> Result {
     let mut sum = None;
     for value in values_of(ctx, list)? {
         let term = by.of(ctx, &value)?;
+        if term.is_unit() {
+            continue;
+        }
         sum = match sum {
-            _ if term.is_unit() => continue,
             Some(sum) => Some(add(ctx, &sum, &term)?),
             None => Some(term),
         };

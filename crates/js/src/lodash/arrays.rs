@@ -26,22 +26,25 @@ pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
         [start, end, ..] => (*start, *end),
     };
     let step = args.get(2).copied().unwrap_or(if end < start { -1.0 } else { 1.0 });
-    let length = ((end - start) / if step == 0.0 { 1.0 } else { step }).ceil().max(0.0);
+
+    // as in lodash, a step of 0 repeats `start` once for each unit of the distance
+    let divisor = if step == 0.0 { 1.0 } else { step };
+    let length = ((end - start) / divisor).ceil().max(0.0);
     let length = properties::to_index(&length.into()).filter(|length| *length <= MAX_ARRAY_LENGTH);
     let Some(length) = length else {
         return Err(error::range_error(ctx, "the range is too long"));
     };
-    let numbers = std::iter::successors(Some(0.0), |index| Some(index + 1.0));
-    Ok(numbers
-        .take(length)
-        .map(|index| from_number(start + index * step))
+
+    Ok((0..length)
+        .map(|index| from_number(start + index as f64 * step))
         .collect())
 }
 
 /// The elements whose keys, returned by the iteratee, occur for the first time.
 fn distinct(ctx: &Call, elements: Vec<Dynamic>, by: &Dynamic) -> Result {
     let by = Iteratee::new(by);
-    let (mut known, mut distinct) = (Entries::default(), Vec::new());
+    let mut known = Entries::default();
+    let mut distinct = Vec::new();
     for element in elements {
         let key = by.of(ctx, &element)?;
         if !known.contains(&key) {
@@ -54,22 +57,26 @@ fn distinct(ctx: &Call, elements: Vec<Dynamic>, by: &Dynamic) -> Result {
 
 /// The elements of several lists in one.
 fn values_of_all(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Dynamic>> {
-    Ok(lists
-        .iter()
-        .map(|list| values_of(ctx, list))
-        .collect::<Result<Vec<_>>>()?
-        .concat())
+    let mut elements = Vec::new();
+    for list in lists {
+        elements.extend(values_of(ctx, list)?);
+    }
+    Ok(elements)
+}
+
+/// The elements that [`select`] keeps, by whether they are among the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Keep {
+    Common,
+    Distinct,
 }
 
 /// The elements of a list that are in `others`, or not.
-fn select(ctx: &Call, list: &Dynamic, others: Vec<Dynamic>, included: bool) -> Result {
+fn select(ctx: &Call, list: &Dynamic, others: Vec<Dynamic>, keep: Keep) -> Result {
     let others: Entries = others.into_iter().map(|other| (to_js(other), Dynamic::UNIT)).collect();
-    let elements = values_of(ctx, list)?.into_iter();
-    Ok(new_array(
-        elements
-            .filter(|element| others.contains(element) == included)
-            .collect(),
-    ))
+    let mut elements = values_of(ctx, list)?;
+    elements.retain(|element| others.contains(element) == (keep == Keep::Common));
+    Ok(new_array(elements))
 }
 
 /// Returns whether a function takes one of the elements for equal to a value.
@@ -89,10 +96,17 @@ fn zip(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Vec<Dynamic>>> {
         .map(|list| values_of(ctx, list))
         .collect::<Result<Vec<_>>>()?;
     let length = lists.iter().map(Vec::len).max().unwrap_or_default();
-    let element = |list: &Vec<Dynamic>, index: usize| list.get(index).cloned().unwrap_or_default();
-    Ok((0..length)
-        .map(|at| lists.iter().map(|list| element(list, at)).collect())
-        .collect())
+
+    let mut rows = Vec::new();
+    for index in 0..length {
+        rows.push(
+            lists
+                .iter()
+                .map(|list| list.get(index).cloned().unwrap_or_default())
+                .collect(),
+        );
+    }
+    Ok(rows)
 }
 
 #[natives("js")]
@@ -147,7 +161,7 @@ pub mod natives {
     /// assert_eq(js::difference([1, 2, 3], [2], [3]), [1]);
     /// ```
     fn difference(ctx: &Call, list: Dynamic, others: Rest) -> Result {
-        select(ctx, &list, values_of_all(ctx, &others.0)?, false)
+        select(ctx, &list, values_of_all(ctx, &others.0)?, Keep::Distinct)
     }
 
     /// Returns the elements that are equal to none of the values.
@@ -160,7 +174,7 @@ pub mod natives {
     /// assert_eq(js::without(["a", "b", "a"], "a"), ["b"]);
     /// ```
     fn without(ctx: &Call, list: Dynamic, values: Rest) -> Result {
-        select(ctx, &list, values.0, false)
+        select(ctx, &list, values.0, Keep::Distinct)
     }
 
     /// Returns the distinct elements that are in all lists.
@@ -175,7 +189,7 @@ pub mod natives {
     fn intersection(ctx: &Call, lists: Rest) -> Result {
         let mut common = distinct(ctx, values_of(ctx, arg(&lists.0, 0))?, &Dynamic::UNIT)?;
         for other in lists.0.iter().skip(1) {
-            common = select(ctx, &common, values_of(ctx, other)?, true)?;
+            common = select(ctx, &common, values_of(ctx, other)?, Keep::Common)?;
         }
         Ok(common)
     }
@@ -261,9 +275,8 @@ pub mod natives {
     /// assert_eq(js::zip(["a", "b"], [1, 2])[1], ["b", 2]);
     /// ```
     fn zip(ctx: &Call, lists: Rest) -> Result {
-        Ok(new_array(
-            super::zip(ctx, &lists.0)?.into_iter().map(new_array).collect(),
-        ))
+        let rows = super::zip(ctx, &lists.0)?;
+        Ok(new_array(rows.into_iter().map(new_array).collect()))
     }
 
     /// Combines the first elements of all lists with a function, then the second ones, and so on.
@@ -356,12 +369,8 @@ pub mod natives {
     /// assert_eq(js::join([1, 2], "-"), "1-2");
     /// ```
     fn join(ctx: &Call, list: Dynamic, separator: Optional) -> Result {
-        call_method(
-            ctx,
-            &new_array(values_of(ctx, &list)?),
-            "join",
-            &[separator.unwrap_or_default()],
-        )
+        let array = new_array(values_of(ctx, &list)?);
+        call_method(ctx, &array, "join", &[separator.unwrap_or_default()])
     }
 
     /// Reverses a list in place and returns it.

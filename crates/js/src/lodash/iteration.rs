@@ -3,20 +3,20 @@
 use agencysh_macros::natives;
 use rhai::{Dynamic, ImmutableString};
 
-use crate::coercion::{relative_index, to_string, truthy};
-use crate::collection::{self, IterateeResult, find, values_of, visit};
+use crate::characters::{byte_offset, char_count};
+use crate::coercion::{relative_index, to_integer, to_string, truthy};
+use crate::collection::{self, Accept, Direction, IterateeResult, find, values_of, visit};
 use crate::convert::{elements_of, from_index, from_len, to_js};
 use crate::equality::same_value_zero;
 use crate::iteratee::Iteratee;
 use crate::object::new_array;
 use crate::properties::to_index;
-use crate::string_methods::{byte_offset, char_count};
 use crate::{Call, Optional, Result};
 
-/// The values for which the truthiness of the iteratee is `accepted`, as a list.
-fn select(ctx: &Call, collection: &Dynamic, by: &Dynamic, accepted: bool) -> Result {
+/// The values whose result is accepted, as a list.
+fn select(ctx: &Call, collection: &Dynamic, by: &Dynamic, accept: Accept) -> Result {
     let by = Iteratee::new(by);
-    let selected = collection::filter(ctx, collection, &by, accepted);
+    let selected = collection::filter(ctx, collection, &by, accept);
     selected
         .map(|visited| Ok(visited?.value))
         .collect::<Result<_>>()
@@ -25,7 +25,7 @@ fn select(ctx: &Call, collection: &Dynamic, by: &Dynamic, accepted: bool) -> Res
 
 /// The first entry for which the iteratee is truthy.
 fn find_entry(ctx: &Call, collection: &Dynamic, by: &Dynamic) -> Result<Option<IterateeResult>> {
-    find(ctx, collection, &Iteratee::new(by), true)
+    find(ctx, collection, &Iteratee::new(by), Accept::Truthy)
 }
 
 /// The first of these indexes of a list for whose element the iteratee is truthy.
@@ -95,11 +95,8 @@ pub mod natives {
     /// assert_eq(js::flat_map([1, 2], |n| [n, n]), [1, 1, 2, 2]);
     /// ```
     fn flat_map(ctx: &Call, collection: Dynamic, iteratee: Optional) -> Result {
-        Ok(collection::concat(elements_of(&map(
-            ctx,
-            collection,
-            iteratee.unwrap_or_default(),
-        )?)))
+        let results = map(ctx, collection, iteratee.unwrap_or_default())?;
+        Ok(collection::concat(elements_of(&results)))
     }
 
     /// Returns the elements that fulfil a predicate.
@@ -115,7 +112,7 @@ pub mod natives {
     /// assert_eq(js::filter(servers, #{ role: "agent" })[0].id, "A");
     /// ```
     fn filter(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
-        select(ctx, &collection, &predicate, true)
+        select(ctx, &collection, &predicate, Accept::Truthy)
     }
 
     /// Returns the elements that do not fulfil a predicate.
@@ -129,7 +126,7 @@ pub mod natives {
     /// assert_eq(js::reject([1, 2, 3], |n| n == 2), [1, 3]);
     /// ```
     fn reject(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
-        select(ctx, &collection, &predicate, false)
+        select(ctx, &collection, &predicate, Accept::Falsy)
     }
 
     /// Splits a collection into the elements that fulfil a predicate, and the others.
@@ -147,9 +144,9 @@ pub mod natives {
         for visited in visit(ctx, &collection, &Iteratee::new(&predicate)) {
             let IterateeResult { value, result, .. } = visited?;
             if truthy(&result) {
-                accepted.push(value)
+                accepted.push(value);
             } else {
-                rejected.push(value)
+                rejected.push(value);
             }
         }
         Ok(new_array(vec![new_array(accepted), new_array(rejected)]))
@@ -166,9 +163,8 @@ pub mod natives {
     /// assert_eq(js::find([1, 2, 3], |n| n > 1), 2);
     /// ```
     fn find(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
-        Ok(find_entry(ctx, &collection, &predicate)?
-            .map(|found| found.value)
-            .unwrap_or_default())
+        let entry = find_entry(ctx, &collection, &predicate)?;
+        Ok(entry.map(|entry| entry.value).unwrap_or_default())
     }
 
     /// Returns the index of the first element that fulfils a predicate, or -1.
@@ -216,9 +212,8 @@ pub mod natives {
     /// assert_eq(js::find_key(#{ a: 1, b: 2 }, |n| n > 1), "b");
     /// ```
     fn find_key(ctx: &Call, object: Dynamic, predicate: Dynamic) -> Result {
-        Ok(find_entry(ctx, &object, &predicate)?
-            .map(|found| found.key)
-            .unwrap_or_default())
+        let entry = find_entry(ctx, &object, &predicate)?;
+        Ok(entry.map(|entry| entry.key).unwrap_or_default())
     }
 
     /// Returns whether any element fulfils a predicate.
@@ -247,7 +242,7 @@ pub mod natives {
     /// ```
     fn every(ctx: &Call, collection: Dynamic, predicate: Optional) -> Result<bool> {
         let predicate = Iteratee::new(&predicate.unwrap_or_default());
-        Ok(super::find(ctx, &collection, &predicate, false)?.is_none())
+        Ok(super::find(ctx, &collection, &predicate, Accept::Falsy)?.is_none())
     }
 
     /// Combines all elements into one value.
@@ -262,7 +257,7 @@ pub mod natives {
     /// ```
     fn reduce(ctx: &Call, collection: Dynamic, combine: Dynamic, start: Optional) -> Result {
         let start = start.map(to_js);
-        let result = collection::reduce(ctx, &collection, &combine, start, false)?;
+        let result = collection::reduce(ctx, &collection, &combine, start, Direction::Forward)?;
         Ok(result.unwrap_or_default())
     }
 
@@ -298,7 +293,8 @@ pub mod natives {
     /// assert_eq(js::times(3, |n| n * 2), [0, 2, 4]);
     /// ```
     fn times(ctx: &Call, count: Dynamic, action: Dynamic) -> Result {
-        let indexes = crate::lodash::arrays::range(ctx, &[count])?;
+        let count = to_integer(ctx, &count)?.max(0);
+        let indexes = crate::lodash::arrays::range(ctx, &[count.into()])?;
         let action = Iteratee::new(&action);
         let results = indexes.iter().map(|index| action.of(ctx, index));
         results.collect::<Result<_>>().map(new_array)

@@ -1,4 +1,6 @@
 //! The functions of lodash.
+//!
+//! There is a file for each group of functions; `iteration` has the most common ones, such as `each` and `map`.
 
 pub mod aggregation;
 pub mod arrays;

@@ -5,7 +5,7 @@ use rhai::Dynamic;
 
 use crate::class::class_name;
 use crate::coercion::to_string;
-use crate::collection::{self, concat, filter, own_entries, own_keys, own_pairs, target_object, visit};
+use crate::collection::{self, Accept, concat, filter, own_entries, own_keys, own_pairs, target_object, visit};
 use crate::convert::{elements_of, from_len, to_js};
 use crate::iteratee::Iteratee;
 use crate::methods::call_method;
@@ -15,6 +15,16 @@ use crate::{Call, Optional, Rest, Result, deep, error, path, properties};
 /// Maximum depth of `merge`.
 const MAX_MERGE_DEPTH: usize = 100;
 
+/// An empty array or object of the kind of `value`; `None` for values that `merge` assigns as a whole.
+fn mergeable_kind(value: &Dynamic) -> Option<Kind> {
+    let content = JsObject::of(value)?.content();
+    match content.kind {
+        Kind::Array(_) => Some(Kind::Array(Vec::new())),
+        Kind::Plain if content.prototype.is_none() => Some(Kind::Plain),
+        _ => None,
+    }
+}
+
 /// Copies all properties to `target`, recursively for arrays and plain objects.
 fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> Result<()> {
     if depth == 0 {
@@ -23,22 +33,18 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
             "the objects are nested too deeply to be merged",
         ));
     }
-    let kind_of = |value: &Dynamic| {
-        let content = JsObject::of(value)?.content();
-        match content.kind {
-            Kind::Array(_) => Some(Kind::Array(Vec::new())),
-            Kind::Plain if content.prototype.is_none() => Some(Kind::Plain),
-            _ => None,
-        }
-    };
+
     for entry in collection::entries_of(ctx, source) {
         let (key, value) = entry?;
-        let Some(kind) = kind_of(&value) else {
+        let Some(kind) = mergeable_kind(&value) else {
+            // `undefined` does not replace an existing property
             if !value.is_unit() || !properties::has_own(target, &to_string(ctx, &key)?) {
                 properties::set(ctx, target, &key, value)?;
             }
             continue;
         };
+
+        // an array is only merged into an array; any other value is replaced
         let known = JsObject::of(&properties::get(ctx, target, &key)?);
         let known = known.filter(|known| known.is_array() || !matches!(kind, Kind::Array(_)));
         let inner = known.unwrap_or_else(|| JsObject::new(kind));
@@ -49,10 +55,10 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
     Ok(())
 }
 
-/// The properties for which the truthiness of the predicate is `accepted`.
-fn pick_by(ctx: &Call, object: &Dynamic, predicate: &Dynamic, accepted: bool) -> Result {
+/// The properties for which the result of the predicate is accepted.
+fn pick_by(ctx: &Call, object: &Dynamic, predicate: &Dynamic, accept: Accept) -> Result {
     let predicate = Iteratee::new(predicate);
-    let properties = filter(ctx, object, &predicate, accepted).map(|visited| {
+    let properties = filter(ctx, object, &predicate, accept).map(|visited| {
         let visited = visited?;
         Ok((to_string(ctx, &visited.key)?, visited.value))
     });
@@ -60,14 +66,8 @@ fn pick_by(ctx: &Call, object: &Dynamic, predicate: &Dynamic, accepted: bool) ->
 }
 
 fn size_of(value: &Dynamic) -> usize {
-    let elements = JsObject::of(value).and_then(|object| {
-        object.with(|content| match &content.kind {
-            Kind::Array(elements) => Some(elements.len()),
-            Kind::Set(entries) | Kind::Map(entries) => Some(entries.len()),
-            _ => None,
-        })
-    });
-    elements.unwrap_or_else(|| collection::keys(value).len())
+    let count = JsObject::of(value).and_then(|object| object.element_count());
+    count.unwrap_or_else(|| collection::keys(value).len())
 }
 
 #[natives("js")]
@@ -98,11 +98,11 @@ pub mod natives {
     /// assert_eq(js::get(#{}, "a.b", "none"), "none");
     /// ```
     fn get(ctx: &Call, value: Dynamic, path: Dynamic, default: Optional) -> Result {
-        let found = path::get(ctx, &value, &path)?;
-        Ok(if found.is_unit() {
+        let property = path::get(ctx, &value, &path)?;
+        Ok(if property.is_unit() {
             to_js(default.unwrap_or_default())
         } else {
-            found
+            property
         })
     }
 
@@ -132,7 +132,8 @@ pub mod natives {
     /// arangosh equivalent: `_.keys(value)`.
     ///
     /// ```rhai
-    /// assert(js::keys_of(#{ a: 1 }) == ["a"] && js::keys_of(()) == []);
+    /// assert_eq(js::keys_of(#{ a: 1 }), ["a"]);
+    /// assert_eq(js::keys_of(()), []);
     /// ```
     fn keys_of(value: Dynamic) -> Dynamic {
         new_array(own_keys(&value).into_iter().map(Into::into).collect())
@@ -146,7 +147,8 @@ pub mod natives {
     /// arangosh equivalent: `_.values(value)`, `_.toArray(value)`.
     ///
     /// ```rhai
-    /// assert(js::values_of(#{ a: 1 }) == [1] && js::values_of(()) == []);
+    /// assert_eq(js::values_of(#{ a: 1 }), [1]);
+    /// assert_eq(js::values_of(()), []);
     /// ```
     fn values_of(ctx: &Call, value: Dynamic) -> Result {
         collection::values(ctx, &value)
@@ -160,7 +162,8 @@ pub mod natives {
     /// arangosh equivalent: `_.toPairs(value)`, `_.entries(value)`.
     ///
     /// ```rhai
-    /// assert(js::entries_of(#{ a: 1 }) == [["a", 1]] && js::entries_of(()) == []);
+    /// assert_eq(js::entries_of(#{ a: 1 }), [["a", 1]]);
+    /// assert_eq(js::entries_of(()), []);
     /// ```
     fn entries_of(ctx: &Call, value: Dynamic) -> Result {
         match class_name(&value) {
@@ -265,7 +268,9 @@ pub mod natives {
     /// arangosh equivalent: `_.isEmpty(value)`.
     ///
     /// ```rhai
-    /// assert(js::is_empty(#{}) && js::is_empty(()) && !js::is_empty([0]));
+    /// assert(js::is_empty(#{}));
+    /// assert(js::is_empty(()));
+    /// assert(!js::is_empty([0]));
     /// ```
     fn is_empty(value: Dynamic) -> bool {
         match JsObject::of(&value).filter(|object| object.class_name() == "Object") {
@@ -374,7 +379,7 @@ pub mod natives {
     /// assert_eq(js::pick_by(#{ a: 1, b: 2 }, |n| n > 1).keys(), ["b"]);
     /// ```
     fn pick_by(ctx: &Call, object: Dynamic, predicate: Optional) -> Result {
-        super::pick_by(ctx, &object, &predicate.unwrap_or_default(), true)
+        super::pick_by(ctx, &object, &predicate.unwrap_or_default(), Accept::Truthy)
     }
 
     /// Returns an object without the properties that fulfil a predicate.
@@ -388,7 +393,7 @@ pub mod natives {
     /// assert_eq(js::omit_by(#{ a: 1, b: 2 }, |n| n > 1).keys(), ["a"]);
     /// ```
     fn omit_by(ctx: &Call, object: Dynamic, predicate: Dynamic) -> Result {
-        super::pick_by(ctx, &object, &predicate, false)
+        super::pick_by(ctx, &object, &predicate, Accept::Falsy)
     }
 
     /// Returns an object with keys from one list and values from another.

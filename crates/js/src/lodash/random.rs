@@ -13,6 +13,7 @@ use crate::convert::from_number;
 use crate::object::{JsObject, Kind, new_array};
 use crate::{Call, Optional, Result, run_of};
 
+/// Uses the random generator of the run.
 fn draw<T>(ctx: &Call, choose: impl FnOnce(&mut StdRng) -> T) -> Result<T> {
     let drawn = with_generator(&*run_of(ctx)?, choose);
     drawn.map_err(|problem| problem.into_engine_error(ctx.call_position()))
@@ -38,6 +39,7 @@ pub mod natives {
     /// assert(js::random_between(1, 3) in [1, 2, 3]);
     /// ```
     fn random_between(ctx: &Call, lower: Optional, upper: Optional, floating: Optional) -> Result {
+        // the flag may stand in the place of a bound
         let given = [lower, upper, floating]
             .into_iter()
             .flatten()
@@ -52,14 +54,13 @@ pub mod natives {
         let (lower, width) = (a.min(b), (a - b).abs());
         let is_floating = flags.iter().any(truthy) || a.fract() != 0.0 || b.fract() != 0.0;
         let share: f64 = draw(ctx, StdRng::random)?;
-        Ok(from_number(
-            lower
-                + if is_floating {
-                    share * width
-                } else {
-                    (share * (width + 1.0)).floor()
-                },
-        ))
+        let offset = if is_floating {
+            share * width
+        } else {
+            // one more, since the upper bound is included
+            (share * (width + 1.0)).floor()
+        };
+        Ok(from_number(lower + offset))
     }
 
     /// Returns a random element, or `()`.
@@ -77,6 +78,7 @@ pub mod natives {
             None => JsObject::new(Kind::Array(values_of(ctx, &collection)?)),
         };
         let length = array.array_len().unwrap_or_default();
+        // an empty range would panic
         let index = draw(ctx, |generator| generator.random_range(0..length.max(1)))?;
         Ok(array.element(index).unwrap_or_default())
     }

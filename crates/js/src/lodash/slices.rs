@@ -4,7 +4,7 @@ use agencysh_macros::natives;
 use rhai::{Dynamic, INT};
 
 use crate::coercion::{clamped_index, to_integer};
-use crate::collection::{find, member, values_of};
+use crate::collection::{Accept, find, member, values_of};
 use crate::iteratee::Iteratee;
 use crate::object::new_array;
 use crate::properties::to_index;
@@ -140,7 +140,12 @@ pub mod natives {
     /// assert_eq(js::take_while([1, 2, 3, 1], |n| n < 3), [1, 2]);
     /// ```
     fn take_while(ctx: &Call, list: Dynamic, predicate: Optional) -> Result {
-        let end = find(ctx, &list, &Iteratee::new(&predicate.unwrap_or_default()), false)?;
+        let end = find(
+            ctx,
+            &list,
+            &Iteratee::new(&predicate.unwrap_or_default()),
+            Accept::Falsy,
+        )?;
         let mut elements = values_of(ctx, &list)?;
         elements.truncate(end.and_then(|end| to_index(&end.key)).unwrap_or(usize::MAX));
         Ok(new_array(elements))

@@ -4,10 +4,9 @@ use std::ops::Range;
 
 use agencysh_natives::MAX_PRINT_ARGUMENTS;
 use agencysh_natives::language_reference::language_reference;
-use agencysh_natives::reference::reference;
-use agencysh_runtime::link::written_name;
+use agencysh_natives::reference::{Signature, reference};
+use agencysh_runtime::link::{CLOSURE_PREFIX, written_name};
 use agencysh_runtime::nearest;
-use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
 
 use super::{javascript, values};
@@ -61,6 +60,7 @@ pub(super) fn explain(signature: &str, offset: usize, names: &Names<'_>) -> Diag
     source.diagnostic(KIND, offset, message).with_hint(hint(&call, names))
 }
 
+/// Returns the first hint that applies, from the most specific one to a guess at a misspelled name.
 pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     variable_hint(call, names)
         .or_else(|| scripted_hint(call, names))
@@ -88,18 +88,18 @@ fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         return None;
     }
 
-    let declaration = match index.visible_at(call.offset).find(|other| other.name == name) {
+    let declaration = match index.visible_at(call.offset).find(|variable| variable.name == name) {
         Some(visible) => visible,
         None => index
             .declarations
             .iter()
-            .find(|other| other.name == name && other.is_global)?,
+            .find(|variable| variable.name == name && variable.is_global)?,
     };
     if declaration.is_import() || !index.holds_closure(declaration) && names.host_functions().contains_key(name) {
         return None;
     }
 
-    Some(if index.visible_at(call.offset).any(|other| other.name == name) {
+    Some(if index.visible_at(call.offset).any(|variable| variable.name == name) {
         call_of_variable(name, names.source.range_at(call.offset))
     } else {
         Hint::new(format!(
@@ -113,7 +113,9 @@ fn scripted_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 
     // a function of a script gets the value before the dot as `this`, never as a parameter
     if call.is_method
-        && let Some(parameters) = overloads.iter().find(|other| other.len() == call.arguments + 1)
+        && let Some(parameters) = overloads
+            .iter()
+            .find(|parameters| parameters.len() == call.arguments + 1)
     {
         return Some(Hint::new(format!(
             "'{name}' takes the value as its first argument: {name}({})",
@@ -149,19 +151,22 @@ fn built_in_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
             doc.name == name
         }
     });
-    let mut signatures: Vec<String> = docs.map(|doc| doc.signature.clone()).collect();
+    let mut signatures: Vec<&Signature> = docs.map(|doc| &doc.signature).collect();
 
-    // those of namespaces are not called without them
-    signatures.retain(|signature| name.contains("::") || !signature.contains("::"));
-    let is_of_receiver = |signature: &String| {
-        let own = signature.split_once('.').map(|(own, _)| own);
-        own.zip(receiver)
-            .is_some_and(|(own, receiver)| own.eq_ignore_ascii_case(receiver))
-    };
-    if signatures.iter().any(is_of_receiver) {
-        signatures.retain(is_of_receiver);
+    // a name without a namespace never calls the function of a namespace
+    signatures.retain(|signature| name.contains("::") || !signature.callee.contains("::"));
+    if signatures.iter().any(|signature| is_method_of(signature, receiver)) {
+        signatures.retain(|signature| is_method_of(signature, receiver));
     }
-    signature_hint(signatures)
+    signature_hint(signatures.iter().map(ToString::to_string).collect())
+}
+
+/// Returns whether a signature such as `string.len()` belongs to the type `receiver`.
+fn is_method_of(signature: &Signature, receiver: Option<&str>) -> bool {
+    match (signature.receiver(), receiver) {
+        (Some(owner), Some(receiver)) => owner.eq_ignore_ascii_case(receiver),
+        _ => false,
+    }
 }
 
 fn signature_hint(signatures: Vec<String>) -> Option<Hint> {
@@ -192,13 +197,8 @@ fn closure_arguments(name: &str, values: usize, offset: usize, names: &Names<'_>
 
     // the captured variables come first, and only the others are written between bars
     let index = ScriptIndex::new(text.to_string());
-    let is_written = |own: &[String]| {
-        let mut tokens: Vec<&str> = own.iter().flat_map(|parameter| [",", parameter]).chain(["|"]).collect();
-        tokens[0] = "|";
-        index.has_tokens(&tokens)
-    };
     let captured = (0..parameters.len())
-        .find(|first| is_written(&parameters[*first..]))
+        .find(|first| has_parameter_list(&index, &parameters[*first..]))
         .unwrap_or(parameters.len());
 
     let own = &parameters[captured..];
@@ -210,6 +210,17 @@ fn closure_arguments(name: &str, values: usize, offset: usize, names: &Names<'_>
         format!(", not {given}")
     };
     diagnostic.with_hint(Hint::new(format!("|{}| takes {}{got}", own.join(", "), own.len())))
+}
+
+/// Returns whether a script has a closure with these parameters: `|a, b|`.
+fn has_parameter_list(index: &ScriptIndex, parameters: &[String]) -> bool {
+    let mut tokens: Vec<&str> = parameters
+        .iter()
+        .flat_map(|parameter| [",", parameter])
+        .chain(["|"])
+        .collect();
+    tokens[0] = "|";
+    index.has_tokens(&tokens)
 }
 
 #[cfg(test)]

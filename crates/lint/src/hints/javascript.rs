@@ -97,6 +97,7 @@ pub(super) fn construct_hint(index: &ScriptIndex, offset: usize) -> Option<Hint>
     Some(Hint::new(format!("{rhai}\n{PORT_ADVICE}")))
 }
 
+/// Returns whether a pattern of [`CONSTRUCTS`] matches around the token with the index `error`.
 fn matches(index: &ScriptIndex, error: usize, pattern: &str) -> bool {
     let before = pattern.split(' ').take_while(|part| !part.starts_with('^')).count();
     let Some(first) = error.checked_sub(before) else {
@@ -164,6 +165,7 @@ mod tests {
             ("Date.now();", "time::now()"),
             ("internal::time();", "agencysh doc"),
             ("db._create(\"a\");", "agencysh port"),
+            ("arango.GET(\"/\")", "let arango = js::require(\"arangosh/arango\");"),
             ("db._databases()", "let db = js::require(\"arangosh/db\");"),
         ]);
     }

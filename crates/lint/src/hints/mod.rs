@@ -1,4 +1,7 @@
 //! Messages and advice for the errors of the engine.
+//!
+//! This file selects by the kind of error: `syntax`, `variables`, `functions`, `values` or `thrown`. `javascript`
+//! recognizes habits from that language. The rules of `check` give the same advice for what they find before a run.
 
 pub(crate) mod functions;
 pub(crate) mod javascript;
@@ -13,7 +16,9 @@ use rhai::{EvalAltResult, ParseErrorType, Position};
 
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::names::Names;
-use crate::rules::data_race;
+
+pub(crate) const DATA_RACE_HINT: &str = "a variable is locked while a chain of methods runs on it\n\
+    put the value before the dot into another variable, or use a `for` loop; a closure of a map has `this`";
 
 /// Explains an error at an offset of a script. It is the innermost one: no call or import.
 pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> Diagnostic {
@@ -38,16 +43,11 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
         EvalAltResult::ErrorDataRace(..) => simple(
             "script.data_race",
             "a closure uses a variable that is locked",
-            data_race::HINT,
+            DATA_RACE_HINT,
         ),
         EvalAltResult::ErrorStackOverflow(_) => {
-            let levels = names
-                .linter
-                .interpreter
-                .context
-                .limits
-                .call_depth
-                .min(agencysh_runtime::MAX_CALL_DEPTH);
+            let limits = &names.linter.interpreter.context.limits;
+            let levels = limits.call_depth.min(agencysh_runtime::MAX_CALL_DEPTH);
             let message = format!("functions call each other more than {levels} levels deep");
             simple("script.stack_overflow", &message, "is there an infinite recursion?")
         }
@@ -75,10 +75,8 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
         return diagnostic.with_hint(Hint::new(format!("`{command}` shows the Rhai that this file runs as")));
     }
     if source.name.ends_with(".js") {
-        return diagnostic.with_hint(Hint::new(format!(
-            "this is a host of Rhai: {}",
-            javascript::PORT_ADVICE
-        )));
+        let hint = Hint::new(format!("this is a host of Rhai: {}", javascript::PORT_ADVICE));
+        return diagnostic.with_hint(hint);
     }
     diagnostic
 }

@@ -31,7 +31,7 @@ pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &Source) ->
     diagnostic(offset).with_hint(hint(error, index, at))
 }
 
-/// `#{ new: 1 }`, `lease.until`
+/// Recognizes a reserved word that is used as a key: `#{ new: 1 }`, `lease.until`.
 fn reserved_key_hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> Option<Hint> {
     let word = index.token(at);
     let is_reserved =

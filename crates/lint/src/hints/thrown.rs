@@ -20,12 +20,13 @@ pub(crate) fn explain(value: &Dynamic) -> ScriptError {
     let kind = text("kind").unwrap_or_else(|| "script.thrown".to_owned());
     let message = text("message").unwrap_or_else(|| json.to_string());
 
+    // an error of ours has a `kind` and its own context; any other map is the context as a whole
     let mut context = match json {
-        Value::Object(mut whole) if whole.contains_key("kind") => match whole.remove("context") {
+        Value::Object(mut fields) if fields.contains_key("kind") => match fields.remove("context") {
             Some(Value::Object(context)) => context,
             _ => Map::new(),
         },
-        Value::Object(whole) => whole,
+        Value::Object(fields) => fields,
         _ => Map::new(),
     };
     let (message, cause) = split_causes(message, &mut context);
@@ -60,7 +61,7 @@ fn thrown_text(value: &Dynamic) -> String {
 }
 
 /// Suggested fix for errors of a kind.
-fn hint_for(kind: &str) -> Option<&'static str> {
+pub fn hint_for(kind: &str) -> Option<&'static str> {
     Some(match kind {
         "agency.unreachable" => "is an agent running there? --embedded starts an agency of its own",
         "agency.no_leader" => "is a majority of the agents running? agency.health() shows each of them",

@@ -13,7 +13,7 @@ pub(crate) fn unknown(name: &str, offset: usize, names: &Names<'_>) -> Diagnosti
     let diagnostic = names.source.diagnostic("script.unknown_variable", offset, message);
 
     let hint = match name.rsplit_once("::") {
-        Some((module, own)) => module_variable_hint(module, own, &diagnostic, names),
+        Some((module, item)) => module_variable_hint(module, item, &diagnostic, names),
         None => scope_hint(name, offset, names)
             .or_else(|| javascript::construct_hint(&names.source.index, offset))
             .unwrap_or_else(|| undeclared_hint(name, offset, names)),
@@ -21,8 +21,8 @@ pub(crate) fn unknown(name: &str, offset: usize, names: &Names<'_>) -> Diagnosti
     diagnostic.with_hint(hint)
 }
 
-fn module_variable_hint(module: &str, own: &str, diagnostic: &Diagnostic, names: &Names<'_>) -> Hint {
-    let name = format!("{module}::{own}");
+fn module_variable_hint(module: &str, item: &str, diagnostic: &Diagnostic, names: &Names<'_>) -> Hint {
+    let name = format!("{module}::{item}");
     if module == "global" {
         return Hint::new("global:: has the constants of the file, for its functions");
     }
@@ -32,10 +32,10 @@ fn module_variable_hint(module: &str, own: &str, diagnostic: &Diagnostic, names:
         ));
     }
 
-    match nearest(own, &names.variables_of(module).unwrap_or_default()) {
+    match nearest(item, &names.variables_of(module).unwrap_or_default()) {
         Some(near) => Hint::did_you_mean(diagnostic.range.clone(), &format!("{module}::{near}")),
         None => Hint::new(format!(
-            "modules show variables that they export: export const {own} = …;"
+            "modules show variables that they export: export const {item} = …;"
         )),
     }
 }
@@ -46,10 +46,14 @@ fn scope_hint(name: &str, offset: usize, names: &Names<'_>) -> Option<Hint> {
     let declarations = index
         .declarations
         .iter()
-        .filter(|other| other.name == name && !other.is_import());
+        .filter(|declaration| declaration.name == name && !declaration.is_import());
     // the nearest one before the error, or else the first after it
-    let declaration =
-        declarations.min_by_key(|other| (other.range.start > offset, other.range.start.abs_diff(offset)))?;
+    let declaration = declarations.min_by_key(|declaration| {
+        (
+            declaration.range.start > offset,
+            declaration.range.start.abs_diff(offset),
+        )
+    })?;
 
     let line = index.line_before(declaration.range.start).0 + 1;
     let is_in_function = index.functions().any(|function| function.full_range.contains(&offset));
@@ -92,8 +96,8 @@ fn undeclared_hint(name: &str, offset: usize, names: &Names<'_>) -> Hint {
         ));
     }
 
-    let visible = index.visible_at(offset).filter(|other| !other.is_import());
-    if let Some(near) = nearest(name, visible.map(|other| &other.name)) {
+    let visible = index.visible_at(offset).filter(|variable| !variable.is_import());
+    if let Some(near) = nearest(name, visible.map(|variable| &variable.name)) {
         return Hint::did_you_mean(names.source.range_at(offset), near);
     }
 

@@ -20,16 +20,14 @@ pub(super) fn check(call: Node<'_>, linter: &Linter<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    // otherwise the call is an error
+    // with another number of arguments the call is an error, which `unknown_function` reports
     if !linter.host_functions().get(name)?.contains(&call.arguments().len()) {
         return None;
     }
 
     let message = format!("this calls the built-in function '{name}', not the closure in the variable");
-    Some(
-        call.diagnostic("warning.closure_call", message)
-            .with_hint(call_of_variable(name, call.range())),
-    )
+    let hint = call_of_variable(name, call.range());
+    Some(call.diagnostic("warning.closure_call", message).with_hint(hint))
 }
 
 #[cfg(test)]

@@ -10,8 +10,8 @@ pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
 
     let types = [left.value_type()?, right.value_type()?];
     let are_comparable = types[0] == types[1]
-        || types.iter().all(|found| found.is_number())
-        || types.iter().all(|found| found.is_text());
+        || types.iter().all(|operand| operand.is_number())
+        || types.iter().all(|operand| operand.is_text());
     // a test for a missing value does no harm
     let is_unit_test = types.contains(&Type::Unit) && matches!(operator, "==" | "!=");
     if are_comparable || is_unit_test {

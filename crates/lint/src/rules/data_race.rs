@@ -1,10 +1,8 @@
 //! `map.keys().map(|key| map[key])` fails: a variable is locked during the whole chain that begins with it.
 
 use crate::diagnostic::{Diagnostic, Hint};
+use crate::hints::DATA_RACE_HINT;
 use crate::semantic::{Node, Variable};
-
-pub(crate) const HINT: &str = "a variable is locked while a chain of methods runs on it\n\
-    put the value before the dot into another variable, or use a `for` loop; a closure of a map has `this`";
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let variable = locked_variable(call)?;
@@ -13,7 +11,8 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
         "the closure uses '{}', which is locked during this call",
         variable.name()
     );
-    Some(call.diagnostic("warning.data_race", message).with_hint(Hint::new(HINT)))
+    let hint = Hint::new(DATA_RACE_HINT);
+    Some(call.diagnostic("warning.data_race", message).with_hint(hint))
 }
 
 /// Returns the variable with which the chain of a method call begins, if a closure among its arguments captures it.

@@ -18,7 +18,7 @@ const INTERPRETERS: &[&str] = &["eval", "matches", "not_matches", "parse", "pars
 
 pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
     let index = &script.source.index;
-    let mut found = Vec::new();
+    let mut diagnostics = Vec::new();
 
     // the beginnings of the strings whose interpolations are open
     let mut open = Vec::new();
@@ -49,16 +49,11 @@ pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
             title: "Replace the escape sequences".to_owned(),
             edits,
         });
-        let diagnostic = script.source.diagnostic("warning.escape", first.start, message);
-        found.push(
-            Diagnostic {
-                range: first,
-                ..diagnostic
-            }
-            .with_hint(hint),
-        );
+        let mut diagnostic = script.source.diagnostic("warning.escape", first.start, message);
+        diagnostic.range = first;
+        diagnostics.push(diagnostic.with_hint(hint));
     }
-    found
+    diagnostics
 }
 
 /// Returns the replacements in a part of a string; none if other backslashes show that they are meant literally.
@@ -86,19 +81,27 @@ fn edits(token: &Token, text: &str) -> Vec<Edit> {
 
 /// Returns whether a string, or the variable that holds it, is passed to a function that knows escape sequences.
 fn is_interpreted(string: Node<'_>) -> bool {
-    let is_argument = |value: Node<'_>| match value.ancestors().find(|node| node.operator().is_none()).map(Node::kind) {
-        Some(Kind::Call { module, name }) => {
-            module.as_deref().is_some_and(|module| module == "regex") || INTERPRETERS.contains(&name.as_str())
-        }
-        _ => false,
+    if is_interpreted_argument(string) {
+        return true;
+    }
+
+    let Some(declaration) = string.parent().filter(|parent| *parent.kind() == Kind::Let) else {
+        return false;
+    };
+    declaration
+        .declared()
+        .flat_map(|variable| variable.uses())
+        .any(is_interpreted_argument)
+}
+
+/// Returns whether a value is an argument of such a function, or an operand within one.
+fn is_interpreted_argument(value: Node<'_>) -> bool {
+    let consumer = value.ancestors().find(|node| node.operator().is_none());
+    let Some(Kind::Call { module, name }) = consumer.map(Node::kind) else {
+        return false;
     };
 
-    let holders = string
-        .parent()
-        .filter(|parent| *parent.kind() == Kind::Let)
-        .into_iter()
-        .flat_map(Node::declared);
-    is_argument(string) || holders.flat_map(|variable| variable.uses()).any(is_argument)
+    module.as_deref().is_some_and(|module| module == "regex") || INTERPRETERS.contains(&name.as_str())
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Kind, Node};
 
-/// Names that show that the author knows.
+/// Names that show that the author expects the index.
 const INDEX_NAMES: &[&str] = &["i", "idx", "index", "j", "position"];
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
@@ -14,10 +14,8 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let closure = call.arguments().next()?.closure()?;
     let parameter = closure.declared().next().filter(|_| closure.declared().len() == 1)?;
 
-    let is_index =
-        |place: Node<'_>| !place.is_first_child() && place.parent().is_some_and(|parent| *parent.kind() == Kind::Index);
     let is_meant = INDEX_NAMES.contains(&parameter.name())
-        || parameter.uses().all(is_index)
+        || parameter.uses().all(is_used_as_index)
         || closure.descendants().any(|node| *node.kind() == Kind::This);
     if is_meant {
         return None;
@@ -29,6 +27,10 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
         "the element is `this`; or write a loop: for {name} in list {{ … }}"
     ));
     Some(call.diagnostic("warning.for_each_index", message).with_hint(hint))
+}
+
+fn is_used_as_index(place: Node<'_>) -> bool {
+    !place.is_first_child() && place.parent().is_some_and(|parent| *parent.kind() == Kind::Index)
 }
 
 #[cfg(test)]

@@ -16,11 +16,8 @@ pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
     functions.find(|function| function.offset() < place.offset() && !function.contains(place))?;
 
     let message = format!("in this closure, '{name}' means the function, not the variable");
-    Some(
-        place
-            .diagnostic("warning.hidden_variable", message)
-            .with_hint(Hint::new("rename the variable")),
-    )
+    let hint = Hint::new("rename the variable");
+    Some(place.diagnostic("warning.hidden_variable", message).with_hint(hint))
 }
 
 #[cfg(test)]

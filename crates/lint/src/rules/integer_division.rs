@@ -51,17 +51,19 @@ pub(super) fn check(division: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    let is_decimal = |text: &str| text.chars().all(|digit| digit.is_ascii_digit());
-    let literal = matches!(divisor.kind(), Kind::Integer(_)).then(|| divisor.range());
-    let text = &division.script.source.index.text;
-    let fix = literal.filter(|range| is_decimal(&text[range.clone()])).map(|range| {
-        let float = format!("{}.0", &text[range.clone()]);
-        Fix::replace(range, float)
-    });
-
     let hint = Hint::new("one float is enough for a float: a.to_float() / b; (a / b).to_int() says that this is meant");
     let diagnostic = division.diagnostic("warning.integer_division", "integers are divided without remainder");
-    Some(diagnostic.with_hint(hint.with_fix(fix)))
+    Some(diagnostic.with_hint(hint.with_fix(float_literal_fix(divisor))))
+}
+
+/// Turns a divisor that is a decimal literal into a float: `2` becomes `2.0`.
+fn float_literal_fix(divisor: Node<'_>) -> Option<Fix> {
+    let Kind::Integer(_) = divisor.kind() else { return None };
+    let range = divisor.range();
+    let literal = &divisor.script.source.index.text[range.clone()];
+
+    let is_decimal = literal.chars().all(|digit| digit.is_ascii_digit());
+    is_decimal.then(|| Fix::replace(range, format!("{literal}.0")))
 }
 
 fn is_integer(value: Node<'_>) -> bool {
@@ -83,18 +85,20 @@ fn is_average(sum: Node<'_>, count: Node<'_>) -> bool {
     sum.initial_value().is_some_and(is_integer) && !adds_float
 }
 
+/// Returns whether the code around a division shows that its author wants a whole number.
 fn is_deliberate(division: Node<'_>, dividend: Node<'_>, divisor: Node<'_>) -> bool {
     // `done * 100 / total`
     let is_scaled = dividend.operator() == Some("*");
-    // `seconds / 60` and `seconds % 60`
-    let has_remainder = || {
-        let mut operations = division.script.nodes().filter_map(Node::binary);
-        operations.any(|(operator, _, other)| operator == "%" && other.kind() == divisor.kind())
-    };
     // `n /= 10` takes a number apart
     let is_assignment = division.operator().is_none();
 
-    is_scaled || is_assignment || needs_integer(division, true) || has_remainder()
+    is_scaled || is_assignment || needs_integer(division, true) || has_remainder_by(divisor)
+}
+
+/// Returns whether the script also takes the remainder by a divisor: `seconds / 60` and `seconds % 60`.
+fn has_remainder_by(divisor: Node<'_>) -> bool {
+    let mut operations = divisor.script.nodes().filter_map(Node::binary);
+    operations.any(|(operator, _, modulus)| operator == "%" && modulus.kind() == divisor.kind())
 }
 
 /// Returns whether the code around a value needs a whole number, or does the same with one.

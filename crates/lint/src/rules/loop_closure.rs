@@ -18,10 +18,11 @@ pub(super) fn check(closure: Node<'_>) -> Option<Diagnostic> {
     let name = variable.name();
     let copy = format!("let {name} = {name};");
     let body = variable.declaration().child(1);
+    let fix = Fix::insert(body.range().end, format!(" {copy}"));
     let hint = Hint::new(format!(
         "give each round a variable of its own: begin the loop with `{copy}`"
     ))
-    .with_fix(Fix::insert(body.range().end, format!(" {copy}")));
+    .with_fix(fix);
 
     let message = format!("the closures of all rounds share '{name}', and will see its last value");
     Some(place.diagnostic("warning.loop_closure", message).with_hint(hint))
@@ -52,6 +53,7 @@ fn outlives_round(value: Node<'_>, for_loop: Node<'_>) -> bool {
     }
 }
 
+/// Returns whether the block of a statement ends by leaving the loop.
 fn is_last_round(statement: Node<'_>) -> bool {
     let last = statement.parent().and_then(|block| block.children().next_back());
     last.is_some_and(|last| matches!(last.kind(), Kind::Break | Kind::Return))

@@ -13,15 +13,13 @@ pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
+    // only the first of several lost changes is reported
     let is_repetition = variable
         .changes()
-        .any(|other| change.node.is_after(other.node) && is_lost(variable, other));
-    let is_exported = place
-        .script
-        .source
-        .index
-        .exported_variables()
-        .any(|name| name == variable.name());
+        .any(|earlier| change.node.is_after(earlier.node) && is_lost(variable, earlier));
+    // an importer may read the variable
+    let index = &place.script.source.index;
+    let is_exported = index.exported_variables().any(|name| name == variable.name());
     if is_repetition || is_exported {
         return None;
     }
@@ -81,6 +79,7 @@ fn skips_round(variable: Variable<'_>, change: Change<'_>) -> bool {
     is_counter(variable) && is_step && inside_loop.any(|node| matches!(node.kind(), Kind::If | Kind::Switch))
 }
 
+/// Returns whether nothing can read a variable after a change.
 fn is_lost(variable: Variable<'_>, change: Change<'_>) -> bool {
     let declaration = variable.declaration();
     let between = || change.node.ancestors().take_while(|node| !node.contains(declaration));

@@ -1,4 +1,6 @@
 //! The rules of `check`, a file for each. `docs/check.md` shows them to users.
+//!
+//! A new rule is a function `check` in a new file, and a line in `WARNINGS`. `data_race` is a short example.
 
 mod closure_call;
 mod comparison;
@@ -44,22 +46,22 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
 
 /// Returns the warnings of a script.
 pub(crate) fn warnings(script: &Script<'_>, linter: &Linter<'_>) -> Vec<Diagnostic> {
-    let mut found = escape::check(script);
-    found.extend(test_function::check(script.source));
+    let mut diagnostics = escape::check(script);
+    diagnostics.extend(test_function::check(script.source));
     for node in script.nodes() {
-        found.extend(WARNINGS.iter().filter_map(|rule| rule(node)));
-        found.extend(closure_call::check(node, linter));
+        diagnostics.extend(WARNINGS.iter().filter_map(|rule| rule(node)));
+        diagnostics.extend(closure_call::check(node, linter));
     }
-    found
+    diagnostics
 }
 
 /// Compares the names in a script with those that its host and its modules offer.
 pub(crate) fn unknown_names(script: &Script<'_>, names: &Names<'_>) -> Vec<Diagnostic> {
-    let mut found = Vec::new();
+    let mut diagnostics = Vec::new();
     for node in script.nodes() {
-        found.extend(unknown_function::check(node, names));
-        found.extend(unknown_option::check(node));
-        found.extend(unknown_variable::check(node, names));
+        diagnostics.extend(unknown_function::check(node, names));
+        diagnostics.extend(unknown_option::check(node));
+        diagnostics.extend(unknown_variable::check(node, names));
     }
-    found
+    diagnostics
 }

@@ -26,6 +26,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     Some(call.diagnostic("warning.reduce_start", message).with_hint(hint))
 }
 
+/// Returns whether a use of the accumulator tests for `()`, or passes it to a function that may do so.
 fn may_expect_unit(place: Node<'_>) -> bool {
     let Some(parent) = place.parent() else { return false };
 

@@ -17,10 +17,8 @@ pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
     }
 
     let hint = Hint::new("parse_int(text) converts to a number; text.replaced(part, \"\") says that this is meant");
-    Some(
-        node.diagnostic("warning.string_subtraction", "'-' between strings removes a part")
-            .with_hint(hint),
-    )
+    let message = "'-' between strings removes a part";
+    Some(node.diagnostic("warning.string_subtraction", message).with_hint(hint))
 }
 
 #[cfg(test)]

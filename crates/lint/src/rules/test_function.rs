@@ -14,25 +14,31 @@ const HOOKS: &[(&[&str], &str)] = &[
 ];
 
 pub(super) fn check(source: &Source) -> Vec<Diagnostic> {
-    let mut found = Vec::new();
-    for function in source.index.functions().filter(|_| source.name.ends_with("_test.rhai")) {
+    if !source.name.ends_with("_test.rhai") {
+        return Vec::new();
+    }
+
+    let mut diagnostics = Vec::new();
+    for function in source.index.functions() {
         let name = &function.name;
         let snake = snake_case(name);
-        let right = match HOOKS.iter().find(|(others, _)| others.contains(&snake.as_str())) {
+        let expected = match HOOKS.iter().find(|(others, _)| others.contains(&snake.as_str())) {
             Some((_, hook)) if hook != name => hook,
             None if snake.starts_with("test_") && !name.starts_with("test_") => snake.as_str(),
             _ => continue,
         };
 
+        // the definition is one of the references
         let is_called = source.index.references(&Target::Function(name.clone())).count() > 1;
         if !is_called {
             let message = format!("'{name}' is not called by the test runner");
             let diagnostic = source.diagnostic("warning.test_function", function.range.start, message);
-            let fix = Fix::replace(function.range.clone(), right);
-            found.push(diagnostic.with_hint(Hint::new(format!("write fn {right}")).with_fix(fix)));
+            let fix = Fix::replace(function.range.clone(), expected);
+            diagnostics.push(diagnostic.with_hint(Hint::new(format!("write fn {expected}")).with_fix(fix)));
         }
     }
-    found
+
+    diagnostics
 }
 
 #[cfg(test)]
@@ -42,7 +48,7 @@ mod tests {
     fn hints(file: &str, text: &str) -> Vec<String> {
         check(&Source::new(file, text))
             .into_iter()
-            .filter_map(|found| found.error.hint)
+            .filter_map(|diagnostic| diagnostic.error.hint)
             .collect()
     }
 

@@ -8,18 +8,10 @@ pub(super) fn check(statement: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    // a call may be there for its effect
-    let is_fallback = |call: Node<'_>| {
-        statement.is_used()
-            && call
-                .callee()
-                .is_some_and(|function| function.results().into_iter().any(is_value))
-    };
-    let value = statement
-        .child(1)
-        .tails()
+    let tails = statement.child(1).tails();
+    let value = tails
         .into_iter()
-        .find(|tail| is_value(*tail) || is_fallback(*tail))?;
+        .find(|tail| is_value(*tail) || is_fallback_call(*tail, statement))?;
 
     let ends_function = statement
         .function()
@@ -29,14 +21,16 @@ pub(super) fn check(statement: Node<'_>) -> Option<Diagnostic> {
     } else {
         Hint::new("assign it to a variable that is declared before `try`, or return it")
     };
-    Some(
-        value
-            .diagnostic(
-                "warning.try_value",
-                "the value of a 'catch' block is dropped: 'try' gives ()",
-            )
-            .with_hint(hint),
-    )
+    let message = "the value of a 'catch' block is dropped: 'try' gives ()";
+    Some(value.diagnostic("warning.try_value", message).with_hint(hint))
+}
+
+/// Returns whether a call is meant to give a `try` its value; other calls may be there for their effect.
+fn is_fallback_call(call: Node<'_>, statement: Node<'_>) -> bool {
+    statement.is_used()
+        && call
+            .callee()
+            .is_some_and(|function| function.results().into_iter().any(is_value))
 }
 
 /// Returns whether a node has no purpose but its value.

@@ -20,16 +20,13 @@ pub(super) fn check(comparison: Node<'_>) -> Option<Diagnostic> {
     let ((None, "type_of"), Kind::String(name)) = (call.built_in_call()?, literal.kind()) else {
         return None;
     };
-    let (_, ours) = TYPE_NAMES.iter().find(|(other, _)| name == other)?;
+    let (_, rhai_names) = TYPE_NAMES.iter().find(|(javascript, _)| name == javascript)?;
 
-    let ours: Vec<String> = ours.iter().map(|name| format!("\"{name}\"")).collect();
-    let fix = (ours.len() == 1).then(|| Fix::replace(literal.range(), &ours[0]));
-    let hint = Hint::new(format!("it returns {}", ours.join(" or "))).with_fix(fix);
-    Some(
-        literal
-            .diagnostic("warning.type_name", format!("'type_of' never returns \"{name}\""))
-            .with_hint(hint),
-    )
+    let rhai_names: Vec<String> = rhai_names.iter().map(|name| format!("\"{name}\"")).collect();
+    let fix = (rhai_names.len() == 1).then(|| Fix::replace(literal.range(), &rhai_names[0]));
+    let hint = Hint::new(format!("it returns {}", rhai_names.join(" or "))).with_fix(fix);
+    let message = format!("'type_of' never returns \"{name}\"");
+    Some(literal.diagnostic("warning.type_name", message).with_hint(hint))
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::in_place::{copying_method, returns_unit};
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Kind, Node, Script};
 
 /// Methods that have a result for the lists of the library `js`, as in JavaScript.
 const JAVASCRIPT_METHODS: &[&str] = &["append", "push", "reverse", "sort", "splice"];
@@ -11,10 +11,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let name = call
         .method()
         .filter(|name| returns_unit(name, call.arguments().len()))?;
-    // the objects of `js` may have any method
-    let is_js = |node: Node<'_>| matches!(node.kind(), Kind::Call { module: Some(module), .. } if module == "js");
-    let may_be_of_js = || JAVASCRIPT_METHODS.contains(&name) || call.script.nodes().any(is_js);
-    let is_of_rhai = call.child(0).is_plain(0) || !may_be_of_js();
+    let is_of_rhai = call.child(0).is_plain(0) || !may_be_of_js(name, call.script);
     if call.built_in_call().is_none() || !is_of_rhai || !call.is_used() {
         return None;
     }
@@ -27,6 +24,14 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     };
     let message = format!("'{name}' changes the value itself and returns ()");
     Some(call.diagnostic("warning.unit_result", message).with_hint(hint))
+}
+
+/// Returns whether a method may be one of the library `js`, whose objects can have any method.
+fn may_be_of_js(method: &str, script: &Script<'_>) -> bool {
+    JAVASCRIPT_METHODS.contains(&method)
+        || script
+            .nodes()
+            .any(|node| matches!(node.kind(), Kind::Call { module: Some(module), .. } if module == "js"))
 }
 
 #[cfg(test)]

@@ -44,10 +44,8 @@ pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
         arguments,
         types: &[],
     };
-    Some(
-        call.diagnostic("script.unknown_function", message)
-            .with_hint(functions::hint(&failed, names)),
-    )
+    let hint = functions::hint(&failed, names);
+    Some(call.diagnostic("script.unknown_function", message).with_hint(hint))
 }
 
 /// Returns whether the receiver is neither an object of `js`, nor a map that has a closure of this name.

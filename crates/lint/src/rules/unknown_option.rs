@@ -24,7 +24,7 @@ pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
 
     let function = format!("{namespace}::{name}");
     let source = map.script.source;
-    let mut found = Vec::new();
+    let mut diagnostics = Vec::new();
     for (key, position) in keys.iter().filter(|(key, _)| !known.contains(&key.as_str())) {
         let message = format!("'{function}' has no option '{key}'");
         let diagnostic = source.diagnostic("script.unknown_option", source.offset(*position), message);
@@ -32,9 +32,9 @@ pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
             Some(near) => Hint::did_you_mean(diagnostic.range.clone(), near),
             None => Hint::new(format!("see `agencysh doc {function}`")),
         };
-        found.push(diagnostic.with_hint(hint));
+        diagnostics.push(diagnostic.with_hint(hint));
     }
-    found
+    diagnostics
 }
 
 #[cfg(test)]

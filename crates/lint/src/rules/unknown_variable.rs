@@ -9,11 +9,8 @@ pub(super) fn check(node: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let Kind::ModuleVariable { module, name } = node.kind() else {
         return None;
     };
-    if names
-        .variables_of(module)?
-        .iter()
-        .any(|exported| exported == name.as_str())
-    {
+    let exports = names.variables_of(module)?;
+    if exports.iter().any(|exported| exported == name.as_str()) {
         return None;
     }
 

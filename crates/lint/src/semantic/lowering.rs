@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
+use agencysh_runtime::link::CLOSURE_PREFIX;
 use rhai::{
     AST, ASTFlags, ASTNode, Expr, FlowControl, FnCallExpr, FnPtr, Ident, Module, Position, ScriptFuncDef, Shared, Stmt,
     StmtBlock,
@@ -62,14 +62,13 @@ impl Lowering<'_, '_> {
             nodes[*child].parent = Some(id);
         }
 
-        let variables = Vec::new();
         nodes.push(NodeEntry {
             kind,
             position,
             parent: None,
             children,
             first_descendant,
-            variables,
+            variables: Vec::new(),
         });
         id
     }
@@ -109,7 +108,7 @@ impl Lowering<'_, '_> {
         let outer = self.visible.len();
         let parameters = self.show(function.params.iter().skip(captured));
 
-        // The type of a body is not public, so that a walk is the only way to its statements.
+        // the type of a body is not public, so a walk is the only way to its statements
         let mut module = Module::new();
         module.set_script_fn(Shared::clone(function));
         let mut statements = Vec::new();
@@ -284,12 +283,12 @@ impl Lowering<'_, '_> {
     }
 
     fn variable(&mut self, name: &Name, position: Position) -> NodeId {
-        let found = self
+        let innermost = self
             .visible
             .iter()
             .rfind(|id| self.script.variables[**id].name == *name);
         // otherwise it is the name of a function, or a variable of the host
-        let Some(&variable) = found else {
+        let Some(&variable) = innermost else {
             return self.add(Kind::Other, position, Vec::new());
         };
 

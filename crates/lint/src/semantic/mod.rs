@@ -12,11 +12,12 @@ mod values;
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
-pub(crate) use changes::Change;
 use rhai::{AST, INT, ImmutableString, Position};
-pub(crate) use types::Type;
 
 use crate::diagnostic::{Diagnostic, Source};
+
+pub(crate) use changes::Change;
+pub(crate) use types::Type;
 
 type Name = ImmutableString;
 type NodeId = usize;
@@ -358,7 +359,7 @@ impl<'a> Variable<'a> {
     pub(crate) fn place(self) -> usize {
         self.declaration()
             .declared()
-            .position(|other| other == self)
+            .position(|variable| variable == self)
             .unwrap_or_default()
     }
 

@@ -3,7 +3,7 @@
 //! A parameter, or the result of a module's function, may be anything: a shared object of the library `js`, whose
 //! methods are JavaScript's, or a map with closures. Rules that hold only for Rhai's own values ask for their origin.
 
-use super::{Kind, Node, Type, Variable};
+use super::{Change, Kind, Node, Type, Variable};
 
 /// Number of expressions through which a value is followed; also ends cycles.
 const MAX_STEPS: usize = 200;
@@ -22,6 +22,7 @@ impl Node<'_> {
     }
 }
 
+/// A search for the origins of a value; it gives up after [`MAX_STEPS`].
 struct Search {
     steps_left: usize,
 }
@@ -82,13 +83,15 @@ impl Search {
             _ => false,
         };
 
-        begins_plain
-            && variable.changes().all(
-                |change| match (change.stored_value(), depth.checked_sub(change.depth)) {
-                    (Some(stored), Some(below)) => self.is_plain(stored, below),
-                    _ => true,
-                },
-            )
+        begins_plain && variable.changes().all(|change| self.stores_plain(change, depth))
+    }
+
+    fn stores_plain(&mut self, change: Change<'_>, depth: usize) -> bool {
+        match (change.stored_value(), depth.checked_sub(change.depth)) {
+            (Some(stored), Some(below)) => self.is_plain(stored, below),
+            // it stores nothing, or only below the part in question
+            _ => true,
+        }
     }
 
     fn receives_plain(&mut self, function: Node<'_>, parameter: usize, depth: usize) -> bool {
@@ -98,6 +101,7 @@ impl Search {
             return self.is_plain(call.child(0), depth + 1);
         }
 
+        // without a call in this script, the arguments come from an importer or from the host
         function.callers().next().is_some()
             && function.callers().all(|call| {
                 call.arguments()

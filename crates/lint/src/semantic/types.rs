@@ -88,7 +88,7 @@ impl Variable<'_> {
             Some((operator, target, value)) => binary_type(operator, target, value),
             None => change.node.child(1).value_type(),
         });
-        self.first_type() != Some(known) || assigned.any(|other| other != Some(known))
+        self.first_type() != Some(known) || assigned.any(|assigned_type| assigned_type != Some(known))
     }
 }
 
@@ -108,20 +108,24 @@ impl Node<'_> {
             }
             Kind::Operator(operator) => match self.binary() {
                 Some((operator, left, right)) => binary_type(operator, left, right),
-                None if operator == "-" => self.child(0).value_type().filter(|found| found.is_number()),
+                None if operator == "-" => self.child(0).value_type().filter(|operand| operand.is_number()),
                 None => None,
             },
-            _ => match self.built_in_call()? {
-                (None, "index_of" | "len" | "parse_int" | "to_int") => Some(Type::Integer),
-                (None, "parse_float" | "to_float") | (Some("time"), "now") => Some(Type::Float),
-                (None, "sub_string" | "to_lower" | "to_string" | "to_upper" | "trimmed" | "type_of") => {
-                    // `to_lower` and `to_upper` return a character for a character
-                    let is_char = self.children().next()?.value_type() == Some(Type::Char);
-                    (!is_char).then_some(Type::String)
-                }
-                (Some("fs"), "read") => Some(Type::String),
-                _ => None,
-            },
+            _ => self.built_in_result_type(),
+        }
+    }
+
+    fn built_in_result_type(self) -> Option<Type> {
+        match self.built_in_call()? {
+            (None, "index_of" | "len" | "parse_int" | "to_int") => Some(Type::Integer),
+            (None, "parse_float" | "to_float") | (Some("time"), "now") => Some(Type::Float),
+            (None, "sub_string" | "to_lower" | "to_string" | "to_upper" | "trimmed" | "type_of") => {
+                // `to_lower` and `to_upper` return a character for a character
+                let is_char = self.children().next()?.value_type() == Some(Type::Char);
+                (!is_char).then_some(Type::String)
+            }
+            (Some("fs"), "read") => Some(Type::String),
+            _ => None,
         }
     }
 
@@ -136,10 +140,13 @@ impl Node<'_> {
         let list = self.variable().map_or(Some(self), Variable::only_value)?;
         if *list.kind() == Kind::Array {
             // the types of other expressions may take a walk through the whole script
-            let is_literal = |element: &Self| element.children().len() == 0;
-            let mut types = list
-                .children()
-                .map(|element| Some(element).filter(is_literal)?.value_type());
+            let mut types = list.children().map(|element| {
+                if element.children().len() == 0 {
+                    element.value_type()
+                } else {
+                    None
+                }
+            });
             let first = types.next()?;
             return first.filter(|_| types.all(|other| other == first));
         }

@@ -39,7 +39,7 @@ pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
     let client = run.extension::<AgencyTarget>().client(&run.deadline)?.ok_or_else(|| {
         let message = "this run has no agency: start it with --endpoint or --embedded, \
             or use agency::connect(#{ endpoints: [...] })";
-        NativeError::arango("agency.no_target", 2001, message)
+        NativeError::arango("agency.no_target", ErrorCode::SimpleClientCouldNotConnect, message)
     })?;
     Ok(with_permissions(run, client))
 }
@@ -67,12 +67,7 @@ fn with_permissions(run: &Arc<NativeContext>, client: AgencyClient) -> AgencyCli
 /// Body of `agency::connect`.
 pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> {
     let hosts = run.hosts()?;
-    let endpoints = match options.value("endpoints")? {
-        Some(one) if one.is_string() => vec![one.to_string()],
-        _ => options.strings("endpoints")?.unwrap_or_default(),
-    };
-    let endpoints: Result<Vec<_>, _> = endpoints.iter().map(|text| Endpoint::parse(text)).collect();
-    let endpoints = endpoints.map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
+    let endpoints = endpoints(options)?;
     let ca_file = options
         .string("ca_file")?
         .map(|path| resolve(run, &path))
@@ -80,7 +75,7 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
         .map(Into::into);
 
     let defaults = ClientOptions::default();
-    let client = ClientOptions {
+    let client_options = ClientOptions {
         endpoints,
         auth: auth(run, options)?,
         timeout: options.duration("timeout")?.unwrap_or(defaults.timeout),
@@ -93,28 +88,47 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
         hosts,
         ..defaults
     };
-    let client = AgencyClient::new(client, run.deadline.clone())?;
+
+    let client = AgencyClient::new(client_options, run.deadline.clone())?;
     Ok(client.with_velocypack(options.bool("velocypack", false)?))
 }
 
+/// Parses the option `endpoints`: one string, or an array.
+fn endpoints(options: &CallOptions) -> Result<Vec<Endpoint>> {
+    let texts = match options.value("endpoints")? {
+        Some(endpoint) if endpoint.is_string() => vec![endpoint.to_string()],
+        _ => options.strings("endpoints")?.unwrap_or_default(),
+    };
+
+    let endpoints: Result<Vec<_>, _> = texts.iter().map(|text| Endpoint::parse(text)).collect();
+    endpoints.map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))
+}
+
+fn invalid_secret(error: JwtSecretError) -> NativeError {
+    NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error))
+}
+
+/// The credentials in the options; of several kinds, the first one here has priority.
 #[expect(
     clippy::disallowed_methods,
     reason = "the path is checked, and links in a folder are skipped"
 )]
 fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
-    let invalid = |error: JwtSecretError| NativeError::arango(error.kind(), 10, with_causes(&error));
     if let Some(secret) = options.string("jwt_secret")? {
-        return Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes()).map_err(invalid)?));
+        return Ok(ClientAuth::secret(
+            JwtSecret::new(secret.as_bytes()).map_err(invalid_secret)?,
+        ));
     }
 
     if let Some(path) = options.string("jwt_secret_file")? {
         let path = resolve(run, &path)?;
         let secret = if path.is_dir() {
+            // there is at least one secret, and the first one signs
             JwtSecret::from_folder(&path).map(|mut secrets| secrets.swap_remove(0))
         } else {
             JwtSecret::from_file(&path)
         };
-        return Ok(ClientAuth::secret(secret.map_err(invalid)?));
+        return Ok(ClientAuth::secret(secret.map_err(invalid_secret)?));
     }
 
     if let Some(token) = options.string("jwt_token")? {

@@ -2,6 +2,8 @@
 //!
 //! `agency::current()` and `agency::connect(…)` return an `Agency`, which has all other functions as methods.
 //! Paths are relative to `/arango` unless they begin with `/`.
+//!
+//! `connect` creates the client; `reading`, `writing` and `watching` have the methods.
 
 mod connect;
 pub mod reading;
@@ -14,11 +16,13 @@ use agencysh_client::{AgencyClient, AgencyRequest, ClientError, MAX_RESPONSE_DEP
 use agencysh_runtime::JsonParser;
 use agencysh_runtime::argument::{self, seconds};
 use agencysh_runtime::prelude::*;
-pub(super) use connect::apply_run_permissions;
-pub use connect::{AgencyConnector, AgencyTarget, current_client};
 use serde_json::Value;
 
 use crate::response::lossy_string;
+
+pub(super) use connect::apply_run_permissions;
+
+pub use connect::{AgencyConnector, AgencyTarget, current_client};
 
 /// One string, or an array of strings.
 fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
@@ -28,6 +32,7 @@ fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
     }
 }
 
+/// Parses responses directly into values of scripts, until the deadline.
 fn response_parser(run: &Run) -> JsonParser<'_> {
     JsonParser::new(&run.deadline, MAX_RESPONSE_DEPTH)
 }
@@ -61,8 +66,7 @@ pub mod natives {
     /// `permission.files` (11).
     ///
     /// ```rhai
-    /// let a = agency::connect(#{ endpoints: ["tcp://127.0.0.1:8531"], jwt_secret: "s", timeout: 5 });
-    /// assert_eq(type_of(a), "Agency");
+    /// let agency = agency::connect(#{ endpoints: ["tcp://127.0.0.1:8531"], jwt_secret: "secret", timeout: 5 });
     /// ```
     #[required_options(connect::CONNECT_OPTIONS)]
     fn connect(ctx: &Call, run: &Run, options: CallOptions) -> Result<Agency> {
@@ -76,9 +80,8 @@ pub mod natives {
     /// Errors: `agency.no_target` (2001) when the run has none.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/current", 1);
-    /// assert_eq(a.get("Test/current"), 1);
+    /// let agency = agency::current();
+    /// assert_eq(agency.get("Plan/Databases/_system/name"), "_system");
     /// ```
     fn current(ctx: &Call) -> Result<Agency> {
         current_client(&Run::of(ctx)?)
@@ -93,9 +96,10 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/config`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// assert(a.config().term >= 1);
-    /// assert_eq(a.config(a.leader()).leaderId, a.leader());
+    /// let agency = agency::current();
+    /// let config = agency.config();
+    /// print(`${config.leaderId} leads in term ${config.term}`);
+    /// assert_eq(agency.config(agency.leader()).configuration.id, agency.leader());
     /// ```
     fn config(agency: &mut Agency, agent: Option<&str>) -> Result<Dynamic> {
         Ok(from_json(agency.config(agent)?))
@@ -110,9 +114,9 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/state`, `dumpAgency`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/state", 1);
-    /// assert_eq(a.state().agency.arango.Test.state, 1);
+    /// let agency = agency::current();
+    /// agency.set("Shop/open", true);
+    /// assert_eq(agency.state().agency.arango.Shop, #{ open: true });
     /// ```
     fn state(run: &Run, agency: &mut Agency, agent: Option<&str>) -> Result<Dynamic> {
         Ok(agency.state_into(agent, &response_parser(run))?)
@@ -126,8 +130,7 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.leader`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// assert(a.leader().starts_with("AGNT-"));
+    /// print(`the leader is ${agency::current().leader()}`);
     /// ```
     fn leader(agency: &mut Agency) -> Result<String> {
         Ok(agency.leader()?.id)
@@ -141,8 +144,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.agents`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// assert(a.agents().len() >= 1);
+    /// for agent in agency::current().agents() {
+    ///     print(agent);
+    /// }
     /// ```
     fn agents(agency: &mut Agency) -> Result<Dynamic> {
         Ok(rhai::serde::to_dynamic(agency.agents()?)?)
@@ -157,8 +161,8 @@ pub mod natives {
     /// Errors: as for `get`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// assert(a.health().leader_id != ());
+    /// let health = agency::current().health();
+    /// print(`the leader is ${health.leader_id}`);
     /// ```
     fn health(agency: &mut Agency) -> Result<Dynamic> {
         Ok(rhai::serde::to_dynamic(agency.health()?)?)
@@ -178,10 +182,10 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.getAgency`, `agencyMgr.getAnyAgent`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// let response = a.request(#{ method: "POST", path: "/_api/agency/read", body: [["/arango/none"]] });
+    /// let agency = agency::current();
+    /// let response = agency.request(#{ method: "POST", path: "/_api/agency/read", body: [["/arango/Plan"]] });
     /// assert_eq(response.code, 200);
-    /// assert_eq(a.request(#{ path: "/_api/agency/config", agent: a.leader() }).body.leaderId, a.leader());
+    /// assert_eq(agency.request(#{ path: "/_api/agency/config", agent: agency.leader() }).code, 200);
     /// ```
     #[required_options("method", "path", "body", "agent", "timeout")]
     fn request(run: &Run, agency: &mut AgencyClient, options: CallOptions) -> Result<Map> {
@@ -196,8 +200,10 @@ pub mod natives {
 
         let body = options.value("body")?.map(to_json).transpose()?;
         let body = body.map(|body| body.to_string().into_bytes());
-        let timeout = options.duration("timeout")?;
-        let agency = timeout.map_or_else(|| agency.clone(), |time| agency.clone().with_timeout(time));
+        let agency = match options.duration("timeout")? {
+            Some(timeout) => agency.clone().with_timeout(timeout),
+            None => agency.clone(),
+        };
         let request = AgencyRequest {
             method: &method,
             target: &target,
@@ -232,8 +238,8 @@ pub mod natives {
     /// Errors: `argument.invalid` (10) unless `seconds` is positive.
     ///
     /// ```rhai
-    /// let hasty = agency::current().with_timeout(5);
-    /// assert_eq(hasty.get("Test/none"), ());
+    /// let agency = agency::current().with_timeout(5);
+    /// assert_eq(agency.get("Plan/Databases/_system/name"), "_system");
     /// ```
     fn with_timeout(agency: &mut AgencyClient, seconds: Dynamic) -> Result<AgencyClient> {
         let timeout = super::seconds(&seconds, "the timeout")?;
@@ -248,10 +254,8 @@ pub mod natives {
     /// JSON is the default. The format applies to all requests and responses, and changes no result.
     ///
     /// ```rhai
-    /// let binary = agency::current().with_velocypack(true);
-    /// binary.set("Test/binary", #{ n: 1 });
-    /// assert_eq(binary.get("Test/binary"), #{ n: 1 });
-    /// let response = binary.request(#{ path: "/_api/agency/config" });
+    /// let agency = agency::current().with_velocypack(true);
+    /// let response = agency.request(#{ path: "/_api/agency/config" });
     /// assert_eq(response.headers["content-type"], "application/x-velocypack");
     /// ```
     fn with_velocypack(agency: &mut AgencyClient, on: bool) -> AgencyClient {
@@ -265,7 +269,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.endpoints`, `agencyMgr.urls`.
     ///
     /// ```rhai
-    /// assert_eq(agency::current().endpoints().len(), 1);
+    /// for endpoint in agency::current().endpoints() {
+    ///     print(endpoint);
+    /// }
     /// ```
     fn endpoints(agency: &mut AgencyClient) -> Result<Array> {
         Ok(agency.endpoints().into_iter().map(Dynamic::from).collect())

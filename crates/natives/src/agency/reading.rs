@@ -32,6 +32,11 @@ fn read_maps(run: &Run, agency: &AgencyClient, paths: &[&str]) -> Result<Dynamic
     Ok(tree)
 }
 
+/// Moves a member out of a map, so that a large value is not copied.
+fn take_member(map: Dynamic, key: &str) -> Option<Dynamic> {
+    map.try_cast::<Map>()?.remove(key)
+}
+
 #[natives("agency")]
 pub mod natives {
     /// Reads several paths in one request; returns one tree with everything found, at full paths.
@@ -43,9 +48,9 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/read`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/read", #{ x: 1 });
-    /// assert_eq(a.read(["Test/read/x", "Test/none"]).arango.Test.read.x, 1);
+    /// let agency = agency::current();
+    /// agency.set("Shop", #{ open: true, stock: 7, owner: "Ada" });
+    /// assert_eq(agency.read(["Shop/open", "Shop/stock"]).arango.Shop, #{ open: true, stock: 7 });
     /// ```
     fn read(run: &Run, agency: &mut AgencyClient, paths: Dynamic) -> Result<Dynamic> {
         let paths = strings(&paths, "each path")?;
@@ -64,15 +69,16 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.get`, `readAgencyValueAt`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/get", [1, 2]);
-    /// assert_eq(a.get("/arango/Test/get"), [1, 2]);
-    /// assert_eq(a.get("Test/get/deeper"), ());
+    /// let agency = agency::current();
+    /// agency.set("Shop/stock", 7);
+    /// assert_eq(agency.get("Shop/stock"), 7);
+    /// assert_eq(agency.get("/arango/Shop"), #{ stock: 7 });
+    /// assert_eq(agency.get("Shop/owner"), ());
     /// ```
     fn get(run: &Run, agency: &mut AgencyClient, path: &str) -> Result<Dynamic> {
-        let child = |node: Dynamic, key: &str| node.try_cast::<Map>()?.remove(key);
         let tree = read_maps(run, agency, &[path])?;
-        Ok(segments(&absolute_path(path)).try_fold(tree, child).unwrap_or_default())
+        let value = segments(&absolute_path(path)).try_fold(tree, take_member);
+        Ok(value.unwrap_or_default())
     }
 
     /// Returns the value at a path as a read-only tree, for large values.
@@ -83,15 +89,14 @@ pub mod natives {
     /// Errors: as for `get`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/tree", #{ x: [1, 2] });
-    /// assert_eq(a.tree("Test/tree").x[1], 2);
+    /// let databases = agency::current().tree("Plan/Databases");
+    /// assert_eq(databases.keys(), ["_system"]);
     /// ```
     fn tree(agency: &mut AgencyClient, path: &str) -> Result<Dynamic> {
         let value = agency.read_value(&[path])?;
         let absolute = absolute_path(path);
-        let found = segments(&absolute).try_fold(&value, Value::get);
-        Ok(found.map(to_tree).unwrap_or_default())
+        let subtree = segments(&absolute).try_fold(&value, Value::get);
+        Ok(subtree.map(to_tree).unwrap_or_default())
     }
 
     /// Reads several paths in one request; returns one read-only tree with everything found, at full paths.
@@ -102,9 +107,8 @@ pub mod natives {
     /// Errors: as for `read`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/read_tree", #{ x: 1 });
-    /// assert_eq(a.read_tree(["Test/read_tree", "Test/none"]).arango.Test.read_tree.x, 1);
+    /// let tree = agency::current().read_tree(["Plan/Databases", "Current/Databases"]);
+    /// assert_eq(tree.arango.Plan.Databases.keys(), ["_system"]);
     /// ```
     fn read_tree(agency: &mut AgencyClient, paths: Dynamic) -> Result<Dynamic> {
         let paths = strings(&paths, "each path")?;
@@ -120,10 +124,9 @@ pub mod natives {
     /// Errors: as for `get`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/exists", ());
-    /// assert(a.exists("Test/exists"));
-    /// assert(!a.exists("Test/missing"));
+    /// let agency = agency::current();
+    /// assert(agency.exists("Plan/Databases/_system"));
+    /// assert_eq(agency.exists("Plan/Databases/shop"), false);
     /// ```
     fn exists(agency: &mut AgencyClient, path: &str) -> Result<bool> {
         Ok(agency.exists(path)?)

@@ -25,10 +25,9 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/poll`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// let index = a.set("Test/poll", 1);
-    /// let response = a.poll(index, 5);
-    /// assert_eq(response.first_index, index);
+    /// let agency = agency::current();
+    /// let index = agency.set("Shop/stock", 7);
+    /// let response = agency.poll(index, 5);
     /// assert_eq(response.log[0].index, index);
     /// ```
     fn poll(agency: &mut AgencyClient, index: INT, timeout: Dynamic) -> Result<Map> {
@@ -64,21 +63,27 @@ pub mod natives {
     ///
     /// `agency.watch(path: string, changed: function, timeout: integer | float) -> boolean`
     ///
-    /// `changed` receives the value (`()` if there is none) and returns true to end the watch. Changes in quick succession may be reported
-    /// as one. `timeout` is in seconds. Returns whether `changed` ended the watch.
-    /// Errors: as for `get`; errors of `changed`.
+    /// `changed` receives the value (`()` if there is none) and returns true to end the watch, false or `()` to
+    /// continue. Changes in quick succession may be reported as one. `timeout` is in seconds. Returns whether `changed`
+    /// ended the watch.
+    /// Errors: `argument.invalid` if `changed` returns anything else; as for `get`; errors of `changed`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/watch", 1);
-    /// assert(a.watch("Test/watch", |value| value == 1, 5));
+    /// let agency = agency::current();
+    /// agency.set("Shop/open", true);
+    /// assert(agency.watch("Shop/open", |open| open == true, 5));
     /// ```
     fn watch(ctx: &Call, agency: &mut AgencyClient, path: &str, changed: FnPtr, timeout: Dynamic) -> Result<bool> {
         agency.watch(path, seconds(&timeout, "the timeout")?, |value| {
-            Ok(match call_with(ctx, &changed, value)?.as_bool() {
-                Ok(true) => ControlFlow::Break(()),
-                _ => ControlFlow::Continue(()),
-            })
+            let result = call_with(ctx, &changed, value)?;
+            match result.as_bool() {
+                Ok(true) => Ok(ControlFlow::Break(())),
+                Err(type_name) if !result.is_unit() => {
+                    let message = format!("the callback must return a boolean or (), not {type_name}");
+                    Err(NativeError::bad_parameter(message))
+                }
+                _ => Ok(ControlFlow::Continue(())),
+            }
         })
     }
 
@@ -91,9 +96,9 @@ pub mod natives {
     /// arangosh equivalent: `waitFor` loops with `sleep`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/wait", 3);
-    /// assert_eq(a.wait_until("Test/wait", |value| value > 2, 5), 3);
+    /// let agency = agency::current();
+    /// agency.set("Shop/stock", 7);
+    /// assert_eq(agency.wait_until("Shop/stock", |stock| stock > 2, 5), 7);
     /// ```
     fn wait_until(
         ctx: &Call,
@@ -118,9 +123,9 @@ pub mod natives {
     /// Errors: `argument.invalid` (10) without a path.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// let changes = a.changes(["Test/changes"]);
-    /// a.set("Test/changes/x", 1);
+    /// let agency = agency::current();
+    /// let changes = agency.changes(["Shop"]);
+    /// agency.set("Shop/stock", 7);
     /// assert(changes.wait(5));
     /// ```
     fn changes(agency: &mut AgencyClient, paths: Dynamic) -> Result<Changes> {
@@ -139,9 +144,10 @@ pub mod natives {
     /// Errors: `deadline.script` (36) when the script's deadline had already passed.
     ///
     /// ```rhai
-    /// let changes = agency::current().changes("Test/wait_for_changes");
+    /// let changes = agency::current().changes("Shop");
+    /// // the first call returns at once; later ones wait for a change
     /// assert(changes.wait(5));
-    /// assert(!changes.wait(0.05));
+    /// assert_eq(changes.wait(0.05), false);
     /// ```
     fn wait(changes: &mut Changes, timeout: Dynamic) -> Result<bool> {
         let timeout = seconds(&timeout, "the timeout")?;

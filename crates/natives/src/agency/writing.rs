@@ -9,8 +9,10 @@ use super::{call_with, strings, to_int};
 
 fn parse_transactions(transactions: &Array) -> Result<Vec<Transaction>> {
     ensure!(!transactions.is_empty(), "there must be at least one transaction");
-    let parse = |one| Ok(AgencyClient::parse_transaction(&to_json(one)?)?);
-    transactions.iter().map(parse).collect()
+    transactions
+        .iter()
+        .map(|transaction| Ok(AgencyClient::parse_transaction(&to_json(transaction)?)?))
+        .collect()
 }
 
 /// Parses reads and writes for `transact` and `transient`.
@@ -35,10 +37,12 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/write`, `writeTransaction`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// let response = a.write([[#{ "Test/write": #{ "op": "set", "new": 7 } }, #{ "Test/write": #{ oldEmpty: true } }]]);
-    /// assert(response.applied && response.results[0] > 0);
-    /// assert_eq(a.write([[#{ "Test/write": 8 }, #{ "Test/write": 9 }]]).code, 412);
+    /// let agency = agency::current();
+    /// let operations = #{ "Shop/owner": #{ "op": "set", "new": "Ada" } };
+    /// let preconditions = #{ "Shop/owner": #{ oldEmpty: true } };
+    /// assert(agency.write([[operations, preconditions]]).applied);
+    /// // now the precondition fails
+    /// assert_eq(agency.write([[operations, preconditions]]).code, 412);
     /// ```
     fn write(agency: &mut AgencyClient, transactions: Array) -> Result<Dynamic> {
         let outcome = agency.write(&parse_transactions(&transactions)?)?;
@@ -62,12 +66,11 @@ pub mod natives {
     /// Errors: `argument.invalid` (10), and as for `get`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/preview", 7);
-    /// let found = a.preview([[#{ "Test/preview": #{ "op": "increment" } }, #{ "Test/preview": 7 }]]);
-    /// assert_eq(found.applied, [true]);
-    /// assert_eq(found.changes, [#{ path: "/arango/Test/preview", before: 7, after: 8 }]);
-    /// assert_eq(a.get("Test/preview"), 7);
+    /// let agency = agency::current();
+    /// agency.set("Shop/stock", 7);
+    /// let preview = agency.preview([[#{ "Shop/stock": #{ "op": "increment" } }]]);
+    /// assert_eq(preview.changes, [#{ path: "/arango/Shop/stock", before: 7, after: 8 }]);
+    /// assert_eq(agency.get("Shop/stock"), 7);
     /// ```
     fn preview(agency: &mut AgencyClient, transactions: Array) -> Result<Dynamic> {
         let preview = agency.preview(&parse_transactions(&transactions)?)?;
@@ -84,10 +87,10 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/transact`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/transact", 6);
-    /// let response = a.transact([[#{ "Test/transact": #{ "op": "increment" } }], ["Test/transact"]]);
-    /// assert_eq(response.results[1].arango.Test.transact, 7);
+    /// let agency = agency::current();
+    /// agency.set("Shop/stock", 6);
+    /// let response = agency.transact([[#{ "Shop/stock": #{ "op": "increment" } }], ["Shop/stock"]]);
+    /// assert_eq(response.results[1].arango.Shop.stock, 7);
     /// ```
     fn transact(agency: &mut AgencyClient, items: Array) -> Result<Map> {
         let (code, results) = agency.transact(&parse_items(&items)?)?;
@@ -104,10 +107,9 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/transient`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// let response = a.transient([[#{ "/Test/transient": 1 }], ["/Test/transient"]]);
-    /// assert_eq(response[0], true);
-    /// assert_eq(response[1].Test.transient, 1);
+    /// let agency = agency::current();
+    /// agency.transient([[#{ "/Shop/visitors": 3 }]]);
+    /// assert_eq(agency.transient([["/Shop/visitors"]])[0].Shop.visitors, 3);
     /// ```
     fn transient(agency: &mut AgencyClient, items: Array) -> Result<Dynamic> {
         Ok(from_json(agency.transient(&parse_items(&items)?)?.into()))
@@ -123,9 +125,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.set`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/set", #{ a: [1, "x"] });
-    /// assert_eq(a.get("Test/set/a"), [1, "x"]);
+    /// let agency = agency::current();
+    /// agency.set("Shop", #{ open: true, stock: 7 });
+    /// assert_eq(agency.get("Shop/stock"), 7);
     /// ```
     fn set(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.set(path, to_json(&value)?)?))
@@ -140,10 +142,10 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.remove`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/remove", 1);
-    /// a.remove("Test/remove");
-    /// assert(!a.exists("Test/remove"));
+    /// let agency = agency::current();
+    /// agency.set("Shop", #{ open: true, stock: 7 });
+    /// agency.remove("Shop/stock");
+    /// assert_eq(agency.get("Shop"), #{ open: true });
     /// ```
     fn remove(agency: &mut AgencyClient, path: &str) -> Result<INT> {
         Ok(to_int(agency.remove(path)?))
@@ -158,11 +160,11 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.increaseVersion`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/increment", 1);
-    /// a.increment("Test/increment");
-    /// a.increment("Test/increment", -5);
-    /// assert_eq(a.get("Test/increment"), -3);
+    /// let agency = agency::current();
+    /// agency.set("Shop/stock", 7);
+    /// agency.increment("Shop/stock");
+    /// agency.increment("Shop/stock", -5);
+    /// assert_eq(agency.get("Shop/stock"), 3);
     /// ```
     fn increment(agency: &mut AgencyClient, path: &str, step: Option<INT>) -> Result<INT> {
         Ok(to_int(agency.increment(path, step.unwrap_or(1))?))
@@ -176,10 +178,10 @@ pub mod natives {
     /// arangosh equivalent: operator `push`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/push", [1]);
-    /// a.push("Test/push", 2);
-    /// assert_eq(a.get("Test/push"), [1, 2]);
+    /// let agency = agency::current();
+    /// agency.set("Shop/queue", ["Ada"]);
+    /// agency.push("Shop/queue", "Bob");
+    /// assert_eq(agency.get("Shop/queue"), ["Ada", "Bob"]);
     /// ```
     fn push(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.push(path, to_json(&value)?)?))
@@ -193,10 +195,10 @@ pub mod natives {
     /// arangosh equivalent: operator `pop`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/pop", [1, 2]);
-    /// a.pop("Test/pop");
-    /// assert_eq(a.get("Test/pop"), [1]);
+    /// let agency = agency::current();
+    /// agency.set("Shop/queue", ["Ada", "Bob"]);
+    /// agency.pop("Shop/queue");
+    /// assert_eq(agency.get("Shop/queue"), ["Ada"]);
     /// ```
     fn pop(agency: &mut AgencyClient, path: &str) -> Result<INT> {
         Ok(to_int(agency.pop(path)?))
@@ -210,10 +212,10 @@ pub mod natives {
     /// arangosh equivalent: operator `prepend`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/prepend", [1]);
-    /// a.prepend("Test/prepend", 0);
-    /// assert_eq(a.get("Test/prepend"), [0, 1]);
+    /// let agency = agency::current();
+    /// agency.set("Shop/queue", ["Ada"]);
+    /// agency.prepend("Shop/queue", "Bob");
+    /// assert_eq(agency.get("Shop/queue"), ["Bob", "Ada"]);
     /// ```
     fn prepend(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.prepend(path, to_json(&value)?)?))
@@ -227,10 +229,10 @@ pub mod natives {
     /// arangosh equivalent: operator `shift`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/shift", [1, 2]);
-    /// a.shift("Test/shift");
-    /// assert_eq(a.get("Test/shift"), [2]);
+    /// let agency = agency::current();
+    /// agency.set("Shop/queue", ["Ada", "Bob"]);
+    /// agency.shift("Shop/queue");
+    /// assert_eq(agency.get("Shop/queue"), ["Bob"]);
     /// ```
     fn shift(agency: &mut AgencyClient, path: &str) -> Result<INT> {
         Ok(to_int(agency.shift(path)?))
@@ -244,10 +246,10 @@ pub mod natives {
     /// arangosh equivalent: operator `erase`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/erase", [1, 2, 1]);
-    /// a.erase("Test/erase", 1);
-    /// assert_eq(a.get("Test/erase"), [2]);
+    /// let agency = agency::current();
+    /// agency.set("Shop/queue", ["Ada", "Bob", "Ada"]);
+    /// agency.erase("Shop/queue", "Ada");
+    /// assert_eq(agency.get("Shop/queue"), ["Bob"]);
     /// ```
     fn erase(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.erase(path, to_json(&value)?)?))
@@ -261,10 +263,10 @@ pub mod natives {
     /// arangosh equivalent: operator `replace`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/replace", [1, 2]);
-    /// a.replace("Test/replace", 1, 5);
-    /// assert_eq(a.get("Test/replace"), [5, 2]);
+    /// let agency = agency::current();
+    /// agency.set("Shop/queue", ["Ada", "Bob"]);
+    /// agency.replace("Shop/queue", "Ada", "Eve");
+    /// assert_eq(agency.get("Shop/queue"), ["Eve", "Bob"]);
     /// ```
     fn replace(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.replace(path, to_json(&old)?, to_json(&new_value)?)?))
@@ -279,11 +281,10 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.casValue`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.remove("Test/cas");
-    /// assert(a.cas("Test/cas", (), 1));
-    /// assert(!a.cas("Test/cas", 5, 2));
-    /// assert(a.cas("Test/cas", 1, 2));
+    /// let agency = agency::current();
+    /// assert(agency.cas("Shop/owner", (), "Ada"));
+    /// assert_eq(agency.cas("Shop/owner", "Bob", "Eve"), false);
+    /// assert(agency.cas("Shop/owner", "Ada", "Eve"));
     /// ```
     fn cas(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<bool> {
         let old = if old.is_unit() { None } else { Some(to_json(&old)?) };
@@ -301,9 +302,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.casValue` in a loop.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// a.set("Test/update", 20);
-    /// assert_eq(a.update("Test/update", |old| old + 1), 21);
+    /// let agency = agency::current();
+    /// agency.set("Shop/price", 20);
+    /// assert_eq(agency.update("Shop/price", |price| price * 2), 40);
     /// ```
     fn update(ctx: &Call, agency: &mut AgencyClient, path: &str, change: FnPtr) -> Result<Dynamic> {
         let value = agency.update(path, |old| match call_with(ctx, &change, old)? {
@@ -322,9 +323,11 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.uniqId`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// let first = a.unique_id(10);
-    /// assert(a.unique_id() >= first + 10);
+    /// let agency = agency::current();
+    /// let id = agency.unique_id();
+    /// // reserves first, first + 1, ..., first + 9
+    /// let first = agency.unique_id(10);
+    /// assert(agency.unique_id() >= first + 10);
     /// ```
     fn unique_id(agency: &mut AgencyClient, count: Option<INT>) -> Result<INT> {
         let max = u32::MAX.into();
@@ -340,9 +343,9 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/inquire`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// let index = a.write([[#{ "Test/inquire": 1 }, #{}, "my-id"]]).results[0];
-    /// assert_eq(a.inquire(["my-id", "other"]), [index, 0]);
+    /// let agency = agency::current();
+    /// let index = agency.write([[#{ "Shop/stock": 7 }, #{}, "delivery-1"]]).results[0];
+    /// assert_eq(agency.inquire(["delivery-1", "delivery-2"]), [index, 0]);
     /// ```
     fn inquire(agency: &mut AgencyClient, ids: Dynamic) -> Result<Dynamic> {
         let ids: Vec<String> = strings(&ids, "each id")?.iter().map(ToString::to_string).collect();
@@ -358,9 +361,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.casValue`.
     ///
     /// ```rhai
-    /// let a = agency::current();
-    /// assert_eq(a.cas_add("Test/cas_add", 5), 0);
-    /// assert_eq(a.cas_add("Test/cas_add", 1), 5);
+    /// let agency = agency::current();
+    /// assert_eq(agency.cas_add("Shop/next_order", 5), 0);
+    /// assert_eq(agency.cas_add("Shop/next_order", 1), 5);
     /// ```
     fn cas_add(agency: &mut AgencyClient, path: &str, delta: INT) -> Result<INT> {
         Ok(agency.cas_add(path, delta)?)

@@ -20,6 +20,7 @@ fn target(run: &Run) -> Arc<ArangoTarget> {
     run.extension()
 }
 
+/// The current connection, unless a deadline has passed.
 fn connection(run: &Run) -> Result<Arc<Connection>> {
     run.deadline.check()?;
     target(run).current(&run.deadline)
@@ -41,6 +42,7 @@ fn details(run: &Run) -> Result<ServerDetails> {
     details.map_err(|error| transport_error(error, connection.configured_address(), None))
 }
 
+/// The credentials for `arango::reconnect`, in the order of their priority.
 fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
     if options.bool("keep_credentials", false)? && target(run).has_server() {
         return Ok(connection(run)?.auth().clone());
@@ -50,7 +52,7 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
     }
     if let Some(secret) = options.string("jwt_secret")? {
         let secret = JwtSecret::new(secret.as_bytes())
-            .map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
+            .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
         return Ok(ClientAuth::secret(secret));
     }
 
@@ -70,7 +72,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.getEndpoint()`.
     ///
     /// ```rhai
-    /// assert(arango::endpoint().starts_with("http+tcp://127.0.0.1:"));
+    /// print(`connected to ${arango::endpoint()}`);
     /// ```
     fn endpoint(run: &Run) -> Result<String> {
         Ok(connection(run)?.configured_address().to_owned())
@@ -99,9 +101,9 @@ pub mod natives {
     /// arangosh equivalent: `arango.setDatabaseName(name)`.
     ///
     /// ```rhai
-    /// arango::set_database("other");
-    /// assert_eq(arango::get("/_db/_system/_api/version").server, "arango");
-    /// assert_eq(arango::database(), "other");
+    /// arango::post("/_api/database", #{ name: "shop" });
+    /// arango::set_database("shop");
+    /// assert_eq(arango::get("/_api/database/current").result.name, "shop");
     /// ```
     fn set_database(run: &Run, name: &str) -> Result<bool> {
         let name = check_database_name(name)?;
@@ -147,6 +149,7 @@ pub mod natives {
         match connection.details(&database, PROBE_TIMEOUT, settings, &run.deadline) {
             Ok(_) => Ok(true),
             Err(ConnectionError::Rejected { .. }) => Ok(false),
+            // a transport error means "not connected"; the end of the run is still raised
             Err(error) => transport_failure(error, "/").map(|_| false),
         }
     }
@@ -160,7 +163,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.getVersion()`.
     ///
     /// ```rhai
-    /// assert(arango::version().contains("."));
+    /// print(`ArangoDB ${arango::version()}`);
     /// ```
     fn version(run: &Run) -> Result<String> {
         Ok(details(run)?.version)
@@ -174,7 +177,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.getRole()`.
     ///
     /// ```rhai
-    /// assert_eq(arango::role(), "AGENT");
+    /// assert_eq(arango::role(), "COORDINATOR");
     /// ```
     fn role(run: &Run) -> Result<String> {
         Ok(details(run)?.role)
@@ -216,7 +219,10 @@ pub mod natives {
     /// arangosh equivalent: `arango.timeout()`.
     ///
     /// ```rhai
-    /// assert(arango::timeout() > 0.0);
+    /// let before = arango::timeout();
+    /// arango::set_timeout(5);
+    /// arango::get("/_api/version");
+    /// arango::set_timeout(before);
     /// ```
     fn timeout(run: &Run) -> Result<FLOAT> {
         run.deadline.check()?;
@@ -260,7 +266,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::set_force_json(true);
-    /// assert_eq(type_of(arango::get_raw("/_api/version").body), "string");
+    /// assert_eq(json::parse(arango::get_raw("/_api/version").body).server, "arango");
     /// ```
     fn set_force_json(run: &Run, on: bool) -> Result<()> {
         run.deadline.check()?;
@@ -300,8 +306,11 @@ pub mod natives {
     ///
     /// ```rhai
     /// assert_eq(arango::check(arango::get("/_api/version")).server, "arango");
-    /// try { arango::check(arango::get("/no/such/path")); throw "unexpected"; }
-    /// catch (e) { assert_eq([e.kind, e.error_num, e.code], ["arango.error", 9, 501]); }
+    /// try {
+    ///     arango::check(arango::get("/_api/collection/orders"));
+    /// } catch (error) {
+    ///     print(`error ${error.error_num}: ${error.message}`);
+    /// }
     /// ```
     fn check(result: Dynamic) -> Result<Dynamic> {
         if result.is_unit() {
@@ -323,20 +332,22 @@ pub mod natives {
     ///
     /// `arango::reconnect(endpoint: string, options?: map) -> boolean`
     ///
-    /// `endpoint` is for example `tcp://127.0.0.1:8529`. Options: `database` ("_system"), `jwt` (a signed JWT), `jwt_secret` (signs tokens
-    /// for the user `arangosh`), `username` ("root"), `password` (""), `warn` (true: a failure is logged). `jwt` has priority over
-    /// `jwt_secret`, and that over a user name. With a user name one token is requested at `/_open/auth`; servers without tokens get Basic
-    /// authentication. There is never a prompt on the terminal. The server must respond to `/_api/version`, within 30 seconds. Certificates
-    /// are verified according to the options of the run. With `keep_credentials` (false) those of the current
-    /// connection, if there is one, have priority over all others.
-    /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors; `arango.refused` with the
-    /// server's message and its status as `code`; `argument.invalid`. Also `permission.network` (11); `deadline.script` (36). The previous
-    /// connection stays current then.
+    /// `endpoint` is for example `tcp://127.0.0.1:8529`. Options: `database` ("_system"), `jwt` (a signed JWT),
+    /// `jwt_secret` (signs tokens for the user `arangosh`), `username` ("root"), `password` (""), `warn` (true: a
+    /// failure is logged). `jwt` has priority over `jwt_secret`, and that over a user name. With a user name one token
+    /// is requested at `/_open/auth`; servers without tokens get Basic authentication. There is never a prompt on the
+    /// terminal. The server must respond to `/_api/version`, within 30 seconds. With `keep_credentials` (false) the
+    /// credentials of the current connection, if there is one, have priority over all others.
+    /// A run that was started with endpoints or a topology verifies the certificate like those of its agents. Any other
+    /// run verifies it only with `--ca-file`, and otherwise accepts any certificate, as arangosh does. `--insecure`
+    /// always turns verification off.
+    /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
+    /// `arango.refused` with the server's message and its status as `code`; `argument.invalid`. Also
+    /// `permission.network` (11); `deadline.script` (36). The previous connection stays current then.
     /// arangosh equivalent: `arango.reconnect(endpoint, database, username, password, warn, jwtSecret)`.
     ///
     /// ```rhai
-    /// let here = arango::endpoint();
-    /// assert(arango::reconnect(here, #{ username: "root", warn: false }));
+    /// arango::reconnect(arango::endpoint(), #{ username: "root", password: "" });
     /// assert_eq(arango::user(), "root");
     /// ```
     #[options("database", "username", "password", "jwt_secret", "jwt", "keep_credentials", "warn")]
@@ -347,7 +358,8 @@ pub mod natives {
 
         let target = target(run);
         let mut server = ConnectionOptions::parse(endpoint).map_err(|error| {
-            NativeError::arango(error.kind(), 10, error.to_string()).with_context("endpoint", endpoint.to_owned())
+            NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string())
+                .with_context("endpoint", endpoint.to_owned())
         })?;
 
         server.auth = auth(run, &options)?;
@@ -359,7 +371,8 @@ pub mod natives {
 
         let endpoint = server.configured_address.clone();
         if let Err(error) = target.connections.reconnect(server, &run.deadline) {
-            let error = transport_error(error, &endpoint, Some(10));
+            let error = transport_error(error, &endpoint, Some(ErrorCode::BadParameter));
+            // a deadline or an interrupt says nothing about the server
             if warn && error.stop().is_none() {
                 let text = format!("cannot connect to '{endpoint}': {}", error.message());
                 log::log(run, LogLevel::Warning, GENERAL_TOPIC, &text.into())?;
@@ -380,10 +393,12 @@ pub mod natives {
     /// arangosh equivalent: `arango.getConnectionHandle()`.
     ///
     /// ```rhai
-    /// let mine = arango::handle();
-    /// arango::reconnect(arango::endpoint(), #{ username: "other" });
-    /// assert(arango::handle() != mine);
-    /// assert(arango::use_handle(mine));
+    /// let original = arango::handle();
+    /// arango::post("/_api/user", #{ user: "clerk", passwd: "secret" });
+    /// arango::put("/_api/user/clerk/database/_system", #{ grant: "ro" });
+    /// arango::reconnect(arango::endpoint(), #{ username: "clerk", password: "secret" });
+    /// assert_eq(arango::handle() == original, false);
+    /// arango::use_handle(original);
     /// ```
     fn handle(run: &Run) -> Result<String> {
         let target = target(run);
@@ -399,13 +414,18 @@ pub mod natives {
     /// arangosh equivalent: `arango.connectHandle(handle)`.
     ///
     /// ```rhai
-    /// assert(arango::use_handle(arango::handle()));
+    /// let original = arango::handle();
+    /// arango::post("/_api/user", #{ user: "clerk", passwd: "secret" });
+    /// arango::put("/_api/user/clerk/database/_system", #{ grant: "ro" });
+    /// arango::reconnect(arango::endpoint(), #{ username: "clerk", password: "secret" });
+    /// assert(arango::use_handle(original));
     /// ```
     fn use_handle(run: &Run, handle: &str) -> Result<bool> {
         let target = target(run);
         if !target.connections.use_handle(handle) {
             let message = format!("no connection has the handle '{handle}'");
-            return Err(NativeError::arango("arango.unknown_handle", 2001, message));
+            let code = ErrorCode::SimpleClientCouldNotConnect;
+            return Err(NativeError::arango("arango.unknown_handle", code, message));
         }
 
         target.forget_initial();
@@ -420,10 +440,8 @@ pub mod natives {
     /// arangosh equivalent: `arango.disconnectHandle(handle)`.
     ///
     /// ```rhai
-    /// let mine = arango::handle();
-    /// assert(arango::drop_handle(mine));
-    /// assert(!arango::drop_handle(mine));
-    /// assert(!arango::is_connected());
+    /// assert(arango::drop_handle(arango::handle()));
+    /// assert_eq(arango::is_connected(), false);
     /// ```
     fn drop_handle(run: &Run, handle: &str) -> Result<bool> {
         Ok(target(run).connections.drop_handle(handle))

@@ -9,6 +9,7 @@ mod error;
 #[doc(hidden)]
 pub mod requests;
 
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::Deadline;
@@ -26,7 +27,7 @@ pub type ArangoConnector = Arc<dyn Fn(&Deadline) -> Result<ConnectionOptions> + 
 /// `NativeContext::builder().extension(Arc::new(ArangoTarget::lazy(connector, …)))`.
 pub struct ArangoTarget {
     pub(super) connections: Connections,
-    /// Certificate verification for all connections.
+    /// Certificate verification for the servers of `arango::reconnect`.
     pub(super) tls: TlsOptions,
     /// Set until the first connection exists.
     first: Mutex<Option<ArangoConnector>>,
@@ -34,17 +35,21 @@ pub struct ArangoTarget {
 
 impl Default for ArangoTarget {
     fn default() -> Self {
-        Self::none(SharedConnectionSettings::default())
+        Self::none(SharedConnectionSettings::default(), Self::tls_options(None))
     }
 }
 
 impl ArangoTarget {
-    /// Without a current server. Certificates of servers that scripts connect to are not verified.
-    pub fn none(settings: SharedConnectionSettings) -> Self {
-        let tls = TlsOptions {
-            insecure: true,
-            ca_file: None,
-        };
+    /// Verifies certificates against `ca_file`; without one it accepts any certificate, as arangosh does.
+    pub fn tls_options(ca_file: Option<PathBuf>) -> TlsOptions {
+        TlsOptions {
+            insecure: ca_file.is_none(),
+            ca_file,
+        }
+    }
+
+    /// Without a current server; `tls` applies to the servers of `arango::reconnect`.
+    pub fn none(settings: SharedConnectionSettings, tls: TlsOptions) -> Self {
         Self {
             connections: Connections::new(settings),
             tls,
@@ -53,6 +58,8 @@ impl ArangoTarget {
     }
 
     /// Connects on first use. After an error the next use tries again.
+    ///
+    /// `tls` applies to the servers of `arango::reconnect`; the first connection has the options of `connector`.
     pub fn lazy(connector: ArangoConnector, settings: SharedConnectionSettings, tls: TlsOptions) -> Self {
         let first = Mutex::new(Some(connector));
         Self {
@@ -73,14 +80,22 @@ impl ArangoTarget {
         }
 
         let mut first = lock(&self.first);
+        // another thread may have connected while this one waited for the lock
+        if let Some(current) = self.connections.current() {
+            return Ok(current);
+        }
+
         let Some(connector) = &*first else {
-            let message = "there is no current server: start the run with --endpoint or --embedded, or use arango::reconnect(endpoint)";
-            return Err(NativeError::arango("arango.no_connection", 2001, message));
+            let message = "there is no current server: start the run with --endpoint or --embedded, \
+                or use arango::reconnect(endpoint)";
+            return Err(NativeError::arango(
+                "arango.no_connection",
+                ErrorCode::SimpleClientCouldNotConnect,
+                message,
+            ));
         };
-        let connection = Connection::new(ConnectionOptions {
-            tls: self.tls.clone(),
-            ..connector(deadline)?
-        });
+
+        let connection = Connection::new(connector(deadline)?);
         let connection = Arc::new(connection.map_err(|error| transport_error(error, "arango", None))?);
 
         self.connections.set_current(Arc::clone(&connection));
@@ -90,7 +105,8 @@ impl ArangoTarget {
 
     /// Returns whether there is a current server, connected or not.
     fn has_server(&self) -> bool {
-        self.connections.current().is_some() || lock(&self.first).is_some()
+        // in this order, as `first` is cleared only after the connection has become current
+        lock(&self.first).is_some() || self.connections.current().is_some()
     }
 
     /// Called after another server was selected, so that the first one is no longer connected to.

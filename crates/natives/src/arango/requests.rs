@@ -15,7 +15,7 @@ fn body_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: 
     }
 
     response.remove("headers");
-    // there was no response
+    // without a response the code is 0, which these functions report as 500
     if response["code"].as_int() == Ok(0) {
         response.insert("code".into(), Dynamic::from_int(500));
     }
@@ -109,7 +109,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// assert_eq(arango::get("/_api/version").server, "arango");
-    /// assert(arango::get("/no/such/path").error);
+    /// // an error is returned, not thrown
+    /// assert_eq(arango::get("/_api/collection/orders").code, 404);
     /// ```
     fn get(run: &Run, path: &str, headers: Headers) -> Result<Dynamic> {
         body_of(run, "GET", path, Dynamic::UNIT, headers)
@@ -123,7 +124,8 @@ pub mod natives {
     /// arangosh equivalent: `arango.HEAD`.
     ///
     /// ```rhai
-    /// assert_eq(arango::head("/_api/agency/config").code, 405);
+    /// arango::post("/_api/collection", #{ name: "orders" });
+    /// assert_eq(arango::head("/_api/document/orders/17").code, 404);
     /// ```
     fn head(run: &Run, path: &str, headers: Headers) -> Result<Dynamic> {
         body_of(run, "HEAD", path, Dynamic::UNIT, headers)
@@ -138,7 +140,8 @@ pub mod natives {
     /// arangosh equivalent: `arango.DELETE`.
     ///
     /// ```rhai
-    /// assert(arango::delete("/no/such/path").error);
+    /// arango::post("/_api/collection", #{ name: "orders" });
+    /// assert_eq(arango::delete("/_api/collection/orders").code, 200);
     /// ```
     fn delete(run: &Run, path: &str, body: Option<Dynamic>, headers: Headers) -> Result<Dynamic> {
         body_of(run, "DELETE", path, body.unwrap_or_default(), headers)
@@ -155,8 +158,8 @@ pub mod natives {
     /// arangosh equivalent: `arango.POST`.
     ///
     /// ```rhai
-    /// let trees = arango::post("/_api/agency/read", [["/arango/Plan"]]);
-    /// assert_eq(type_of(trees), "array");
+    /// arango::post("/_api/collection", #{ name: "orders" });
+    /// assert_eq(arango::post("/_api/document/orders", #{ _key: "17", coins: 3 })._id, "orders/17");
     /// ```
     fn post(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
         body_of(run, "POST", path, body, headers)
@@ -171,7 +174,8 @@ pub mod natives {
     /// arangosh equivalent: `arango.PUT`.
     ///
     /// ```rhai
-    /// assert(arango::put("/no/such/path", ()).error);
+    /// arango::post("/_api/collection", #{ name: "orders" });
+    /// assert_eq(arango::put("/_api/collection/orders/properties", #{ waitForSync: true }).waitForSync, true);
     /// ```
     fn put(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
         body_of(run, "PUT", path, body, headers)
@@ -186,7 +190,10 @@ pub mod natives {
     /// arangosh equivalent: `arango.PATCH`.
     ///
     /// ```rhai
-    /// assert(arango::patch("/no/such/path", #{ a: 1 }).error);
+    /// arango::post("/_api/collection", #{ name: "orders" });
+    /// arango::post("/_api/document/orders", #{ _key: "17", coins: 3 });
+    /// arango::patch("/_api/document/orders/17", #{ paid: true });
+    /// assert_eq(arango::get("/_api/document/orders/17").paid, true);
     /// ```
     fn patch(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
         body_of(run, "PATCH", path, body, headers)
@@ -201,7 +208,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.OPTIONS`.
     ///
     /// ```rhai
-    /// assert(type_of(arango::options("/_api/version", ())) != "()");
+    /// print(arango::options("/_api/version", ()));
     /// ```
     fn options(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
         body_of(run, "OPTIONS", path, body, headers)
@@ -221,7 +228,6 @@ pub mod natives {
     /// let response = arango::get_raw("/_api/version");
     /// assert_eq(response.code, 200);
     /// assert_eq(response.parsed_body.server, "arango");
-    /// assert_eq(arango::get_raw("/no/such/path").error_num, 9);
     /// ```
     fn get_raw(run: &Run, path: &str, headers: Headers) -> Result<Map> {
         response_of(run, "GET", path, Dynamic::UNIT, headers)
@@ -235,7 +241,9 @@ pub mod natives {
     /// arangosh equivalent: `arango.HEAD_RAW`.
     ///
     /// ```rhai
-    /// assert(arango::head_raw("/_api/agency/config").error);
+    /// arango::post("/_api/collection", #{ name: "orders" });
+    /// arango::post("/_api/document/orders", #{ _key: "17", coins: 3 });
+    /// assert_eq(arango::head_raw("/_api/document/orders/17").code, 200);
     /// ```
     fn head_raw(run: &Run, path: &str, headers: Headers) -> Result<Map> {
         response_of(run, "HEAD", path, Dynamic::UNIT, headers)
@@ -250,7 +258,8 @@ pub mod natives {
     /// arangosh equivalent: `arango.DELETE_RAW`.
     ///
     /// ```rhai
-    /// assert_eq(arango::delete_raw("/no/such/path").code, 501);
+    /// arango::post("/_api/collection", #{ name: "orders" });
+    /// assert_eq(arango::delete_raw("/_api/collection/orders").code, 200);
     /// ```
     fn delete_raw(run: &Run, path: &str, body: Option<Dynamic>, headers: Headers) -> Result<Map> {
         response_of(run, "DELETE", path, body.unwrap_or_default(), headers)
@@ -265,8 +274,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.POST_RAW`.
     ///
     /// ```rhai
-    /// let response = arango::post_raw("/_api/agency/read", "[[\"/arango/Plan\"]]");
-    /// assert_eq(response.code, 200);
+    /// assert_eq(arango::post_raw("/_api/collection", `{"name": "orders"}`).code, 200);
     /// ```
     fn post_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
         response_of(run, "POST", path, body, headers)
@@ -281,7 +289,8 @@ pub mod natives {
     /// arangosh equivalent: `arango.PUT_RAW`.
     ///
     /// ```rhai
-    /// assert_eq(arango::put_raw("/no/such/path", #{ a: 1 }).code, 501);
+    /// arango::post("/_api/collection", #{ name: "orders" });
+    /// assert_eq(arango::put_raw("/_api/collection/orders/properties", #{ waitForSync: true }).code, 200);
     /// ```
     fn put_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
         response_of(run, "PUT", path, body, headers)
@@ -296,7 +305,10 @@ pub mod natives {
     /// arangosh equivalent: `arango.PATCH_RAW`.
     ///
     /// ```rhai
-    /// assert_eq(arango::patch_raw("/no/such/path", #{ a: 1 }, #{ "x-a": 1 }).code, 501);
+    /// arango::post("/_api/collection", #{ name: "orders" });
+    /// arango::post("/_api/document/orders", #{ _key: "17", coins: 3 });
+    /// let headers = #{ "if-match": "an-old-revision" };
+    /// assert_eq(arango::patch_raw("/_api/document/orders/17", #{ paid: true }, headers).code, 412);
     /// ```
     fn patch_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
         response_of(run, "PATCH", path, body, headers)
@@ -311,7 +323,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.OPTIONS_RAW`.
     ///
     /// ```rhai
-    /// assert(arango::options_raw("/_api/version", ()).code > 0);
+    /// print(arango::options_raw("/_api/version", ()).headers);
     /// ```
     fn options_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
         response_of(run, "OPTIONS", path, body, headers)

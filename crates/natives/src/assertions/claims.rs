@@ -1,5 +1,7 @@
 //! Decides whether the claim of an assertion holds. Each function returns the failure, if any.
 
+use std::cmp::Ordering;
+
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::operands::{Comparison, Operands};
@@ -11,14 +13,35 @@ use super::Failure;
 use crate::errors::natives::normalize;
 use crate::test::natives::is_found;
 
+/// Whether an assertion claims a property or its opposite, as `contains` and its negation do.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Claim {
+    Positive,
+    Negated,
+}
+
+impl Claim {
+    fn holds(self, has_property: bool) -> bool {
+        match self {
+            Self::Positive => has_property,
+            Self::Negated => !has_property,
+        }
+    }
+}
+
 /// Formats a value that is the only one in its line.
 fn shown(value: &Dynamic) -> String {
     abbreviated(value, LONG_VALUE_CHARS)
 }
 
-/// A claim about one value; `problem` follows the value in the text of the failure.
+/// The failure of a claim about one value; `problem` follows the value in its text.
+fn rejected(actual: &Dynamic, problem: &str) -> Failure {
+    Failure::new(format!("{} {problem}", shown(actual))).with("actual", actual)
+}
+
+/// A claim about one value; `problem` is the one of [`rejected`].
 pub(super) fn about(actual: &Dynamic, holds: bool, problem: &str) -> Option<Failure> {
-    (!holds).then(|| Failure::new(format!("{} {problem}", shown(actual))).with("actual", actual))
+    (!holds).then(|| rejected(actual, problem))
 }
 
 /// Applies one of Rhai's comparison operators.
@@ -29,12 +52,12 @@ fn apply(ctx: &Call, left: &Dynamic, operator: &str, right: &Dynamic) -> EngineR
     if let (Some(left), Some(right)) = (as_number(&left), as_number(&right))
         && !(left.is_finite() && right.is_finite())
     {
-        let wanted = left.partial_cmp(&right).map(|order| match order {
-            std::cmp::Ordering::Less => '<',
-            std::cmp::Ordering::Equal => '=',
-            std::cmp::Ordering::Greater => '>',
+        let sign = left.partial_cmp(&right).map(|order| match order {
+            Ordering::Less => '<',
+            Ordering::Equal => '=',
+            Ordering::Greater => '>',
         });
-        return Ok(wanted.is_some_and(|sign| operator.contains(sign)));
+        return Ok(sign.is_some_and(|sign| operator.contains(sign)));
     }
 
     let result = ctx.call_native_fn_raw(operator, false, &mut [&mut left, &mut right])?;
@@ -56,31 +79,37 @@ pub(super) fn is_nan(value: &Dynamic) -> bool {
 /// Two parts are of a type that has no `==`.
 fn differences(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> EngineResult<Differences> {
     let mut error = None;
-    let found = Differences::between(actual, expected, &mut |one, other| {
-        is_nan(one) && is_nan(other)
-            || apply(ctx, one, "==", other).unwrap_or_else(|failed| {
-                error = Some(failed);
-                false
-            })
+    let differences = Differences::between(actual, expected, &mut |left, right| {
+        if is_nan(left) && is_nan(right) {
+            return true;
+        }
+        // this callback cannot fail, so its error is raised afterwards
+        apply(ctx, left, "==", right).unwrap_or_else(|failure| {
+            error = Some(failure);
+            false
+        })
     });
-    error.map_or(Ok(found), Err)
+    error.map_or(Ok(differences), Err)
 }
 
 pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<Option<Failure>> {
-    let found = differences(ctx, actual, expected)?;
-    Ok((!found.is_empty()).then(|| {
-        let headline = format!("{} is not the expected {}", brief(actual), brief(expected));
-        Failure::new(found.below(&headline))
-            .with("actual", actual)
-            .with("expected", expected)
-    }))
+    let differences = differences(ctx, actual, expected)?;
+    if differences.is_empty() {
+        return Ok(None);
+    }
+
+    let headline = format!("{} is not the expected {}", brief(actual), brief(expected));
+    let failure = Failure::new(differences.below(&headline));
+    Ok(Some(failure.with("actual", actual).with("expected", expected)))
 }
 
-pub(super) fn not_equal(ctx: &Call, actual: &Dynamic, other: &Dynamic) -> Result<Option<Failure>> {
-    let failure = || Failure::new(format!("both values are {}", shown(actual)));
-    Ok(differences(ctx, actual, other)?
-        .is_empty()
-        .then(|| failure().with("actual", actual)))
+pub(super) fn not_equal(ctx: &Call, actual: &Dynamic, unexpected: &Dynamic) -> Result<Option<Failure>> {
+    if !differences(ctx, actual, unexpected)?.is_empty() {
+        return Ok(None);
+    }
+
+    let failure = Failure::new(format!("both values are {}", shown(actual)));
+    Ok(Some(failure.with("actual", actual)))
 }
 
 /// `relation` is `operator` in words.
@@ -103,13 +132,14 @@ pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -
     };
     ensure!(radius >= 0.0, "the tolerance must be 0 or more, not {radius}");
     let Some(number) = as_number(actual) else {
-        return Ok(about(actual, false, "is not a number"));
+        return Ok(Some(rejected(actual, "is not a number")));
     };
 
     // large ids differ by less than a float can tell
     let distance = if let (Ok(actual), Ok(expected)) = (actual.as_int(), expected.as_int()) {
         actual.abs_diff(expected) as f64
     } else if number.total_cmp(&center).is_eq() && !number.is_nan() {
+        // the difference of equal infinities would be NaN
         0.0
     } else {
         (number - center).abs()
@@ -120,7 +150,8 @@ pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -
 }
 
 /// The condition of `is_true` and `is_false`; the failure shows the comparisons that were evaluated in it.
-pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic, wanted: bool) -> Option<Failure> {
+pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic, claim: Claim) -> Option<Failure> {
+    let wanted = matches!(claim, Claim::Positive);
     let comparisons = run.extension::<Operands>().take(ctx);
     let mut failure = about(actual, actual.as_bool() == Ok(wanted), &format!("is not {wanted}"))?;
 
@@ -137,15 +168,14 @@ pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic, wanted: bool) -
     Some(failure)
 }
 
-fn describe(
-    ctx: &Call,
-    Comparison {
+/// Formats a comparison with its operands and result, and with the differences of unequal operands.
+fn describe(ctx: &Call, comparison: &Comparison) -> String {
+    let Comparison {
         left,
         operator,
         right,
         result,
-    }: &Comparison,
-) -> String {
+    } = comparison;
     let second = if operator.ends_with("in") {
         shown(right)
     } else {
@@ -153,24 +183,27 @@ fn describe(
     };
     let headline = format!("{} {operator} {second} is {result}", brief(left));
 
-    let is_unequal = *operator == if *result { "!=" } else { "==" };
-    match is_unequal.then(|| differences(ctx, left, right)) {
-        Some(Ok(found)) => found.below(&headline),
-        _ => headline,
+    let are_unequal = matches!((*operator, *result), ("!=", true) | ("==", false));
+    if are_unequal && let Ok(differences) = differences(ctx, left, right) {
+        return differences.below(&headline);
     }
+    headline
 }
 
-/// With `wanted` false, the claim is that `container` lacks `item`.
-pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic, wanted: bool) -> Result<Option<Failure>> {
-    let index = if let Some(elements) = container.read_lock::<Array>() {
-        let mut found = None;
-        for (index, element) in elements.iter().enumerate() {
-            if differences(ctx, element, item)?.is_empty() {
-                found = Some(index);
-                break;
-            }
+/// The index of the first element that equals `item`.
+fn position(ctx: &Call, elements: &[Dynamic], item: &Dynamic) -> EngineResult<Option<usize>> {
+    for (index, element) in elements.iter().enumerate() {
+        if differences(ctx, element, item)?.is_empty() {
+            return Ok(Some(index));
         }
-        found
+    }
+    Ok(None)
+}
+
+/// The negated claim is that `container` lacks `item`.
+pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic, claim: Claim) -> Result<Option<Failure>> {
+    let index = if let Some(elements) = container.read_lock::<Array>() {
+        position(ctx, &elements, item)?
     } else if let Some(text) = container.read_lock::<ImmutableString>() {
         if !item.is_string() && !item.is_char() {
             let message = format!("a string contains only strings, not {}", brief(item));
@@ -184,26 +217,23 @@ pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic, wanted: 
         } else {
             ""
         };
-        return Ok(about(
-            container,
-            false,
-            &format!("is neither an array nor a string{remedy}"),
-        ));
+        let problem = format!("is neither an array nor a string{remedy}");
+        return Ok(Some(rejected(container, &problem)));
     };
 
     let problem = match index {
         Some(index) => format!("contains {} at index {index}", brief(item)),
         None => format!("does not contain {}", brief(item)),
     };
-    Ok(about(container, index.is_some() == wanted, &problem).map(|failure| failure.with("item", item)))
+    Ok(about(container, claim.holds(index.is_some()), &problem).map(|failure| failure.with("item", item)))
 }
 
-/// With `wanted` false, the claim is that `actual` lacks the key.
-pub(super) fn has_key(actual: &Dynamic, key: &str, wanted: bool) -> Option<Failure> {
+/// The negated claim is that `actual` lacks the key.
+pub(super) fn has_key(actual: &Dynamic, key: &str, claim: Claim) -> Option<Failure> {
     let Some(map) = actual.read_lock::<Map>() else {
-        return about(actual, false, "is not a map");
+        return Some(rejected(actual, "is not a map"));
     };
-    if map.contains_key(key) == wanted {
+    if claim.holds(map.contains_key(key)) {
         return None;
     }
 
@@ -220,46 +250,56 @@ pub(super) fn has_key(actual: &Dynamic, key: &str, wanted: bool) -> Option<Failu
             hint.unwrap_or_default()
         )
     };
-    about(actual, false, &problem)
+    Some(rejected(actual, &problem))
+}
+
+/// The length of an array, a map, a blob, or of a string in characters.
+fn length_of(value: &Dynamic) -> Option<usize> {
+    if let Some(elements) = value.read_lock::<Array>() {
+        Some(elements.len())
+    } else if let Some(map) = value.read_lock::<Map>() {
+        Some(map.len())
+    } else if let Some(blob) = value.read_lock::<Blob>() {
+        Some(blob.len())
+    } else {
+        Some(value.read_lock::<ImmutableString>()?.chars().count())
+    }
 }
 
 /// `holds` judges the length of an array, a map, a string or a blob; `expected` says it in words.
 pub(super) fn length(actual: &Dynamic, holds: impl Fn(usize) -> bool, expected: &str) -> Option<Failure> {
-    let length = (actual.read_lock::<Array>().map(|elements| elements.len()))
-        .or_else(|| Some(actual.read_lock::<Map>()?.len()))
-        .or_else(|| Some(actual.read_lock::<Blob>()?.len()))
-        .or_else(|| Some(actual.read_lock::<ImmutableString>()?.chars().count()));
-    let Some(length) = length else {
-        return about(actual, false, "has no length");
+    let Some(length) = length_of(actual) else {
+        return Some(rejected(actual, "has no length"));
     };
-    about(
-        actual,
-        holds(length),
-        &format!("has length {length}, expected {expected}"),
-    )
+
+    let problem = format!("has length {length}, expected {expected}");
+    about(actual, holds(length), &problem)
 }
 
-/// With `wanted` false, the claim is that the pattern matches nowhere.
-pub(super) fn matches(actual: &Dynamic, pattern: &str, wanted: bool) -> Result<Option<Failure>> {
+/// The negated claim is that the pattern matches nowhere.
+pub(super) fn matches(actual: &Dynamic, pattern: &str, claim: Claim) -> Result<Option<Failure>> {
     let Some(text) = actual.read_lock::<ImmutableString>() else {
-        return Ok(about(actual, false, "is not a string"));
+        return Ok(Some(rejected(actual, "is not a string")));
     };
 
-    let verb = if wanted { "does not match" } else { "matches" };
+    let verb = match claim {
+        Claim::Positive => "does not match",
+        Claim::Negated => "matches",
+    };
     let problem = format!("{verb} {}", without_middle(pattern, LONG_VALUE_CHARS));
-    let failure = about(actual, is_found(&text, pattern)? == wanted, &problem);
+    let failure = about(actual, claim.holds(is_found(&text, pattern)?), &problem);
     Ok(failure.map(|failure| failure.with("pattern", &pattern.into())))
 }
 
-/// With `wanted` false, the claim is that `actual` has another type.
-pub(super) fn has_type(ctx: &Call, actual: &Dynamic, name: &str, wanted: bool) -> Option<Failure> {
-    let found = ctx.engine().map_type_name(actual.type_name());
-    let expected = if wanted { format!(", not {name}") } else { String::new() };
-    about(
-        actual,
-        (found == name) == wanted,
-        &format!("is of type {found}{expected}"),
-    )
+/// The negated claim is that `actual` has another type.
+pub(super) fn has_type(ctx: &Call, actual: &Dynamic, name: &str, claim: Claim) -> Option<Failure> {
+    let type_name = ctx.engine().map_type_name(actual.type_name());
+    let expected = match claim {
+        Claim::Positive => format!(", not {name}"),
+        Claim::Negated => String::new(),
+    };
+    let problem = format!("is of type {type_name}{expected}");
+    about(actual, claim.holds(type_name == name), &problem)
 }
 
 /// Calls a function of the script. Returns its result, or its error as `errors::normalize` has it.
@@ -280,15 +320,18 @@ pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Map>
     let variant = format!("{:?}", error.unwrap_inner());
     let variant = variant.split('(').next().unwrap_or_default();
     let position = error.take_position();
-    let number = |number: Option<usize>| INT::try_from(number.unwrap_or(0)).unwrap_or(0).into();
     let caught = map_of([
         ("error", variant.into()),
         ("message", error.to_string().into()),
         ("source", ctx.call_source().map_or(Dynamic::UNIT, Into::into)),
-        ("line", number(position.line())),
-        ("position", number(position.position())),
+        ("line", int_or_zero(position.line())),
+        ("position", int_or_zero(position.position())),
     ]);
     Ok(Err(normalize(caught.into())))
+}
+
+fn int_or_zero(number: Option<usize>) -> Dynamic {
+    INT::try_from(number.unwrap_or(0)).unwrap_or(0).into()
 }
 
 /// Returns the error that `action` throws if it is of this kind, or else the failure.
@@ -306,11 +349,11 @@ pub(super) fn throws(ctx: &Call, action: &Dynamic, kind: Option<&str>) -> Result
             shown(&value)
         )),
         Err(error) => {
-            let [found, message] = ["kind", "message"].map(|key| error.get(key).cloned().unwrap_or_default());
-            if kind.is_none_or(|kind| found.to_string() == kind) {
+            let [thrown, message] = ["kind", "message"].map(|key| error.get(key).cloned().unwrap_or_default());
+            if kind.is_none_or(|kind| thrown.to_string() == kind) {
                 return Ok(Ok(error));
             }
-            Failure::new(format!("{found} was thrown{instead}: {message}")).with("actual", &found)
+            Failure::new(format!("{thrown} was thrown{instead}: {message}")).with("actual", &thrown)
         }
     };
     Ok(Err(failure.with("expected", &kind.map_or(Dynamic::UNIT, Into::into))))

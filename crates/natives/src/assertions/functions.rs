@@ -2,6 +2,7 @@
 
 use agencysh_runtime::prelude::*;
 
+use super::claims::Claim;
 use super::{Failure, Message, claims, conclude, is_check};
 
 #[natives("assert")]
@@ -19,7 +20,7 @@ pub(crate) mod natives {
     /// assert::is_true(1 < 2);
     /// ```
     fn is_true(ctx: &Call, run: &Run, condition: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::condition(ctx, run, &condition, true))
+        conclude(ctx, message, claims::condition(ctx, run, &condition, Claim::Positive))
     }
 
     /// Fails unless a condition is false.
@@ -35,7 +36,7 @@ pub(crate) mod natives {
     /// assert::is_false(2 < 1);
     /// ```
     fn is_false(ctx: &Call, run: &Run, condition: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::condition(ctx, run, &condition, false))
+        conclude(ctx, message, claims::condition(ctx, run, &condition, Claim::Negated))
     }
 
     /// Fails unless two values are equal; numbers are compared by value, maps and arrays by content.
@@ -93,11 +94,8 @@ pub(crate) mod natives {
     /// assert::less_or_equal(2, 2);
     /// ```
     fn less_or_equal(ctx: &Call, actual: Dynamic, limit: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(
-            ctx,
-            message,
-            claims::order(ctx, &actual, ["<=", "less than or equal to"], &limit)?,
-        )
+        let failure = claims::order(ctx, &actual, ["<=", "less than or equal to"], &limit)?;
+        conclude(ctx, message, failure)
     }
 
     /// Fails unless a value is greater than a limit.
@@ -111,11 +109,8 @@ pub(crate) mod natives {
     /// assert::greater(2.5, 2);
     /// ```
     fn greater(ctx: &Call, actual: Dynamic, limit: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(
-            ctx,
-            message,
-            claims::order(ctx, &actual, [">", "greater than"], &limit)?,
-        )
+        let failure = claims::order(ctx, &actual, [">", "greater than"], &limit)?;
+        conclude(ctx, message, failure)
     }
 
     /// Fails unless a value is greater than or equal to a limit.
@@ -129,11 +124,8 @@ pub(crate) mod natives {
     /// assert::greater_or_equal("b", "a");
     /// ```
     fn greater_or_equal(ctx: &Call, actual: Dynamic, limit: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(
-            ctx,
-            message,
-            claims::order(ctx, &actual, [">=", "greater than or equal to"], &limit)?,
-        )
+        let failure = claims::order(ctx, &actual, [">=", "greater than or equal to"], &limit)?;
+        conclude(ctx, message, failure)
     }
 
     /// Fails unless a number differs from the expected one by at most a tolerance.
@@ -161,7 +153,7 @@ pub(crate) mod natives {
     /// assert::contains(["DB1", "DB2"], "DB2");
     /// ```
     fn contains(ctx: &Call, container: Dynamic, item: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::contains(ctx, &container, &item, true)?)
+        conclude(ctx, message, claims::contains(ctx, &container, &item, Claim::Positive)?)
     }
 
     /// Fails if an array has an element, or a string has a substring.
@@ -176,7 +168,7 @@ pub(crate) mod natives {
     /// assert::not_contains("all is well", "FAILED");
     /// ```
     fn not_contains(ctx: &Call, container: Dynamic, item: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::contains(ctx, &container, &item, false)?)
+        conclude(ctx, message, claims::contains(ctx, &container, &item, Claim::Negated)?)
     }
 
     /// Fails unless a map has a key, whatever its value is.
@@ -190,7 +182,7 @@ pub(crate) mod natives {
     /// assert::has_key(#{ leader: () }, "leader");
     /// ```
     fn has_key(ctx: &Call, actual: Dynamic, key: &str, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::has_key(&actual, key, true))
+        conclude(ctx, message, claims::has_key(&actual, key, Claim::Positive))
     }
 
     /// Fails if a map has a key.
@@ -204,7 +196,7 @@ pub(crate) mod natives {
     /// assert::has_no_key(#{ leader: "DB1" }, "error");
     /// ```
     fn has_no_key(ctx: &Call, actual: Dynamic, key: &str, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::has_key(&actual, key, false))
+        conclude(ctx, message, claims::has_key(&actual, key, Claim::Negated))
     }
 
     /// Fails unless an array, a map, a string or a blob has a length.
@@ -262,7 +254,7 @@ pub(crate) mod natives {
     /// assert::matches("PRMR-17", "^PRMR-[0-9]+$");
     /// ```
     fn matches(ctx: &Call, actual: Dynamic, pattern: &str, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::matches(&actual, pattern, true)?)
+        conclude(ctx, message, claims::matches(&actual, pattern, Claim::Positive)?)
     }
 
     /// Fails if a regular expression matches a part of a string.
@@ -278,7 +270,7 @@ pub(crate) mod natives {
     /// assert::not_matches("PRMR-17", "^AGNT-");
     /// ```
     fn not_matches(ctx: &Call, actual: Dynamic, pattern: &str, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::matches(&actual, pattern, false)?)
+        conclude(ctx, message, claims::matches(&actual, pattern, Claim::Negated)?)
     }
 
     /// Fails unless a value has a type.
@@ -294,7 +286,7 @@ pub(crate) mod natives {
     /// assert::type_is([1], "array");
     /// ```
     fn type_is(ctx: &Call, actual: Dynamic, expected: &str, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::has_type(ctx, &actual, expected, true))
+        conclude(ctx, message, claims::has_type(ctx, &actual, expected, Claim::Positive))
     }
 
     /// Fails if a value has a type.
@@ -309,7 +301,7 @@ pub(crate) mod natives {
     /// assert::type_is_not("1", "i64");
     /// ```
     fn type_is_not(ctx: &Call, actual: Dynamic, unexpected: &str, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::has_type(ctx, &actual, unexpected, false))
+        conclude(ctx, message, claims::has_type(ctx, &actual, unexpected, Claim::Negated))
     }
 
     /// Fails unless a value is `()`.
@@ -339,11 +331,8 @@ pub(crate) mod natives {
     /// assert::not_unit(#{ leader: "DB1" }.leader);
     /// ```
     fn not_unit(ctx: &Call, actual: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(
-            ctx,
-            message,
-            actual.is_unit().then(|| Failure::new("there is no value")),
-        )
+        let failure = actual.is_unit().then(|| Failure::new("there is no value"));
+        conclude(ctx, message, failure)
     }
 
     /// Fails unless a value is the float NaN.
@@ -358,11 +347,8 @@ pub(crate) mod natives {
     /// assert::is_nan(0.0 / 0.0);
     /// ```
     fn is_nan(ctx: &Call, actual: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(
-            ctx,
-            message,
-            claims::about(&actual, claims::is_nan(&actual), "is not NaN"),
-        )
+        let failure = claims::about(&actual, claims::is_nan(&actual), "is not NaN");
+        conclude(ctx, message, failure)
     }
 
     /// Fails if a value is the float NaN.
@@ -377,11 +363,8 @@ pub(crate) mod natives {
     /// assert::not_nan(1.5);
     /// ```
     fn not_nan(ctx: &Call, actual: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(
-            ctx,
-            message,
-            claims::is_nan(&actual).then(|| Failure::new("the value is NaN")),
-        )
+        let failure = claims::is_nan(&actual).then(|| Failure::new("the value is NaN"));
+        conclude(ctx, message, failure)
     }
 
     /// Fails unless a function throws.

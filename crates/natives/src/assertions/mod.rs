@@ -16,6 +16,7 @@ use std::any::TypeId;
 use agencysh_runtime::prelude::*;
 use rhai::Module;
 
+use self::claims::Claim;
 use crate::test::record_failure;
 
 /// The namespace whose assertions record their failures.
@@ -24,7 +25,7 @@ pub(crate) const CHECK: &str = "check";
 /// Optional text before that of the failure.
 type Message = Option<ImmutableString>;
 
-/// What a failed assertion reports.
+/// The report of a failed assertion.
 struct Failure {
     text: String,
     /// Members of the error's `context`.
@@ -56,6 +57,7 @@ impl Failure {
     }
 }
 
+/// Returns whether the script has called the assertion through `check`, not through `assert`.
 fn is_check(ctx: &Call) -> bool {
     ctx.fn_source() == Some(CHECK)
 }
@@ -85,7 +87,7 @@ pub(crate) fn register_short_form(module: &mut Module) {
     for types in [&types[..1], &types] {
         crate::add_global(module, "assert", types, |ctx, values| {
             crate::call(ctx, "assert", |run| {
-                let Some(failure) = claims::condition(ctx, run, values[0], true) else {
+                let Some(failure) = claims::condition(ctx, run, values[0], Claim::Positive) else {
                     return Ok(());
                 };
                 let message = values.get(1).map(ToString::to_string);
@@ -97,11 +99,12 @@ pub(crate) fn register_short_form(module: &mut Module) {
 
 /// Turns the doc comment of a function of `assert` into that of the same function of `check`.
 pub(crate) fn comment_for_check(comment: &str) -> String {
-    let returns = [") -> ()`", ") -> map`", ") -> never`"].into_iter();
-    returns
-        .fold(comment.to_owned(), |comment, result| {
-            comment.replace(result, ") -> boolean`")
-        })
+    let mut comment = comment.to_owned();
+    for result in [") -> ()`", ") -> map`", ") -> never`"] {
+        comment = comment.replace(result, ") -> boolean`");
+    }
+
+    comment
         .replace("assert::", "check::")
         .replace("\"assert.", "\"check.")
         .replace(

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use agencysh_runtime::prelude::*;
+use nix::sys::signal::Signal;
 
 use super::wait::wait_for;
 use super::{Action, Instance, Role, status_json};
@@ -25,7 +26,7 @@ fn supervised_id(instance: &Instance) -> Result<String> {
             "{} has no health status: only registered DB-servers and coordinators have one",
             server.name
         );
-        NativeError::arango("usage.role", 10, message)
+        NativeError::arango("usage.role", ErrorCode::BadParameter, message)
     })
 }
 
@@ -98,7 +99,7 @@ pub mod natives {
     /// assert(agency::current().exists("Current/DBServers/" + dbserver.id));
     /// ```
     fn kill(run: &Run, instance: &mut Instance, signal: Option<INT>) -> Result<()> {
-        let number = i32::try_from(signal.unwrap_or(9)).unwrap_or_default();
+        let number = i32::try_from(signal.unwrap_or(Signal::SIGKILL as INT)).unwrap_or_default();
         act(run, instance, Action::Kill(number))
     }
 
@@ -175,7 +176,8 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn wait_until_failed(run: &Run, instance: &mut Instance, options: CallOptions) -> Result<()> {
-        let (id, goal) = (supervised_id(instance)?, format!("{} to be FAILED", instance.name()));
+        let id = supervised_id(instance)?;
+        let goal = format!("{} to be FAILED", instance.name());
         wait_for(run, instance.cluster(), &goal, &options, |seen| {
             if seen.tree.server(&id).is_failed() {
                 Ok(())
@@ -200,7 +202,8 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn wait_until_healthy(run: &Run, instance: &mut Instance, options: CallOptions) -> Result<()> {
-        let (id, goal) = (supervised_id(instance)?, format!("{} to be healthy", instance.name()));
+        let id = supervised_id(instance)?;
+        let goal = format!("{} to be healthy", instance.name());
         wait_for(run, instance.cluster(), &goal, &options, |seen| seen.check_server(&id))
     }
 
@@ -230,7 +233,7 @@ pub mod natives {
     /// Errors: `cluster.no_log` (2) when the file cannot be read.
     ///
     /// ```rhai
-    /// assert_eq(cluster::current().find("agent1").log_tail(10), "");
+    /// print(cluster::current().find("agent1").log_tail(10));
     /// ```
     fn log_tail(run: &Run, instance: &mut Instance, max_lines: INT) -> Result<String> {
         let Some(path) = instance.server()?.log_file else {
@@ -239,14 +242,13 @@ pub mod natives {
 
         let log = run.permitted_host_path(&path)?.read().map_err(|error| {
             let message = format!("cannot read the log of {}: {error}", instance.name());
-            NativeError::arango("cluster.no_log", 2, message)
+            NativeError::arango("cluster.no_log", ErrorCode::SysError, message)
         })?;
 
         let log = String::from_utf8_lossy(&log);
         let lines: Vec<&str> = log.lines().collect();
-        let start = lines
-            .len()
-            .saturating_sub(usize::try_from(max_lines).unwrap_or_default());
+        let max_lines = usize::try_from(max_lines).unwrap_or_default();
+        let start = lines.len().saturating_sub(max_lines);
         Ok(lines[start..].join("\n"))
     }
 

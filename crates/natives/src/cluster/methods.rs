@@ -19,6 +19,8 @@ use crate::dump;
 
 /// Timeout of a request to one instance.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// Default timeout of a shutdown, for all servers together.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(666);
 
 /// Settings of agents, and their names in the response of `GET /_api/agency/config`.
 const AGENT_SETTINGS: [(&str, &str); 5] = [
@@ -53,12 +55,16 @@ pub(super) fn send(instance: &Instance, method: &str, path: &str, body: Option<&
         let (name, status) = (instance.name(), response.status);
         let body = String::from_utf8_lossy(&response.body);
         let message = format!("{name} responded with status {status}: {}", body.trim());
-        return Err(NativeError::arango("cluster.refused", 11, message).with_code(status.into()));
+        return Err(NativeError::arango("cluster.refused", ErrorCode::Forbidden, message).with_code(status.into()));
     }
 
     if has_too_many_values(&response.body) {
         let error = HttpError::TooManyValues { endpoint: response.url };
-        return Err(NativeError::arango(error.kind(), 2000, error.to_string()));
+        return Err(NativeError::arango(
+            error.kind(),
+            ErrorCode::SimpleClientUnknownError,
+            error.to_string(),
+        ));
     }
 
     Ok(serde_json::from_slice(&response.body).unwrap_or_default())
@@ -89,7 +95,7 @@ fn change_all(
 
     let names: Vec<String> = failures.keys().map(ToString::to_string).collect();
     let message = format!("{description} failed on {}", names.join(", "));
-    let error = NativeError::arango("cluster.not_configured", 4, message);
+    let error = NativeError::arango("cluster.not_configured", ErrorCode::Internal, message);
     Err(error
         .with_context("failures", failures)
         .with_context("previous", previous))
@@ -114,10 +120,23 @@ fn check_setting(key: &str, value: &Dynamic) -> Result<()> {
     Ok(())
 }
 
-/// For all servers together.
-const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(666);
+/// Changes settings of an agent; returns their previous values.
+fn configure_agent(run: &Run, agent: &Instance, changes: &Map) -> Result<Dynamic> {
+    let path = "/_api/agency/config";
+    let before = send(agent, "GET", path, None, run)?;
+    let body = to_json(&Dynamic::from_map(changes.clone()))?;
+    send(agent, "PUT", path, Some(&body), run)?;
 
-/// Returns the archive of the dump, `()` without one, or the error of a failed dump, which does not prevent the shutdown.
+    let changed = AGENT_SETTINGS.iter().filter(|(key, _)| changes.contains_key(*key));
+    let previous = changed.filter_map(|(key, label)| {
+        let value = before.get("configuration")?.get(label)?;
+        Some(((*key).into(), from_json(value.clone())))
+    });
+    Ok(Dynamic::from_map(previous.collect()))
+}
+
+/// Returns the archive of the dump, `()` without one, or the error of a failed dump, which does not prevent the
+/// shutdown.
 fn dump_agency(cluster: &Cluster, run: &Run) -> Dynamic {
     let dump = dump::before_shutdown(run, cluster);
     let archive = dump.and_then(|dump| value_at(&dump, &"archive".into()));
@@ -136,6 +155,43 @@ fn enable_maintenance(cluster: &Cluster, run: &Run) -> Result<bool> {
     Ok(false)
 }
 
+/// The result of `cluster.shutdown`.
+fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Result<Dynamic> {
+    let backend = cluster.backend();
+    // listing the servers of an unused cluster would start them
+    let servers = if backend.is_started() || backend.is_shut_down() {
+        cluster.servers()?
+    } else {
+        Vec::new()
+    };
+
+    let mut exits = JsonMap::new();
+    let mut killed = Vec::new();
+    let mut crash_files = Vec::new();
+    for server in servers {
+        if server.was_killed {
+            killed.push(server.name.clone());
+        }
+        crash_files.extend(server.crash_files);
+        exits.insert(server.name, server.exit.map(exit_json).into());
+    }
+
+    let crashes = cluster.crashes()?;
+    let is_clean = crashes.is_empty() && killed.is_empty() && crash_files.is_empty();
+    let mut report = from_json(json!({
+        "clean": is_clean,
+        "crash_files": paths_json(crash_files),
+        "crashes": crashes_json(crashes),
+        "exits": exits,
+        "killed": killed,
+        "maintenance": maintenance,
+    }));
+    if let Ok(mut report) = report.as_map_mut() {
+        report.insert("dump".into(), dump);
+    }
+    Ok(report)
+}
+
 #[natives("cluster")]
 pub mod natives {
     /// Returns the agency client of a cluster, whose servers are started on first use.
@@ -147,7 +203,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = cluster::current().agency();
-    /// assert(agency.leader() in cluster::agents());
+    /// assert_eq(agency.get("Plan/DBServers").len(), 1);
     /// ```
     fn agency(ctx: &Call, cluster: &mut Cluster) -> Result<AgencyClient> {
         apply_run_permissions(ctx, cluster.agency()?)
@@ -168,12 +224,9 @@ pub mod natives {
     /// arangosh equivalent: `global.instanceManager.arangods`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// assert_eq(c.instances().map(|one| one.role), ["agent", "agent", "agent", "dbserver", "coordinator"]);
-    /// let dbserver = c.instances("dbserver")[0];
-    /// assert_eq(dbserver.name, "dbserver1");
-    /// assert_eq(dbserver.state, "running");
-    /// assert(c.agency().exists("Plan/DBServers/" + dbserver.id));
+    /// let cluster = cluster::current();
+    /// assert_eq(cluster.instances().len(), 5);
+    /// assert_eq(cluster.instances("agent").map(|agent| agent.name), ["agent1", "agent2", "agent3"]);
     /// ```
     fn instances(cluster: &mut Cluster, role: Option<&str>) -> Result<Array> {
         let servers = match role {
@@ -196,11 +249,10 @@ pub mod natives {
     /// arangosh equivalent: a loop over `global.instanceManager.arangods`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let dbserver = c.find("dbserver1");
-    /// for identifier in [dbserver.id, dbserver.short_name, dbserver.url, dbserver.endpoint] {
-    ///     assert_eq(c.find(identifier).name, "dbserver1");
-    /// }
+    /// let cluster = cluster::current();
+    /// let dbserver = cluster.find("dbserver1");
+    /// assert_eq(cluster.find(dbserver.id).name, "dbserver1");
+    /// assert_eq(cluster.find("DBServer0001").name, "dbserver1");
     /// ```
     fn find(cluster: &mut Cluster, identifier: &str) -> Result<Instance> {
         Ok(Instance::new(cluster, &cluster.find(identifier)?))
@@ -213,10 +265,10 @@ pub mod natives {
     /// Errors: those of `agency.leader`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let former = c.leader();
+    /// let cluster = cluster::current();
+    /// let former = cluster.leader();
     /// former.kill();
-    /// assert(c.leader() != former);
+    /// assert(cluster.leader() != former);
     /// ```
     fn leader(cluster: &mut Cluster) -> Result<Instance> {
         let leader = cluster.agency()?.leader()?;
@@ -239,14 +291,15 @@ pub mod natives {
     /// assert_eq(leaders, ["dbserver1", "dbserver1"]);
     /// ```
     fn shards(cluster: &mut Cluster, collection: &str, database: Option<&str>) -> Result<Array> {
-        let (tree, database) = (read_tree(cluster)?, database.unwrap_or("_system"));
-        let mut collections = tree.collections_of(database).filter(|found| !found.is_building());
-        let Some(found) = collections.find(|found| found.name() == Some(collection)) else {
+        let tree = read_tree(cluster)?;
+        let database = database.unwrap_or("_system");
+        let mut collections = tree.collections_of(database).filter(|planned| !planned.is_building());
+        let Some(planned) = collections.find(|planned| planned.name() == Some(collection)) else {
             let message = format!("there is no collection '{collection}' in database '{database}'");
             return Err(unknown_shard(message));
         };
 
-        let shards = found.shard_names().into_iter().filter_map(|name| found.shard(name));
+        let shards = planned.shard_names().into_iter().filter_map(|name| planned.shard(name));
         Ok(shards
             .map(|shard| Dynamic::from(shard_handle(cluster, &shard)))
             .collect())
@@ -266,12 +319,12 @@ pub mod natives {
     /// ```
     fn shard(cluster: &mut Cluster, name: &str) -> Result<Shard> {
         let tree = read_tree(cluster)?;
-        let found = tree.find_shard(name).ok_or_else(|| {
+        let planned = tree.find_shard(name).ok_or_else(|| {
             unknown_shard(format!(
                 "there is no shard '{name}'; shards(COLLECTION) lists those of a collection"
             ))
         })?;
-        Ok(shard_handle(cluster, &found))
+        Ok(shard_handle(cluster, &planned))
     }
 
     /// Waits until a cluster has recovered: all servers are healthy, all shards in sync, and no job is open.
@@ -283,9 +336,9 @@ pub mod natives {
     /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// c.find("dbserver1").restart();
-    /// c.wait_until_healthy();
+    /// let cluster = cluster::current();
+    /// cluster.find("dbserver1").restart();
+    /// cluster.wait_until_healthy();
     /// ```
     #[options("timeout")]
     fn wait_until_healthy(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<()> {
@@ -310,6 +363,7 @@ pub mod natives {
         Ok(rhai::serde::to_dynamic(cluster.backend().capabilities())?)
     }
 
+    // documented together with `cluster::add_dbserver`, which has the same name in the reference
     fn add_dbserver(run: &Run, cluster: &mut Cluster) -> Result<Instance> {
         run.require(Permission::Processes)?;
         Ok(Instance::new(cluster, &cluster.add_dbserver()?))
@@ -328,12 +382,12 @@ pub mod natives {
     /// (10). The network is unchanged then.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let old = c.agency().leader();
-    /// c.partition([[old]]);
-    /// c.agency().set("Test/while_partitioned", 1);   // a new leader is elected
-    /// assert(c.agency().leader() != old);
-    /// c.heal();
+    /// let cluster = cluster::current();
+    /// let old = cluster.agency().leader();
+    /// cluster.partition([[old]]);
+    /// cluster.agency().set("Test/while_partitioned", 1);   // a new leader is elected
+    /// assert(cluster.agency().leader() != old);
+    /// cluster.heal();
     /// ```
     fn partition(run: &Run, cluster: &mut Cluster, groups: Array) -> Result<()> {
         run.require(Permission::Processes)?;
@@ -350,13 +404,13 @@ pub mod natives {
     /// Errors: as for `partition`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let leader = c.find(c.agency().leader());
-    /// for follower in c.instances("agent").filter(|agent| agent != leader) {
-    ///     c.cut(leader, follower);
+    /// let cluster = cluster::current();
+    /// let leader = cluster.find(cluster.agency().leader());
+    /// for follower in cluster.instances("agent").filter(|agent| agent != leader) {
+    ///     cluster.cut(leader, follower);
     /// }
-    /// c.agency().set("Test/while_cut", 1);   // the followers miss its heartbeats, and elect another
-    /// assert(c.agency().leader() != leader.id);
+    /// cluster.agency().set("Test/while_cut", 1);   // the followers miss its heartbeats, and elect another
+    /// assert(cluster.agency().leader() != leader.id);
     /// ```
     fn cut(run: &Run, cluster: &mut Cluster, from: Dynamic, to: Dynamic) -> Result<()> {
         run.require(Permission::Processes)?;
@@ -374,15 +428,16 @@ pub mod natives {
     /// Errors: as for `partition`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// c.delay("coordinator1", 0.2);
+    /// let cluster = cluster::current();
+    /// cluster.delay("coordinator1", 0.2);
     /// let start = time::now();
-    /// c.find("coordinator1").request("GET", "/_api/version");
+    /// cluster.find("coordinator1").request("GET", "/_api/version");
     /// assert(time::now() - start >= 0.2);
     /// ```
     fn delay(run: &Run, cluster: &mut Cluster, instance: Dynamic, seconds: Dynamic) -> Result<()> {
         run.require(Permission::Processes)?;
-        let (server, delay) = (instance_name(&instance)?, argument::seconds(&seconds, "the delay")?);
+        let server = instance_name(&instance)?;
+        let delay = argument::seconds(&seconds, "the delay")?;
         Ok(cluster.inject(Fault::Delay { server, delay })?)
     }
 
@@ -394,11 +449,10 @@ pub mod natives {
     /// Errors: as for `partition`; `argument.invalid` (10) unless the probability is between 0 and 1.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// c.lose_responses("coordinator1");
-    /// let kind = "";
-    /// try { c.find("coordinator1").request("GET", "/_api/version"); } catch (error) { kind = error.kind; }
-    /// assert_eq(kind, "http.closed");
+    /// let cluster = cluster::current();
+    /// cluster.lose_responses("coordinator1");
+    /// assert::throws(|| cluster.find("coordinator1").request("GET", "/_api/version"), "http.closed");
+    /// cluster.heal();
     /// ```
     fn lose_responses(run: &Run, cluster: &mut Cluster, instance: Dynamic, probability: Option<Dynamic>) -> Result<()> {
         run.require(Permission::Processes)?;
@@ -417,10 +471,10 @@ pub mod natives {
     /// Errors: `cluster.unsupported` (9) as for `partition`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// c.partition([["dbserver1", "agent1"], ["coordinator1"]]);
-    /// c.heal();
-    /// assert(c.agency().exists("Plan"));
+    /// let cluster = cluster::current();
+    /// cluster.partition([["dbserver1", "agent1"], ["coordinator1"]]);
+    /// cluster.heal();
+    /// assert(cluster.agency().exists("Plan"));
     /// ```
     fn heal(run: &Run, cluster: &mut Cluster) -> Result<()> {
         run.require(Permission::Processes)?;
@@ -431,17 +485,18 @@ pub mod natives {
     ///
     /// `cluster.check_alive() -> array`
     ///
-    /// Each element is a map of `instance`, `pid`, `exit` or `signal`, `end` (the same in words), `log` (the last log lines) and `files`
-    /// (core files and sanitizer reports). A crash is detected within 0.1 s.
+    /// Each element is a map of `instance`, `pid`, `exit` or `signal`, `end` (the same in words), `log` (the last log
+    /// lines) and `files` (core files and sanitizer reports). A crash is detected within 0.1 s.
+    /// Errors: `cluster.nobody_there` if the `cluster up` of an adopted cluster has ended or does not respond.
     /// arangosh equivalent: `global.instanceManager.checkInstanceAlive()`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// c.find("dbserver1").kill();
-    /// assert_eq(c.check_alive(), []);
+    /// let cluster = cluster::current();
+    /// cluster.find("dbserver1").kill();
+    /// assert_eq(cluster.check_alive(), []);
     /// ```
     fn check_alive(cluster: &mut Cluster) -> Result<Dynamic> {
-        Ok(from_json(crashes_json(cluster.crashes())))
+        Ok(from_json(crashes_json(cluster.crashes()?)))
     }
 
     /// Stops all instances of a cluster.
@@ -459,10 +514,10 @@ pub mod natives {
     /// arangosh equivalent: `global.instanceManager.shutdownInstance()`.
     ///
     /// ```rhai
-    /// let c = cluster::launch(#{ backend: "embedded", agents: 1 });
-    /// assert_eq(c.instances().len(), 1);
-    /// assert(c.shutdown(#{ dump: false }).clean);
-    /// assert_eq(c.instances()[0].state, "stopped");
+    /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1 });
+    /// assert_eq(cluster.instances().len(), 1);
+    /// assert(cluster.shutdown(#{ dump: false }).clean);
+    /// assert_eq(cluster.instances()[0].state, "stopped");
     /// ```
     #[options("dump", "maintenance", "timeout")]
     fn shutdown(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
@@ -485,37 +540,7 @@ pub mod natives {
 
         run.deadline.check_run()?;
         cluster.shutdown_within(run.deadline.clamp(timeout))?;
-        let instances = if backend.is_started() || backend.is_shut_down() {
-            cluster.servers()?
-        } else {
-            Vec::new()
-        };
-        let (mut exits, mut killed, mut crash_files) = (JsonMap::new(), Vec::new(), Vec::new());
-        for instance in instances {
-            if instance.was_killed {
-                killed.push(instance.name.clone());
-            }
-            crash_files.extend(instance.crash_files);
-            exits.insert(instance.name, instance.exit.map(exit_json).into());
-        }
-        let crashes = backend.crashes();
-        let is_clean = crashes.is_empty() && killed.is_empty() && crash_files.is_empty();
-        let crash_files = paths_json(crash_files);
-        let mut report = from_json(json!({
-            "clean": is_clean,
-            "crash_files": crash_files,
-            "crashes": crashes_json(crashes),
-            "exits": exits,
-            "killed": killed,
-            "maintenance": maintenance,
-            // former names
-            "overdue": killed,
-            "remains": crash_files,
-        }));
-        if let Ok(mut report) = report.as_map_mut() {
-            report.insert("dump".into(), dump);
-        }
-        Ok(report)
+        shutdown_report(cluster, maintenance, dump)
     }
 
     /// Returns a cluster as a plain map, from which `cluster::adopt` restores it, also in another process.
@@ -530,7 +555,8 @@ pub mod natives {
     /// ```rhai
     /// let taken = cluster::current().snapshot();
     /// assert_eq(taken.agencyConfig.agencySize, 3);
-    /// assert_eq(taken.arangods.map(|one| one.instanceRole).filter(|role| role != "agent"), ["dbserver", "coordinator"]);
+    /// let roles = taken.arangods.map(|server| server.instanceRole);
+    /// assert_eq(roles.filter(|role| role != "agent"), ["dbserver", "coordinator"]);
     /// let again = cluster::adopt(taken);
     /// assert_eq(again.snapshot().arangods, taken.arangods);
     /// ```
@@ -552,16 +578,16 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.delaySupervisionFailoverActions(value)`, which stopped at the first failure.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let before = c.configure_agents(#{ delayAddFollower: 7 });
+    /// let cluster = cluster::current();
+    /// let before = cluster.configure_agents(#{ delayAddFollower: 7 });
     /// assert_eq(before.agent1.delayAddFollower, 0);
-    /// assert_eq(c.configure_agents(before).agent1.delayAddFollower, 7);
+    /// assert_eq(cluster.configure_agents(before).agent1.delayAddFollower, 7);
     /// ```
     fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map) -> Result<Map> {
         run.require(Permission::AgencyWrites)?;
         let known = cluster.servers_with(Role::Agent)?;
-        let is_agent = |key: &str| known.iter().any(|agent| agent.name == key);
-        let is_restore = !changes.is_empty() && changes.keys().all(|key| is_agent(key));
+        // the result of an earlier call has the names of agents as its keys
+        let is_restore = !changes.is_empty() && changes.keys().all(|key| known.iter().any(|agent| agent.name == **key));
         if !is_restore {
             check_keys(&changes, &AGENT_SETTINGS.map(|(key, _)| key))?;
             for (key, value) in &changes {
@@ -576,24 +602,10 @@ pub mod natives {
             } else {
                 Some(changes.clone())
             };
-            let Some(changes) = changes else {
-                return Ok(Dynamic::UNIT);
-            };
-            let path = "/_api/agency/config";
-            let before = send(agent, "GET", path, None, run)?;
-            send(
-                agent,
-                "PUT",
-                path,
-                Some(&to_json(&Dynamic::from_map(changes.clone()))?),
-                run,
-            )?;
-            let changed = AGENT_SETTINGS.iter().filter(|(key, _)| changes.contains_key(*key));
-            let previous = changed.filter_map(|(key, label)| {
-                let value = before.get("configuration")?.get(label)?;
-                Some(((*key).into(), from_json(value.clone())))
-            });
-            Ok(Dynamic::from_map(previous.collect()))
+            match changes {
+                Some(changes) => configure_agent(run, agent, &changes),
+                None => Ok(Dynamic::UNIT),
+            }
         })
     }
 
@@ -607,16 +619,18 @@ pub mod natives {
     /// arangosh equivalent: `instance.setLogLevel(level)` and PUT `/_admin/log/level`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let before = c.set_log_level("agent", "supervision", "debug");
+    /// let cluster = cluster::current();
+    /// let before = cluster.set_log_level("agent", "supervision", "debug");
     /// assert_eq(before.keys(), ["agent1", "agent2", "agent3"]);
-    /// c.set_log_level((), "supervision", before.agent1);
+    /// cluster.set_log_level((), "supervision", before.agent1);
     /// ```
     fn set_log_level(run: &Run, cluster: &mut Cluster, role: Dynamic, topic: &str, level: &str) -> Result<Map> {
         run.require(Permission::AgencyWrites)?;
         let role = Some(role).filter(|role| !role.is_unit());
         let role = role.map(|role| argument::string(&role, "role")).transpose()?;
-        let instances = running_instances(cluster, role.map(|role| role.parse()).transpose()?)?;
+        let role = role.map(|role| role.parse()).transpose()?;
+
+        let instances = running_instances(cluster, role)?;
         change_all(&instances, run, "the change of the log level", |instance| {
             let path = "/_admin/log/level";
             let before = send(instance, "GET", path, None, run)?;

@@ -18,12 +18,13 @@ pub mod tools;
 mod wait;
 
 use agencysh_cluster::{Action, Cluster, Crash, Exit, Fault, Role, Server, State};
-pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, Instance, Shard};
 use agencysh_runtime::prelude::*;
+use properties::{crashes_json, exit_json, paths_json, port_of, status_json};
+use serde_json::{Value, json};
+
+pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, Instance, Shard};
 #[doc(hidden)]
 pub use properties::register;
-use properties::{crashes_json, exit_json, paths_json, status_json};
-use serde_json::{Value, json};
 
 /// The run's [`ClusterLauncher`] reads the values.
 const LAUNCH_OPTIONS: &[&str] = &[
@@ -59,6 +60,17 @@ fn act(run: &Run, server: &str, action: &Action) -> Result<()> {
     Ok(natives::current(run)?.act(server, action)?)
 }
 
+/// An element of the result of `cluster::servers`.
+fn server_summary(server: Server) -> Dynamic {
+    from_json(json!({
+        "id": server.id.unwrap_or_default(),
+        "name": server.name,
+        "role": server.role,
+        "url": server.url,
+        "state": server.state,
+    }))
+}
+
 #[natives("cluster")]
 pub mod natives {
     /// Starts a cluster, which is stopped at the end of the run unless the script does so before.
@@ -83,10 +95,10 @@ pub mod natives {
     /// arangosh equivalent: `new instanceManager(…).launchInstance()`.
     ///
     /// ```rhai
-    /// let c = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
-    /// assert_eq(c.backend, "embedded");
-    /// assert_eq(c.instances("dbserver").len(), 1);
-    /// assert(c.agency().exists("Plan/Version"));
+    /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
+    /// assert_eq(cluster.backend, "embedded");
+    /// assert_eq(cluster.instances("dbserver").len(), 1);
+    /// assert(cluster.agency().exists("Plan/Version"));
     /// ```
     #[required_options(LAUNCH_OPTIONS)]
     fn launch(run: &Run, options: CallOptions) -> Result<Cluster> {
@@ -170,7 +182,7 @@ pub mod natives {
     /// ```
     fn agents(run: &Run) -> Result<Array> {
         let mut instances = current(run)?.servers()?;
-        instances.retain(|one| one.role == Role::Agent && one.state == State::Running);
+        instances.retain(|server| server.role == Role::Agent && server.state == State::Running);
         Ok(instances
             .into_iter()
             .filter_map(|agent| agent.id.map(Dynamic::from))
@@ -191,17 +203,7 @@ pub mod natives {
     /// assert(agency::current().exists("Plan/DBServers/" + dbservers[0].id));
     /// ```
     fn servers(run: &Run) -> Result<Array> {
-        let instances = current(run)?.servers()?;
-        let server = |one: Server| {
-            from_json(json!({
-                "id": one.id.unwrap_or_default(),
-                "name": one.name,
-                "role": one.role,
-                "url": one.url,
-                "state": one.state,
-            }))
-        };
-        Ok(instances.into_iter().map(server).collect())
+        Ok(current(run)?.servers()?.into_iter().map(server_summary).collect())
     }
 
     /// Stops a server of the run's own cluster gracefully and waits until it has ended.
@@ -239,7 +241,7 @@ pub mod natives {
         act(run, server, &Action::KILL)
     }
 
-    /// Suspends a server of the run's own cluster, as SIGSTOP does a process: it sends nothing, and requests to it wait.
+    /// Suspends a server of the run's own cluster, as SIGSTOP does: it sends nothing, and requests to it wait.
     ///
     /// `cluster::suspend(server: string) -> ()`
     ///

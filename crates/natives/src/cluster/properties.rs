@@ -2,9 +2,8 @@
 
 use std::path::PathBuf;
 
-use agencysh_runtime::call;
-use agencysh_runtime::did_you_mean;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::{call, did_you_mean};
 use rhai::Module;
 use serde_json::{Map as JsonMap, Value};
 
@@ -13,6 +12,7 @@ use super::{Cluster, Crash, Exit, Instance, Server, Shard, State};
 /// Registers the types, their properties and operators.
 pub fn register(module: &mut Module) {
     module.set_custom_type::<Cluster>("Cluster");
+    // Rhai reads a property that has no getter through the indexer, which can suggest a name for an unknown one
     module.set_native_fn("index$get$", |ctx: Call, cluster: &mut Cluster, key: &str| {
         call(&ctx, "cluster", |_| cluster_property(cluster, key))
     });
@@ -43,9 +43,9 @@ pub fn register(module: &mut Module) {
     module.set_native_fn("!=", |a: Shard, b: Shard| Ok(a != b));
 }
 
-fn unknown_property(of: &str, key: &str, known: &[&str]) -> NativeError {
+fn unknown_property(owner: &str, key: &str, known: &[&str]) -> NativeError {
     let hint = did_you_mean(key, known).unwrap_or_else(|| format!("the properties are {}", known.join(", ")));
-    NativeError::bad_parameter(format!("{of} has no property '{key}': {hint}"))
+    NativeError::bad_parameter(format!("{owner} has no property '{key}': {hint}"))
 }
 
 fn cluster_property(cluster: &Cluster, key: &str) -> Result<Dynamic> {
@@ -53,13 +53,10 @@ fn cluster_property(cluster: &Cluster, key: &str) -> Result<Dynamic> {
         "number" => cluster.number().into(),
         "backend" => cluster.backend().kind().to_string().into(),
         "seed" => from_json(cluster.seed().into()),
-        "root" => from_json(to_lossy(cluster.backend().root())),
+        "root" => from_json(path_json(cluster.backend().root())),
         _ => {
-            return Err(unknown_property(
-                "a cluster",
-                key,
-                &["backend", "number", "root", "seed"],
-            ));
+            let known = ["backend", "number", "root", "seed"];
+            return Err(unknown_property("a cluster", key, &known));
         }
     })
 }
@@ -94,23 +91,28 @@ fn shard_property(shard: &Shard, key: &str) -> Result<Dynamic> {
     })
 }
 
-fn to_lossy(path: Option<PathBuf>) -> Value {
+fn path_json(path: Option<PathBuf>) -> Value {
     path.map(|path| path.to_string_lossy().into_owned()).into()
+}
+
+/// The port in the URL of a server.
+pub(super) fn port_of(server: &Server) -> Option<u16> {
+    server.url.rsplit(':').next()?.parse().ok()
 }
 
 /// The properties of an instance except `cluster` and `short_name`.
 pub(super) fn status_json(status: Server) -> JsonMap<String, Value> {
-    let port = status.url.rsplit(':').next().and_then(|port| port.parse::<u16>().ok());
+    let port = port_of(&status);
     // the pid of a stopped process may have been reused
     let pid = status.pid.filter(|_| status.state != State::Stopped);
 
     let properties = [
         ("arguments", status.arguments.into()),
-        ("data_dir", to_lossy(status.data_dir)),
+        ("data_dir", path_json(status.data_dir)),
         ("endpoint", status.endpoint.into()),
         ("exit_status", status.exit.map(exit_json).into()),
         ("id", status.id.into()),
-        ("log_file", to_lossy(status.log_file)),
+        ("log_file", path_json(status.log_file)),
         ("name", status.name.into()),
         ("pid", pid.into()),
         ("port", port.into()),
@@ -134,18 +136,19 @@ pub(super) fn exit_json(exit: Exit) -> JsonMap<String, Value> {
 }
 
 pub(super) fn crashes_json(crashes: Vec<Crash>) -> Value {
-    let crash = |crash: Crash| {
-        let mut members = exit_json(crash.exit);
-        members.insert("end".into(), crash.exit.to_string().into());
-        members.insert("files".into(), paths_json(crash.files));
-        members.insert("instance".into(), crash.server.into());
-        members.insert("log".into(), crash.log.into());
-        members.insert("pid".into(), crash.pid.into());
-        Value::Object(members)
-    };
-    crashes.into_iter().map(crash).collect()
+    crashes.into_iter().map(crash_json).collect()
+}
+
+fn crash_json(crash: Crash) -> Value {
+    let mut members = exit_json(crash.exit);
+    members.insert("end".into(), crash.exit.to_string().into());
+    members.insert("files".into(), paths_json(crash.files));
+    members.insert("instance".into(), crash.server.into());
+    members.insert("log".into(), crash.log.into());
+    members.insert("pid".into(), crash.pid.into());
+    Value::Object(members)
 }
 
 pub(super) fn paths_json(paths: Vec<PathBuf>) -> Value {
-    paths.into_iter().map(|path| to_lossy(Some(path))).collect()
+    paths.into_iter().map(|path| path_json(Some(path))).collect()
 }

@@ -15,10 +15,10 @@ pub(super) fn read_tree(cluster: &Cluster) -> Result<Tree> {
 
 /// The error for a shard or a collection that is not in the Plan.
 pub(super) fn unknown_shard(message: String) -> NativeError {
-    NativeError::arango("cluster.unknown_shard", 1203, message)
+    NativeError::arango("cluster.unknown_shard", ErrorCode::ArangoDataSourceNotFound, message)
 }
 
-/// Refers to a shard, whose present leader the script knows from now on.
+/// Creates the `Shard` of a script. It remembers the present leader, so that a later failover can be recognized.
 pub(super) fn shard_handle(cluster: &Cluster, shard: &PlannedShard<'_>) -> Shard {
     let collection = &shard.collection;
     Shard {
@@ -54,7 +54,7 @@ fn wait_for_shard<T>(
             Ok(planned) => check(seen, &planned)
                 .map(Ok)
                 .map_err(|missing| format!("{missing}; {}", seen.describe_shard(&planned))),
-            // A dropped shard does not come back.
+            // a dropped shard does not come back, so the wait ends
             Err(dropped) => Ok(Err(dropped)),
         }
     })?
@@ -79,7 +79,7 @@ pub mod natives {
         let tree = read_tree(&shard.cluster)?;
         let Some(id) = leader_of(&find_planned(shard, &tree)?) else {
             let message = format!("{shard} has no leader now; wait_for_failover() returns the next one");
-            return Err(NativeError::arango("cluster.no_leader", 4, message));
+            return Err(NativeError::arango("cluster.no_leader", ErrorCode::Internal, message));
         };
 
         *lock(&shard.known_leader) = Some(id.to_owned());
@@ -129,18 +129,13 @@ pub mod natives {
     #[options("timeout")]
     fn wait_for_failover(run: &Run, shard: &mut Shard, options: CallOptions) -> Result<Instance> {
         let former = lock(&shard.known_leader).clone();
-        let id = wait_for_shard(
-            run,
-            shard,
-            &format!("a failover of {shard}"),
-            &options,
-            |seen, planned| {
-                if let Some(former) = former.as_deref().filter(|id| leader_of(planned) == Some(id)) {
-                    return Err(format!("{} is still the leader", seen.name(former)));
-                }
-                seen.check_leader(planned).map(str::to_owned)
-            },
-        )?;
+        let goal = format!("a failover of {shard}");
+        let id = wait_for_shard(run, shard, &goal, &options, |seen, planned| {
+            if let Some(former) = former.as_deref().filter(|id| leader_of(planned) == Some(id)) {
+                return Err(format!("{} is still the leader", seen.name(former)));
+            }
+            seen.check_leader(planned).map(str::to_owned)
+        })?;
 
         *lock(&shard.known_leader) = Some(id.clone());
         find_instance(shard, &id)

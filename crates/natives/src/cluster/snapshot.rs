@@ -5,10 +5,11 @@ use std::path::Path;
 use agencysh_runtime::prelude::*;
 use serde_json::{Value, json};
 
-use super::{Cluster, Role, Server, State};
+use super::{Cluster, Role, Server, State, port_of};
 
 /// Replaces secrets.
 const MASKED: &str = "***";
+/// Keys of secrets whose names contain neither `secret` nor `password`.
 const SECRET_KEYS: [&str; 5] = ["JWT", "authHeaders", "jwt", "jwtFiles", "restKeyFile"];
 
 /// Version of the format.
@@ -20,32 +21,38 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let instances = cluster.servers()?;
     let options = backend.options();
     let flag = |key, default| options.get(key).and_then(Value::as_bool).unwrap_or(default);
-    let with_role = |role: Role| instances.iter().filter(|one| one.role == role).collect();
-    let (agents, coordinators): (Vec<_>, Vec<_>) = (with_role(Role::Agent), with_role(Role::Coordinator));
+
+    let agents = with_role(&instances, Role::Agent);
+    let coordinators = with_role(&instances, Role::Coordinator);
     let client_facing = if coordinators.is_empty() {
         &agents
     } else {
         &coordinators
     };
-    let uses_tls = instances.first().is_some_and(|one| one.url.starts_with("https:"));
+
+    let uses_tls = instances.first().is_some_and(|server| server.url.starts_with("https:"));
     let jwt_secret = Value::from(backend.jwt_secret());
     let jwt_file = options.get("jwt_secret_file").cloned().unwrap_or_default();
+    // these members are part of the cluster and of each of its instances
     let common = json!({
         "protocol": if uses_tls { "ssl" } else { "tcp" },
         "restKeyFile": jwt_file,
         "agencyConfig": {
             "agencySize": agents.len(),
             "agencyInstances": agents.len(),
-            "agentNames": collect(&agents, |one| &one.name),
+            "agentNames": collect(&agents, |agent| &agent.name),
             "supervision": flag("supervision", true),
             "waitForSync": flag("wait_for_sync", false),
             "agencyEndpoint": agents.first().map(|agent| &*agent.endpoint).unwrap_or_default(),
             "agentsLaunched": agents.iter().filter(|agent| agent.pid.is_some()).count(),
-            "urls": collect(&agents, |one| &one.url),
-            "endpoints": collect(&agents, |one| &one.endpoint),
+            "urls": collect(&agents, |agent| &agent.url),
+            "endpoints": collect(&agents, |agent| &agent.endpoint),
         },
     });
-    let of_instance = |one| merge(instance_json(one, &jwt_secret, &jwt_file), &common);
+
+    let arangods = instances
+        .iter()
+        .map(|server| merge(instance_json(server, &jwt_secret, &jwt_file), &common));
     let own = json!({
         "version": VERSION,
         "instanceCount": cluster.number(),
@@ -58,17 +65,23 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
             Value::Null => json!({}),
             secret => json!({ "jwt": secret }),
         },
-        "urls": collect(client_facing, |one| &one.url),
-        "url": client_facing.first().map(|one| &*one.url).unwrap_or_default(),
-        "endpoints": collect(client_facing, |one| &one.endpoint),
-        "endpoint": client_facing.first().map(|one| &*one.endpoint).unwrap_or_default(),
-        "arangods": instances.iter().map(of_instance).collect::<Value>(),
+        "urls": collect(client_facing, |server| &server.url),
+        "url": client_facing.first().map(|server| &*server.url).unwrap_or_default(),
+        "endpoints": collect(client_facing, |server| &server.endpoint),
+        "endpoint": client_facing.first().map(|server| &*server.endpoint).unwrap_or_default(),
+        "arangods": arangods.collect::<Value>(),
         "tcpdump": null,
     });
 
     let mut snapshot = merge(own, &common);
-    mask_secrets(&mut snapshot, with_secrets);
+    if !with_secrets {
+        mask_secrets(&mut snapshot);
+    }
     Ok(snapshot)
+}
+
+fn with_role(servers: &[Server], role: Role) -> Vec<&Server> {
+    servers.iter().filter(|server| server.role == role).collect()
 }
 
 fn merge(mut own: Value, common: &Value) -> Value {
@@ -80,6 +93,7 @@ fn merge(mut own: Value, common: &Value) -> Value {
 
 /// The name of the agency's leader; empty if there is none.
 fn leader(cluster: &Cluster, agents: &[&Server]) -> String {
+    // asking would wait for an election that cannot take place
     if agents.iter().all(|agent| agent.state != State::Running) {
         return String::new();
     }
@@ -94,34 +108,35 @@ fn leader(cluster: &Cluster, agents: &[&Server]) -> String {
 }
 
 fn collect(instances: &[&Server], field: fn(&Server) -> &String) -> Value {
-    instances.iter().map(|one| Value::from(field(one).clone())).collect()
+    instances
+        .iter()
+        .map(|server| Value::from(field(server).clone()))
+        .collect()
+}
+
+fn path_string(path: &Path) -> String {
+    path.to_string_lossy().into_owned()
 }
 
 fn instance_json(instance: &Server, jwt_secret: &Value, jwt_file: &Value) -> Value {
-    let to_string = |path: &Path| path.to_string_lossy().into_owned();
     let root = instance.data_dir.as_deref().and_then(Path::parent);
-    let directory = |name: &str| root.map(|root| to_string(&root.join(name)));
-    let port = instance
-        .url
-        .rsplit(':')
-        .next()
-        .and_then(|port| port.parse::<u16>().ok());
-    let is_up = instance.state.is_alive();
+    let directory = |name: &str| root.map(|root| path_string(&root.join(name)));
+
     json!({
         "name": instance.name,
         "instanceRole": instance.role,
         "message": "",
-        "rootDir": root.map(to_string),
+        "rootDir": root.map(path_string),
         "authHeaders": jwt_secret,
-        "upAndRunning": is_up,
+        "upAndRunning": instance.state.is_alive(),
         "suspended": instance.state == State::Suspended,
-        "port": port,
+        "port": port_of(instance),
         "url": instance.url,
         "endpoint": instance.endpoint,
-        "dataDir": instance.data_dir.as_deref().map(to_string),
+        "dataDir": instance.data_dir.as_deref().map(path_string),
         "appDir": directory("apps"),
         "tmpDir": directory("tmp"),
-        "logFile": instance.log_file.as_deref().map(to_string),
+        "logFile": instance.log_file.as_deref().map(path_string),
         "args": instance.arguments,
         "pid": instance.pid,
         "id": instance.id,
@@ -133,35 +148,41 @@ fn instance_json(instance: &Server, jwt_secret: &Value, jwt_file: &Value) -> Val
 }
 
 /// Masks secrets in objects, and the values of secret options in command-line arguments.
-fn mask_secrets(value: &mut Value, with_secrets: bool) {
+fn mask_secrets(value: &mut Value) {
     match value {
-        _ if with_secrets => {}
         Value::Object(members) => {
             for (key, value) in members.iter_mut().filter(|(_, value)| !value.is_null()) {
                 let is_secret = key.contains("secret") || key.contains("password");
                 if is_secret || SECRET_KEYS.contains(&key.as_str()) {
-                    *value = MASKED.into()
+                    *value = MASKED.into();
                 } else {
-                    mask_secrets(value, false)
+                    mask_secrets(value);
                 }
             }
         }
-        Value::Array(items) => {
-            let is_secret = |name: &str| name.contains("jwt-secret") || name.contains("password");
-            let mut is_next_secret = false;
-            for item in items {
-                let text = item.as_str().unwrap_or_default();
-                let is_option = is_secret(text) && !text.contains('=');
-                let is_value = std::mem::replace(&mut is_next_secret, is_option);
-                match text.split_once('=') {
-                    _ if is_value => *item = MASKED.into(),
-                    Some((name, _)) if is_secret(name) => *item = format!("{name}={MASKED}").into(),
-                    _ => mask_secrets(item, false),
-                }
-            }
-        }
+        Value::Array(items) => mask_arguments(items),
         _ => {}
     }
+}
+
+/// Masks the values of secret options, in the forms `--name value` and `--name=value`.
+fn mask_arguments(items: &mut [Value]) {
+    let mut follows_secret_option = false;
+    for item in items {
+        let text = item.as_str().unwrap_or_default();
+        let expects_secret = is_secret_option(text) && !text.contains('=');
+
+        match text.split_once('=') {
+            _ if follows_secret_option => *item = MASKED.into(),
+            Some((name, _)) if is_secret_option(name) => *item = format!("{name}={MASKED}").into(),
+            _ => mask_secrets(item),
+        }
+        follows_secret_option = expects_secret;
+    }
+}
+
+fn is_secret_option(name: &str) -> bool {
+    name.contains("jwt-secret") || name.contains("password")
 }
 
 #[cfg(test)]
@@ -180,8 +201,9 @@ mod tests {
             "--a",
             "b",
         ]);
-        let mut masked = json!({ "agent": words.clone() });
-        mask_secrets(&mut masked, false);
+
+        let mut masked = json!({ "agent": words });
+        mask_secrets(&mut masked);
         assert_eq!(
             masked["agent"],
             json!([
@@ -195,8 +217,5 @@ mod tests {
                 "b",
             ])
         );
-        let mut unmasked = words.clone();
-        mask_secrets(&mut unmasked, true);
-        assert_eq!(unmasked, words);
     }
 }

@@ -10,7 +10,8 @@ use agencysh_runtime::argument::as_integer;
 use agencysh_runtime::prelude::*;
 
 use super::{Cluster, Exit};
-use crate::process::start::{argument_strings, inherited_environment};
+use crate::env::inherited_environment;
+use crate::program_arguments::argument_strings;
 
 const CONNECTION_OPTIONS: &[&str] = &["server", "username", "password"];
 
@@ -33,16 +34,21 @@ struct BackgroundTools(Mutex<BTreeMap<INT, RunningTool>>);
 /// Kills the tools that a script has left in the background; returns names and pids of those that were running.
 pub(crate) fn kill_tools(run: &Run) -> Vec<String> {
     let tools: Arc<BackgroundTools> = run.extension();
-    let left = std::mem::take(&mut *lock(&tools.0));
-    let describe = |(pid, mut tool): (INT, RunningTool)| {
-        let is_running = matches!(tool.process.exit(), Ok(None));
-        is_running.then(|| format!("{} (process {pid})", tool.name))
-    };
-    left.into_iter().filter_map(describe).collect()
+    let remaining = std::mem::take(&mut *lock(&tools.0));
+
+    let mut killed = Vec::new();
+    // dropping a tool kills it
+    for (pid, mut tool) in remaining {
+        if matches!(tool.process.exit(), Ok(None)) {
+            killed.push(format!("{} (process {pid})", tool.name));
+        }
+    }
+    killed
 }
 
 fn io_error(error: io::Error) -> NativeError {
-    NativeError::arango("cluster.tool_start", 4, format!("cannot follow the tool: {error}"))
+    let message = format!("cannot follow the tool: {error}");
+    NativeError::arango("cluster.tool_start", ErrorCode::Internal, message)
 }
 
 impl RunningTool {
@@ -60,8 +66,10 @@ impl RunningTool {
         let process = cluster.start_tool(&call).map_err(|error| match error {
             ToolError::Cluster(error) => error.into(),
             ToolError::Unknown { .. } => NativeError::bad_parameter(error.to_string()),
-            ToolError::NotFound { .. } => NativeError::arango("cluster.tool_not_found", 14, error.to_string()),
-            _ => NativeError::arango("cluster.tool_start", 4, error.to_string()),
+            ToolError::NotFound { .. } => {
+                NativeError::arango("cluster.tool_not_found", ErrorCode::FileNotFound, error.to_string())
+            }
+            _ => NativeError::arango("cluster.tool_start", ErrorCode::Internal, error.to_string()),
         })?;
         Ok(Self {
             name: call.tool,
@@ -111,6 +119,7 @@ impl RunningTool {
     }
 
     fn stop(mut self, run: &Run, check: bool) -> Result<Map> {
+        // a tool that has ended by itself may have failed
         if self.process.exit().map_err(io_error)?.is_some() {
             return self.finish(run, None, check);
         }
@@ -144,7 +153,7 @@ impl RunningTool {
         } else {
             format!("{} {problem}; the end of its output:\n{tail}", self.name)
         };
-        Ok(NativeError::arango(kind, 4, message).with_context("output", output))
+        Ok(NativeError::arango(kind, ErrorCode::Internal, message).with_context("output", output))
     }
 }
 
@@ -172,15 +181,17 @@ pub mod natives {
     /// coordinator; `argument.invalid` (10) for another program; `permission.processes` (11).
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let dump = c.run_tool("arangodump", ["--output-directory", fixture_dir + "/dump"], #{ timeout: 60 });
+    /// let cluster = cluster::current();
+    /// let path = fs::temp_dir() + "/dump";
+    /// let dump = cluster.run_tool("arangodump", ["--output-directory", path], #{ timeout: 60 });
     /// print(dump.output);
-    /// c.run_tool("arangorestore", ["--input-directory", fixture_dir + "/dump"]);
+    /// cluster.run_tool("arangorestore", ["--input-directory", path]);
     /// ```
     #[options(CONNECTION_OPTIONS, "timeout", "check")]
     fn run_tool(run: &Run, cluster: &mut Cluster, tool: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
-        let (timeout, check) = (options.duration("timeout")?, options.bool("check", true)?);
+        let timeout = options.duration("timeout")?;
+        let check = options.bool("check", true)?;
         RunningTool::start(run, cluster, tool, &args, &options)?.finish(run, timeout, check)
     }
 
@@ -194,10 +205,10 @@ pub mod natives {
     /// Errors: those of `cluster.run_tool`, except `cluster.tool_failed` and `cluster.tool_timeout`.
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let load = c.start_tool("arangobench", ["--test-case", "document", "--duration", 600]);
-    /// c.find("dbserver1").restart();
-    /// print(c.stop_tool(load).output);
+    /// let cluster = cluster::current();
+    /// let load = cluster.start_tool("arangobench", ["--test-case", "document", "--duration", 600]);
+    /// cluster.find("dbserver1").restart();
+    /// print(cluster.stop_tool(load).output);
     /// ```
     #[options(CONNECTION_OPTIONS)]
     fn start_tool(run: &Run, cluster: &mut Cluster, tool: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
@@ -221,14 +232,15 @@ pub mod natives {
     /// has been returned before; `permission.processes` (11).
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let load = c.start_tool("arangobench", ["--requests", 1000]);
-    /// assert_eq(c.wait_tool(load, #{ timeout: 60 }).exit, 0);
+    /// let cluster = cluster::current();
+    /// let load = cluster.start_tool("arangobench", ["--requests", 1000]);
+    /// assert_eq(cluster.wait_tool(load, #{ timeout: 60 }).exit, 0);
     /// ```
     #[options("timeout", "check")]
     fn wait_tool(run: &Run, _cluster: &mut Cluster, started: Map, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
-        let (timeout, check) = (options.duration("timeout")?, options.bool("check", true)?);
+        let timeout = options.duration("timeout")?;
+        let check = options.bool("check", true)?;
         RunningTool::take(run, &started)?.finish(run, timeout, check)
     }
 
@@ -243,9 +255,9 @@ pub mod natives {
     /// `permission.processes` (11).
     ///
     /// ```rhai
-    /// let c = cluster::current();
-    /// let load = c.start_tool("arangobench", ["--duration", 600]);
-    /// let result = c.stop_tool(load);
+    /// let cluster = cluster::current();
+    /// let load = cluster.start_tool("arangobench", ["--duration", 600]);
+    /// let result = cluster.stop_tool(load);
     /// assert(result.stopped || result.exit == 0);
     /// ```
     #[options("check")]

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use agencysh_client::{AgencyClient, ClientError};
-use agencysh_model::{Job, Role as MemberRole, Shard, Tree};
+use agencysh_model::{Job, Role as MemberRole, Shard, Tree, paths};
 use agencysh_runtime::prelude::*;
 use serde_json::json;
 
@@ -24,9 +24,6 @@ const MAX_PAUSE: Duration = Duration::from_secs(1);
 /// Timeout of a read, so that an agency without a leader delays the end of a wait only briefly.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// In the transient store of the leading agent.
-const HEARTBEATS: &str = "/arango/Sync/ServerStates";
-
 /// The result of a wait, or what is still missing.
 pub(super) type Verdict<T = ()> = Result<T, String>;
 
@@ -36,15 +33,17 @@ struct Heartbeats(HashMap<String, (String, String)>);
 
 impl Heartbeats {
     fn read(&mut self, agency: &AgencyClient) -> Result<(), ClientError> {
-        let results = agency.transient(&[json!([HEARTBEATS])])?;
-        let servers = results.first().and_then(|tree| tree.pointer(HEARTBEATS)?.as_object());
+        let results = agency.transient(&[json!([paths::HEARTBEATS])])?;
+        let servers = results
+            .first()
+            .and_then(|tree| tree.pointer(paths::HEARTBEATS)?.as_object());
 
         for (id, heartbeat) in servers.into_iter().flatten() {
             let Some(time) = heartbeat["time"].as_str() else {
                 continue;
             };
-            let seen = self.0.entry(id.clone()).or_insert_with(|| (time.into(), time.into()));
-            time.clone_into(&mut seen.1);
+            let (_, latest) = self.0.entry(id.clone()).or_insert_with(|| (time.into(), time.into()));
+            time.clone_into(latest);
         }
         Ok(())
     }
@@ -105,13 +104,15 @@ impl Observation<'_> {
 
     /// The replicas of a shard with their health, and the job that changes it.
     pub(super) fn describe_shard(&self, shard: &Shard<'_>) -> String {
-        let replica = |id: &str| {
-            let lag = if is_in_sync(shard, id) { "" } else { " not in sync" };
-            format!("{}{lag}", self.describe(id))
-        };
-        let replicas: Vec<String> = replicas_of(shard).into_iter().map(replica).collect();
+        let replicas = replicas_of(shard).into_iter();
+        let replicas: Vec<String> = replicas.map(|id| self.describe_replica(shard, id)).collect();
         let job = shard.running_job().map(|id| format!("; job {id} is running"));
         format!("replicas: {}{}", replicas.join(", "), job.unwrap_or_default())
+    }
+
+    fn describe_replica(&self, shard: &Shard<'_>, id: &str) -> String {
+        let lag = if is_in_sync(shard, id) { "" } else { " not in sync" };
+        format!("{}{lag}", self.describe(id))
     }
 
     /// A DB-server or coordinator runs, is GOOD, and has sent a heartbeat during this wait.
@@ -157,7 +158,7 @@ impl Observation<'_> {
             return Err("a job is changing it".to_owned());
         }
 
-        // The supervision adds and removes followers only some time after the replication factor has changed.
+        // the supervision adds and removes followers only some time after the replication factor has changed
         let dbservers = self.tree.planned_servers(MemberRole::DbServer);
         let usable = dbservers.filter(|server| !server.is_cleaned()).count() as u64;
         let factor = shard
@@ -191,13 +192,14 @@ impl Observation<'_> {
 
         for shard in self.tree.shards() {
             self.check_in_sync(&shard).map_err(|missing| {
-                let (collection, replicas) = (shard.collection.full_name(), self.describe_shard(&shard));
+                let collection = shard.collection.full_name();
+                let replicas = self.describe_shard(&shard);
                 format!("shard {} of {collection}: {missing}; {replicas}", shard.name)
             })?;
         }
 
         match Job::all_open(&self.tree).next() {
-            Some(job) => Err(format!("a job of the type {} is open", job.kind())),
+            Some(job) => Err(format!("a job of the type {} is open", job.type_name())),
             None => Ok(()),
         }
     }
@@ -217,30 +219,31 @@ pub(super) fn wait_for<T>(
     let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
     let agency = cluster.agency()?.with_timeout(READ_TIMEOUT);
     let clock = run.deadline.environment();
-    let (start, mut heartbeats) = (clock.now(), Heartbeats::default());
+    let start = clock.now();
+    let mut heartbeats = Heartbeats::default();
     let mut reason = "the agency has not responded".to_owned();
 
     let (kind, cause) = loop {
-        // In this order, so that the tree is at least as new as the heartbeats.
+        // in this order, so that the tree is at least as new as the heartbeats
         match heartbeats.read(&agency).and_then(|()| agency.snapshot_of_tree()) {
             Ok(snapshot) => {
-                let (tree, servers) = (snapshot.tree, cluster.servers()?);
-                match check(&Observation {
-                    tree,
-                    servers,
+                let observation = Observation {
+                    tree: snapshot.tree,
+                    servers: cluster.servers()?,
                     heartbeats: &heartbeats,
-                }) {
+                };
+                match check(&observation) {
                     Ok(result) => return Ok(result),
                     Err(missing) => reason = missing,
                 }
             }
-            // The pause below reports it.
+            // the pause below reports it
             Err(ClientError::Stopped(_)) => {}
             Err(error) if is_temporary(&error) => reason = with_causes(&error),
             Err(error) => return Err(error.into()),
         }
 
-        // For the report of a test that runs out of time during the pause.
+        // for the report of a test that runs out of time during the pause
         let _waiting = note_wait(run, goal, reason.clone().into())?;
         let elapsed = clock.now().saturating_duration_since(start);
         let pause = (elapsed / 10)
@@ -262,6 +265,7 @@ pub(super) fn wait_for<T>(
         .with_context("reason", reason))
 }
 
+/// Returns whether the agency may recover from an error while the wait goes on.
 fn is_temporary(error: &ClientError) -> bool {
     let is_lost = matches!(
         error,

@@ -39,6 +39,7 @@ impl CommandLine {
             .into_iter()
             .map(|(code, meaning)| (code.to_string(), meaning.to_string()))
             .collect();
+        // by number: as keys of a map, 10 comes before 2
         exit_codes.sort_by_key(|(code, _)| code.parse::<u16>().unwrap_or(u16::MAX));
 
         Ok(Self {
@@ -68,7 +69,7 @@ impl CommandLine {
     pub fn values(&self, matches: &ArgMatches) -> Map {
         self.parameters
             .iter()
-            .map(|one| (one.name.as_str().into(), one.value(matches)))
+            .map(|parameter| (parameter.name.as_str().into(), parameter.value(matches)))
             .collect()
     }
 
@@ -91,15 +92,16 @@ impl CommandLine {
     }
 }
 
+/// Reads a member that is an array of maps; empty if it is missing.
 fn maps(options: &CallOptions, key: &str) -> Result<Vec<Map>> {
     let Some(value) = options.value(key)? else {
         return Ok(Vec::new());
     };
-    let wrong = || NativeError::wrong_type(format!("'{key}' must be an array of maps"));
-    let items = value.read_lock::<Array>().ok_or_else(wrong)?;
+    let not_maps = || NativeError::wrong_type(format!("'{key}' must be an array of maps"));
+    let items = value.read_lock::<Array>().ok_or_else(not_maps)?;
     items
         .iter()
-        .map(|item| item.clone().try_cast::<Map>().ok_or_else(wrong))
+        .map(|item| item.clone().try_cast::<Map>().ok_or_else(not_maps))
         .collect()
 }
 
@@ -146,6 +148,7 @@ pub(super) mod natives {
 
         match command.try_get_matches_from(words) {
             Ok(matches) => Ok(line.values(&matches).into()),
+            // clap returns the text of `--help` as an error
             Err(error) if !error.use_stderr() => {
                 run.write(&error.render().to_string());
                 Ok(exit(ctx, 0)?)
@@ -153,7 +156,7 @@ pub(super) mod natives {
             Err(error) => {
                 let text = error.render().to_string();
                 let message = text.strip_prefix("error: ").unwrap_or(&text).trim_end();
-                Err(NativeError::arango("usage.arguments", 10, message))
+                Err(NativeError::arango("usage.arguments", ErrorCode::BadParameter, message))
             }
         }
     }

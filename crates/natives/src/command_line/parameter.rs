@@ -61,11 +61,15 @@ impl Parameter {
             repeated,
             clap,
         } = Self::new(&options)?;
-        let short = options.string("short")?.map(|text| letter(&name, &text)).transpose()?;
+        let short = options
+            .string("short")?
+            .map(|text| short_name(&name, &text))
+            .transpose()?;
         let clap = clap.long(name.replace('_', "-")).short(short);
 
         let default = options.value("default")?.map(ToString::to_string);
         let values = options.strings("values")?.unwrap_or_default();
+        // without a placeholder the option is a flag
         let Some(placeholder) = options.string("value")? else {
             let takes_value = repeated || default.is_some() || !values.is_empty();
             ensure!(
@@ -112,9 +116,8 @@ impl Parameter {
     /// Reads the common keys of arguments and options.
     fn new(options: &CallOptions) -> Result<Self> {
         let name = options.string("name")?.unwrap_or_default();
-        let is_valid = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit() || letter == '_';
         ensure!(
-            name.starts_with(|letter: char| letter.is_ascii_lowercase()) && name.chars().all(is_valid),
+            is_valid_name(&name),
             "invalid name '{name}': use lower-case letters, digits and _"
         );
 
@@ -150,9 +153,9 @@ impl Parameter {
         }
 
         let mut values: Vec<Dynamic> = match self.value_type {
-            ValueType::Text => all::<String>(matches, id),
-            ValueType::Integer => all::<i64>(matches, id),
-            ValueType::Number => all::<f64>(matches, id),
+            ValueType::Text => parsed_values::<String>(matches, id),
+            ValueType::Integer => parsed_values::<i64>(matches, id),
+            ValueType::Number => parsed_values::<f64>(matches, id),
         };
         if self.repeated {
             values.into()
@@ -162,7 +165,14 @@ impl Parameter {
     }
 }
 
-fn all<T: Clone + Send + Sync + 'static + Into<Dynamic>>(matches: &ArgMatches, id: &str) -> Vec<Dynamic> {
+fn is_valid_name(name: &str) -> bool {
+    name.starts_with(|c: char| c.is_ascii_lowercase())
+        && name
+            .chars()
+            .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
+}
+
+fn parsed_values<T: Clone + Send + Sync + 'static + Into<Dynamic>>(matches: &ArgMatches, id: &str) -> Vec<Dynamic> {
     matches
         .get_many::<T>(id)
         .into_iter()
@@ -171,36 +181,40 @@ fn all<T: Clone + Send + Sync + 'static + Into<Dynamic>>(matches: &ArgMatches, i
         .collect()
 }
 
-/// Checks that names are unique, and that required arguments precede optional ones, repeated and trailing ones come last.
+/// Checks that names are unique, that required arguments precede optional ones, and that repeated and trailing ones
+/// come last.
 pub(super) fn check_parameters(parameters: &[Parameter]) -> Result<()> {
+    // the names of clap's own options
     let mut names = BTreeSet::from(["help", "version"]);
     let mut letters = BTreeSet::from(['h', 'V']);
-    let mut before: Option<&Parameter> = None;
-    for one in parameters {
-        let name = one.name.as_str();
+    let mut previous: Option<&Parameter> = None;
+    for parameter in parameters {
+        let name = parameter.name.as_str();
         ensure!(names.insert(name), "the name '{name}' is taken");
-        if let Some(letter) = one.clap.get_short().filter(|letter| !letters.insert(*letter)) {
+        if let Some(letter) = parameter.clap.get_short().filter(|letter| !letters.insert(*letter)) {
             bail!("the letter '{letter}' of '{name}' is taken");
         }
-        if !one.clap.is_positional() {
+        if !parameter.clap.is_positional() {
             continue;
         }
-        let out_of_turn = before.is_some_and(|before| {
-            before.clap.is_last_set()
-                || before.repeated && !one.clap.is_last_set()
-                || one.clap.is_required_set() && !before.clap.is_required_set()
+
+        let is_misplaced = previous.is_some_and(|previous| {
+            previous.clap.is_last_set()
+                || previous.repeated && !parameter.clap.is_last_set()
+                || parameter.clap.is_required_set() && !previous.clap.is_required_set()
         });
         ensure!(
-            !out_of_turn,
+            !is_misplaced,
             "the argument '{name}' cannot come here: required ones come first, repeated and trailing ones last"
         );
-        before = Some(one);
+        previous = Some(parameter);
     }
 
     Ok(())
 }
 
-fn letter(name: &str, text: &str) -> Result<char> {
+/// Parses the letter of a short option.
+fn short_name(name: &str, text: &str) -> Result<char> {
     let mut letters = text.chars();
     match (letters.next(), letters.next()) {
         (Some(letter), None) if letter.is_ascii_alphanumeric() => Ok(letter),

@@ -20,8 +20,9 @@ fn parsed(declaration: &str, words: &[&str]) -> Result<serde_json::Value, String
     let mut scope = Scope::new();
     scope.push("declaration", engine.parse_json(declaration, true).unwrap());
     scope.push("words", words.iter().map(|&word| word.into()).collect::<rhai::Array>());
-    let found = engine.eval_with_scope::<rhai::Dynamic>(&mut scope, "env::parse(declaration, words)");
-    match found.map_err(|error| *error) {
+    let result = engine.eval_with_scope::<rhai::Dynamic>(&mut scope, "env::parse(declaration, words)");
+
+    match result.map_err(|error| *error) {
         Ok(values) => Ok(to_json(&values).unwrap()),
         Err(EvalAltResult::ErrorTerminated(..)) => Ok(lock(&printed).clone().into()),
         Err(EvalAltResult::ErrorRuntime(error, _)) => {
@@ -34,20 +35,27 @@ fn parsed(declaration: &str, words: &[&str]) -> Result<serde_json::Value, String
 
 const WHOLE: &str = r#"{
     "about": "Does something.",
-    "arguments": [{"name": "path", "required": true}, {"name": "more", "repeated": true}, {"name": "words", "trailing": true}],
-    "options": [{"name": "all", "short": "a"}, {"name": "sort_by", "value": "KEY", "values": ["id", "name"], "default": "id"},
+    "arguments": [{"name": "path", "required": true}, {"name": "more", "repeated": true},
+        {"name": "words", "trailing": true}],
+    "options": [{"name": "all", "short": "a"},
+        {"name": "sort_by", "value": "KEY", "values": ["id", "name"], "default": "id"},
         {"name": "limit", "value": "N", "kind": "integer"}, {"name": "with", "value": "X", "repeated": true}],
     "examples": ["Plan"], "exit_codes": {"6": "refused", "0": "done"}}"#;
 
 #[test]
 fn every_parameter_has_a_value() {
     let given = parsed(WHOLE, &["Plan"]).unwrap();
-    let expected = serde_json::json!({"path": "Plan", "more": [], "words": [], "all": false, "sort_by": "id", "limit": null, "with": []});
+    let expected = serde_json::json!({
+        "path": "Plan", "more": [], "words": [], "all": false, "sort_by": "id", "limit": null, "with": [],
+    });
     assert_eq!(given, expected);
 
     let words = "-a Plan -3 x --limit -4 --sort-by name --with 1 --with 2 -- run --all".split(' ');
     let given = parsed(WHOLE, &words.collect::<Vec<_>>()).unwrap();
-    let expected = serde_json::json!({"path": "Plan", "more": ["-3", "x"], "words": ["run", "--all"], "all": true, "sort_by": "name", "limit": -4, "with": ["1", "2"]});
+    let expected = serde_json::json!({
+        "path": "Plan", "more": ["-3", "x"], "words": ["run", "--all"],
+        "all": true, "sort_by": "name", "limit": -4, "with": ["1", "2"],
+    });
     assert_eq!(given, expected);
 }
 
@@ -79,7 +87,7 @@ fn invalid_arguments_are_errors() {
 
 #[test]
 fn invalid_declarations_are_rejected() {
-    for (declaration, part) in [
+    let cases = [
         (r#"{"abuot": "x"}"#, "did you mean 'about'?"),
         (r#"{"arguments": [3]}"#, "array of maps"),
         (r#"{"arguments": [{"name": "Path"}]}"#, "invalid name 'Path'"),
@@ -112,7 +120,9 @@ fn invalid_declarations_are_rejected() {
             r#"{"options": [{"name": "a", "value": "A", "kind": "integer", "default": "y"}]}"#,
             "default 'y'",
         ),
-    ] {
+    ];
+
+    for (declaration, part) in cases {
         let error = parsed(declaration, &["x"]).unwrap_err();
         assert!(error.contains(part), "{declaration}: {error}");
     }

@@ -4,17 +4,16 @@ use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_client::deadline::{Deadline, Stop};
-use agencysh_client::dump::{
+use agencysh_cluster::Cluster;
+use agencysh_dump::{
     CompletedDump, DumpDeduplicator, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget,
     cluster_dump_stem, discover_agents, dump_agency, failure_dump_timeout,
 };
-use agencysh_cluster::Cluster;
 use agencysh_runtime::argument::string;
+use agencysh_runtime::cluster::{Clusters, Instance};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
 use serde_json::{Map as JsonMap, Value, json};
-
-use crate::cluster::{Clusters, Instance};
 
 /// Options of all functions that take a dump.
 pub(super) const COMMON_OPTIONS: &[&str] = &["output", "number", "format", "request_timeout", "test", "secrets"];
@@ -40,15 +39,16 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
             return Err(DumpError::UnknownAgent { agent, known }.into());
         }
     }
-    let (secrets, check) = (secrets(options)?, || run.deadline.check());
-    Ok(to_map(&dump_agency(
+
+    let completed = dump_agency(
         &client,
         &agents,
-        secrets,
+        secrets(options)?,
         &dump,
-        &check,
+        &|| run.deadline.check(),
         &mut |_| {},
-    )?))
+    )?;
+    Ok(to_map(&completed))
 }
 
 /// Calls `dump::if_not_yet` for a cluster that is about to shut down.
@@ -63,6 +63,7 @@ fn secrets(options: &CallOptions) -> Result<Vec<Vec<u8>>> {
     Ok(secrets.into_iter().map(String::into_bytes).collect())
 }
 
+/// Reads the options of a dump; the defaults of `number` and `output` are those of the cluster.
 fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: Option<String>) -> Result<DumpOptions> {
     let number = options.int("number")?.unwrap_or_else(|| source.number());
     let number = u64::try_from(number).map_err(|_| NativeError::bad_parameter("the number must not be negative"))?;
@@ -72,8 +73,9 @@ fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: O
         Some("json") => DumpFormat::Folder,
         Some(other) => bail!("the format must be zip, gzip or json, not '{other}'"),
     };
-    let of_cluster = source.options();
-    let output = of_cluster
+
+    let launch_options = source.options();
+    let output = launch_options
         .get("output_directory")
         .and_then(Value::as_str)
         .unwrap_or("out");
@@ -94,17 +96,21 @@ fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: O
     Ok(dump)
 }
 
+/// The result of a dump, as `dump::agency` documents it.
 fn to_map(dump: &CompletedDump) -> Map {
-    let agents = || dump.manifest.agents.iter();
-    let files = agents().flat_map(|agent| &agent.files).map(|file| &*file.name);
-    let errors = agents().flat_map(|agent| {
+    let agents = &dump.manifest.agents;
+    let files = agents.iter().flat_map(|agent| &agent.files).map(|file| &*file.name);
+    let errors = agents.iter().flat_map(|agent| {
         agent.errors.iter().map(|error| {
             let mut error = json!(error);
             error["agent"] = agent.name.clone().into();
             error
         })
     });
-    let skipped = agents().filter_map(|agent| Some(json!({ "agent": agent.name, "reason": agent.skipped.as_ref()? })));
+    let skipped = agents
+        .iter()
+        .filter_map(|agent| Some(json!({ "agent": agent.name, "reason": agent.skipped.as_ref()? })));
+
     let map = json!({
         "archive": dump.archive.to_string_lossy(),
         "files": files.chain(["manifest.json"]).collect::<Vec<_>>(),
@@ -124,8 +130,8 @@ impl DumpSource {
     /// Accepts a cluster, an agency, or the map of an agency manager with either.
     fn from_dynamic(run: &Run, value: &Dynamic) -> Result<Self> {
         let inner = value.read_lock::<Map>().and_then(|map| {
-            let member = |key: &str| map.get(key).filter(|value| !value.is_unit()).cloned();
-            member("cluster").or_else(|| member("agency"))
+            let mut members = ["cluster", "agency"].into_iter().filter_map(|key| map.get(key));
+            members.find(|member| !member.is_unit()).cloned()
         });
         let value = inner.unwrap_or_else(|| value.clone());
 
@@ -162,7 +168,7 @@ impl DumpSource {
             .unwrap_or_default()
     }
 
-    /// Returns a stable key.
+    /// Identifies the agency across calls, so that it is dumped only once for each reason.
     fn key(&self) -> String {
         match self {
             Self::Cluster(cluster) => cluster.number().to_string(),
@@ -217,12 +223,13 @@ fn agent_name(agent: &Dynamic) -> Result<String> {
 /// Returns whether `client` is connected to the agents of a running cluster.
 fn is_client_of(cluster: &Cluster, client: &AgencyClient) -> bool {
     let endpoints = client.endpoints();
-    cluster.backend().is_started()
-        && cluster
-            .agent_urls()
-            .unwrap_or_default()
-            .iter()
-            .any(|url| endpoints.contains(url))
+    // asking an unused cluster for its agents would start them
+    if !cluster.backend().is_started() {
+        return false;
+    }
+
+    let urls = cluster.agent_urls().unwrap_or_default();
+    urls.iter().any(|url| endpoints.contains(url))
 }
 
 #[natives("dump")]
@@ -242,7 +249,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = agency::current();
-    /// let options = #{ output: fixture_dir, test: "test_it" };
+    /// let options = #{ output: fs::temp_dir(), test: "test_it" };
     /// assert(dump::if_not_yet(agency, "test_failed", options).archive.ends_with(".zip"));
     /// assert_eq(dump::if_not_yet(agency, "test_failed", options), ());
     /// options.dump_agency_on_error = false;
@@ -257,8 +264,9 @@ pub mod natives {
         };
 
         let source = DumpSource::from_dynamic(run, &agency)?;
-        let of_cluster = source.options();
-        let is_enabled = |key| options.bool(key, of_cluster.get(key).and_then(Value::as_bool).unwrap_or(true));
+        let launch_options = source.options();
+        let is_enabled = |key| options.bool(key, launch_options.get(key).and_then(Value::as_bool).unwrap_or(true));
+
         if !is_enabled("dump_agency_on_error")?
             || reason == "shutdown" && !is_enabled("dump_agency_on_shutdown")?
             || source.cluster().is_some_and(|cluster| !cluster.backend().is_started())
@@ -278,11 +286,12 @@ pub mod natives {
             .unwrap_or(Duration::MAX)
             .min(dump.total_timeout);
         let deadline = run.deadline.independent_after(timeout);
-        let once = run
+
+        let completed = run
             .extension::<DumpDeduplicator>()
             .dump_once([&source.key(), reason, &test], || {
                 source.dump(secrets(&options)?, &dump, &deadline, &|| run.deadline.check_run())
             })?;
-        Ok(once.map_or(Dynamic::UNIT, |result| to_map(&result).into()))
+        Ok(completed.map_or(Dynamic::UNIT, |result| to_map(&result).into()))
     }
 }

@@ -1,4 +1,6 @@
 //! `dump`: creates and reads archives with the state of all agents.
+//!
+//! This file has the functions; `create` does the work of those that take a dump.
 
 #[doc(hidden)]
 pub mod create;
@@ -6,38 +8,52 @@ pub mod create;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use agencysh_agency::{CancelCheck, LenientParseError};
-use agencysh_client::dump::{DumpError, diff_trees};
-use agencysh_runtime::argument;
+use agencysh_agency::{CancelCheck, LenientParseError, diff_trees};
+use agencysh_dump::DumpError;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::resolve;
 use agencysh_runtime::tree::{script_value, to_tree};
-use agencysh_runtime::{cancel_check, stop_error};
+use agencysh_runtime::{argument, cancel_check, resolve, stop_error};
+use rhai::serde::to_dynamic;
+
 use create::COMMON_OPTIONS;
 pub(super) use create::before_shutdown;
-use rhai::serde::to_dynamic;
 
 /// Reads a file of a dump; `read` stops when its argument says so.
 pub(crate) fn read_part<T>(run: &Run, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T> {
-    read(&cancel_check(&run.deadline)).map_err(|error| match error {
+    read(&cancel_check(&run.deadline)).map_err(|error| read_error(run, error, NativeError::from))
+}
+
+/// Explains a cancelled or forbidden read; `convert` is for all other errors.
+fn read_error(run: &Run, error: DumpError, convert: fn(DumpError) -> NativeError) -> NativeError {
+    match error {
         DumpError::Malformed {
             source: LenientParseError::Cancelled,
             ..
         } => stop_error(run),
+        // the dump only knows that it may not read the file; the permission error says why
         DumpError::Forbidden { ref path } => run
             .permitted_path(path, FinalSymlink::Follow)
             .err()
             .unwrap_or_else(|| error.into()),
-        other => other.into(),
-    })
+        other => convert(other),
+    }
 }
 
 /// Opens a dump with the permissions of a run; `-` is the standard input.
 ///
 /// # Errors
 /// `dump.unreadable`, `dump.malformed`, `permission.files`.
+pub fn open_dump(run: &Run, path: &str) -> Result<agencysh_dump::Dump> {
+    open_dump_with(run, path, NativeError::from)
+}
+
+/// Like [`open_dump`]; `convert` decides how errors of the dump itself are reported.
 #[expect(clippy::disallowed_methods, reason = "the dump checks each file that it reads")]
-pub fn open_dump(run: &Run, path: &str) -> Result<agencysh_client::dump::Dump> {
+pub(crate) fn open_dump_with(
+    run: &Run,
+    path: &str,
+    convert: fn(DumpError) -> NativeError,
+) -> Result<agencysh_dump::Dump> {
     run.require(Permission::Files)?;
     let path = if path == "-" {
         PathBuf::from(path)
@@ -49,33 +65,47 @@ pub fn open_dump(run: &Run, path: &str) -> Result<agencysh_client::dump::Dump> {
     let run_permissions = run.with_same_permissions();
     let may_read =
         Arc::new(move |path: &Path| path == "-" || run_permissions.permitted_path(path, FinalSymlink::Follow).is_ok());
-    read_part(run, |check| {
-        agencysh_client::dump::Dump::open_restricted(&path, may_read, check)
-    })
+    agencysh_dump::Dump::open_restricted(&path, may_read, &cancel_check(&run.deadline))
+        .map_err(|error| read_error(run, error, convert))
+}
+
+/// Reads the tree of a `Dump`, or of the dump at a path; `subject` names the argument in errors.
+fn tree_of(run: &Run, source: &Dynamic, subject: &str, agent: Option<&str>) -> Result<agencysh_agency::Value> {
+    let dump = match source.clone().try_cast::<agencysh_dump::Dump>() {
+        Some(dump) => dump,
+        None => {
+            let path = argument::string(source, &format!("{subject}, unless it is a Dump,"))?;
+            open_dump(run, &path)?
+        }
+    };
+    read_part(run, |check| dump.tree(agent, check))
 }
 
 #[natives("dump")]
 pub mod natives {
     /// An open dump.
-    pub type Dump = agencysh_client::dump::Dump;
+    pub type Dump = agencysh_dump::Dump;
 
     /// Dumps the configuration, the state with the log, and the tree of every reachable agent, with secrets masked.
     ///
     /// `dump::agency(cluster: Cluster | Agency, options?: map) -> map`
     ///
-    /// `cluster` may also be a map with one under `cluster` or `agency`. Options: `output` (a directory; the cluster's `output_directory`, or "out"), `number`
-    /// (in the file name; the cluster's, 0 for agents alone), `format` ("zip", "gzip" or "json"), `request_timeout` (15 s, for each of three requests to an
-    /// agent), `timeout` (300 s, for the whole dump), `reason`, `test`, `secrets` (further strings to mask). Returns `archive`, its path; `files`, their names
-    /// in it; `errors`, an array of maps with `agent`, `file`, `kind`, `status`, `message`; `skipped`, an array of maps with `agent` and `reason`. Existing
-    /// files are not overwritten.
-    /// Errors: `dump.failed` (number 15) when the archive cannot be written; `permission.files` (11). Unreachable agents are listed in the result.
-    /// arangosh equivalent: `agencyMgr.dumpAgency()`, which overwrote earlier dumps.
+    /// `cluster` may also be a map with one under `cluster` or `agency`. Options: `output` (a directory; the cluster's
+    /// `output_directory`, or "out"), `number` (in the file name; the cluster's, 0 for agents alone), `format` ("zip",
+    /// "gzip" or "json"), `request_timeout` (15 s, for each of three requests to an agent), `timeout` (300 s, for the
+    /// whole dump), `reason`, `test`, `secrets` (further strings to mask). Returns `archive`, its path; `files`, their
+    /// names in it; `errors`, an array of maps with `agent`, `file`, `kind`, `status`, `message`; `skipped`, an array
+    /// of maps with `agent` and `reason`. Existing files are not overwritten.
+    /// Errors: `dump.failed` (number 15) when the archive cannot be written; `permission.files` (11). Unreachable
+    /// agents are listed in the result.
+    /// arangosh equivalent: `agencyMgr.dumpAgency()`, which overwrites earlier dumps.
     ///
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Test/password", "sesame");
-    /// let taken = dump::agency(agency, #{ output: fixture_dir, reason: "to see" });
-    /// assert_eq(taken.archive, `${fixture_dir}/agencydump_${cluster::current().number}.zip`);
+    /// let directory = fs::temp_dir();
+    /// let taken = dump::agency(agency, #{ output: directory, reason: "to see" });
+    /// assert_eq(taken.archive, `${directory}/agencydump_${cluster::current().number}.zip`);
     /// assert(taken.errors.is_empty() && "agencyPlan_agent1.json" in taken.files);
     /// assert_eq(dump::open(taken.archive).tree().arango.Test.password, "***");
     /// ```
@@ -95,7 +125,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = agency::current();
-    /// let taken = dump::agent(agency, agency.leader(), #{ output: fixture_dir, format: "json" });
+    /// let taken = dump::agent(agency, agency.leader(), #{ output: fs::temp_dir(), format: "json" });
     /// assert_eq(taken.files.len(), 4);
     /// assert(fs::exists(taken.archive + "/manifest.json"));
     /// ```
@@ -112,8 +142,9 @@ pub mod natives {
     /// Errors: `dump.unreadable` (number 14), `dump.malformed` (37), `permission.files` (11).
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/state.json", `{"agency": {"arango": {"a": 1}}, "log": []}`);
-    /// assert_eq(dump::open(fixture_dir + "/state.json").tree().arango.a, 1);
+    /// let path = fs::temp_dir() + "/state.json";
+    /// fs::write(path, `{"agency": {"arango": {"a": 1}}, "log": []}`);
+    /// assert_eq(dump::open(path).tree().arango.a, 1);
     /// ```
     fn open(run: &Run, path: &str) -> Result<Dump> {
         open_dump(run, path)
@@ -128,9 +159,10 @@ pub mod natives {
     /// Errors: those of `dump::open` and `tree`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.json", `{"agency": {"arango": {"a": 1, "b": 2}}}`);
-    /// fs::write(fixture_dir + "/b.json", `{"agency": {"arango": {"a": 3, "c": 2}}}`);
-    /// let found = dump::diff(fixture_dir + "/a.json", fixture_dir + "/b.json");
+    /// let directory = fs::temp_dir();
+    /// fs::write(directory + "/a.json", `{"agency": {"arango": {"a": 1, "b": 2}}}`);
+    /// fs::write(directory + "/b.json", `{"agency": {"arango": {"a": 3, "c": 2}}}`);
+    /// let found = dump::diff(directory + "/a.json", directory + "/b.json");
     /// assert_eq(found.len(), 3);
     /// assert_eq(found[0], #{ path: "/arango/a", before: 1, after: 3 });
     /// assert_eq(found[2], #{ path: "/arango/c", after: 2 });
@@ -138,19 +170,11 @@ pub mod natives {
     #[options("agent")]
     fn diff(run: &Run, before: Dynamic, after: Dynamic, options: CallOptions) -> Result<Array> {
         let agent = options.string("agent")?;
-        let tree_of = |side: &Dynamic, subject: &str| {
-            let dump = match side.clone().try_cast::<Dump>() {
-                Some(dump) => dump,
-                None => open(
-                    run,
-                    &argument::string(side, &format!("{subject}, unless it is a Dump,"))?,
-                )?,
-            };
-            read_part(run, |check| dump.tree(agent.as_deref(), check))
-        };
-        let (before, after) = (tree_of(&before, "the first dump")?, tree_of(&after, "the second dump")?);
+        let before = tree_of(run, &before, "the first dump", agent.as_deref())?;
+        let after = tree_of(run, &after, "the second dump", agent.as_deref())?;
+
         let changes = diff_trees(&before, &after, &cancel_check(&run.deadline)).map_err(|_| stop_error(run))?;
-        let found = changes.into_iter().map(|change| {
+        let maps = changes.into_iter().map(|change| {
             let mut map = Map::new();
             map.insert("path".into(), change.path.into());
             for (key, side) in [("before", change.before), ("after", change.after)] {
@@ -160,7 +184,7 @@ pub mod natives {
             }
             Ok(Dynamic::from(map))
         });
-        found.collect()
+        maps.collect()
     }
 
     /// Returns the agents in a dump.
@@ -171,7 +195,7 @@ pub mod natives {
     /// `errors` … Plain recordings and dumps through a coordinator list none.
     ///
     /// ```rhai
-    /// let taken = dump::agency(agency::current(), #{ output: fixture_dir });
+    /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// let agents = dump::open(taken.archive).agents();
     /// assert_eq(agents[0].name, "agent1");
     /// assert(agents[0].leader);
@@ -180,21 +204,6 @@ pub mod natives {
         let agents = dump.agents().iter();
         let agents = agents.filter(|agent| !agent.is_coordinator());
         agents.map(|agent| Ok(to_dynamic(agent)?)).collect()
-    }
-
-    /// Returns the manifest of a dump.
-    ///
-    /// `dump.manifest() -> map | ()`
-    ///
-    /// It has `reason`, `test`, `cluster`, `started`, `ended` (ISO 8601, UTC), `program`, `version`, `agents`; `()` when the dump has none.
-    ///
-    /// ```rhai
-    /// let taken = dump::agency(agency::current(), #{ output: fixture_dir, number: 7, reason: "to see" });
-    /// let manifest = dump::open(taken.archive).manifest();
-    /// assert_eq([manifest.cluster, manifest.reason], [7, "to see"]);
-    /// ```
-    fn manifest(dump: &mut Dump) -> Result<Dynamic> {
-        Ok(to_dynamic(dump.manifest())?)
     }
 
     /// Returns the tree of an agent, read-only.
@@ -207,7 +216,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// agency::current().set("Test/tree", 7);
-    /// let taken = dump::agency(agency::current(), #{ output: fixture_dir });
+    /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// assert_eq(dump::open(taken.archive).tree("agent1").arango.Test.tree, 7);
     /// ```
     fn tree(run: &Run, dump: &mut Dump, agent: Option<&str>) -> Result<Dynamic> {
@@ -222,7 +231,7 @@ pub mod natives {
     /// Errors: those of `tree`.
     ///
     /// ```rhai
-    /// let taken = dump::agency(agency::current(), #{ output: fixture_dir });
+    /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// let config = dump::open(taken.archive).config();
     /// assert_eq(config.leaderId, agency::current().leader());
     /// ```
@@ -240,7 +249,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// agency::current().set("Test/log", 7);
-    /// let taken = dump::agency(agency::current(), #{ output: fixture_dir });
+    /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// let log = dump::open(taken.archive).log();
     /// assert("/arango/Test/log" in log[-1].request);
     /// ```

@@ -11,17 +11,27 @@ use agencysh_runtime::temp_directory;
 
 use super::files::{open_non_blocking, parent_directory, run_until_deadline};
 use super::metadata::entry_names;
-use super::{CHUNK_BYTES, entry, fs_error, io_error, paths, resolve, resolve_no_follow};
+use super::{CHUNK_BYTES, entry, fs_error, io_error, not_a_directory, not_a_file, paths, resolve, resolve_no_follow};
+
+/// The error for a target that a copy or move cannot use.
+fn target_exists(action: &str, path: &Path, message: &str) -> NativeError {
+    fs_error("exists", ErrorCode::BadParameter, action, path, message)
+}
+
+/// Converts the errors of copying a file, which unlike those of [`io_error`] all have the same kind and number.
+fn copy_error(from: &Path) -> impl Fn(io::Error) -> NativeError {
+    move |error| match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(stop) => Stop::clone(stop).into(),
+        None => fs_error("failed", ErrorCode::BadParameter, "copying", from, &error.to_string()),
+    }
+}
 
 /// Copies a regular file with its mode and modification time.
 fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
-    let failed = |error: io::Error| match error.get_ref().and_then(|inner| inner.downcast_ref()) {
-        Some(stop) => Stop::clone(stop).into(),
-        None => fs_error("failed", 10, "copying", from, &error.to_string()),
-    };
-    let source = open_non_blocking(from).map_err(failed)?;
-    if !source.metadata().map_err(failed)?.is_file() {
-        return Err(fs_error("not_file", 10, "copying", from, "not a regular file"));
+    let failed = copy_error(from);
+    let source = open_non_blocking(from).map_err(&failed)?;
+    if !source.metadata().map_err(&failed)?.is_file() {
+        return Err(not_a_file("copying", from));
     }
 
     let target = if to.is_dir() {
@@ -29,9 +39,10 @@ fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> 
     } else {
         to.clone()
     };
+    // only the owner can read the copy until it is complete and gets the mode of the source
     let created = target.open(OpenOptions::new().write(true).create_new(true).mode(0o600));
     let copy = created.map_err(|error| match error.kind() {
-        ErrorKind::AlreadyExists => fs_error("exists", 10, "copying to", &target, "already exists"),
+        ErrorKind::AlreadyExists => target_exists("copying to", &target, "already exists"),
         _ => failed(error),
     })?;
 
@@ -60,7 +71,7 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     run.deadline.check_run()?;
     let metadata = fs::symlink_metadata(from).map_err(io_error("copying", from))?;
     if to.symlink_metadata().is_ok() {
-        return Err(fs_error("exists", 10, "copying to", to, "already exists"));
+        return Err(target_exists("copying to", to, "already exists"));
     }
 
     if metadata.is_symlink() {
@@ -70,21 +81,19 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     if !metadata.is_dir() {
         return copy_file(from, to, run);
     }
+
+    // a copy into itself would never end
     let real = parent_directory(to).canonicalize().ok().zip(from.canonicalize().ok());
     if real.is_some_and(|(parent, from)| parent.starts_with(from)) {
-        return Err(fs_error(
-            "exists",
-            10,
-            "copying to",
-            to,
-            "lies inside the directory to copy",
-        ));
+        return Err(target_exists("copying to", to, "lies inside the directory to copy"));
     }
 
     to.create_dir().map_err(io_error("creating directory", to))?;
     for name in entry_names(from, &run.deadline)? {
         copy_dir(&entry(run, from, &name)?, &entry(run, to, &name)?, run)?;
     }
+
+    // last, as the mode may forbid creating entries
     to.set_permissions(metadata.permissions())
         .map_err(io_error("copying to", to))
 }
@@ -97,7 +106,13 @@ const REMOVING_DIRECTORY: &str = "removing directory";
 /// Removes a file or link.
 fn remove_file(path: &PermittedPath) -> Result<()> {
     if fs::symlink_metadata(path).is_ok_and(|metadata| metadata.is_dir()) {
-        return Err(fs_error("failed", 2, "removing", path, "is a directory"));
+        return Err(fs_error(
+            "failed",
+            ErrorCode::SysError,
+            "removing",
+            path,
+            "is a directory",
+        ));
     }
     path.remove_file().map_err(io_error("removing", path))
 }
@@ -110,7 +125,13 @@ fn remove_dir_all(path: &Path, within: Option<&Path>, run: &Run) -> Result<()> {
 
     if within.is_some_and(|within| real == within || !real.starts_with(within)) {
         let message = "not below the temporary directory and not forced";
-        return Err(fs_error("outside_temp", 10, REMOVING_DIRECTORY, path, message));
+        return Err(fs_error(
+            "outside_temp",
+            ErrorCode::BadParameter,
+            REMOVING_DIRECTORY,
+            path,
+            message,
+        ));
     }
 
     let real = run.permitted_path(&real, FinalSymlink::Keep)?;
@@ -122,19 +143,11 @@ fn remove_dir_all(path: &Path, within: Option<&Path>, run: &Run) -> Result<()> {
 fn check_is_directory(path: &Path) -> Result<()> {
     // collecting the components drops a trailing slash, with which a link would stand for its target
     let bare: std::path::PathBuf = path.components().collect();
-    if fs::symlink_metadata(bare)
-        .map_err(io_error(REMOVING_DIRECTORY, path))?
-        .is_dir()
-    {
-        return Ok(());
+    let metadata = fs::symlink_metadata(bare).map_err(io_error(REMOVING_DIRECTORY, path))?;
+    if !metadata.is_dir() {
+        return Err(not_a_directory(REMOVING_DIRECTORY, path));
     }
-    Err(fs_error(
-        "not_directory",
-        10,
-        REMOVING_DIRECTORY,
-        path,
-        "not a directory",
-    ))
+    Ok(())
 }
 
 #[natives("fs")]
@@ -147,9 +160,10 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_REMOVE`, `fs.remove(path)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// fs::remove_file(fixture_dir + "/a.txt");
-    /// assert(!fs::exists(fixture_dir + "/a.txt"));
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "hello");
+    /// fs::remove_file(path);
+    /// assert(!fs::exists(path));
     /// ```
     fn remove_file(run: &Run, path: &str) -> Result<()> {
         super::remove_file(&resolve_no_follow(run, path)?)
@@ -165,18 +179,20 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_MOVE`, `fs.move(from, to)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// fs::rename(fixture_dir + "/a.txt", fixture_dir + "/b.txt");
-    /// assert_eq(fs::list(fixture_dir), ["b.txt"]);
+    /// let directory = fs::temp_dir();
+    /// fs::write(directory + "/notes.txt", "hello");
+    /// fs::rename(directory + "/notes.txt", directory + "/draft.txt");
+    /// assert_eq(fs::list(directory), ["draft.txt"]);
     /// ```
     fn rename(run: &Run, from: &str, to: &str) -> Result<()> {
         let (from, to) = (&resolve_no_follow(run, from)?, &resolve_no_follow(run, to)?);
         let metadata = fs::symlink_metadata(from).map_err(io_error("moving", from))?;
         if to.is_dir() {
-            return Err(fs_error("exists", 10, "moving to", to, "is a directory"));
+            return Err(target_exists("moving to", to, "is a directory"));
         }
 
         match from.rename(to) {
+            // between file systems, a move is a copy and a removal
             Err(error) if error.kind() == ErrorKind::CrossesDevices => {}
             result => return result.map_err(io_error("moving", from)),
         }
@@ -206,9 +222,10 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_COPY_FILE`, `fs.copyFile(from, to)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// fs::copy_file(fixture_dir + "/a.txt", fixture_dir + "/b.txt");
-    /// assert_eq(fs::read(fixture_dir + "/b.txt"), "hello");
+    /// let directory = fs::temp_dir();
+    /// fs::write(directory + "/notes.txt", "hello");
+    /// fs::copy_file(directory + "/notes.txt", directory + "/draft.txt");
+    /// assert_eq(fs::read(directory + "/draft.txt"), "hello");
     /// ```
     fn copy_file(run: &Run, from: &str, to: &str) -> Result<()> {
         super::copy_file(&resolve(run, from)?, &resolve(run, to)?, run)
@@ -224,10 +241,11 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_COPY_RECURSIVE`, `fs.copyRecursive(from, to)`.
     ///
     /// ```rhai
-    /// fs::create_dir(fixture_dir + "/d");
-    /// fs::write(fixture_dir + "/d/x", "1");
-    /// fs::copy_dir(fixture_dir + "/d", fixture_dir + "/e");
-    /// assert_eq(fs::read(fixture_dir + "/e/x"), "1");
+    /// let directory = fs::temp_dir();
+    /// fs::create_dir(directory + "/logs");
+    /// fs::write(directory + "/logs/agent.log", "started");
+    /// fs::copy_dir(directory + "/logs", directory + "/backup");
+    /// assert_eq(fs::read(directory + "/backup/agent.log"), "started");
     /// ```
     fn copy_dir(run: &Run, from: &str, to: &str) -> Result<()> {
         super::copy_dir(&resolve_no_follow(run, from)?, &resolve_no_follow(run, to)?, run)
@@ -243,9 +261,10 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_LINK_FILE`, `fs.linkFile(target, link)`.
     ///
     /// ```rhai
-    /// fs::symlink("nowhere", fixture_dir + "/l");
-    /// assert(fs::is_symlink(fixture_dir + "/l"));
-    /// assert(!fs::exists(fixture_dir + "/l"));
+    /// let directory = fs::temp_dir();
+    /// fs::write(directory + "/monday.log", "started");
+    /// fs::symlink("monday.log", directory + "/latest.log");
+    /// assert_eq(fs::read(directory + "/latest.log"), "started");
     /// ```
     fn symlink(run: &Run, target: &str, link: &str) -> Result<()> {
         let link = &resolve_no_follow(run, link)?;
@@ -261,9 +280,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_CHMOD`, `fs.chmod(path, mode)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// fs::set_mode(fixture_dir + "/a.txt", "0600");
-    /// fs::set_mode(fixture_dir + "/a.txt", 0o644);
+    /// let path = fs::temp_dir() + "/jwt-secret";
+    /// fs::write(path, "secret");
+    /// fs::set_mode(path, 0o600);
     /// ```
     fn set_mode(run: &Run, path: &str, mode: Dynamic) -> Result<()> {
         let path = &resolve(run, path)?;
@@ -281,8 +300,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_MAKE_DIRECTORY`, `fs.makeDirectory(path)`.
     ///
     /// ```rhai
-    /// fs::create_dir(fixture_dir + "/d");
-    /// assert(fs::is_dir(fixture_dir + "/d"));
+    /// let path = fs::temp_dir() + "/logs";
+    /// fs::create_dir(path);
+    /// assert(fs::is_dir(path));
     /// ```
     fn create_dir(run: &Run, path: &str) -> Result<()> {
         let path = &resolve(run, path)?;
@@ -297,9 +317,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_MAKE_DIRECTORY_RECURSIVE`, `fs.makeDirectoryRecursive(path)`.
     ///
     /// ```rhai
-    /// fs::create_dir_all(fixture_dir + "/d/e");
-    /// fs::create_dir_all(fixture_dir + "/d/e");
-    /// assert(fs::is_dir(fixture_dir + "/d/e"));
+    /// let path = fs::temp_dir() + "/reports/monday";
+    /// fs::create_dir_all(path);
+    /// assert(fs::is_dir(path));
     /// ```
     fn create_dir_all(run: &Run, path: &str) -> Result<()> {
         let path = &resolve(run, path)?;
@@ -315,9 +335,10 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_REMOVE_DIRECTORY`, `fs.removeDirectory(path)`.
     ///
     /// ```rhai
-    /// fs::create_dir(fixture_dir + "/d");
-    /// fs::remove_dir(fixture_dir + "/d");
-    /// assert(!fs::exists(fixture_dir + "/d"));
+    /// let path = fs::temp_dir() + "/logs";
+    /// fs::create_dir(path);
+    /// fs::remove_dir(path);
+    /// assert(!fs::exists(path));
     /// ```
     fn remove_dir(run: &Run, path: &str) -> Result<()> {
         let path = &resolve_no_follow(run, path)?;
@@ -335,9 +356,10 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_REMOVE_RECURSIVE_DIRECTORY`, `fs.removeDirectoryRecursive(path, force)`.
     ///
     /// ```rhai
-    /// fs::create_dir_all(fixture_dir + "/d/e");
-    /// fs::remove_dir_all(fixture_dir + "/d", true);
-    /// assert(!fs::exists(fixture_dir + "/d"));
+    /// let directory = fs::temp_dir();
+    /// fs::create_dir_all(directory + "/logs/old");
+    /// fs::remove_dir_all(directory + "/logs", true);
+    /// assert(!fs::exists(directory + "/logs"));
     /// ```
     fn remove_dir_all(run: &Run, path: &str, force: Option<bool>) -> Result<()> {
         let target = resolve_no_follow(run, path)?;
@@ -346,12 +368,13 @@ pub(crate) mod natives {
         } else {
             Some(temp_directory(run)?)
         };
-        if within
-            .as_ref()
-            .is_some_and(|within| within.as_os_str().len() < MIN_TEMP_PATH_BYTES)
+
+        if let Some(within) = &within
+            && within.as_os_str().len() < MIN_TEMP_PATH_BYTES
         {
             let message = "the path of the temporary directory is too short to remove trees in it";
-            return Err(NativeError::arango("fs.outside_temp", 10, message).with_context("path", path.to_owned()));
+            return Err(NativeError::arango("fs.outside_temp", ErrorCode::BadParameter, message)
+                .with_context("path", path.to_owned()));
         }
 
         super::remove_dir_all(&target, within.as_deref(), run)

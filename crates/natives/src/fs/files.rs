@@ -6,8 +6,9 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::{FileTypeExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use agencysh_client::detached::run_detached;
-use agencysh_client::{Deadline, POLL_INTERVAL};
+use agencysh_client::Deadline;
+use agencysh_os::POLL_INTERVAL;
+use agencysh_os::detached::run_detached;
 use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
@@ -49,6 +50,7 @@ pub(super) fn run_until_deadline(
     work: impl FnOnce() -> io::Result<()> + Send + 'static,
 ) -> io::Result<()> {
     let remaining = || deadline.check_run().map(|()| POLL_INTERVAL).map_err(io::Error::other);
+    // no work begins after the deadline
     remaining()?;
     run_detached(thread_name, work, remaining, |error| error)?
 }
@@ -211,7 +213,7 @@ impl StagedFile {
 
 /// The error for a file that would be overwritten.
 pub(crate) fn exists(action: &str, path: &Path) -> NativeError {
-    fs_error("exists", 16, action, path, "already exists")
+    fs_error("exists", ErrorCode::CannotOverwriteFile, action, path, "already exists")
 }
 
 /// Converts errors of writing a file.
@@ -220,7 +222,8 @@ pub(crate) fn cannot_write(action: &str, path: &Path) -> impl Fn(io::Error) -> N
         if is_stop(&error) {
             io_error(action, path)(error)
         } else {
-            fs_error("cannot_write", 15, action, path, &error.to_string())
+            let message = error.to_string();
+            fs_error("cannot_write", ErrorCode::CannotWriteFile, action, path, &message)
         }
     }
 }

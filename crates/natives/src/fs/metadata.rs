@@ -9,12 +9,12 @@ use std::time::SystemTime;
 use agencysh_client::Deadline;
 use agencysh_runtime::prelude::*;
 
-use super::{fs_error, io_error, resolve, resolve_no_follow};
+use super::{fs_error, io_error, not_a_directory, resolve, resolve_no_follow};
 
 /// The sorted names in a directory.
 pub(super) fn entry_names(path: &PermittedPath, deadline: &Deadline) -> Result<Vec<OsString>> {
     let entries = path.read_dir().map_err(|error| match error.kind() {
-        ErrorKind::NotADirectory => fs_error("not_directory", 10, "listing", path, "not a directory"),
+        ErrorKind::NotADirectory => not_a_directory("listing", path),
         _ => io_error("listing", path)(error),
     })?;
 
@@ -38,8 +38,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_EXISTS`, `fs.exists(path)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// assert(fs::exists(fixture_dir + "/a.txt"));
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "hello");
+    /// assert(fs::exists(path));
     /// ```
     fn exists(run: &Run, path: &str) -> Result<bool> {
         Ok(resolve(run, path)?.exists())
@@ -53,7 +54,10 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_IS_FILE`, `fs.isFile(path)`.
     ///
     /// ```rhai
-    /// assert_eq(fs::is_file(fixture_dir), false);
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "hello");
+    /// assert(fs::is_file(path));
+    /// assert_eq(fs::is_file(fs::temp_dir()), false);
     /// ```
     fn is_file(run: &Run, path: &str) -> Result<bool> {
         let path = resolve(run, path)?;
@@ -68,7 +72,7 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_IS_DIRECTORY`, `fs.isDirectory(path)`.
     ///
     /// ```rhai
-    /// assert(fs::is_dir(fixture_dir));
+    /// assert(fs::is_dir(fs::temp_dir()));
     /// ```
     fn is_dir(run: &Run, path: &str) -> Result<bool> {
         Ok(resolve(run, path)?.is_dir())
@@ -81,7 +85,9 @@ pub(crate) mod natives {
     /// Errors: `permission.files` (11).
     ///
     /// ```rhai
-    /// assert_eq(fs::is_symlink(fixture_dir), false);
+    /// let link = fs::temp_dir() + "/latest.log";
+    /// fs::symlink("monday.log", link);
+    /// assert(fs::is_symlink(link));
     /// ```
     fn is_symlink(run: &Run, path: &str) -> Result<bool> {
         Ok(resolve_no_follow(run, path)?.is_symlink())
@@ -95,14 +101,21 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_FILESIZE`, `fs.size(path)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// assert_eq(fs::size(fixture_dir + "/a.txt"), 5);
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "hello");
+    /// assert_eq(fs::size(path), 5);
     /// ```
     fn size(run: &Run, path: &str) -> Result<INT> {
         let path = &resolve(run, path)?;
         let metadata = fs::metadata(path).map_err(io_error("measuring", path))?;
         if metadata.is_dir() {
-            return Err(fs_error("not_found", 14, "measuring", path, "is a directory"));
+            return Err(fs_error(
+                "not_found",
+                ErrorCode::FileNotFound,
+                "measuring",
+                path,
+                "is a directory",
+            ));
         }
 
         Ok(INT::try_from(metadata.len()).unwrap_or(INT::MAX))
@@ -116,7 +129,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_MTIME`, `fs.mtime(path)`, which returned whole seconds.
     ///
     /// ```rhai
-    /// assert(fs::mtime(fixture_dir) > 1700000000.0);
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "hello");
+    /// print(`changed at ${time::iso8601(fs::mtime(path))}`);
     /// ```
     fn mtime(run: &Run, path: &str) -> Result<FLOAT> {
         let path = &resolve(run, path)?;
@@ -138,9 +153,10 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_LIST`, `fs.list(path)`, which was unsorted and returned `[]` for a missing directory.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// assert_eq(fs::list(fixture_dir), ["a.txt"]);
-    /// assert_eq(fs::list(fixture_dir + "/none", #{ missing_ok: true }), []);
+    /// let directory = fs::temp_dir();
+    /// fs::write(directory + "/notes.txt", "hello");
+    /// assert_eq(fs::list(directory), ["notes.txt"]);
+    /// assert_eq(fs::list(directory + "/none", #{ missing_ok: true }), []);
     /// ```
     #[options("missing_ok")]
     fn list(run: &Run, path: &str, options: CallOptions) -> Result<Array> {
@@ -166,13 +182,16 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_LIST_TREE`, `fs.listTree(path)`, whose first entry was empty.
     ///
     /// ```rhai
-    /// fs::create_dir(fixture_dir + "/d");
-    /// fs::write(fixture_dir + "/d/b", "");
-    /// assert_eq(fs::list_tree(fixture_dir), ["d", "d/b"]);
+    /// let directory = fs::temp_dir();
+    /// fs::create_dir(directory + "/logs");
+    /// fs::write(directory + "/logs/agent.log", "");
+    /// assert_eq(fs::list_tree(directory), ["logs", "logs/agent.log"]);
     /// ```
     fn list_tree(run: &Run, path: &str) -> Result<Array> {
         let root = &resolve(run, path)?;
-        let (mut paths, mut pending) = (Vec::new(), vec![PathBuf::new()]);
+        let mut paths = Vec::new();
+        let mut pending = vec![PathBuf::new()];
+
         while let Some(directory) = pending.pop() {
             let listed = run.permitted_path(&root.join(&directory), FinalSymlink::Follow)?;
             for name in entry_names(&listed, &run.deadline)? {

@@ -1,7 +1,11 @@
 //! `fs`: files, directories and paths.
 //!
-//! Each error names the path, and each operation stops at the deadline. Bulk operations check the run's deadline after each chunk. Only those
-//! that wait for another process, such as the reader of a pipe, also end at the script's own deadline: scripts must be able to clean up files after it.
+//! Each error names the path, and each operation stops at the deadline. Bulk operations check the run's deadline after
+//! each chunk. Only those that wait for another process, such as the reader of a pipe, also end at the script's own
+//! deadline: scripts must be able to clean up files after it.
+//!
+//! The functions are in `reading`, `records`, `writing`, `copy_move`, `metadata`, `paths`, `temporary` and `archives`.
+//! `files` has what they share.
 
 pub(super) mod archives;
 pub(super) mod copy_move;
@@ -16,26 +20,40 @@ pub(super) mod writing;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
+use nix::errno::Errno;
+
 use agencysh_client::Stop;
-pub use agencysh_runtime::TempDirectory;
 use agencysh_runtime::prelude::*;
+
+pub use agencysh_runtime::TempDirectory;
 pub(super) use agencysh_runtime::{resolve, resolve_no_follow};
 pub(super) use files::{StagedFile, cannot_write, exists};
-use nix::errno::Errno;
 pub(super) use reading::natives::read_blob;
 
 /// Bytes that are read, written or copied between two checks of the deadline.
 const CHUNK_BYTES: usize = 1 << 20;
+/// Size of the buffers for files that are read or written piece by piece.
+const BUFFER_BYTES: usize = 64 * 1024;
 
 /// The error `fs.<kind>`; `action` is a gerund such as "reading".
-fn fs_error(kind: &str, number: INT, action: &str, path: &Path, message: &str) -> NativeError {
+fn fs_error(kind: &str, code: ErrorCode, action: &str, path: &Path, message: &str) -> NativeError {
     let path = path.to_string_lossy();
-    NativeError::arango(
-        format!("fs.{kind}"),
-        number,
-        format!("{message}: while {action} {path}"),
+    NativeError::arango(format!("fs.{kind}"), code, format!("{message}: while {action} {path}"))
+        .with_context("path", path.into_owned())
+}
+
+fn not_a_file(action: &str, path: &Path) -> NativeError {
+    fs_error("not_file", ErrorCode::BadParameter, action, path, "not a regular file")
+}
+
+fn not_a_directory(action: &str, path: &Path) -> NativeError {
+    fs_error(
+        "not_directory",
+        ErrorCode::BadParameter,
+        action,
+        path,
+        "not a directory",
     )
-    .with_context("path", path.into_owned())
 }
 
 /// Converts I/O errors of an action on `path`; a passed deadline in them is raised as such.
@@ -44,13 +62,16 @@ pub(crate) fn io_error(action: &str, path: &Path) -> impl Fn(io::Error) -> Nativ
         if let Some(stop) = error.get_ref().and_then(|inner| inner.downcast_ref::<Stop>()) {
             return stop.clone().into();
         }
-        let (kind, number) = match error.kind() {
-            ErrorKind::NotFound => ("not_found", 14),
-            ErrorKind::AlreadyExists => ("exists", 27),
-            ErrorKind::PermissionDenied if error.raw_os_error() == Some(Errno::EPERM as i32) => ("forbidden", 11),
-            _ => ("failed", 2),
+
+        let (kind, code) = match error.kind() {
+            ErrorKind::NotFound => ("not_found", ErrorCode::FileNotFound),
+            ErrorKind::AlreadyExists => ("exists", ErrorCode::FileExists),
+            ErrorKind::PermissionDenied if error.raw_os_error() == Some(Errno::EPERM as i32) => {
+                ("forbidden", ErrorCode::Forbidden)
+            }
+            _ => ("failed", ErrorCode::SysError),
         };
-        with_errno(fs_error(kind, number, action, path, &error.to_string()), &error)
+        with_errno(fs_error(kind, code, action, path, &error.to_string()), &error)
     }
 }
 

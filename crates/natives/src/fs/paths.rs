@@ -2,8 +2,7 @@
 
 use std::path::Path;
 
-use agencysh_runtime::argument::as_integer;
-use agencysh_runtime::dispatch::type_with_article;
+use agencysh_runtime::argument::{as_integer, type_with_article};
 use agencysh_runtime::prelude::*;
 
 /// Parses permission bits: octal digits, or the number itself.
@@ -13,6 +12,7 @@ use agencysh_runtime::prelude::*;
 pub(super) fn parse_mode(mode: &Dynamic) -> Result<u32> {
     let bits = match (as_integer(mode), mode.read_lock::<ImmutableString>()) {
         (Some(number), _) => u32::try_from(number).ok(),
+        // `from_str_radix` would accept a leading plus sign
         (_, Some(digits)) if (1..=5).contains(&digits.len()) && !digits.starts_with('+') => {
             u32::from_str_radix(&digits, 8).ok()
         }
@@ -97,11 +97,14 @@ pub(crate) mod natives {
                 ".." if segments.last().is_some_and(|last| *last != "..") => {
                     segments.pop();
                 }
+                // the root is its own parent
                 ".." if is_absolute => {}
                 segment => segments.push(segment),
             }
         }
-        let mut normalized = format!("{}{}", if is_absolute { "/" } else { "" }, segments.join("/"));
+
+        let root = if is_absolute { "/" } else { "" };
+        let mut normalized = format!("{root}{}", segments.join("/"));
         if normalized.is_empty() {
             normalized.push('.');
         }
@@ -111,30 +114,32 @@ pub(crate) mod natives {
         normalized
     }
 
-    /// Joins a relative path to a base directory that it cannot leave.
+    /// Joins a relative path to a base directory, and rejects one that leaves it through `..`.
     ///
     /// `fs::safe_join(base: string, relative: string) -> string`
     ///
+    /// The check is lexical: a symbolic link below `base` can still lead outside.
     /// Errors: `fs.outside_base` (10) when `relative` is not below `base`.
     /// arangosh equivalent: `fs.safeJoin(base, relative)`.
     ///
     /// ```rhai
-    /// assert_eq(fs::safe_join("/a", "b/../c"), "/a/c");
-    /// let kind = "";
-    /// try { fs::safe_join("/a", "../b"); } catch (e) { kind = e.kind; }
-    /// assert_eq(kind, "fs.outside_base");
+    /// assert_eq(fs::safe_join("/srv/dumps", "old/../monday.zip"), "/srv/dumps/monday.zip");
+    /// assert::throws(|| fs::safe_join("/srv/dumps", "../secret"), "fs.outside_base");
     /// ```
     fn safe_join(base: &str, relative: &str) -> Result<String> {
         let inside = normalize(relative.trim_start_matches('/'));
         if inside == ".." || inside.starts_with("../") || inside.contains('\0') {
             let message = format!("'{relative}' is not below '{base}'");
-            return Err(NativeError::arango("fs.outside_base", 10, message).with_context("path", relative.to_owned()));
+            return Err(NativeError::arango("fs.outside_base", ErrorCode::BadParameter, message)
+                .with_context("path", relative.to_owned()));
         }
-        Ok(normalize(&if base.is_empty() {
+
+        let joined = if base.is_empty() {
             inside
         } else {
             format!("{base}/{inside}")
-        }))
+        };
+        Ok(normalize(&joined))
     }
 
     /// Makes a path absolute, relative to the working directory.
@@ -153,8 +158,12 @@ pub(crate) mod natives {
         if path.starts_with('/') {
             return Ok(path.to_owned());
         }
-        let directory = std::env::current_dir()
-            .map_err(|error| NativeError::arango("fs.failed", 2, format!("no working directory: {error}")))?;
+
+        let directory = std::env::current_dir().map_err(|error| {
+            let message = format!("no working directory: {error}");
+            NativeError::arango("fs.failed", ErrorCode::SysError, message)
+        })?;
+
         let path = if path.is_empty() {
             directory
         } else {

@@ -7,7 +7,7 @@ use agencysh_agency::json::utf16_to_utf8;
 use agencysh_runtime::prelude::*;
 
 use super::files::{DeadlineFile, DeadlineReader};
-use super::{fs_error, io_error, resolve};
+use super::{BUFFER_BYTES, fs_error, io_error, resolve};
 use crate::response::lossy_string;
 
 /// Maximum size of a file that is read whole.
@@ -18,27 +18,22 @@ fn read_text(run: &Run, path: &str) -> Result<String> {
 }
 
 fn too_large(action: &str, path: &Path) -> NativeError {
-    fs_error(
-        "too_large",
-        2,
-        action,
-        path,
-        &format!("more than {MAX_FILE_BYTES} bytes"),
-    )
+    let message = format!("more than {MAX_FILE_BYTES} bytes");
+    fs_error("too_large", ErrorCode::SysError, action, path, &message)
 }
 
 fn read_all(action: &str, path: &Path, reader: impl Read, expected_bytes: u64) -> Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(usize::try_from(expected_bytes).unwrap_or_default());
+    // one byte more shows that the limit is exceeded
     reader
         .take(MAX_FILE_BYTES + 1)
         .read_to_end(&mut bytes)
         .map_err(io_error(action, path))?;
 
     if bytes.len() as u64 > MAX_FILE_BYTES {
-        Err(too_large(action, path))
-    } else {
-        Ok(bytes)
+        return Err(too_large(action, path));
     }
+    Ok(bytes)
 }
 
 #[natives("fs")]
@@ -54,8 +49,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_READ`, `fs.read(path)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// assert_eq(fs::read(fixture_dir + "/a.txt"), "hello");
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "hello");
+    /// assert_eq(fs::read(path), "hello");
     /// ```
     fn read(run: &Run, path: &str) -> Result<String> {
         read_text(run, path)
@@ -70,8 +66,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_READ_BUFFER`, `fs.readBuffer(path)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// assert_eq(fs::read_blob(fixture_dir + "/a.txt").len, 5);
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "hello");
+    /// assert_eq(fs::read_blob(path).len, 5);
     /// ```
     fn read_blob(run: &Run, path: &str) -> Result<Blob> {
         let path = &resolve(run, path)?;
@@ -89,8 +86,9 @@ pub(crate) mod natives {
     /// Errors: `fs.not_found` (14); `fs.failed` (2); `permission.files` (11).
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/l", "a\r\nb");
-    /// assert_eq(fs::read_lines(fixture_dir + "/l"), ["a", "b"]);
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "a\r\nb");
+    /// assert_eq(fs::read_lines(path), ["a", "b"]);
     /// ```
     fn read_lines(run: &Run, path: &str) -> Result<Array> {
         Ok(read_text(run, path)?.lines().map(Into::into).collect())
@@ -105,14 +103,15 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_READ_GZIP`, `fs.readGzip(path)`.
     ///
     /// ```rhai
-    /// let kind = "";
-    /// fs::write(fixture_dir + "/x.gz", "plain");
-    /// try { fs::read_gzip(fixture_dir + "/x.gz"); } catch (e) { kind = e.kind; }
-    /// assert_eq(kind, "fs.failed");
+    /// let path = fs::temp_dir() + "/agent.log";
+    /// fs::write(path, "started");
+    /// process::run("gzip", [path]);
+    /// assert_eq(fs::read_gzip(path + ".gz"), "started");
     /// ```
     fn read_gzip(run: &Run, path: &str) -> Result<String> {
         let path = &resolve(run, path)?;
         let compressed = DeadlineFile::open(path, &run.deadline)?;
+        // a small file can unpack to much, so the output checks the deadline as well
         let reader = DeadlineReader::new(flate2::read::MultiGzDecoder::new(compressed), &run.deadline);
         read_all("unpacking", path, reader, 0).map(lossy_string)
     }
@@ -125,12 +124,13 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_ADLER32`, `fs.adler32(path)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/c", "abc");
-    /// assert_eq(fs::adler32(fixture_dir + "/c"), 38600999);
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "abc");
+    /// assert_eq(fs::adler32(path), 38600999);
     /// ```
     fn adler32(run: &Run, path: &str) -> Result<INT> {
         let path = &resolve(run, path)?;
-        let reader = BufReader::with_capacity(64 * 1024, DeadlineFile::open(path, &run.deadline)?);
+        let reader = BufReader::with_capacity(BUFFER_BYTES, DeadlineFile::open(path, &run.deadline)?);
         adler2::adler32(reader)
             .map(INT::from)
             .map_err(io_error("reading", path))

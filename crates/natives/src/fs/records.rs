@@ -1,15 +1,14 @@
 //! Built-in functions that read large files record by record.
 
 use std::io::{self, BufRead, BufReader, Read};
+use std::path::Path;
 
 use agencysh_runtime::prelude::*;
 use csv::{ByteRecord, ReaderBuilder};
 
 use super::files::DeadlineFile;
-use super::{fs_error, io_error, resolve};
-use crate::json;
-
-const BUFFER_BYTES: usize = 64 * 1024;
+use super::{BUFFER_BYTES, fs_error, io_error, resolve};
+use crate::json_parsing::parse_text;
 
 /// Calls a function of the script with a record and, if it has a second parameter, its number.
 fn call_with_record(ctx: &Call, action: &FnPtr, record: Dynamic, number: &mut INT) -> Result<()> {
@@ -74,6 +73,21 @@ fn ascii_character(option: &str, text: &str) -> Result<u8> {
     }
 }
 
+fn csv_error(path: &Path, error: csv::Error) -> NativeError {
+    let message = error.to_string();
+    match error.into_kind() {
+        csv::ErrorKind::Io(error) => io_error("reading", path)(error),
+        _ => fs_error("failed", ErrorCode::SysError, "reading", path, &message),
+    }
+}
+
+fn malformed_line(path: &Path, line_number: INT, message: &str) -> NativeError {
+    let message = format!("{message}: in line {line_number} of {}", path.display());
+    NativeError::arango("json.malformed", ErrorCode::MalformedJson, message)
+        .with_context("path", path.to_string_lossy().into_owned())
+        .with_context("line", line_number)
+}
+
 #[natives("fs")]
 pub(crate) mod natives {
     /// Calls a function with each row of a CSV file, which may be larger than memory.
@@ -89,10 +103,11 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_PROCESS_CSV_FILE`, `internal.processCsvFile(path, f, options)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/c", "a;\"b;c\"\n1;2\n");
-    /// let seen = [];
-    /// fs::each_csv_row(fixture_dir + "/c", |row, n| seen.push([n, row]), #{ separator: ";" });
-    /// assert_eq(seen, [[0, ["a", "b;c"]], [1, ["1", "2"]]]);
+    /// let path = fs::temp_dir() + "/stock.csv";
+    /// fs::write(path, "apples;7\npears;2\n");
+    /// let stock = #{};
+    /// fs::each_csv_row(path, |row, index| stock[row[0]] = parse_int(row[1]), #{ separator: ";" });
+    /// assert_eq(stock, #{ apples: 7, pears: 2 });
     /// ```
     #[options("separator", "quote")]
     fn each_csv_row(ctx: &Call, run: &Run, path: &str, f: FnPtr, options: CallOptions) -> Result<()> {
@@ -100,15 +115,13 @@ pub(crate) mod natives {
         let path = &resolve(run, path)?;
         let file = DeadlineFile::open(path, &run.deadline)?;
         let mut reader = builder.from_reader(RecordReader { file, record_bytes: 0 });
-        let failed = |error: csv::Error| {
-            let message = error.to_string();
-            match error.into_kind() {
-                csv::ErrorKind::Io(error) => io_error("reading", path)(error),
-                _ => fs_error("failed", 2, "reading", path, &message),
-            }
-        };
-        let (mut record, mut row_number) = (ByteRecord::new(), 0);
-        while reader.read_byte_record(&mut record).map_err(failed)? {
+
+        let mut record = ByteRecord::new();
+        let mut row_number = 0;
+        while reader
+            .read_byte_record(&mut record)
+            .map_err(|error| csv_error(path, error))?
+        {
             run.deadline.check_run()?;
             reader.get_mut().record_bytes = 0;
 
@@ -131,10 +144,11 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_PROCESS_JSON_FILE`, `internal.processJsonFile(path, f)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/l", "{\"a\": 1}\n\n[2]\n");
-    /// let seen = [];
-    /// fs::each_json_line(fixture_dir + "/l", |value, n| seen.push([n, value]));
-    /// assert_eq(seen, [[0, #{ a: 1 }], [1, [2]]]);
+    /// let path = fs::temp_dir() + "/orders.jsonl";
+    /// fs::write(path, "{\"coins\": 3}\n{\"coins\": 8}\n");
+    /// let total = 0;
+    /// fs::each_json_line(path, |order, index| total += order.coins);
+    /// assert_eq(total, 11);
     /// ```
     fn each_json_line(ctx: &Call, run: &Run, path: &str, f: FnPtr) -> Result<()> {
         let path = &resolve(run, path)?;
@@ -156,14 +170,10 @@ pub(crate) mod natives {
             if line.trim_ascii().is_empty() {
                 continue;
             }
-            let malformed = |message: &str| {
-                let message = format!("{message}: in line {line_number} of {}", path.display());
-                NativeError::arango("json.malformed", 37, message)
-                    .with_context("path", path.to_string_lossy().into_owned())
-                    .with_context("line", line_number)
-            };
-            let text = str::from_utf8(&line).map_err(|error| malformed(&error.to_string()))?;
-            let value = json::natives::parse(run, text.trim_end()).map_err(|error| malformed(error.message()))?;
+
+            let text = str::from_utf8(&line).map_err(|error| malformed_line(path, line_number, &error.to_string()))?;
+            let value = parse_text(run, text.trim_end().as_bytes())
+                .map_err(|error| malformed_line(path, line_number, error.message()))?;
             call_with_record(ctx, &f, value, &mut value_number)?;
         }
     }

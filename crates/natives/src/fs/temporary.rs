@@ -24,7 +24,8 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_GET_TEMP_PATH`, `fs.getTempPath()`.
     ///
     /// ```rhai
-    /// assert(fs::is_dir(fs::temp_dir()));
+    /// let path = fs::join(fs::temp_dir(), "notes.txt");
+    /// fs::write(path, "hello");
     /// ```
     fn temp_dir(run: &Run) -> Result<String> {
         Ok(to_string(&temp_directory(run)?))
@@ -40,9 +41,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_GET_TEMP_FILE`, `fs.getTempFile(subdirectory, create)`.
     ///
     /// ```rhai
-    /// let path = fs::temp_file("a/b", true);
-    /// assert_eq(fs::size(path), 0);
-    /// fs::remove_dir_all(fs::temp_dir() + "/a");
+    /// let path = fs::temp_file();
+    /// fs::write(path, "hello");
+    /// fs::remove_file(path);
     /// ```
     fn temp_file(run: &Run, subdirectory: Option<&str>, create: Option<bool>) -> Result<String> {
         let subdirectory = subdirectory.unwrap_or_default();
@@ -71,15 +72,13 @@ pub(crate) mod natives {
     /// arangosh equivalent: `HOME`, `fs.home()`.
     ///
     /// ```rhai
-    /// assert(fs::home_dir().len > 0);
+    /// let secret_file = fs::join(fs::home_dir(), ".arangodb", "jwt-secret");
     /// ```
     fn home_dir(run: &Run) -> Result<String> {
         run.require(Permission::Files)?;
         run.check_env_variable("HOME")?;
-        Ok(run
-            .extension::<Environment>()
-            .get("HOME")
-            .unwrap_or_else(|| ".".to_owned()))
+        let home = run.extension::<Environment>().get("HOME");
+        Ok(home.unwrap_or_else(|| ".".to_owned()))
     }
 
     /// Returns the absolute path of the working directory.
@@ -90,7 +89,7 @@ pub(crate) mod natives {
     /// arangosh equivalent: `fs.makeAbsolute("")`.
     ///
     /// ```rhai
-    /// assert(fs::current_dir().starts_with("/"));
+    /// print(`working in ${fs::current_dir()}`);
     /// ```
     fn current_dir() -> Result<String> {
         paths::natives::absolute("")

@@ -22,10 +22,13 @@ fn resolve_non_empty(run: &Run, path: &str) -> Result<PermittedPath> {
     resolve(run, path)
 }
 
+/// Writes a temporary file and renames it, so that no reader sees a part of the content.
 fn write_staged(path: &PermittedPath, content: &[u8], sync: bool, deadline: &Deadline) -> io::Result<()> {
     let mut staged = StagedFile::create_for(path)?;
     write_to(staged.file(), content, sync, deadline)?;
-    let directory = sync.then(|| staged.open_directory()).transpose()?;
+
+    // the rename is on disk only once its directory has been synced
+    let directory = if sync { Some(staged.open_directory()?) } else { None };
     staged.persist()?;
     directory.map_or(Ok(()), |directory| sync_to_disk(directory, deadline))
 }
@@ -37,10 +40,9 @@ fn write_to(mut file: &File, content: &[u8], sync: bool, deadline: &Deadline) ->
     }
 
     if sync {
-        sync_to_disk(file.try_clone()?, deadline)
-    } else {
-        Ok(())
+        sync_to_disk(file.try_clone()?, deadline)?;
     }
+    Ok(())
 }
 
 fn sync_to_disk(file: File, deadline: &Deadline) -> io::Result<()> {
@@ -60,13 +62,15 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_WRITE`, `fs.write(path, content, flush)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// fs::write(fixture_dir + "/a.txt", "new", #{ atomic: true, "sync": true });
-    /// assert_eq(fs::read(fixture_dir + "/a.txt"), "new");
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "hello");
+    /// fs::write(path, "new", #{ atomic: true, "sync": true });
+    /// assert_eq(fs::read(path), "new");
     /// ```
     #[options("sync", "atomic")]
     fn write(run: &Run, path: &str, content: Dynamic, options: CallOptions) -> Result<()> {
-        let (sync, atomic) = (options.bool("sync", false)?, options.bool("atomic", false)?);
+        let sync = options.bool("sync", false)?;
+        let atomic = options.bool("atomic", false)?;
         let path = &resolve_non_empty(run, path)?;
         let content = &bytes(&content, "content")?;
         let deadline = &run.deadline;
@@ -93,9 +97,10 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_APPEND`, `fs.append(path, content)`.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/a.txt", "hello");
-    /// fs::append(fixture_dir + "/a.txt", "!");
-    /// assert_eq(fs::read(fixture_dir + "/a.txt"), "hello!");
+    /// let path = fs::temp_dir() + "/notes.txt";
+    /// fs::write(path, "hello");
+    /// fs::append(path, "!");
+    /// assert_eq(fs::read(path), "hello!");
     /// ```
     fn append(run: &Run, path: &str, content: Dynamic) -> Result<()> {
         let path = &resolve_non_empty(run, path)?;

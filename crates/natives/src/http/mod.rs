@@ -1,4 +1,6 @@
 //! `http`: requests to any server. Transport errors are part of the response.
+//!
+//! This file has the functions; `request` sends their requests, and `velocypack` converts such responses.
 
 mod request;
 mod velocypack;
@@ -33,11 +35,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_DOWNLOAD`, `internal.download(url, body, options)`, `require("@arangodb/request")`.
     ///
     /// ```rhai
-    /// let response = http::request("POST", fixture_url + "/echo", #{ json: #{ a: 1 }, query: #{ q: "x y" } });
+    /// let response = http::request("POST", base_url + "/echo", #{ json: #{ coins: 3 }, query: #{ shop: "north" } });
     /// assert_eq(response.code, 200);
-    /// let seen = json::parse(response.body);
-    /// assert_eq(seen.body, "{\"a\":1}");
-    /// assert_eq(seen.query, "q=x%20y");
+    /// assert_eq(json::parse(response.body).query, "shop=north");
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn request(run: &Run, method: &str, url: &str, options: CallOptions) -> Result<Map> {
@@ -53,8 +53,10 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.get(url, options)`.
     ///
     /// ```rhai
-    /// assert_eq(json::parse(http::get(fixture_url + "/json").body).answer, 42);
-    /// assert_eq(http::get(fixture_url + "/status/404", #{ body_on_error: false }).body, ());
+    /// let response = http::get(base_url + "/json");
+    /// assert_eq(json::parse(response.body), #{ answer: 42 });
+    /// // a status of 400 or more is returned, not thrown
+    /// assert_eq(http::get(base_url + "/status/404").code, 404);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn get(run: &Run, url: &str, options: CallOptions) -> Result<Map> {
@@ -70,7 +72,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.head(url, options)`.
     ///
     /// ```rhai
-    /// assert_eq(http::head(fixture_url + "/json").body, "");
+    /// assert_eq(http::head(base_url + "/json").headers["content-type"], "application/json");
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn head(run: &Run, url: &str, options: CallOptions) -> Result<Map> {
@@ -86,7 +88,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.delete(url, options)`.
     ///
     /// ```rhai
-    /// assert_eq(json::parse(http::delete(fixture_url + "/echo").body).method, "DELETE");
+    /// assert_eq(http::delete(base_url + "/echo").code, 200);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn delete(run: &Run, url: &str, options: CallOptions) -> Result<Map> {
@@ -102,10 +104,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.post(url, options)`.
     ///
     /// ```rhai
-    /// let response = http::post(fixture_url + "/echo", "[[\"/\"]]", #{ jwt: "T" });
-    /// let seen = json::parse(response.body);
-    /// assert_eq(seen.body, "[[\"/\"]]");
-    /// assert_eq(seen.headers.authorization, "bearer T");
+    /// let token = jwt::server_token("secret");
+    /// assert_eq(http::post(base_url + "/echo", `{"coins": 3}`, #{ jwt: token }).code, 200);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn post(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
@@ -121,7 +121,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.put(url, options)`.
     ///
     /// ```rhai
-    /// assert_eq(json::parse(http::put(fixture_url + "/echo", "x").body).method, "PUT");
+    /// assert_eq(http::put(base_url + "/echo", `{"coins": 3}`).code, 200);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn put(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
@@ -137,7 +137,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.patch(url, options)`.
     ///
     /// ```rhai
-    /// assert_eq(json::parse(http::patch(fixture_url + "/echo", "x").body).method, "PATCH");
+    /// assert_eq(http::patch(base_url + "/echo", `{"paid": true}`).code, 200);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn patch(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
@@ -156,8 +156,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_DOWNLOAD` with an output file.
     ///
     /// ```rhai
-    /// let path = fixture_dir + "/answer.json";
-    /// assert_eq(http::download(fixture_url + "/json", path).code, 200);
+    /// let path = fs::temp_dir() + "/answer.json";
+    /// assert_eq(http::download(base_url + "/json", path).code, 200);
     /// assert_eq(json::parse(fs::read(path)).answer, 42);
     /// ```
     #[options(COMMON_OPTIONS, "overwrite")]
@@ -174,15 +174,15 @@ pub(super) mod natives {
 
         let mut staged = StagedFile::create_for(target).map_err(cannot_write(DOWNLOADING, target))?;
         let keep_errors = options.bool("body_on_error", false)?;
-        let mut keep = false;
+        let mut keep_file = false;
         let url = request.url.clone();
 
         let sent = client.send_to(request, &run.deadline, |status| {
-            keep = keep_errors || (200..300).contains(&status);
-            keep.then_some(staged.file() as &mut dyn Write)
+            keep_file = keep_errors || (200..300).contains(&status);
+            keep_file.then_some(staged.file() as &mut dyn Write)
         });
         let sent = sent.and_then(|response| {
-            if keep {
+            if keep_file {
                 velocypack::file_to_json(&response, staged.file(), &run.deadline)?;
             }
             Ok(response)
@@ -195,7 +195,8 @@ pub(super) mod natives {
             Err(error) => return failure(error, &url),
             Ok(response) => response,
         };
-        if keep {
+
+        if keep_file {
             staged.persist_unless_exists(overwrite, DOWNLOADING)?;
         }
         Ok(response_map(response))

@@ -15,9 +15,8 @@ use crate::fs::resolve;
 use crate::response::{lossy_string, response_map, to_map};
 use crate::transport::TransportError;
 
-/// Default timeout.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
-/// Supported HTTP methods.
+const DEFAULT_MAX_REDIRECTS: INT = 5;
 const HTTP_METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
 /// Options of all functions.
 pub(super) const COMMON_OPTIONS: &[&str] = &[
@@ -51,14 +50,15 @@ fn client(run: &Run, tls: TlsOptions) -> Result<HttpClient> {
     if let Some((_, client)) = clients.iter().find(|(known, _)| *known == tls) {
         return Ok(client.clone());
     }
-    let (timeout, hosts) = (DEFAULT_TIMEOUT, run.hosts()?);
+
     let options = HttpOptions {
-        timeout,
+        timeout: DEFAULT_TIMEOUT,
         tls: tls.clone(),
-        hosts,
+        hosts: run.hosts()?,
         ..HttpOptions::default()
     };
-    let client = HttpClient::new(options).map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
+    let client = HttpClient::new(options)
+        .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
     clients.push((tls, client.clone()));
     Ok(client)
 }
@@ -89,7 +89,7 @@ pub(super) fn prepare_request(
 
     request.auth = auth(options)?.or(user);
     request.timeout = Some(options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT));
-    let max_redirects = u32::try_from(options.int("max_redirects")?.unwrap_or(5))
+    let max_redirects = u32::try_from(options.int("max_redirects")?.unwrap_or(DEFAULT_MAX_REDIRECTS))
         .map_err(|_| NativeError::bad_parameter("option 'max_redirects' must not be negative"))?;
     let follow = options.bool("follow_redirects", true)? && run.may_follow_redirects(&request.method);
     request.max_redirects = if follow { max_redirects } else { 0 };
@@ -100,6 +100,12 @@ pub(super) fn prepare_request(
             .retain(|(name, _)| !name.eq_ignore_ascii_case("user-agent"));
         request.headers.push(("user-agent".to_owned(), agent));
     }
+
+    Ok((request, client(run, tls_options(run, options)?)?))
+}
+
+/// Reads the TLS options; `verify_depth` and `min_tls` are only validated.
+fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
     ensure!(
         options.int("verify_depth")?.is_none_or(|depth| depth >= 1),
         "option 'verify_depth' must be at least 1"
@@ -114,7 +120,7 @@ pub(super) fn prepare_request(
         .map(|file| resolve_ca_file(run, &file))
         .transpose()?;
     let insecure = !options.bool("verify_certificates", false)?;
-    Ok((request, client(run, TlsOptions { insecure, ca_file })?))
+    Ok(TlsOptions { insecure, ca_file })
 }
 
 /// Resolves a CA file. Only regular files: reading a pipe could block forever.
@@ -122,17 +128,19 @@ fn resolve_ca_file(run: &Run, file: &str) -> Result<PathBuf> {
     let path = resolve(run, file)?;
     if path.exists() && !path.is_file() {
         let message = format!("cannot use the CA file '{file}': not a regular file");
-        return Err(NativeError::arango("http.ca_file", 10, message).with_context("path", file.to_owned()));
+        let error = NativeError::arango("http.ca_file", ErrorCode::BadParameter, message);
+        return Err(error.with_context("path", file.to_owned()));
     }
     Ok(path.into())
 }
 
+fn bad_url(url: &str, reason: &str) -> NativeError {
+    NativeError::without_number("http.bad_url", ErrorName::SyntaxError, format!("'{url}' {reason}"))
+        .with_context("url", url.to_owned())
+}
+
 /// Validates a URL and removes its credentials.
 fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
-    let bad = |reason: &str| {
-        NativeError::without_number("http.bad_url", ErrorName::SyntaxError, format!("'{url}' {reason}"))
-            .with_context("url", url.to_owned())
-    };
     if url.starts_with('/') {
         let current = run.extension::<ArangoTarget>().current(&run.deadline)?;
         return Ok((format!("{}{url}", current.endpoint().url()), None));
@@ -140,19 +148,24 @@ fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
 
     let (scheme, rest) = url
         .split_once("://")
-        .ok_or_else(|| bad("is not a URL: it must begin with http:// or https://"))?;
+        .ok_or_else(|| bad_url(url, "is not a URL: it must begin with http:// or https://"))?;
     let scheme = match scheme.to_ascii_lowercase().as_str() {
         "http" | "h2" => "http",
         "https" | "h2s" => "https",
-        _ => return Err(bad("is not an HTTP URL; `http::endpoint_to_url` converts an endpoint")),
+        _ => {
+            return Err(bad_url(
+                url,
+                "is not an HTTP URL; `http::endpoint_to_url` converts an endpoint",
+            ));
+        }
     };
 
     let (user, rest) = split_credentials(rest);
-    let url = format!("{scheme}://{rest}");
-    match Endpoint::split_url(&url) {
-        Ok(_) => Ok((url, user)),
+    let without_credentials = format!("{scheme}://{rest}");
+    match Endpoint::split_url(&without_credentials) {
+        Ok(_) => Ok((without_credentials, user)),
         Err(error @ EndpointError::AnyAddress { .. }) => Err(NativeError::bad_parameter(error.to_string())),
-        Err(error) => Err(bad(&format!("cannot be requested: {error}"))),
+        Err(error) => Err(bad_url(url, &format!("cannot be requested: {error}"))),
     }
 }
 
@@ -165,29 +178,39 @@ fn split_credentials(rest: &str) -> (Option<Auth>, String) {
     };
 
     let (username, password) = user.split_once(':').unwrap_or((user, ""));
-    let decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
     let auth = Auth::Basic {
-        username: decoded(username),
-        password: decoded(password),
+        username: percent_decoded(username),
+        password: percent_decoded(password),
     };
     (Some(auth), format!("{host}{path}"))
+}
+
+fn percent_decoded(text: &str) -> String {
+    percent_decode_str(text).decode_utf8_lossy().into_owned()
+}
+
+fn percent_encoded(text: &str) -> String {
+    utf8_percent_encode(text, QUERY_ENCODE_SET).to_string()
 }
 
 fn append_query(url: &mut String, query: Option<Map>) {
     let Some(query) = query.filter(|query| !query.is_empty()) else {
         return;
     };
-    let encoded = |text: &str| utf8_percent_encode(text, QUERY_ENCODE_SET).to_string();
+
     let pairs: Vec<String> = query
         .iter()
-        .map(|(name, value)| format!("{}={}", encoded(name), encoded(&value.to_string())))
+        .map(|(name, value)| format!("{}={}", percent_encoded(name), percent_encoded(&value.to_string())))
         .collect();
+
+    // the query comes before the fragment
     let fragment = url.find('#').map(|at| url.split_off(at)).unwrap_or_default();
     url.push(if url.contains('?') { '&' } else { '?' });
     url.push_str(&pairs.join("&"));
     url.push_str(&fragment);
 }
 
+/// Sets the body from the argument, the option `body` or the option `json`, of which only one may have content.
 fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions) -> Result<()> {
     for body in body.into_iter().chain(options.value("body")?) {
         match bytes(body, "the body")? {
@@ -201,11 +224,11 @@ fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions
         ensure!(request.body.is_empty(), "give either a body or option 'json', not both");
         let text = serde_json::to_vec(&to_json(json)?);
         request.body = text.map_err(|error| NativeError::bad_parameter(error.to_string()))?;
-        if !request
+        let has_content_type = request
             .headers
             .iter()
-            .any(|(name, _)| name.eq_ignore_ascii_case("content-type"))
-        {
+            .any(|(name, _)| name.eq_ignore_ascii_case("content-type"));
+        if !has_content_type {
             request
                 .headers
                 .push(("content-type".to_owned(), "application/json".to_owned()));
@@ -230,6 +253,7 @@ fn auth(options: &CallOptions) -> Result<Option<Auth>> {
         .map(|username| Auth::Basic { username, password }))
 }
 
+/// Body of `http::request` and of the functions named after methods.
 pub(super) fn request(
     run: &Run,
     method: &str,

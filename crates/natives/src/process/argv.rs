@@ -2,7 +2,7 @@
 
 use agencysh_runtime::prelude::*;
 
-use super::start::scalar_to_string;
+use crate::program_arguments::scalar_to_string;
 
 /// Keys for arguments without a name.
 const SWITCHES: &str = "commandSwitches";
@@ -18,9 +18,27 @@ fn push_option(argv: &mut Vec<String>, name: &str, value: &Dynamic, equals: bool
 
     let value = scalar_to_string(value, &format!("the value of '{name}'"))?;
     if equals {
-        argv.push(format!("--{name}={value}"))
+        argv.push(format!("--{name}={value}"));
     } else {
-        argv.extend([format!("--{name}"), value])
+        argv.extend([format!("--{name}"), value]);
+    }
+    Ok(())
+}
+
+/// Appends switches; those of a single letter are joined into one argument at the end.
+fn push_switches(argv: &mut Vec<String>, switches: &[Dynamic]) -> Result<()> {
+    let mut letters = String::new();
+    for switch in switches {
+        let switch = scalar_to_string(switch, "each command switch")?;
+        if switch.chars().count() == 1 {
+            letters.push_str(&switch);
+        } else {
+            argv.push(switch);
+        }
+    }
+
+    if !letters.is_empty() {
+        argv.push(letters);
     }
     Ok(())
 }
@@ -34,6 +52,7 @@ fn insert(map: &mut Map, name: &str, value: &str) -> Result<()> {
     insert_nested(map, name, name, value)
 }
 
+/// `keys` is the part of `name` that is still to be followed.
 fn insert_nested(map: &mut Map, keys: &str, name: &str, value: &str) -> Result<()> {
     let Some((key, rest)) = keys.split_once(':') else {
         insert_value(map, keys, typed(value));
@@ -66,6 +85,7 @@ fn insert_value(map: &mut Map, name: &str, value: Dynamic) {
     }
 }
 
+/// Converts an argument to a boolean or an integer if it is one.
 fn typed(value: &str) -> Dynamic {
     match value {
         "true" => true.into(),
@@ -102,19 +122,7 @@ pub(crate) mod natives {
                         argv.push(scalar_to_string(argument, "each flat command")?);
                     }
                 }
-                (SWITCHES, Some(switches)) => {
-                    let mut letters = String::new();
-                    for switch in switches.iter() {
-                        let switch = scalar_to_string(switch, "each command switch")?;
-                        match switch.chars().count() {
-                            1 => letters.push_str(&switch),
-                            _ => argv.push(switch),
-                        }
-                    }
-                    if !letters.is_empty() {
-                        argv.push(letters);
-                    }
-                }
+                (SWITCHES, Some(switches)) => push_switches(&mut argv, &switches)?,
                 (POSITIONAL | SWITCHES, None) => return Err(wrong_type(key, "an array", value)),
                 (_, Some(values)) => {
                     for value in values.iter() {
@@ -144,7 +152,7 @@ pub(crate) mod natives {
     fn parse_argv(args: Array) -> Result<Map> {
         let argv: Vec<String> = args
             .iter()
-            .map(|one| scalar_to_string(one, "each argument"))
+            .map(|argument| scalar_to_string(argument, "each argument"))
             .collect::<Result<_>>()?;
 
         let mut map = Map::new();

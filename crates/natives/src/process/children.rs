@@ -9,7 +9,8 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use agencysh_client::{Deadline, POLL_INTERVAL};
+use agencysh_client::Deadline;
+use agencysh_os::POLL_INTERVAL;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
@@ -79,6 +80,7 @@ impl Child {
             .retain(|pipe| !read_available(pipe, &mut Vec::new(), MAX_PIPE_CAPACITY));
     }
 
+    /// Collects the changes of state without waiting; at the end, closes the pipes and triggers the monitor.
     fn update_state(&mut self) {
         let had_ended = self.state.has_ended();
         let options = WaitOptions::NOHANG | WaitOptions::UNTRACED | WaitOptions::CONTINUED;
@@ -142,6 +144,7 @@ impl ChildTable {
     }
 }
 
+/// The table, and the signal that wakes its thread when a child or a monitor is added, or the table is closed.
 #[derive(Debug, Default)]
 struct SharedTable {
     table: Mutex<ChildTable>,
@@ -157,6 +160,7 @@ impl SharedTable {
             let timeout = if table.update_states() {
                 REAP_INTERVAL
             } else {
+                // without living children there is nothing to poll
                 Duration::MAX
             };
             let waited = self.changed.wait_timeout(table, timeout);
@@ -221,6 +225,7 @@ impl Drop for Children {
         self.lock().is_closed = true;
         self.shared.changed.notify_all();
         if let Some(watcher) = lock(&self.watcher).take() {
+            // a panic of the thread has been reported already
             let _ = watcher.join();
         }
 
@@ -264,9 +269,10 @@ mod tests {
 
     #[test]
     fn a_child_that_another_part_has_waited_for_has_an_unknown_end() {
-        let mut other = std::process::Command::new("true").spawn().unwrap();
-        let pid = i32::try_from(other.id()).unwrap();
-        other.wait().unwrap();
+        let mut process = std::process::Command::new("true").spawn().unwrap();
+        let pid = i32::try_from(process.id()).unwrap();
+        process.wait().unwrap();
+
         let children = Children::default();
         children.insert(Child {
             pid,

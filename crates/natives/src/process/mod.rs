@@ -4,6 +4,9 @@
 //! * `children`: the children of a run, and the thread that waits for them
 //! * `status`, `pipes`: waiting for children and exchanging data with them
 //! * `signals`: signals, also to processes that are not children
+//! * `argv`: maps to command-line arguments and back
+//!
+//! Begin with `start`. The files refer to each other, as all work on the one table of `children`.
 
 pub(super) mod argv;
 mod children;
@@ -13,24 +16,27 @@ mod spawn;
 pub(super) mod start;
 mod status;
 
-use agencysh_client::proc_stat::{ProcessStat, physical_memory};
-use agencysh_runtime::prelude::*;
-pub use children::kill_children;
 use children::{Child, ChildState, Children};
-use nix::sys::signal::Signal;
 use pipes::{OutputPipe, write_available};
-use rustix::io::Errno;
-use rustix::process::{Pid, setpriority_process};
-use serde::Serialize;
 use signals::{parse_pid, send_signal};
 use status::{
     Communication, child_status_map, poll_interval, status_map, unknown_child_status, unknown_process_status,
 };
 
+use agencysh_os::proc_stat::{ProcessStat, physical_memory};
+use nix::sys::signal::Signal;
+use rustix::io::Errno;
+use rustix::process::{Pid, setpriority_process};
+use serde::Serialize;
+
+use agencysh_runtime::prelude::*;
+
+pub use children::kill_children;
+
 /// Error for a process that is not a child of this run.
-fn unknown(pid: INT) -> NativeError {
+fn unknown_process(pid: INT) -> NativeError {
     let message = format!("this run has not started a process {pid}");
-    NativeError::arango("process.unknown", 1203, message).with_context("pid", pid)
+    NativeError::arango("process.unknown", ErrorCode::ArangoDataSourceNotFound, message).with_context("pid", pid)
 }
 
 /// Adds the pid to the context of an error.
@@ -67,6 +73,17 @@ fn read_statistics(pid: i32) -> Option<Statistics> {
         resident_size_percent: stat.resident_size as f64 / memory,
         virtual_size: stat.virtual_size,
     })
+}
+
+/// An element of the result of `process::children`.
+fn child_summary(child: &Child) -> Dynamic {
+    let executable = child.argv.first().cloned().unwrap_or_default();
+    let arguments: Array = child.argv.iter().cloned().map(Dynamic::from).collect();
+
+    let mut map = child_status_map(child.pid, child.state);
+    map.insert("executable".into(), executable.into());
+    map.insert("arguments".into(), arguments.into());
+    map.into()
 }
 
 #[natives("process")]
@@ -142,17 +159,8 @@ pub(super) mod natives {
         run.require(Permission::Processes)?;
         let children = run.extension::<Children>();
         let mut table = children.lock();
-        let unreported = table.iter().filter(|child| !child.is_reported).map(|child| {
-            let mut map = child_status_map(child.pid, child.state);
-            map.insert(
-                "executable".into(),
-                child.argv.first().cloned().unwrap_or_default().into(),
-            );
-            let arguments: Array = child.argv.iter().cloned().map(Dynamic::from).collect();
-            map.insert("arguments".into(), arguments.into());
-            Dynamic::from(map)
-        });
-        Ok(unreported.collect())
+        let unreported = table.iter().filter(|child| !child.is_reported);
+        Ok(unreported.map(|child| child_summary(child)).collect())
     }
 
     /// Returns resource usage of a process.
@@ -167,8 +175,7 @@ pub(super) mod natives {
     /// `internal.statisticsExternal(pid)`, `internal.thisProcessStatistics()`.
     ///
     /// ```rhai
-    /// assert("resident_size" in process::statistics());
-    /// assert_eq(process::statistics(2147483647).number_of_threads, 0);
+    /// print(`${process::statistics().resident_size} bytes of memory in use`);
     /// ```
     fn statistics(run: &Run, pid: Option<INT>) -> Result<Dynamic> {
         run.require(Permission::Processes)?;
@@ -197,9 +204,12 @@ pub(super) mod natives {
         run.deadline.check()?;
         let target = parse_pid(pid)?.and_then(|target| Pid::from_raw(target.as_raw()));
         let nice = integer_in_range(nice, -20, 19, "nice")?;
-        let Some(target) = target else { return Err(unknown(pid)) };
+        let Some(target) = target else {
+            return Err(unknown_process(pid));
+        };
+
         setpriority_process(Some(target), nice).map_err(|errno| match errno {
-            Errno::SRCH => unknown(pid),
+            Errno::SRCH => unknown_process(pid),
             errno => {
                 let action = format!("the priority of process {pid} cannot be changed");
                 signals::forbidden_error(pid, &action, errno.into())
@@ -228,9 +238,10 @@ pub(super) mod natives {
     fn monitor(run: &Run, pid: INT) -> Result<()> {
         run.require(Permission::Processes)?;
         run.deadline.check()?;
+        // rejects process groups
         parse_pid(pid)?;
         let is_child = run.extension::<Children>().set_monitor(pid, Some(run.deadline.clone()));
-        if is_child { Ok(()) } else { Err(unknown(pid)) }
+        if is_child { Ok(()) } else { Err(unknown_process(pid)) }
     }
 
     /// Stops monitoring a child that `process::monitor` was called for.
@@ -244,13 +255,14 @@ pub(super) mod natives {
     /// ```rhai
     /// let child = process::start("sleep", [60]);
     /// process::monitor(child.pid);
+    /// // its end is intended from here on
     /// process::unmonitor(child.pid);
     /// process::kill(child.pid);
-    /// time::sleep(0);
     /// ```
     fn unmonitor(run: &Run, pid: INT) -> Result<()> {
         run.require(Permission::Processes)?;
         run.deadline.check()?;
+        // rejects process groups
         parse_pid(pid)?;
         run.extension::<Children>().set_monitor(pid, None);
         Ok(())
@@ -263,7 +275,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_GET_PID`, `internal.getPid()`.
     ///
     /// ```rhai
-    /// assert(process::id() > 0);
+    /// fs::write(fs::temp_dir() + "/script.pid", `${process::id()}`);
     /// ```
     fn id() -> Result<INT> {
         Ok(INT::from(std::process::id()))
@@ -278,7 +290,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_EXIT`, `process.exit(code)`, `internal.exit(code)`.
     ///
     /// ```rhai
-    /// try { process::exit(0); } catch { throw "caught"; }
+    /// let failed_jobs = agency::current().get("Target/Failed") ?? #{};
+    /// process::exit(if failed_jobs.is_empty() { 0 } else { 1 });
     /// ```
     fn exit(ctx: &Call, code: Option<INT>) -> EngineResult<Dynamic> {
         agencysh_runtime::script::exit(ctx, code.unwrap_or_default())

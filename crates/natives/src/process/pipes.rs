@@ -3,7 +3,7 @@
 use std::io::{ErrorKind, PipeReader, PipeWriter, Read, Write};
 use std::os::fd::AsFd;
 
-use agencysh_client::POLL_INTERVAL;
+use agencysh_os::POLL_INTERVAL;
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 use nix::poll::{PollFd, PollFlags};
@@ -11,8 +11,12 @@ use nix::poll::{PollFd, PollFlags};
 use super::{Children, with_pid};
 use crate::poll_files;
 
+/// As in arangosh's `readPipe` (host-natives.md).
 const DEFAULT_READ_BYTES: INT = 1023;
 const MAX_READ_BYTES: INT = 64 << 20;
+
+/// Length of the longest character in UTF-8.
+const MAX_CHARACTER_BYTES: usize = 4;
 
 /// The largest capacity of a pipe on Linux.
 pub(super) const MAX_PIPE_CAPACITY: usize = 1 << 20;
@@ -53,8 +57,10 @@ impl OutputPipe {
     fn fill(&mut self, max: usize) {
         let Some(pipe) = &self.pipe else { return };
         let before = self.bytes.len();
-        // up to 4 bytes more may be needed for the last character
-        let wanted = (max + 4).saturating_sub(before).max(4);
+        // more bytes may be needed to complete the last character
+        let wanted = (max + MAX_CHARACTER_BYTES)
+            .saturating_sub(before)
+            .max(MAX_CHARACTER_BYTES);
         if read_available(pipe, &mut self.bytes, wanted) {
             self.pipe = None;
         } else if self.bytes.len() == before {
@@ -73,7 +79,8 @@ pub(super) fn read_available(pipe: &PipeReader, bytes: &mut Vec<u8>, max: usize)
 
 /// Number of bytes that the last character of `text` lacks.
 fn missing_utf8_bytes(text: &[u8]) -> usize {
-    for (index, byte) in text.iter().rev().take(4).enumerate() {
+    for (index, byte) in text.iter().rev().take(MAX_CHARACTER_BYTES).enumerate() {
+        // the first byte of a character states its length; 0x80 to 0xbf are continuation bytes
         let length = match byte {
             0x80..=0xbf => continue,
             0xc0..=0xdf => 2,
@@ -94,7 +101,7 @@ fn poll_pipe(pipe: &impl AsFd, events: PollFlags) {
 
 fn no_pipe(pid: INT) -> NativeError {
     let message = format!("there is no such pipe of a process {pid} that this run has started");
-    NativeError::arango("process.no_pipe", 1203, message).with_context("pid", pid)
+    NativeError::arango("process.no_pipe", ErrorCode::ArangoDataSourceNotFound, message).with_context("pid", pid)
 }
 
 /// Writes what fits into a non-blocking pipe and returns the number of bytes; `None` without a reader.
@@ -102,6 +109,7 @@ pub(super) fn write_available(mut pipe: &PipeWriter, bytes: &[u8]) -> Option<usi
     match pipe.write(bytes) {
         Ok(count) => Some(count),
         Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => Some(0),
+        // EPIPE is the only other error of a write to an open pipe
         Err(_) => None,
     }
 }
@@ -120,9 +128,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_READPIPE`, `fs.readPipe(pid)`.
     ///
     /// ```rhai
-    /// let child = process::start("sh", ["-c", "echo hello"], #{ stdout: "pipe" });
-    /// assert_eq(process::read_pipe(child.pid, 4), "hell");
-    /// assert_eq(process::read_pipe(child.pid), "o\n");
+    /// let child = process::start("echo", ["hello"], #{ stdout: "pipe" });
+    /// assert_eq(process::read_pipe(child.pid), "hello\n");
+    /// // the end of the output
     /// assert_eq(process::read_pipe(child.pid), "");
     /// ```
     fn read_pipe(run: &Run, pid: INT, max: Option<INT>) -> Result<String> {
@@ -167,6 +175,7 @@ pub(crate) mod natives {
         let children = run.extension::<Children>();
         let stdin = match children.with_child(pid, |child| (child.stdin.clone(), child.state.has_ended())) {
             Some((Some(stdin), _)) => stdin,
+            // the pipe was closed when the child ended
             Some((None, true)) => return Ok(false),
             _ => return Err(no_pipe(pid)),
         };

@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use agencysh_client::foreign_process::ForeignProcess;
+use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
 use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::sys::signal::Signal;
@@ -24,7 +24,7 @@ const FIRST_REAL_TIME: INT = 34;
 pub(super) fn parse_pid(pid: INT) -> Result<Option<Pid>> {
     if pid <= 0 {
         let message = format!("{pid} stands for a process group, not for a single process");
-        return Err(NativeError::arango("process.group", 11, message).with_context("pid", pid));
+        return Err(NativeError::arango("process.group", ErrorCode::Forbidden, message).with_context("pid", pid));
     }
     Ok(i32::try_from(pid).ok().map(Pid::from_raw))
 }
@@ -60,7 +60,7 @@ fn is_fatal(signal: Signal) -> bool {
 /// Sends a signal; returns false when there is no such process.
 ///
 /// # Errors
-/// `process.forbidden`
+/// `process.forbidden`; `argument.invalid` if the system rejects the signal.
 pub(super) fn send_signal(pid: Pid, signal: Option<Signal>) -> Result<bool> {
     match nix::sys::signal::kill(pid, signal) {
         Ok(()) => Ok(true),
@@ -68,12 +68,17 @@ pub(super) fn send_signal(pid: Pid, signal: Option<Signal>) -> Result<bool> {
             let action = format!("process {pid} cannot be sent signals");
             Err(forbidden_error(pid.as_raw().into(), &action, Errno::EPERM.into()))
         }
-        Err(_) => Ok(false),
+        Err(Errno::ESRCH) => Ok(false),
+        Err(errno) => {
+            let message = format!("cannot send a signal to process {pid}: {errno}");
+            let error = NativeError::bad_parameter(message);
+            Err(with_errno(error, &errno.into()))
+        }
     }
 }
 
 pub(super) fn forbidden_error(pid: INT, message: &str, error: io::Error) -> NativeError {
-    let native = NativeError::arango("process.forbidden", 11, format!("{message}: {error}"));
+    let native = NativeError::arango("process.forbidden", ErrorCode::Forbidden, format!("{message}: {error}"));
     with_errno(native.with_context("pid", pid), &error)
 }
 
@@ -117,7 +122,11 @@ impl SignalTarget {
                 status.unwrap_or_else(|| unknown_process_status(*pid))
             }
             Self::Foreign(process) => {
-                let status = process.status().unwrap_or("TERMINATED");
+                let status = match process.status() {
+                    Some(ForeignStatus::Running) => "RUNNING",
+                    Some(ForeignStatus::Stopped) => "STOPPED",
+                    None => "TERMINATED",
+                };
                 status_map(process.pid.as_raw().into(), status, None)
             }
         }
@@ -146,8 +155,8 @@ impl SignalTarget {
             if elapsed >= timeout {
                 break;
             }
-            let next = grace.unwrap_or(timeout).min(timeout);
-            std::thread::sleep(next.saturating_sub(elapsed).min(poll_interval(started)));
+            let next_action = grace.unwrap_or(timeout).min(timeout);
+            std::thread::sleep(next_action.saturating_sub(elapsed).min(poll_interval(started)));
         }
 
         Ok(())

@@ -28,6 +28,9 @@ const BUSY_RETRY_DELAY: std::time::Duration = std::time::Duration::from_millis(1
 /// Used without a `PATH`.
 const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 
+/// `argv` and `envp` of a program.
+type CStrings = (Vec<CString>, Vec<CString>);
+
 /// A program to start.
 #[derive(Debug)]
 pub(super) struct SpawnRequest {
@@ -54,9 +57,15 @@ impl SpawnRequest {
             let message = "programs, arguments and environment variables cannot contain NUL characters";
             NativeError::bad_parameter(message)
         })?;
-        let Some(directory) = &self.directory else {
-            return self.try_candidates(|path| self.posix_spawn(path, arguments));
-        };
+
+        match &self.directory {
+            Some(directory) => self.spawn_in(directory, arguments),
+            None => self.try_candidates(|path| self.posix_spawn(path, arguments)),
+        }
+    }
+
+    /// Starts the program in another working directory, from a thread of its own.
+    fn spawn_in(&self, directory: &Path, arguments: &CStrings) -> Result<i32> {
         let failed = |error| {
             let directory = directory.to_string_lossy().into_owned();
             let message = format!("'{}' cannot be started in '{directory}'", self.program);
@@ -88,18 +97,7 @@ impl SpawnRequest {
     fn try_candidates(&self, spawn: impl Fn(&Path) -> io::Result<i32>) -> Result<i32> {
         let mut failure = io::Error::from(Errno::ENOENT);
         for path in self.candidates() {
-            let mut spawned = spawn(&path);
-            // a process that another thread starts has the file open until its own program runs
-            for _ in 0..MAX_BUSY_RETRIES {
-                match &spawned {
-                    Err(error) if error.kind() == io::ErrorKind::ExecutableFileBusy => {
-                        std::thread::sleep(BUSY_RETRY_DELAY);
-                        spawned = spawn(&path);
-                    }
-                    _ => break,
-                }
-            }
-            match spawned {
+            match retry_while_busy(|| spawn(&path)) {
                 Ok(pid) => return Ok(pid),
                 Err(error) => match error.kind() {
                     io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {}
@@ -124,28 +122,33 @@ impl SpawnRequest {
 
         let path = self.environment.get(OsStr::new("PATH"));
         let path = path.map_or(OsStr::new(DEFAULT_PATH), OsString::as_os_str);
-        let directories =
-            std::env::split_paths(path).map(|path| if path.as_os_str().is_empty() { ".".into() } else { path });
-        directories.map(|directory| directory.join(&self.program)).collect()
+        std::env::split_paths(path)
+            // an empty entry stands for the working directory
+            .map(|directory| {
+                if directory.as_os_str().is_empty() {
+                    ".".into()
+                } else {
+                    directory
+                }
+            })
+            .map(|directory| directory.join(&self.program))
+            .collect()
     }
 
-    /// `argv` and `envp` of the program.
-    fn c_strings(&self) -> Result<(Vec<CString>, Vec<CString>), NulError> {
+    fn c_strings(&self) -> Result<CStrings, NulError> {
         let argv = std::iter::once(&self.program).chain(&self.arguments);
         let argv = argv
             .map(|argument| CString::new(argument.as_str()))
             .collect::<Result<_, _>>()?;
-        let variable = |(name, value): (&OsString, &OsString)| {
-            let mut entry = name.clone();
-            entry.push("=");
-            entry.push(value);
-            CString::new(entry.into_vec())
-        };
-        Ok((argv, self.environment.iter().map(variable).collect::<Result<_, _>>()?))
+        let envp = self
+            .environment
+            .iter()
+            .map(|(name, value)| environment_entry(name, value));
+        Ok((argv, envp.collect::<Result<_, _>>()?))
     }
 
     #[expect(clippy::disallowed_methods, reason = "`spawn` has checked the permission")]
-    fn posix_spawn(&self, path: &Path, (argv, envp): &(Vec<CString>, Vec<CString>)) -> io::Result<i32> {
+    fn posix_spawn(&self, path: &Path, (argv, envp): &CStrings) -> io::Result<i32> {
         let mut attributes = PosixSpawnAttr::init()?;
         let mut flags = PosixSpawnFlags::POSIX_SPAWN_SETSIGDEF | PosixSpawnFlags::POSIX_SPAWN_SETSIGMASK;
         attributes.set_sigdefault(&SigSet::all())?;
@@ -180,23 +183,48 @@ impl SpawnRequest {
         if self.new_group {
             command.process_group(0);
         }
-        let stdio = |stream: &Option<OwnedFd>| match stream {
-            Some(stream) => stream.try_clone().map(Stdio::from),
-            None => Ok(Stdio::inherit()),
-        };
+
         let [stdin, stdout, stderr] = &self.stdio;
         command
-            .stdin(stdio(stdin)?)
-            .stdout(stdio(stdout)?)
-            .stderr(stdio(stderr)?);
+            .stdin(inherit_or_clone(stdin.as_ref())?)
+            .stdout(inherit_or_clone(stdout.as_ref())?)
+            .stderr(inherit_or_clone(stderr.as_ref())?);
         i32::try_from(command.spawn()?.id()).map_err(io::Error::other)
+    }
+}
+
+/// Retries after `ETXTBSY`: a process that another thread starts has the file open until its own program runs.
+fn retry_while_busy(spawn: impl Fn() -> io::Result<i32>) -> io::Result<i32> {
+    for _ in 0..MAX_BUSY_RETRIES {
+        match spawn() {
+            Err(error) if error.kind() == io::ErrorKind::ExecutableFileBusy => std::thread::sleep(BUSY_RETRY_DELAY),
+            spawned => return spawned,
+        }
+    }
+    spawn()
+}
+
+/// Formats a variable as `NAME=VALUE`.
+fn environment_entry(name: &OsStr, value: &OsStr) -> Result<CString, NulError> {
+    let mut entry = name.to_owned();
+    entry.push("=");
+    entry.push(value);
+    CString::new(entry.into_vec())
+}
+
+fn inherit_or_clone(stream: Option<&OwnedFd>) -> io::Result<Stdio> {
+    match stream {
+        Some(stream) => stream.try_clone().map(Stdio::from),
+        None => Ok(Stdio::inherit()),
     }
 }
 
 fn spawn_error(message: &str, path: String, error: &io::Error) -> NativeError {
     let message = format!("{message}: {error}");
     let native = match error.kind() {
-        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => NativeError::arango("process.not_found", 14, message),
+        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {
+            NativeError::arango("process.not_found", ErrorCode::FileNotFound, message)
+        }
         _ => NativeError::without_number("process.not_started", ErrorName::Error, message),
     };
     with_errno(native.with_context("path", path), error)
@@ -223,6 +251,8 @@ mod tests {
         };
         let spawn = || request.try_candidates(|path| request.std_spawn(Path::new("/"), path));
         let pid = std::thread::scope(|scope| scope.spawn(spawn).join()).unwrap().unwrap();
+
+        // closes our copy of the writing end, so that reading ends
         drop(request);
         let mut text = String::new();
         io::Read::read_to_string(&mut reader, &mut text).unwrap();
@@ -231,6 +261,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
     fn p8_the_standard_library_starts_a_child_in_its_directory_as_well() {
         let path = std::env::var_os("PATH").unwrap_or_else(|| DEFAULT_PATH.into());
         let script = "echo $0 $(pwd) $X; test $$ = $(cut -d ' ' -f 5 /proc/$$/stat) && echo own";

@@ -13,8 +13,10 @@ use agencysh_runtime::prelude::*;
 
 use super::spawn::SpawnRequest;
 use super::{Child, Children, Communication, OutputPipe, status_map, with_pid};
+use crate::env::inherited_environment;
 use crate::fs::resolve;
-use crate::{Environment, io_error};
+use crate::io_error;
+use crate::program_arguments::{argument_strings, scalar_to_string};
 
 const START_OPTIONS: &[&str] = &["env", "cwd", "stdin", "stdout", "stderr", "new_group"];
 
@@ -22,14 +24,16 @@ const START_OPTIONS: &[&str] = &["env", "cwd", "stdin", "stdout", "stderr", "new
 fn store_pipes(children: &Children, pid: INT, pipes: StdioPipes) {
     children.with_child(pid, |child| {
         child.stdin = pipes.stdin.map(Arc::new);
-        let output = |pipe| {
-            Mutex::new(OutputPipe {
+        child.output = pipes.stdout.map(|pipe| {
+            let output = OutputPipe {
                 pipe: Some(pipe),
                 bytes: Vec::new(),
-            })
-        };
-        child.output = pipes.stdout.map(output).map(Arc::new);
+            };
+            Arc::new(Mutex::new(output))
+        });
         child.unread_pipes.extend(pipes.stderr);
+
+        // a child that ended before this call had no pipes to close then
         if child.state.has_ended() {
             child.close_pipes();
         }
@@ -60,6 +64,7 @@ fn spawn(
     };
 
     let children = run.extension::<Children>();
+    // first, so that no child is left that nobody waits for
     children.start_watcher()?;
     let mut pipes = StdioPipes::open(run, stdio, separate_stderr)?;
     request.stdio = std::mem::take(&mut pipes.child);
@@ -74,35 +79,18 @@ fn spawn(
     Ok((pid.into(), pipes))
 }
 
-/// The arguments of a program: an array, or a single string.
-pub(crate) fn argument_strings(arguments: &Dynamic) -> Result<Vec<String>> {
-    match arguments.read_lock::<Array>() {
-        Some(arguments) => arguments
-            .iter()
-            .map(|one| scalar_to_string(one, "each argument"))
-            .collect(),
-        None if arguments.is_string() => Ok(vec![arguments.to_string()]),
-        None => Err(wrong_type("args", "an array", arguments)),
-    }
-}
+/// Sets a variable, or removes it with `None`.
+fn set_variable(environment: &mut BTreeMap<OsString, OsString>, name: &str, value: Option<String>) -> Result<()> {
+    ensure!(
+        !name.is_empty() && !name.contains('='),
+        "{name:?} is not a valid name of an environment variable"
+    );
 
-/// Converts a string, a number or a boolean to a string.
-///
-/// # Errors
-/// `argument.type` naming `subject` for any other type.
-pub(super) fn scalar_to_string(value: &Dynamic, subject: &str) -> Result<String> {
-    if value.is_string() || value.is_int() || value.is_float() || value.is_bool() || value.is_char() {
-        return Ok(value.to_string());
-    }
-    Err(wrong_type(subject, "a string, a number or a boolean", value))
-}
-
-/// The environment of the run. Variables that the script may not read are removed, as a program could pass them on to
-/// it.
-pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
-    let mut environment = run.extension::<Environment>().for_child_processes();
-    environment.retain(|name, _| run.can_read_variable(&name.to_string_lossy()));
-    environment
+    match value {
+        Some(value) => environment.insert(name.into(), value.into()),
+        None => environment.remove(&OsString::from(name)),
+    };
+    Ok(())
 }
 
 /// The inherited environment with the changes of option `env`.
@@ -111,21 +99,15 @@ fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, Os
     let Some(changes) = options.value("env")? else {
         return Ok(environment);
     };
-    let mut set = |name: &str, value: Option<String>| {
-        ensure!(
-            !name.is_empty() && !name.contains('='),
-            "{name:?} is not a valid name of an environment variable"
-        );
-        match value {
-            Some(value) => environment.insert(name.into(), value.into()),
-            None => environment.remove(&OsString::from(name)),
-        };
-        Ok(())
-    };
+
     if let Some(map) = changes.read_lock::<Map>() {
         for (name, value) in map.iter() {
-            let text = || scalar_to_string(value, "each value of option 'env'");
-            set(name, if value.is_unit() { None } else { Some(text()?) })?;
+            let value = if value.is_unit() {
+                None
+            } else {
+                Some(scalar_to_string(value, "each value of option 'env'")?)
+            };
+            set_variable(&mut environment, name, value)?;
         }
     } else if let Some(variables) = changes.read_lock::<Array>() {
         for variable in variables.iter() {
@@ -133,7 +115,7 @@ fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, Os
             let Some((name, value)) = text.split_once('=') else {
                 bail!("each element of option 'env' must be NAME=VALUE, not {text:?}");
             };
-            set(name, Some(value.to_owned()))?;
+            set_variable(&mut environment, name, Some(value.to_owned()))?;
         }
     } else {
         return Err(wrong_type("option 'env'", "a map or an array", changes));
@@ -227,27 +209,31 @@ impl StdioPipes {
             StdioTarget::File { append: true, .. } => bail!("nothing can be appended to 'stdin'"),
             other => other.open(run, OpenOptions::new().read(true))?,
         };
-        let open_output = |target: &StdioTarget, ours: &mut Option<PipeReader>| -> Result<_> {
-            if *target == StdioTarget::Pipe {
-                let (reader, writer) = io::pipe().map_err(no_stream)?;
-                *ours = Some(non_blocking(reader)?);
-                return Ok(Some(writer.into()));
-            }
-            let append = matches!(target, StdioTarget::File { append: true, .. });
-            let mut options = OpenOptions::new();
-            options.create(true).append(append).truncate(!append).write(true);
-            target.open(run, &mut options)
-        };
-        pipes.child[1] = open_output(stdout, &mut pipes.stdout)?;
+
+        pipes.child[1] = open_output(run, stdout, &mut pipes.stdout)?;
         pipes.child[2] = match &pipes.child[1] {
             Some(shared) if !separate && [stdout, stderr] == [&StdioTarget::Pipe; 2] => {
                 Some(shared.try_clone().map_err(no_stream)?)
             }
-            _ if separate => open_output(stderr, &mut pipes.stderr)?,
-            _ => open_output(stderr, &mut pipes.stdout)?,
+            _ if separate => open_output(run, stderr, &mut pipes.stderr)?,
+            _ => open_output(run, stderr, &mut pipes.stdout)?,
         };
         Ok(pipes)
     }
+}
+
+/// Opens the child's side of stdout or stderr; our end of a pipe is stored in `ours`.
+fn open_output(run: &Run, target: &StdioTarget, ours: &mut Option<PipeReader>) -> Result<Option<OwnedFd>> {
+    if *target == StdioTarget::Pipe {
+        let (reader, writer) = io::pipe().map_err(no_stream)?;
+        *ours = Some(non_blocking(reader)?);
+        return Ok(Some(writer.into()));
+    }
+
+    let append = matches!(target, StdioTarget::File { append: true, .. });
+    let mut options = OpenOptions::new();
+    options.create(true).append(append).truncate(!append).write(true);
+    target.open(run, &mut options)
 }
 
 fn non_blocking<T: AsFd>(pipe: T) -> Result<T> {
@@ -256,7 +242,8 @@ fn non_blocking<T: AsFd>(pipe: T) -> Result<T> {
 }
 
 fn no_stream(error: io::Error) -> NativeError {
-    NativeError::arango("process.no_stream", 2, format!("cannot create a pipe: {error}"))
+    let message = format!("cannot create a pipe: {error}");
+    NativeError::arango("process.no_stream", ErrorCode::SysError, message)
 }
 
 #[natives("process")]

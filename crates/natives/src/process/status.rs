@@ -4,7 +4,7 @@ use std::io::PipeReader;
 use std::os::fd::AsFd;
 use std::time::{Duration, Instant};
 
-use agencysh_client::POLL_INTERVAL;
+use agencysh_os::POLL_INTERVAL;
 use agencysh_runtime::prelude::*;
 use nix::poll::{PollFd, PollFlags};
 
@@ -54,7 +54,7 @@ pub(super) fn unknown_child_status(pid: INT) -> Map {
     status_map(pid, "NOT-FOUND", Some(("error_message", message.into())))
 }
 
-/// Captured bytes of each output at most.
+/// Maximum size of the captured stdout, and of stderr.
 const MAX_OUTPUT_BYTES: usize = 64 << 20;
 
 /// Data to and from a child.
@@ -63,6 +63,7 @@ pub(super) struct Communication {
     pub(super) pipes: StdioPipes,
     /// Data for stdin. Without it the pipe stays open, and the script may write to it later.
     input: Option<Vec<u8>>,
+    /// Number of bytes of `input` that the child has got.
     written: usize,
     /// Captured stdout and stderr.
     pub(super) captured: [Option<Vec<u8>>; 2],
@@ -81,7 +82,8 @@ impl Communication {
 
     /// Returns the child's final status, or `TIMEOUT`.
     pub(super) fn wait_for_end(&mut self, run: &Run, pid: INT, timeout: Option<Duration>) -> Result<Map> {
-        let (started, children) = (Instant::now(), run.extension::<Children>());
+        let started = Instant::now();
+        let children = run.extension::<Children>();
         loop {
             let ended = children.with_child(pid, |child| child.state.has_ended().then(|| child.report_status()));
             // after the check, so that all output before the end is read
@@ -91,14 +93,18 @@ impl Communication {
                 Some(Some(status)) => return Ok(status),
                 None => return Ok(unknown_child_status(pid)),
             }
-            let left = timeout.map(|timeout| timeout.saturating_sub(started.elapsed()));
+
+            let remaining = timeout.map(|timeout| timeout.saturating_sub(started.elapsed()));
             match run.deadline.check() {
                 // with a timeout, the script's own deadline counts as one; the next call raises it
                 Err(stop) if stop.ends_run() || timeout.is_none() => return Err(stop.into()),
-                Ok(()) if left != Some(Duration::ZERO) => {}
+                Ok(()) if remaining != Some(Duration::ZERO) => {}
                 _ => return Ok(status_map(pid, "TIMEOUT", None)),
             }
-            let wait = run.deadline.clamp(left.unwrap_or(POLL_INTERVAL).min(POLL_INTERVAL));
+
+            let wait = run
+                .deadline
+                .clamp(remaining.unwrap_or(POLL_INTERVAL).min(POLL_INTERVAL));
             if !self.poll_pipes(wait) {
                 // an expired deadline is noticed by the next check
                 let _ = run.deadline.sleep(wait.min(poll_interval(started)));
@@ -106,6 +112,7 @@ impl Communication {
         }
     }
 
+    /// Writes input and captures output as far as that is possible without waiting.
     fn transfer(&mut self) -> Result<()> {
         if let (Some(pipe), Some(input)) = (&self.pipes.stdin, &self.input) {
             match write_available(pipe, &input[self.written..]) {
@@ -141,14 +148,18 @@ impl Communication {
     }
 }
 
-/// Collects the available output, so much at once that the deadline is checked in time.
+/// Collects the available output, at most one full pipe at once, so that the deadline is checked in time.
 fn capture(pipe: &mut Option<PipeReader>, captured: &mut Option<Vec<u8>>) -> Result<()> {
     let Some(captured) = captured else { return Ok(()) };
     pipe.take_if(|pipe| read_available(pipe, captured, MAX_PIPE_CAPACITY));
     if captured.len() > MAX_OUTPUT_BYTES {
         let max = MAX_OUTPUT_BYTES >> 20;
         let message = format!("the process writes more than {max} MiB; redirect its output to a file");
-        return Err(NativeError::arango("process.too_much_output", 3, message));
+        return Err(NativeError::arango(
+            "process.too_much_output",
+            ErrorCode::OutOfMemory,
+            message,
+        ));
     }
 
     Ok(())

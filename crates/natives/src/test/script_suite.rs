@@ -11,7 +11,7 @@ use super::{SKIPPED_KIND, TestSuite};
 use crate::NativeContext;
 use crate::errors::natives::normalize;
 
-/// A function that has thrown a value.
+/// A value that a test or hook has thrown.
 #[derive(Clone)]
 pub(super) struct Thrown {
     phase: &'static str,
@@ -41,14 +41,13 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         suite: &'a TestSuite,
         report: &'a FnPtr,
     ) -> EngineResult<(bool, Map)> {
-        let (failures, durations) = (Vec::new(), [0.0; 2]);
         let mut this = Self {
             ctx,
             run,
             suite,
             report,
-            failures,
-            durations,
+            failures: Vec::new(),
+            durations: [0.0; 2],
             has_failed: false,
             fatal: None,
         };
@@ -98,11 +97,9 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             .get(hook)
             .and_then(|hook| hook.clone().try_cast::<FnPtr>());
         let Some(function) = function else { return (None, 0.0) };
-        self.call(
-            hook,
-            &function,
-            test.map(|test| test.to_owned().into()).into_iter().collect(),
-        )
+
+        let arguments = test.map(|test| test.to_owned().into()).into_iter().collect();
+        self.call(hook, &function, arguments)
     }
 
     /// `durations` are those of `set_up`, the test and `tear_down`.
@@ -189,12 +186,15 @@ impl Suite for ScriptSuite<'_, '_> {
 fn skip_reason(thrown: &Thrown) -> Option<Dynamic> {
     let mut error = normalize(thrown.error.clone());
     let is_skip = error.get("kind").is_some_and(|kind| kind.to_string() == SKIPPED_KIND);
-    error
-        .remove("message")
-        .filter(|_| is_skip && thrown.phase != "tear_down")
+    if !is_skip || thrown.phase == "tear_down" {
+        return None;
+    }
+    error.remove("message")
 }
 
 fn to_array(failures: &[Thrown]) -> Array {
-    let to_map = |one: &Thrown| map_of([("phase", one.phase.into()), ("error", one.error.clone())]);
-    failures.iter().map(|one| to_map(one).into()).collect()
+    failures
+        .iter()
+        .map(|thrown| map_of([("phase", thrown.phase.into()), ("error", thrown.error.clone())]).into())
+        .collect()
 }

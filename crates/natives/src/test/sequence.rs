@@ -21,7 +21,7 @@ pub fn run_test(mut call: impl FnMut(Step) -> bool) {
     call(Step::TearDown);
 }
 
-/// Tests with the same hooks, and whoever records their results.
+/// Tests with the same hooks. The implementation calls them and records their results.
 pub trait Suite {
     /// Why a hook has failed.
     type Failure;

@@ -20,16 +20,19 @@ const VALUES: &[&str] = &[
     "0.0/0.0",
     "\"\"",
     "\"x\"",
-    "\"a/../b\"",
-    "\"\\x00\"",
+    r#""a/../b""#,
+    r#""\x00""#,
     "'c'",
     "[]",
-    "[1, \"a\"]",
+    r#"[1, "a"]"#,
     "#{}",
     "#{ a: 1 }",
     "blob(3, 1)",
     "|x| x",
 ];
+
+/// Namespaces with effects outside of the test's directory.
+const EXCLUDED_NAMESPACES: &[&str] = &["fs", "http", "agency"];
 
 /// Functions that block, read the terminal, or have effects outside of the test's directory.
 const EXCLUDED: &[&str] = &[
@@ -43,6 +46,7 @@ const EXCLUDED: &[&str] = &[
     "add_dbserver",
 ];
 
+/// The qualified name and the number of parameters of each function to test.
 fn calls() -> Vec<(String, usize)> {
     let mut calls = Vec::new();
     let reference = reference();
@@ -54,7 +58,7 @@ fn calls() -> Vec<(String, usize)> {
 
     for (namespace, manifest) in NAMESPACES {
         for native in manifest.functions() {
-            if EXCLUDED.contains(&native.name()) || ["fs", "http", "agency"].contains(namespace) {
+            if EXCLUDED.contains(&native.name()) || EXCLUDED_NAMESPACES.contains(namespace) {
                 continue;
             }
             // methods need a receiver of the right type
@@ -72,11 +76,11 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(500))]
     #[test]
     fn no_argument_makes_a_function_panic(
-        at in any::<prop::sample::Index>(),
+        call in any::<prop::sample::Index>(),
         picks in prop::collection::vec(any::<prop::sample::Index>(), 8),
     ) {
         let calls = calls();
-        let (name, arity) = at.get(&calls);
+        let (name, arity) = call.get(&calls);
         let arguments: Vec<&str> = picks.iter().take(*arity).map(|pick| *pick.get(VALUES)).collect();
         let script = format!("{name}({})", arguments.join(", "));
 

@@ -1,4 +1,4 @@
-//! E1-E8.
+//! E1-E8 (host-natives.md).
 
 use crate::engine::TestEngine;
 
@@ -20,8 +20,11 @@ fn e2_normalize_accepts_anything() {
     let engine = TestEngine::new();
     for thrown in [r#""text""#, "5", "()", "[1][7]", r#"fs::read("/no")"#, "#{ a: 1 }"] {
         let script = format!(
-            "let seen = (); try {{ throw {thrown}; }} catch (e) {{ seen = errors::normalize(e); }}
-             [\"name\", \"error_num\", \"code\", \"message\", \"context\"].all(|k| k in seen)"
+            r#"
+                let seen = ();
+                try {{ throw {thrown}; }} catch (e) {{ seen = errors::normalize(e); }}
+                ["name", "error_num", "code", "message", "context"].all(|k| k in seen)
+            "#
         );
         engine.assert_true(&script);
     }
@@ -52,11 +55,9 @@ fn e6_a_string_instead_of_a_number_raises_10() {
     ] {
         assert_eq!(engine.error_num(script), 10, "{script}");
     }
-    assert!(
-        engine.error("fs::read(5)")["message"]
-            .to_string()
-            .contains("must be a string, not an integer")
-    );
+
+    let message = engine.error("fs::read(5)")["message"].to_string();
+    assert!(message.contains("must be a string, not an integer"), "{message}");
 }
 
 #[test]
@@ -88,7 +89,7 @@ fn e8_error_names_and_numbers_can_be_looked_up() {
         ("QUEUE_FULL", 21003),
     ] {
         engine.assert_true(&format!(
-            "errors::{name} == {number} && errors::number_of(\"{name}\") == {number}"
+            r#"errors::{name} == {number} && errors::number_of("{name}") == {number}"#
         ));
         engine.assert_true(&format!("errors::message_of({number}) != ()"));
     }
@@ -100,24 +101,24 @@ fn e1_all_errors_of_functions_have_all_members_and_a_position() {
     for (script, func) in [
         ("fs::read(5)", "fs::read"),
         ("random::digits(0)", "random::digits"),
-        ("json::parse(\"{\")", "json::parse"),
-        ("jwt::decode(\"k\", \"x\")", "jwt::decode"),
-        ("sleep(\"x\")", "sleep"),
+        (r#"json::parse("{")"#, "json::parse"),
+        (r#"jwt::decode("k", "x")"#, "jwt::decode"),
+        (r#"sleep("x")"#, "sleep"),
         ("blob(1 << 62)", "blob"),
         ("cluster::agents()", "cluster::agents"),
         ("agency::current()", "agency::current"),
-        ("arango::get(\"/x\")", "arango::get"),
+        (r#"arango::get("/x")"#, "arango::get"),
         ("arango::check(())", "arango::check"),
-        ("agency::connect(#{ endpoints: \"h\" }).get(5)", "agency::get"),
-        ("http::get(\"/x\")", "http::get"),
+        (r#"agency::connect(#{ endpoints: "h" }).get(5)"#, "agency::get"),
+        (r#"http::get("/x")"#, "http::get"),
         ("http::endpoint_to_url(5)", "http::endpoint_to_url"),
-        ("term::color(\"pink\")", "term::color"),
-        ("log::info(\"nowhere\", 1)", "log::info"),
-        ("errors::make(\"x\", \"y\")", "errors::make"),
+        (r#"term::color("pink")"#, "term::color"),
+        (r#"log::info("nowhere", 1)"#, "log::info"),
+        (r#"errors::make("x", "y")"#, "errors::make"),
         ("net::port_free(0)", "net::port_free"),
-        ("env::set(\"\", 1)", "env::set"),
+        (r#"env::set("", 1)"#, "env::set"),
         ("time::iso8601(1e300)", "time::iso8601"),
-        ("crypto::hex_decode(\"x\")", "crypto::hex_decode"),
+        (r#"crypto::hex_decode("x")"#, "crypto::hex_decode"),
     ] {
         let error = engine.error(script);
         for key in ["kind", "name", "error_num", "code", "message", "context"] {
@@ -134,24 +135,24 @@ fn e6_wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
     let engine = TestEngine::new();
     for script in [
         "time::set_deadline(())",
-        "fs::write(dir + \"/x\", 5)",
+        r#"fs::write(dir + "/x", 5)"#,
         "crypto::md5(1)",
-        "json::stringify(1, \"2\")",
+        r#"json::stringify(1, "2")"#,
         "json::get(#{}, 5)",
         "random::digits(5.5)",
         "random::range(0.0/0.0, 5)",
         "random::digits(1e19)",
-        "net::find_free_port(1, 65535, [\"a\"])",
-        "env::set(\"A\", [])",
+        r#"net::find_free_port(1, 65535, ["a"])"#,
+        r#"env::set("A", [])"#,
         "fs::list(dir, #{ missing_ok: 1 })",
-        "http::get(\"http://127.0.0.1:1/\", #{ timeout: \"1\" })",
-        "http::get(\"http://127.0.0.1:1/\", #{ max_redirects: 1.5 })",
-        "http::post(\"http://127.0.0.1:1/\", #{})",
-        "agency::connect(#{ endpoints: \"h\" }).poll(\"x\", 1)",
-        "agency::connect(#{ endpoints: \"h\" }).poll(1, \"x\")",
-        "agency::connect(#{ endpoints: \"h\" }).set(1, 2)",
-        "agency::connect(#{ endpoints: \"h\" }).watch(\"x\", 1, 1)",
-        "agency::connect(#{ endpoints: \"h\", timeout: \"1\" })",
+        r#"http::get("http://127.0.0.1:1/", #{ timeout: "1" })"#,
+        r#"http::get("http://127.0.0.1:1/", #{ max_redirects: 1.5 })"#,
+        r#"http::post("http://127.0.0.1:1/", #{})"#,
+        r#"agency::connect(#{ endpoints: "h" }).poll("x", 1)"#,
+        r#"agency::connect(#{ endpoints: "h" }).poll(1, "x")"#,
+        r#"agency::connect(#{ endpoints: "h" }).set(1, 2)"#,
+        r#"agency::connect(#{ endpoints: "h" }).watch("x", 1, 1)"#,
+        r#"agency::connect(#{ endpoints: "h", timeout: "1" })"#,
     ] {
         let error = engine.error(script);
         assert_eq!(error["error_num"].as_int(), Ok(10), "{script}");
@@ -160,27 +161,39 @@ fn e6_wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
 
     engine.assert_true("random::digits(5.0).len == 5 && random::range(2.0, 2) == 2");
     engine.assert_true(
-        "json::stringify([1], 2.0) == json::stringify([1], 2) && errors::message_of(36.0) == \"disabled\"",
+        r#"json::stringify([1], 2.0) == json::stringify([1], 2) && errors::message_of(36.0) == "disabled""#,
     );
-    engine.assert_true("let n = 3.0; let text = random::digits(n); type_of(n) == \"f64\" && text.len == 3");
-    engine.assert_true("fs::write(dir + \"/m\", \"\"); fs::set_mode(dir + \"/m\", 384.0); true");
+    engine.assert_true(r#"let n = 3.0; let text = random::digits(n); type_of(n) == "f64" && text.len == 3"#);
+    engine.assert_true(r#"fs::write(dir + "/m", ""); fs::set_mode(dir + "/m", 384.0); true"#);
 }
 
 #[test]
 fn e2_e3_normalize_always_returns_all_keys_and_keeps_engine_errors() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let e = errors::normalize(\"oops\"); e.name == \"Error\" && e.message == \"oops\" && e.error_num == ()",
+        r#"let e = errors::normalize("oops"); e.name == "Error" && e.message == "oops" && e.error_num == ()"#,
     );
-    engine.assert_true("let e = errors::normalize(5); e.context.value == 5 && e.name == \"Error\"");
-    engine.assert_true("let e = errors::normalize(()); e.context.value == () && \"value\" in e.context");
+    engine.assert_true(r#"let e = errors::normalize(5); e.context.value == 5 && e.name == "Error""#);
+    engine.assert_true(r#"let e = errors::normalize(()); e.context.value == () && "value" in e.context"#);
     engine.assert_true(
         "let e = (); try {\n nowhere_to_be_found(); \n} catch (x) { e = errors::normalize(x); }
          e.context.engine.line == 2 && \"nowhere_to_be_found\" in e.context.engine.message && e.name == \"Error\"",
     );
     engine.assert_true(
-        "let a = errors::make(10, \"no\", #{ x: 1 }); let b = errors::normalize(a); a == b && b.context.x == 1",
+        r#"let a = errors::make(10, "no", #{ x: 1 }); let b = errors::normalize(a); a == b && b.context.x == 1"#,
     );
-    engine.assert_true("errors::is_error(errors::make(10, \"x\")) && !errors::is_error(errors::make(10, \"x\"), 11) && !errors::is_error(5)");
-    engine.assert_true("errors::text(\"t\") == \"Error: t\" && errors::number_of(\"ERROR_DISABLED\") == 36 && errors::number_of(\"NO\") == ()");
+    engine.assert_true(
+        r#"
+            errors::is_error(errors::make(10, "x"))
+                && !errors::is_error(errors::make(10, "x"), 11)
+                && !errors::is_error(5)
+        "#,
+    );
+    engine.assert_true(
+        r#"
+            errors::text("t") == "Error: t"
+                && errors::number_of("ERROR_DISABLED") == 36
+                && errors::number_of("NO") == ()
+        "#,
+    );
 }

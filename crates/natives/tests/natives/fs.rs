@@ -1,4 +1,9 @@
-//! F1-F23 except those in `fs_archives` and `fs_trees`.
+//! F1-F23 except those in `fs_archives` and `fs_trees` (host-natives.md).
+
+use std::io::Write as _;
+use std::os::unix::fs::PermissionsExt as _;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use agencysh_natives::{Permission, Permissions};
 
@@ -7,52 +12,70 @@ use crate::engine::TestEngine;
 #[test]
 fn f1_reading_a_missing_file_raises_14_and_a_directory_2() {
     let engine = TestEngine::new();
-    assert_eq!(engine.error_num("fs::read(dir + \"/none\")"), 14);
+    assert_eq!(engine.error_num(r#"fs::read(dir + "/none")"#), 14);
     let error = engine.error("fs::read(dir)");
     assert_eq!(error["error_num"].as_int(), Ok(2));
+    let message = error["message"].to_string();
     assert!(
-        error["message"]
-            .to_string()
-            .contains(&*engine.directory.path().to_string_lossy())
+        message.contains(&*engine.directory.path().to_string_lossy()),
+        "{message}"
     );
 }
 
 #[test]
 fn f2_text_round_trips_and_append_adds() {
     TestEngine::new().assert_true(
-        "let t = \"a\\x00b\\r\\nÅ\"; fs::write(dir + \"/x\", t); fs::append(dir + \"/x\", \"+\"); fs::read(dir + \"/x\") == t + \"+\"",
+        r#"
+            let t = "a\x00b\r\nÅ";
+            fs::write(dir + "/x", t);
+            fs::append(dir + "/x", "+");
+            fs::read(dir + "/x") == t + "+"
+        "#,
     );
 }
 
 #[test]
 fn f3_write_replaces_longer_content() {
     TestEngine::new().assert_true(
-        "for o in [#{}, #{ atomic: true }, #{ \"sync\": true }] { fs::write(dir + \"/x\", \"longer\"); fs::write(dir + \"/x\", \"s\", o); if fs::read(dir + \"/x\") != \"s\" { return false; } } fs::list(dir) == [\"x\"]",
+        r#"
+            for o in [#{}, #{ atomic: true }, #{ "sync": true }] {
+                fs::write(dir + "/x", "longer");
+                fs::write(dir + "/x", "s", o);
+                if fs::read(dir + "/x") != "s" { return false; }
+            }
+            fs::list(dir) == ["x"]
+        "#,
     );
 }
 
 #[test]
 fn f4_a_dangling_link_does_not_exist_and_a_directory_is_not_a_file() {
     TestEngine::new().assert_true(
-        "fs::symlink(\"nowhere\", dir + \"/l\"); !fs::exists(dir + \"/l\") && fs::is_symlink(dir + \"/l\") && !fs::is_file(dir)",
+        r#"
+            fs::symlink("nowhere", dir + "/l");
+            !fs::exists(dir + "/l") && fs::is_symlink(dir + "/l") && !fs::is_file(dir)
+        "#,
     );
 }
 
 #[test]
 fn f5_list_is_sorted_and_raises_14_when_missing() {
     let engine = TestEngine::new();
-    engine.assert_true(
-        "for n in [\"b\", \"a\", \"C\"] { fs::write(dir + \"/\" + n, \"\"); } fs::list(dir) == [\"C\", \"a\", \"b\"]",
-    );
-    assert_eq!(engine.error_num("fs::list(dir + \"/none\")"), 14);
-    engine.assert_true("fs::list(dir + \"/none\", #{ missing_ok: true }) == []");
+    engine
+        .assert_true(r#"for n in ["b", "a", "C"] { fs::write(dir + "/" + n, ""); } fs::list(dir) == ["C", "a", "b"]"#);
+    assert_eq!(engine.error_num(r#"fs::list(dir + "/none")"#), 14);
+    engine.assert_true(r#"fs::list(dir + "/none", #{ missing_ok: true }) == []"#);
 }
 
 #[test]
 fn f6_list_tree_returns_relative_paths_and_does_not_follow_links() {
     TestEngine::new().assert_true(
-        "fs::create_dir_all(dir + \"/a/b\"); fs::write(dir + \"/a/b/c\", \"\"); fs::symlink(\"a\", dir + \"/l\");
-         fs::list_tree(dir) == [\"a\", \"a/b\", \"a/b/c\", \"l\"]",
+        r#"
+            fs::create_dir_all(dir + "/a/b");
+            fs::write(dir + "/a/b/c", "");
+            fs::symlink("a", dir + "/l");
+            fs::list_tree(dir) == ["a", "a/b", "a/b/c", "l"]
+        "#,
     );
 }
 
@@ -60,11 +83,11 @@ fn f6_list_tree_returns_relative_paths_and_does_not_follow_links() {
 fn f7_create_dir_twice_raises_27_and_without_parent_14() {
     let engine = TestEngine::new();
     assert_eq!(
-        engine.error_num("fs::create_dir(dir + \"/d\"); fs::create_dir(dir + \"/d\")"),
+        engine.error_num(r#"fs::create_dir(dir + "/d"); fs::create_dir(dir + "/d")"#),
         27
     );
-    assert_eq!(engine.error_num("fs::create_dir(dir + \"/x/y\")"), 14);
-    engine.exec("fs::create_dir_all(dir + \"/e/f\"); fs::create_dir_all(dir + \"/e/f\")");
+    assert_eq!(engine.error_num(r#"fs::create_dir(dir + "/x/y")"#), 14);
+    engine.exec(r#"fs::create_dir_all(dir + "/e/f"); fs::create_dir_all(dir + "/e/f")"#);
 }
 
 #[test]
@@ -82,37 +105,50 @@ fn f11_temp_dir_is_constant_and_removed_when_empty() {
 fn f12_temp_file_names_are_unique_and_directories_are_created() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let p = fs::temp_file(\"a/b\"); let q = fs::temp_file(\"a/b\", true); let ok = p != q && !fs::exists(p) && fs::size(q) == 0 && fs::is_dir(fs::temp_dir() + \"/a/b\"); fs::remove_dir_all(fs::temp_dir() + \"/a\"); ok",
+        r#"
+            let p = fs::temp_file("a/b");
+            let q = fs::temp_file("a/b", true);
+            let ok = p != q && !fs::exists(p) && fs::size(q) == 0 && fs::is_dir(fs::temp_dir() + "/a/b");
+            fs::remove_dir_all(fs::temp_dir() + "/a");
+            ok
+        "#,
     );
-    assert_eq!(engine.error_num("fs::temp_file(\"../out\")"), 10);
+    assert_eq!(engine.error_num(r#"fs::temp_file("../out")"#), 10);
 }
 
 #[test]
 fn f13_join_normalises() {
     let engine = TestEngine::new();
-    engine.assert_true("fs::join(\"a\", \"\", \"./b\", \"../c\") == \"a/c\" && fs::join(\"/\", \"x/\") == \"/x/\" && fs::join([\"\"]) == \".\"");
-    engine.assert_true("fs::normalize(\"/../a\") == \"/a\" && fs::normalize(\"../../a/..\") == \"../..\"");
-    assert_eq!(engine.error("fs::join(\"a\", 1)")["name"].to_string(), "TypeError");
+    engine.assert_true(
+        r#"
+            fs::join("a", "", "./b", "../c") == "a/c" && fs::join("/", "x/") == "/x/" && fs::join([""]) == "."
+        "#,
+    );
+    engine.assert_true(r#"fs::normalize("/../a") == "/a" && fs::normalize("../../a/..") == "../..""#);
+    assert_eq!(engine.error(r#"fs::join("a", 1)"#)["name"].to_string(), "TypeError");
 }
 
 #[test]
 fn f14_absolute_prepends_the_working_directory() {
-    TestEngine::new().assert_true(
-        "fs::absolute(\"\") == fs::current_dir() && fs::absolute(\"a:b\") == fs::current_dir() + \"/a:b\"",
-    );
+    TestEngine::new()
+        .assert_true(r#"fs::absolute("") == fs::current_dir() && fs::absolute("a:b") == fs::current_dir() + "/a:b""#);
 }
 
 #[test]
 fn f19_read_lines_strips_newline_and_carriage_return() {
     TestEngine::new().assert_true(
-        "fs::write(dir + \"/a\", \"x\\r\\ny\"); fs::write(dir + \"/b\", \"x\\ny\\n\"); fs::read_lines(dir + \"/a\") == [\"x\", \"y\"] && fs::read_lines(dir + \"/b\") == [\"x\", \"y\"]",
+        r#"
+            fs::write(dir + "/a", "x\r\ny");
+            fs::write(dir + "/b", "x\ny\n");
+            fs::read_lines(dir + "/a") == ["x", "y"] && fs::read_lines(dir + "/b") == ["x", "y"]
+        "#,
     );
 }
 
 #[cfg(target_os = "linux")]
 #[test]
 fn f20_proc_files_can_be_read() {
-    TestEngine::new().assert_true("\"Name:\" in fs::read(\"/proc/self/status\")");
+    TestEngine::new().assert_true(r#""Name:" in fs::read("/proc/self/status")"#);
 }
 
 #[test]
@@ -123,10 +159,10 @@ fn f21_the_size_of_a_directory_raises_14() {
 #[test]
 fn f22_modes_are_octal() {
     let engine = TestEngine::new();
-    engine.exec("fs::write(dir + \"/a\", \"\"); fs::set_mode(dir + \"/a\", \"0600\")");
-    for mode in ["\"0800\"", "\"\"", "\"+777\"", "\"123456\"", "-1", "[]"] {
+    engine.exec(r#"fs::write(dir + "/a", ""); fs::set_mode(dir + "/a", "0600")"#);
+    for mode in [r#""0800""#, "\"\"", r#""+777""#, r#""123456""#, "-1", "[]"] {
         assert_eq!(
-            engine.error(&format!("fs::set_mode(dir + \"/a\", {mode})"))["name"].to_string(),
+            engine.error(&format!(r#"fs::set_mode(dir + "/a", {mode})"#))["name"].to_string(),
             "TypeError",
             "{mode}"
         );
@@ -135,13 +171,21 @@ fn f22_modes_are_octal() {
 
 #[test]
 fn f23_adler32_of_abc() {
-    TestEngine::new().assert_true("fs::write(dir + \"/a\", \"abc\"); fs::adler32(dir + \"/a\") == 38600999");
+    TestEngine::new().assert_true(r#"fs::write(dir + "/a", "abc"); fs::adler32(dir + "/a") == 38600999"#);
 }
 
 #[test]
 fn f1_invalid_utf8_is_replaced_and_invalid_paths_are_errors() {
     let engine = TestEngine::new();
-    engine.assert_true("let b = blob(2, 0xff); b[1] = 65; fs::write(dir + \"/b\", b); fs::read(dir + \"/b\") == \"\u{fffd}A\" && fs::read_blob(dir + \"/b\") == b");
+    engine.assert_true(
+        r#"
+            let b = blob(2, 0xff);
+            b[1] = 65;
+            fs::write(dir + "/b", b);
+            fs::read(dir + "/b") == "\ufffdA" && fs::read_blob(dir + "/b") == b
+        "#,
+    );
+
     for native in [
         "read",
         "read_blob",
@@ -155,55 +199,65 @@ fn f1_invalid_utf8_is_replaced_and_invalid_paths_are_errors() {
         "create_dir",
         "adler32",
     ] {
-        for path in ["dir + \"/a\\x00b\"", "{ let p = dir; p.pad(100000, 'x'); p }"] {
+        for path in [r#"dir + "/a\x00b""#, "{ let p = dir; p.pad(100000, 'x'); p }"] {
             assert_eq!(engine.error_num(&format!("fs::{native}({path})")), 2, "{native} {path}");
         }
-        assert_eq!(engine.error_num(&format!("fs::{native}(\"\")")), 14, "{native}");
+        assert_eq!(engine.error_num(&format!(r#"fs::{native}("")"#)), 14, "{native}");
     }
-    engine.assert_true("!fs::exists(\"\") && !fs::exists(\"a\\x00b\") && !fs::is_file(\"\") && !fs::is_dir(\"\")");
-    let error = engine.error("fs::read(dir + \"/a\\x00b\")");
+
+    engine.assert_true(r#"!fs::exists("") && !fs::exists("a\x00b") && !fs::is_file("") && !fs::is_dir("")"#);
+    let error = engine.error(r#"fs::read(dir + "/a\x00b")"#);
     assert!(!error["context"].as_map_ref().unwrap().contains_key("errno"));
 }
 
 #[test]
 fn f2_write_rejects_an_empty_path_and_a_directory() {
     let engine = TestEngine::new();
-    for call in ["fs::write(\"\", \"\")", "fs::append(\"\", \"\")"] {
+    for call in [r#"fs::write("", "")"#, r#"fs::append("", "")"#] {
         assert_eq!(engine.error(call)["name"].to_string(), "TypeError");
     }
 
     for options in ["", ", #{ atomic: true }"] {
-        assert_eq!(engine.error_num(&format!("fs::write(dir, \"x\"{options})")), 2);
+        assert_eq!(engine.error_num(&format!(r#"fs::write(dir, "x"{options})"#)), 2);
         assert_eq!(
-            engine.error_num(&format!("fs::write(dir + \"/none/x\", \"x\"{options})")),
+            engine.error_num(&format!(r#"fs::write(dir + "/none/x", "x"{options})"#)),
             14
         );
     }
-    engine.assert_true("fs::append(dir + \"/new\", \"a\"); fs::append(dir + \"/new\", blob(1, 66)); fs::read(dir + \"/new\") == \"aB\"");
-    assert_eq!(engine.error_num("fs::write(dir + \"/x\", [1])"), 10);
+
+    engine.assert_true(
+        r#"
+            fs::append(dir + "/new", "a");
+            fs::append(dir + "/new", blob(1, 66));
+            fs::read(dir + "/new") == "aB"
+        "#,
+    );
+    assert_eq!(engine.error_num(r#"fs::write(dir + "/x", [1])"#), 10);
 }
 
 #[test]
 fn f3_an_atomic_write_keeps_mode_and_link() {
     let engine = TestEngine::new();
     engine.exec(
-        "fs::write(dir + \"/a\", \"1\"); fs::set_mode(dir + \"/a\", \"0666\"); fs::symlink(\"a\", dir + \"/l\");
-        fs::write(dir + \"/l\", \"2\", #{ atomic: true, \"sync\": true })",
+        r#"
+            fs::write(dir + "/a", "1");
+            fs::set_mode(dir + "/a", "0666");
+            fs::symlink("a", dir + "/l");
+            fs::write(dir + "/l", "2", #{ atomic: true, "sync": true })
+        "#,
     );
-    engine.assert_true(
-        "fs::is_symlink(dir + \"/l\") && fs::read(dir + \"/a\") == \"2\" && fs::list(dir) == [\"a\", \"l\"]",
-    );
+    engine.assert_true(r#"fs::is_symlink(dir + "/l") && fs::read(dir + "/a") == "2" && fs::list(dir) == ["a", "l"]"#);
     assert_eq!(mode(&engine, "a"), 0o666);
 
     // a new file has the default mode
-    engine.exec("fs::write(dir + \"/b\", \"\", #{ atomic: true }); fs::write(dir + \"/c\", \"\")");
+    engine.exec(r#"fs::write(dir + "/b", "", #{ atomic: true }); fs::write(dir + "/c", "")"#);
     assert_eq!(mode(&engine, "b"), mode(&engine, "c"));
 }
 
+/// The permission bits of a file in the engine's directory.
 pub(crate) fn mode(engine: &TestEngine, name: &str) -> u32 {
-    use std::os::unix::fs::PermissionsExt as _;
-    let found = std::fs::metadata(engine.directory.path().join(name)).unwrap();
-    found.permissions().mode() & 0o7777
+    let metadata = std::fs::metadata(engine.directory.path().join(name)).unwrap();
+    metadata.permissions().mode() & 0o7777
 }
 
 #[test]
@@ -212,15 +266,24 @@ fn f3_readers_never_see_a_partial_atomic_write() {
     let path = engine.directory.path().join("x");
     let sizes = [100_000, 200_000];
     std::fs::write(&path, "a".repeat(sizes[0])).unwrap();
-    let done = std::sync::atomic::AtomicBool::new(false);
+
+    let done = AtomicBool::new(false);
     std::thread::scope(|scope| {
         let reader = scope.spawn(|| {
-            while !done.load(std::sync::atomic::Ordering::Relaxed) {
+            while !done.load(Ordering::Relaxed) {
                 assert!(sizes.contains(&std::fs::read(&path).unwrap().len()));
             }
         });
-        engine.exec("for i in 0..50 { let t = \"\"; t.pad(if i % 2 == 0 { 200000 } else { 100000 }, 'b'); fs::write(dir + \"/x\", t, #{ atomic: true }); }");
-        done.store(true, std::sync::atomic::Ordering::Relaxed);
+        engine.exec(
+            r#"
+                for i in 0..50 {
+                    let t = "";
+                    t.pad(if i % 2 == 0 { 200000 } else { 100000 }, 'b');
+                    fs::write(dir + "/x", t, #{ atomic: true });
+                }
+            "#,
+        );
+        done.store(true, Ordering::Relaxed);
         reader.join().unwrap();
     });
 }
@@ -230,7 +293,8 @@ fn f11_a_non_empty_temp_dir_stays_and_a_removed_one_is_recreated() {
     let engine = TestEngine::new();
     let path = engine.eval_string("let t = fs::temp_dir(); fs::remove_dir(t); fs::temp_file(); t");
     assert_eq!(engine.eval_string("fs::temp_dir()"), path);
-    engine.exec("fs::temp_file(\"\", true)");
+
+    engine.exec(r#"fs::temp_file("", true)"#);
     drop(engine);
     assert_eq!(std::fs::read_dir(&path).unwrap().count(), 1);
     std::fs::remove_dir_all(path).unwrap();
@@ -242,18 +306,17 @@ fn f12_a_thousand_names_differ() {
     engine.assert_true("let seen = #{}; for i in 0..1000 { seen[fs::temp_file()] = (); } seen.len() == 1000");
     let name = engine.eval_string("fs::base_name(fs::temp_file())");
     assert!(name.starts_with(&format!("tmp-{}-", std::process::id())), "{name}");
-    assert_eq!(engine.error_num("fs::temp_file(\"a\\x00\")"), 10);
+    assert_eq!(engine.error_num(r#"fs::temp_file("a\x00")"#), 10);
 }
 
 #[test]
 fn f13_join_accepts_one_to_eight_parts() {
     let engine = TestEngine::new();
-    engine.assert_true("fs::join(\"\") == \".\" && fs::join(\"a/../b\") == \"b\" && fs::join([]) == \".\"");
-    engine.assert_true("fs::join(\"1\", \"2\", \"3\", \"4\", \"5\", \"6\", \"7\", \"8/\") == \"1/2/3/4/5/6/7/8/\"");
-    engine.assert_true(
-        "fs::join(\"\", \"/a\") == \"/a\" && fs::join(\"..\", \"a\") == \"../a\" && fs::join(\"/\", \"..\") == \"/\"",
-    );
-    for bad in ["5", "()", "\"a\", 5", "[\"a\", ()]", "\"a\", \"b\", []"] {
+    engine.assert_true(r#"fs::join("") == "." && fs::join("a/../b") == "b" && fs::join([]) == ".""#);
+    engine.assert_true(r#"fs::join("1", "2", "3", "4", "5", "6", "7", "8/") == "1/2/3/4/5/6/7/8/""#);
+    engine.assert_true(r#"fs::join("", "/a") == "/a" && fs::join("..", "a") == "../a" && fs::join("/", "..") == "/""#);
+
+    for bad in ["5", "()", r#""a", 5"#, r#"["a", ()]"#, r#""a", "b", []"#] {
         let error = engine.error(&format!("fs::join({bad})"));
         assert_eq!(error["name"].to_string(), "TypeError", "{bad}");
         assert!(error["error_num"].is_unit());
@@ -263,13 +326,26 @@ fn f13_join_accepts_one_to_eight_parts() {
 #[test]
 fn paths_are_split_and_joined_below_a_base() {
     let engine = TestEngine::new();
-    engine.assert_true("fs::dir_name(\"/a//b\") == \"/a\" && fs::dir_name(\"//a\") == \"/\" && fs::dir_name(\"a/b/\") == \"a\" && fs::dir_name(\"\") == \".\"");
-    engine
-        .assert_true("fs::base_name(\"a/b/\") == \"b\" && fs::base_name(\"/\") == \"\" && fs::base_name(\"\") == \"\"");
-    engine.assert_true("fs::safe_join(\"\", \"x\") == \"x\" && fs::safe_join(\"\", \"/x\") == \"x\" && fs::safe_join(\"/b\", \"/x/../y\") == \"/b/y\"");
+    engine.assert_true(
+        r#"
+            fs::dir_name("/a//b") == "/a"
+                && fs::dir_name("//a") == "/"
+                && fs::dir_name("a/b/") == "a"
+                && fs::dir_name("") == "."
+        "#,
+    );
+    engine.assert_true(r#"fs::base_name("a/b/") == "b" && fs::base_name("/") == "" && fs::base_name("") == """#);
+    engine.assert_true(
+        r#"
+            fs::safe_join("", "x") == "x"
+                && fs::safe_join("", "/x") == "x"
+                && fs::safe_join("/b", "/x/../y") == "/b/y"
+        "#,
+    );
+
     for bad in ["..", "../x", "a/../../b", "/..", "x\\x00"] {
         assert_eq!(
-            engine.error_num(&format!("fs::safe_join(\"/b\", \"{bad}\")")),
+            engine.error_num(&format!(r#"fs::safe_join("/b", "{bad}")"#)),
             10,
             "{bad}"
         );
@@ -280,44 +356,53 @@ fn paths_are_split_and_joined_below_a_base() {
 fn f3_an_atomic_write_does_not_replace_special_files() {
     let engine = TestEngine::new();
     let socket = std::os::unix::net::UnixListener::bind(engine.directory.path().join("s")).unwrap();
-    assert_eq!(engine.error_num("fs::write(dir + \"/s\", \"x\", #{ atomic: true })"), 2);
+    assert_eq!(engine.error_num(r#"fs::write(dir + "/s", "x", #{ atomic: true })"#), 2);
     drop(socket);
-    engine.assert_true("fs::list(dir) == [\"s\"] && !fs::is_dir(dir + \"/s\")");
+    engine.assert_true(r#"fs::list(dir) == ["s"] && !fs::is_dir(dir + "/s")"#);
 }
 
 #[test]
 fn f19_lines_of_empty_and_unusual_files() {
     TestEngine::new().assert_true(
-        "fs::write(dir + \"/a\", \"\"); fs::write(dir + \"/b\", \"\\n\\nx\"); fs::read_lines(dir + \"/a\") == [] && fs::read_lines(dir + \"/b\") == [\"\", \"\", \"x\"]",
+        r#"
+            fs::write(dir + "/a", "");
+            fs::write(dir + "/b", "\n\nx");
+            fs::read_lines(dir + "/a") == [] && fs::read_lines(dir + "/b") == ["", "", "x"]
+        "#,
     );
 }
 
 #[test]
 fn f21_size_is_in_bytes_and_mtime_in_seconds() {
-    TestEngine::new().assert_true("fs::write(dir + \"/a\", \"üx\"); fs::size(dir + \"/a\") == 3 && (fs::mtime(dir + \"/a\") - time::now()).abs() < 60.0");
+    TestEngine::new().assert_true(
+        r#"
+            fs::write(dir + "/a", "üx");
+            fs::size(dir + "/a") == 3 && (fs::mtime(dir + "/a") - time::now()).abs() < 60.0
+        "#,
+    );
 }
 
 #[test]
 fn f22_modes_are_set() {
     let engine = TestEngine::new();
-    engine.exec("fs::write(dir + \"/a\", \"\"); fs::set_mode(dir + \"/a\", \"0600\")");
+    engine.exec(r#"fs::write(dir + "/a", ""); fs::set_mode(dir + "/a", "0600")"#);
     assert_eq!(mode(&engine, "a"), 0o600);
-    engine.exec("fs::set_mode(dir + \"/a\", 0o4711)");
+    engine.exec(r#"fs::set_mode(dir + "/a", 0o4711)"#);
     assert_eq!(mode(&engine, "a"), 0o4711);
-    assert_eq!(engine.error_num("fs::set_mode(dir + \"/none\", \"0600\")"), 14);
+    assert_eq!(engine.error_num(r#"fs::set_mode(dir + "/none", "0600")"#), 14);
 }
 
 #[test]
 fn gzip_files_are_read_and_others_rejected() {
-    use std::io::Write as _;
     let engine = TestEngine::new();
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     gzip.write_all("packed ü".as_bytes()).unwrap();
     let packed = gzip.finish().unwrap();
     std::fs::write(engine.directory.path().join("a.gz"), &packed).unwrap();
     std::fs::write(engine.directory.path().join("cut.gz"), &packed[..packed.len() - 4]).unwrap();
-    assert_eq!(engine.eval_string("fs::read_gzip(dir + \"/a.gz\")"), "packed ü");
-    assert_eq!(engine.error_num("fs::read_gzip(dir + \"/cut.gz\")"), 2);
+
+    assert_eq!(engine.eval_string(r#"fs::read_gzip(dir + "/a.gz")"#), "packed ü");
+    assert_eq!(engine.error_num(r#"fs::read_gzip(dir + "/cut.gz")"#), 2);
 }
 
 #[test]
@@ -327,18 +412,18 @@ fn d4_reading_an_empty_pipe_ends_at_the_deadline() {
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
 
     for call in [
-        "fs::read(dir + \"/pipe\")",
-        "fs::read_lines(dir + \"/pipe\")",
-        "fs::write(dir + \"/pipe\", \"x\")",
-        "fs::append(dir + \"/pipe\", \"x\")",
+        r#"fs::read(dir + "/pipe")"#,
+        r#"fs::read_lines(dir + "/pipe")"#,
+        r#"fs::write(dir + "/pipe", "x")"#,
+        r#"fs::append(dir + "/pipe", "x")"#,
     ] {
-        let begin = std::time::Instant::now();
+        let begin = Instant::now();
         assert_eq!(
             engine.error_num(&format!("time::set_deadline(0.1); {call}")),
             36,
             "{call}"
         );
-        assert!(begin.elapsed() < std::time::Duration::from_secs(10), "{call}");
+        assert!(begin.elapsed() < Duration::from_secs(10), "{call}");
         engine.exec("time::clear_deadline()");
     }
 
@@ -346,11 +431,11 @@ fn d4_reading_an_empty_pipe_ends_at_the_deadline() {
         let pipe = pipe.clone();
         move || std::fs::write(pipe, "x".repeat(200_000)).unwrap()
     });
-    engine.assert_true("fs::read(dir + \"/pipe\").len == 200000");
+    engine.assert_true(r#"fs::read(dir + "/pipe").len == 200000"#);
     writer.join().unwrap();
 
     let reader = std::thread::spawn(move || std::fs::read(pipe).unwrap().len());
-    engine.exec("let t = \"\"; t.pad(200000, 'x'); fs::write(dir + \"/pipe\", t)");
+    engine.exec(r#"let t = ""; t.pad(200000, 'x'); fs::write(dir + "/pipe", t)"#);
     assert_eq!(reader.join().unwrap(), 200_000);
 }
 
@@ -370,8 +455,8 @@ fn without_the_file_permission_all_functions_fail() {
         "read_blob(P)",
         "read_lines(P)",
         "read_gzip(P)",
-        "write(P, \"\")",
-        "append(P, \"\")",
+        r#"write(P, "")"#,
+        r#"append(P, "")"#,
         "create_dir(P)",
         "create_dir_all(P)",
         "remove_file(P)",
@@ -380,7 +465,7 @@ fn without_the_file_permission_all_functions_fail() {
         "rename(P, P)",
         "copy_file(P, P)",
         "copy_dir(P, P)",
-        "symlink(\"a\", P)",
+        r#"symlink("a", P)"#,
         "set_mode(P, 0)",
         "temp_dir()",
         "temp_file()",
@@ -396,10 +481,11 @@ fn without_the_file_permission_all_functions_fail() {
         assert_eq!(error["error_num"].as_int(), Ok(11), "{call}");
         assert_eq!(error["kind"].to_string(), "permission.files", "{call}");
     }
-    let download = "http::download(\"http://127.0.0.1:1\", dir + \"/x\")";
+
+    let download = r#"http::download("http://127.0.0.1:1", dir + "/x")"#;
     assert_eq!(engine.error_num(download), 11);
     assert_eq!(
-        engine.error_num("http::get(\"http://127.0.0.1:1\", #{ ca_file: dir })"),
+        engine.error_num(r#"http::get("http://127.0.0.1:1", #{ ca_file: dir })"#),
         11
     );
 }

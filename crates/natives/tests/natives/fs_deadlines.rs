@@ -1,4 +1,4 @@
-//! D4 for `fs`: all functions return at most 50 ms after a deadline or an interrupt.
+//! D4 for `fs`: all functions return at most 50 ms after a deadline or an interrupt (host-natives.md).
 
 use std::io::Write as _;
 
@@ -16,8 +16,8 @@ const BLOCKING_CALLS: &[&str] = &[
     "fs::adler32(PIPE)",
     "fs::each_csv_row(PIPE, |row| ())",
     "fs::each_json_line(PIPE, |value| ())",
-    "fs::write(PIPE, \"x\")",
-    "fs::append(PIPE, \"x\")",
+    r#"fs::write(PIPE, "x")"#,
+    r#"fs::append(PIPE, "x")"#,
 ];
 
 /// Calls with much work; `BIG` and `LARGE` are sparse files, `GZIP` expands to gigabytes.
@@ -27,8 +27,8 @@ const LONG_CALLS: &[&str] = &[
     "fs::adler32(BIG)",
     "fs::each_csv_row(BIG, |row| ())",
     "fs::each_json_line(BIG, |value| ())",
-    "fs::copy_file(BIG, dir + \"/copy\")",
-    "fs::zip(dir + \"/archive\", dir, [\"big\"])",
+    r#"fs::copy_file(BIG, dir + "/copy")"#,
+    r#"fs::zip(dir + "/archive", dir, ["big"])"#,
 ];
 
 fn engine_with(deadline: &Deadline) -> TestEngine {
@@ -37,14 +37,14 @@ fn engine_with(deadline: &Deadline) -> TestEngine {
 
 /// Checks that a call ends with the error of a deadline or interrupt.
 fn assert_stopped(engine: &TestEngine, call: &str) {
-    let call = ["PIPE", "BIG", "LARGE", "GZIP"]
-        .iter()
-        .fold(call.to_owned(), |call, word| {
-            call.replace(word, &format!("dir + \"/{}\"", word.to_lowercase()))
-        });
+    let mut call = call.to_owned();
+    for placeholder in ["PIPE", "BIG", "LARGE", "GZIP"] {
+        call = call.replace(placeholder, &format!(r#"dir + "/{}""#, placeholder.to_lowercase()));
+    }
+
     let error = engine.try_eval(&call).expect_err(&call);
-    let by_run = matches!(*error, rhai::EvalAltResult::ErrorTerminated(..));
-    assert!(by_run || error.to_string().contains("36"), "{call}: {error}");
+    let terminated = matches!(*error, rhai::EvalAltResult::ErrorTerminated(..));
+    assert!(terminated || error.to_string().contains("36"), "{call}: {error}");
 }
 
 #[test]
@@ -81,15 +81,16 @@ fn d4_pipes_are_rejected_where_a_regular_file_is_needed() {
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
 
     for call in [
-        "fs::copy_file(dir + \"/pipe\", dir + \"/x\")",
-        "fs::copy_dir(dir + \"/pipe\", dir + \"/x\")",
-        "fs::zip(dir + \"/x\", dir, [\"pipe\"])",
-        "fs::unzip(dir + \"/pipe\", dir + \"/x\")",
-        "http::get(\"http://127.0.0.1:1\", #{ ca_file: dir + \"/pipe\" })",
+        r#"fs::copy_file(dir + "/pipe", dir + "/x")"#,
+        r#"fs::copy_dir(dir + "/pipe", dir + "/x")"#,
+        r#"fs::zip(dir + "/x", dir, ["pipe"])"#,
+        r#"fs::unzip(dir + "/pipe", dir + "/x")"#,
+        r#"http::get("http://127.0.0.1:1", #{ ca_file: dir + "/pipe" })"#,
     ] {
         assert_eq!(engine.error_num(call), 10, "{call}");
     }
-    engine.assert_true("fs::list(dir) == [\"pipe\"]");
+
+    engine.assert_true(r#"fs::list(dir) == ["pipe"]"#);
 }
 
 #[test]
@@ -110,7 +111,7 @@ fn d4_long_operations_end_with_the_run_and_leave_no_partial_file() {
         for cause in [StopCause::RunDeadline, StopCause::Interrupt] {
             cause.assert_stops(call, &deadline, || assert_stopped(&engine, call));
         }
-        engine.assert_true("fs::list(dir) == [\"big\", \"gzip\", \"large\"]");
+        engine.assert_true(r#"fs::list(dir) == ["big", "gzip", "large"]"#);
     }
 }
 
@@ -118,30 +119,46 @@ fn d4_long_operations_end_with_the_run_and_leave_no_partial_file() {
 fn d4_directory_operations_end_with_the_run() {
     let deadline = Deadline::default();
     let engine = engine_with(&deadline);
-    engine.exec("fs::create_dir_all(dir + \"/t/a/b\"); fs::write(dir + \"/t/a/b/x\", \"\"); fs::zip(dir + \"/y\", dir, [\"t/a\"])");
+    engine.exec(
+        r#"
+            fs::create_dir_all(dir + "/t/a/b");
+            fs::write(dir + "/t/a/b/x", "");
+            fs::zip(dir + "/y", dir, ["t/a"])
+        "#,
+    );
     deadline.interrupt();
 
     for call in [
-        "fs::list(dir + \"/t\")",
-        "fs::list_tree(dir + \"/t\")",
-        "fs::copy_dir(dir + \"/t\", dir + \"/u\")",
-        "fs::remove_dir_all(dir + \"/t\", true)",
-        "fs::zip(dir + \"/z\", dir + \"/t\", [\"a\"])",
-        "fs::unzip(dir + \"/y\", dir + \"/u\")",
+        r#"fs::list(dir + "/t")"#,
+        r#"fs::list_tree(dir + "/t")"#,
+        r#"fs::copy_dir(dir + "/t", dir + "/u")"#,
+        r#"fs::remove_dir_all(dir + "/t", true)"#,
+        r#"fs::zip(dir + "/z", dir + "/t", ["a"])"#,
+        r#"fs::unzip(dir + "/y", dir + "/u")"#,
     ] {
         assert_stopped(&engine, call);
     }
 
     deadline.clear_interrupt();
-    engine.assert_true("fs::list_tree(dir) == [\"t\", \"t/a\", \"t/a/b\", \"t/a/b/x\", \"y\"]");
+    engine.assert_true(r#"fs::list_tree(dir) == ["t", "t/a", "t/a/b", "t/a/b/x", "y"]"#);
 }
 
 #[test]
 fn d4_functions_that_do_not_block_work_after_the_scripts_deadline() {
     TestEngine::new().assert_true(
-        "time::set_deadline(0.2); try { sleep(60); } catch { } fs::create_dir(dir + \"/d\"); fs::write(dir + \"/d/x\", \"a,b\", #{ \"sync\": true, atomic: true });
-         fs::copy_dir(dir + \"/d\", dir + \"/e\"); fs::zip(dir + \"/z\", dir, [\"d/x\"]); fs::unzip(dir + \"/z\", dir + \"/f\");
-         let seen = 0; fs::each_csv_row(dir + \"/d/x\", |row| seen += 1); fs::rename(dir + \"/e\", dir + \"/g\");
-         fs::remove_dir_all(dir + \"/d\", true); seen == 1 && fs::read(dir + \"/f/d/x\") == \"a,b\" && fs::list(dir) == [\"f\", \"g\", \"z\"]",
+        r#"
+            time::set_deadline(0.2);
+            try { sleep(60); } catch { }
+            fs::create_dir(dir + "/d");
+            fs::write(dir + "/d/x", "a,b", #{ "sync": true, atomic: true });
+            fs::copy_dir(dir + "/d", dir + "/e");
+            fs::zip(dir + "/z", dir, ["d/x"]);
+            fs::unzip(dir + "/z", dir + "/f");
+            let seen = 0;
+            fs::each_csv_row(dir + "/d/x", |row| seen += 1);
+            fs::rename(dir + "/e", dir + "/g");
+            fs::remove_dir_all(dir + "/d", true);
+            seen == 1 && fs::read(dir + "/f/d/x") == "a,b" && fs::list(dir) == ["f", "g", "z"]
+        "#,
     );
 }

@@ -6,7 +6,17 @@ use crate::engine::TestEngine;
 fn rows(content: &str, options: &str) -> String {
     let engine = TestEngine::new();
     std::fs::write(engine.directory.path().join("c"), content).unwrap();
-    engine.eval_string(&format!("let seen = []; fs::each_csv_row(dir + \"/c\", |row, n| {{ if n != seen.len() {{ throw n; }} seen.push(row); }}, {options}); json::stringify(seen)"))
+    engine.eval_string(&format!(
+        r#"
+            let seen = [];
+            fs::each_csv_row(
+                dir + "/c",
+                |row, n| {{ if n != seen.len() {{ throw n; }} seen.push(row); }},
+                {options}
+            );
+            json::stringify(seen)
+        "#
+    ))
 }
 
 #[test]
@@ -22,33 +32,33 @@ fn csv_fields_can_be_quoted() {
 #[test]
 fn csv_separator_and_quote_are_configurable() {
     assert_eq!(
-        rows("a;'b;c';\"d\"", "#{ separator: \";\", quote: \"'\" }"),
+        rows(r#"a;'b;c';"d""#, r#"#{ separator: ";", quote: "'" }"#),
         r#"[["a","b;c","\"d\""]]"#
     );
     assert_eq!(
-        rows("a\t\"b\n", "#{ separator: \"\\t\", quote: \"\" }"),
+        rows("a\t\"b\n", r#"#{ separator: "\t", quote: "" }"#),
         r#"[["a","\"b"]]"#
     );
 
     let engine = TestEngine::new();
-    engine.exec("fs::write(dir + \"/c\", \"a\")");
+    engine.exec(r#"fs::write(dir + "/c", "a")"#);
     for options in [
-        "separator: \"\"",
-        "separator: \";;\"",
-        "separator: \"ü\"",
-        "quote: \"''\"",
-        "separator: \"\\n\"",
+        r#"separator: """#,
+        r#"separator: ";;""#,
+        r#"separator: "ü""#,
+        r#"quote: "''""#,
+        r#"separator: "\n""#,
     ] {
-        let error = engine.error(&format!("fs::each_csv_row(dir + \"/c\", |r| (), #{{ {options} }})"));
+        let error = engine.error(&format!(r#"fs::each_csv_row(dir + "/c", |r| (), #{{ {options} }})"#));
         assert_eq!(error["name"].to_string(), "TypeError", "{options}");
     }
 
     assert_eq!(
-        engine.error_num("fs::each_csv_row(dir + \"/c\", |r| (), #{ separator: 5 })"),
+        engine.error_num(r#"fs::each_csv_row(dir + "/c", |r| (), #{ separator: 5 })"#),
         10
     );
     assert_eq!(
-        engine.error_num("fs::each_csv_row(dir + \"/c\", |r| (), #{ seperator: \";\" })"),
+        engine.error_num(r#"fs::each_csv_row(dir + "/c", |r| (), #{ seperator: ";" })"#),
         10
     );
 }
@@ -56,43 +66,79 @@ fn csv_separator_and_quote_are_configurable() {
 #[test]
 fn json_lines_can_be_any_value_and_blank_lines_are_skipped() {
     TestEngine::new().assert_true(
-        "fs::write(dir + \"/j\", \"{\\\"a\\\":1}\\r\\n\\n  \\n3\\nnull\\n\\\"x\\\"\"); let seen = []; fs::each_json_line(dir + \"/j\", |v, n| seen.push([n, v]));
-         seen == [[0, #{ a: 1 }], [1, 3], [2, ()], [3, \"x\"]]",
+        r#"
+            fs::write(dir + "/j", "{\"a\":1}\r\n\n  \n3\nnull\n\"x\"");
+            let seen = [];
+            fs::each_json_line(dir + "/j", |v, n| seen.push([n, v]));
+            seen == [[0, #{ a: 1 }], [1, 3], [2, ()], [3, "x"]]
+        "#,
     );
 }
 
 #[test]
 fn malformed_json_lines_raise_37_with_the_line_number() {
     let engine = TestEngine::new();
-    engine.exec("fs::write(dir + \"/j\", \"1\\n\\n{\\n2\\n\")");
-    let error = engine.error("fs::each_json_line(dir + \"/j\", |v| ())");
+    engine.exec(r#"fs::write(dir + "/j", "1\n\n{\n2\n")"#);
+    let error = engine.error(r#"fs::each_json_line(dir + "/j", |v| ())"#);
     assert_eq!(error["error_num"].as_int(), Ok(37));
     assert!(error["message"].to_string().contains("in line 3 of"), "{error:?}");
     assert_eq!(error["context"].as_map_ref().unwrap()["line"].as_int(), Ok(3));
-    engine.exec("fs::write(dir + \"/j\", blob(2, 0xff))");
-    assert_eq!(engine.error_num("fs::each_json_line(dir + \"/j\", |v| ())"), 37);
+
+    engine.exec(r#"fs::write(dir + "/j", blob(2, 0xff))"#);
+    assert_eq!(engine.error_num(r#"fs::each_json_line(dir + "/j", |v| ())"#), 37);
 }
 
 #[test]
 fn the_line_number_is_optional_and_the_return_value_is_ignored() {
     let engine = TestEngine::new();
-    engine.exec("fs::write(dir + \"/f\", \"1\\n2\\n3\\n\")");
-    engine.assert_true("let seen = 0; fs::each_csv_row(dir + \"/f\", |row| { seen += 1; false }); fs::each_json_line(dir + \"/f\", |v, n| { seen += v; false }); seen == 9");
-    engine.assert_true("let seen = []; let f = |word, v| seen.push(word); fs::each_json_line(dir + \"/f\", f.curry(\"w\")); seen == [\"w\", \"w\", \"w\"]");
+    engine.exec(r#"fs::write(dir + "/f", "1\n2\n3\n")"#);
+    engine.assert_true(
+        r#"
+            let seen = 0;
+            fs::each_csv_row(dir + "/f", |row| { seen += 1; false });
+            fs::each_json_line(dir + "/f", |v, n| { seen += v; false });
+            seen == 9
+        "#,
+    );
+    engine.assert_true(
+        r#"
+            let seen = [];
+            let f = |word, v| seen.push(word);
+            fs::each_json_line(dir + "/f", f.curry("w"));
+            seen == ["w", "w", "w"]
+        "#,
+    );
 }
 
 #[test]
 fn errors_in_the_callback_are_unchanged_and_end_the_iteration() {
     let engine = TestEngine::new();
-    engine.exec("fs::write(dir + \"/f\", \"1\\n2\\n3\\n\")");
+    engine.exec(r#"fs::write(dir + "/f", "1\n2\n3\n")"#);
     for native in ["each_csv_row", "each_json_line"] {
-        engine.assert_true(&format!("let seen = 0; let caught = (); try {{ fs::{native}(dir + \"/f\", |v, n| {{ seen += 1; if n == 1 {{ throw #{{ mine: n }}; }} }}); }} catch (e) {{ caught = e; }} seen == 2 && caught == #{{ mine: 1 }}"));
-        assert_eq!(engine.error_num(&format!("fs::{native}(dir + \"/none\", |v| ())")), 14);
+        engine.assert_true(&format!(
+            r#"
+                let seen = 0;
+                let caught = ();
+                try {{
+                    fs::{native}(dir + "/f", |v, n| {{ seen += 1; if n == 1 {{ throw #{{ mine: n }}; }} }});
+                }} catch (e) {{
+                    caught = e;
+                }}
+                seen == 2 && caught == #{{ mine: 1 }}
+            "#
+        ));
+        assert_eq!(engine.error_num(&format!(r#"fs::{native}(dir + "/none", |v| ())"#)), 14);
         assert_eq!(engine.error_num(&format!("fs::{native}(dir, |v| ())")), 2);
-        engine.assert_true(&format!("let number = 0; try {{ fs::{native}(dir + \"/f\", |v| fs::read(\"/\")); }} catch (e) {{ number = e.error_num; }} number == 2"));
+        engine.assert_true(&format!(
+            r#"
+                let number = 0;
+                try {{ fs::{native}(dir + "/f", |v| fs::read("/")); }} catch (e) {{ number = e.error_num; }}
+                number == 2
+            "#
+        ));
         assert!(
             engine
-                .try_eval(&format!("fs::{native}(dir + \"/f\", |a, b, c| ())"))
+                .try_eval(&format!(r#"fs::{native}(dir + "/f", |a, b, c| ())"#))
                 .is_err()
         );
     }
@@ -101,7 +147,12 @@ fn errors_in_the_callback_are_unchanged_and_end_the_iteration() {
 #[test]
 fn the_callback_may_read_the_same_file() {
     TestEngine::new().assert_true(
-        "fs::write(dir + \"/f\", \"1\\n2\\n\"); let sum = 0; let path = dir + \"/f\";
-         fs::each_json_line(path, |a| fs::each_json_line(path, |b| sum += a * b)); sum == 9",
+        r#"
+            fs::write(dir + "/f", "1\n2\n");
+            let sum = 0;
+            let path = dir + "/f";
+            fs::each_json_line(path, |a| fs::each_json_line(path, |b| sum += a * b));
+            sum == 9
+        "#,
     );
 }

@@ -40,6 +40,12 @@ fn error_kind(script: &str) -> String {
     error["kind"].to_string()
 }
 
+/// A token that is signed with `secret` as the key of HS256.
+fn forge(secret: &[u8]) -> String {
+    let claims = serde_json::json!({"admin": true});
+    jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(secret)).unwrap()
+}
+
 #[test]
 fn tokens_of_pyjwt_are_accepted_unless_modified() {
     let engine = TestEngine::new();
@@ -80,19 +86,14 @@ fn a_private_key_signs_with_its_algorithm() {
 
 #[test]
 fn a_public_key_is_never_a_secret_of_hmac() {
-    let forge = |secret: &[u8]| {
-        let claims = serde_json::json!({"admin": true});
-        jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(secret)).unwrap()
-    };
-
     for public in [RSA_PUBLIC, EC_PUBLIC] {
         for key in [public.to_owned(), format!("a comment\n{public}")] {
             let forged = forge(key.as_bytes());
             for call in [
                 format!("jwt::decode({key:?}, {forged:?})"),
-                format!("jwt::decode({key:?}, {forged:?}, \"HS256\")"),
-                format!("jwt::decode({key:?}, jwt::encode(\"\", #{{}}, \"none\"), \"none\")"),
-                format!("jwt::encode({key:?}, #{{}}, \"HS256\")"),
+                format!(r#"jwt::decode({key:?}, {forged:?}, "HS256")"#),
+                format!(r#"jwt::decode({key:?}, jwt::encode("", #{{}}, "none"), "none")"#),
+                format!(r#"jwt::encode({key:?}, #{{}}, "HS256")"#),
             ] {
                 assert_eq!(error_kind(&call), "jwt.wrong_algorithm", "{call}");
             }
@@ -114,13 +115,13 @@ fn unsuitable_keys_are_errors() {
         (format!("jwt::encode({RSA_PUBLIC:?}, #{{}})"), "jwt.bad_key"),
         (format!("jwt::encode({RSA_1024:?}, #{{}})"), "jwt.bad_key"),
         (format!("jwt::encode({:?}, #{{}})", &EC[..80]), "jwt.bad_key"),
-        (format!("jwt::encode({EC:?}, #{{}}, \"RS256\")"), "jwt.wrong_algorithm"),
+        (format!(r#"jwt::encode({EC:?}, #{{}}, "RS256")"#), "jwt.wrong_algorithm"),
         (
-            "jwt::encode(\"secret\", #{}, \"ES256\")".to_owned(),
+            r#"jwt::encode("secret", #{}, "ES256")"#.to_owned(),
             "jwt.wrong_algorithm",
         ),
         (
-            format!("jwt::decode(\"secret\", {PYJWT_RS256:?})"),
+            format!(r#"jwt::decode("secret", {PYJWT_RS256:?})"#),
             "jwt.wrong_algorithm",
         ),
         (

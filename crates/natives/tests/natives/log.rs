@@ -1,4 +1,4 @@
-//! L1-L14.
+//! L1-L14 (host-natives.md).
 
 use std::sync::{Arc, Mutex};
 
@@ -30,7 +30,10 @@ fn l1_a_line_has_time_pid_level_topic_and_message_in_this_order() {
 #[test]
 fn l2_the_default_topic_is_general() {
     let lines = logged(r#"log::set_level("agency=debug"); log::info("a"); log::at("debug", "agency", "b")"#);
-    let seen: Vec<(&str, &str)> = lines.iter().map(|l| (l.topic.as_str(), l.message.as_str())).collect();
+    let seen: Vec<(&str, &str)> = lines
+        .iter()
+        .map(|line| (line.topic.as_str(), line.message.as_str()))
+        .collect();
     assert_eq!(seen, [("general", "a"), ("agency", "b")]);
 }
 
@@ -60,14 +63,21 @@ fn l5_initial_levels() {
 #[test]
 fn l6_level_names_ignore_case_and_have_short_forms() {
     let engine = TestEngine::new();
-    engine.assert_true(r#"log::set_level("WARN"); let a = log::level(); log::set_level("Err"); a == "WARNING" && log::level() == "ERROR""#);
+    engine.assert_true(
+        r#"
+            log::set_level("WARN");
+            let a = log::level();
+            log::set_level("Err");
+            a == "WARNING" && log::level() == "ERROR"
+        "#,
+    );
 }
 
 #[test]
 fn l7_unknown_level_or_topic_raises_10_and_changes_nothing() {
     let engine = TestEngine::new();
     for spec in ["loud", "agency=loud", "nowhere=info", "all=loud", "a=b=c", ""] {
-        assert_eq!(engine.error_num(&format!("log::set_level(\"{spec}\")")), 10, "{spec}");
+        assert_eq!(engine.error_num(&format!(r#"log::set_level("{spec}")"#)), 10, "{spec}");
     }
     engine.assert_true(r#"log::level() == "INFO" && log::level("agency") == "INFO""#);
 }
@@ -94,6 +104,6 @@ fn l12_directives_are_logged_unchanged() {
 fn l14_json_lines_have_time_level_topic_message() {
     let line = logged(r#"log::info("a \"b\"")"#)[0].json();
     let value: serde_json::Value = serde_json::from_str(&line).unwrap();
-    assert_eq!(value["message"], "a \"b\"");
+    assert_eq!(value["message"], r#"a "b""#);
     assert!(["time", "level", "topic"].iter().all(|key| value[key].is_string()));
 }

@@ -1,4 +1,7 @@
-//! The numbered statements about built-in functions, tested with scripts. Those that need servers are in `tests/script`.
+//! The numbered statements about built-in functions, tested with scripts. Those that need servers are in
+//! `tests/script`.
+//!
+//! There is a file for each namespace or part of one; each test evaluates scripts in a `TestEngine`.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]

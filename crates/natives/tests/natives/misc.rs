@@ -1,4 +1,4 @@
-//! N1-N3, Z1-Z2, V1-V5, T1-T5.
+//! N1-N3, Z1-Z2, V1-V5, T1-T5 (host-natives.md).
 
 use std::net::TcpListener;
 use std::os::unix::net::UnixListener;
@@ -8,27 +8,29 @@ use agencysh_natives::{Invocation, NativeContextBuilder, Permission, Permissions
 use crate::engine::TestEngine;
 use crate::wait::wait_until;
 
+fn engine_without(permission: Permission) -> TestEngine {
+    TestEngine::with(|builder| builder.permissions(Permissions::all().deny(permission)))
+}
+
 #[test]
 fn n1_a_port_is_free_once_its_listener_closes() {
     let engine = TestEngine::new();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     engine.assert_true(&format!(
-        "!net::port_free({port}) && !net::port_free(\"tcp://127.0.0.1:{port}\") && net::can_connect({port})"
+        r#"!net::port_free({port}) && !net::port_free("tcp://127.0.0.1:{port}") && net::can_connect({port})"#
     ));
     drop(listener);
 
     // another test may have the port for a while, or be starting a program with a copy of the socket
     let is_free = format!("net::port_free({port}) && !net::can_connect({port}, 1)");
     wait_until("the free port", || engine.eval(&is_free).as_bool() == Ok(true));
-    for bad in ["\"x\"", "\"tcp://:1\"", "\"a:99999\"", "0", "70000", "()"] {
+
+    for bad in ["\"x\"", r#""tcp://:1""#, r#""a:99999""#, "0", "70000", "()"] {
         assert_eq!(engine.error_num(&format!("net::port_free({bad})")), 10, "{bad}");
     }
-    assert_eq!(
-        TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Ports)))
-            .error_num("net::port_free(8529)"),
-        11
-    );
+
+    assert_eq!(engine_without(Permission::Ports).error_num("net::port_free(8529)"), 11);
 }
 
 #[test]
@@ -37,11 +39,14 @@ fn n1_a_unix_socket_is_checked_without_creating_it() {
     engine.assert_true("net::port_free(`unix://${dir}/s`) && net::port_free(`unix://${dir}/s`) && fs::list(dir) == []");
     let listener = UnixListener::bind(engine.directory.path().join("s")).unwrap();
     engine.assert_true(
-        "!net::port_free(`unix://${dir}/s`) && !net::port_free(`unix://${dir}/no/s`) && fs::list(dir) == [\"s\"]",
+        r#"!net::port_free(`unix://${dir}/s`) && !net::port_free(`unix://${dir}/no/s`) && fs::list(dir) == ["s"]"#,
     );
     drop(listener);
-    let closed = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Files)));
-    assert_eq!(closed.error_num("net::port_free(`unix://${dir}/s`)"), 11);
+
+    assert_eq!(
+        engine_without(Permission::Files).error_num("net::port_free(`unix://${dir}/s`)"),
+        11
+    );
 }
 
 #[test]
@@ -65,25 +70,31 @@ fn n3_ip_versions() {
         ("::ffff:1.2.3.4", 6),
         ("x", 0),
     ] {
-        engine.assert_true(&format!("net::ip_version(\"{text}\") == {version}"));
+        engine.assert_true(&format!(r#"net::ip_version("{text}") == {version}"#));
     }
 }
 
 #[test]
 fn z1_a_variable_is_set_for_its_run_only() {
     let engine = TestEngine::new();
-    engine.assert_true("env::set(\"AGENCYSH_TEST_Z1\", 5); env::get(\"AGENCYSH_TEST_Z1\") == \"5\" && \"AGENCYSH_TEST_Z1\" in env::all()");
-    TestEngine::new().assert_true("env::get(\"AGENCYSH_TEST_Z1\") == ()");
     engine.assert_true(
-        "env::set(\"AGENCYSH_TEST_Z1\", ()); env::get(\"AGENCYSH_TEST_Z1\", 7) == 7 && !env::has(\"AGENCYSH_TEST_Z1\")",
+        r#"
+            env::set("AGENCYSH_TEST_Z1", 5);
+            env::get("AGENCYSH_TEST_Z1") == "5" && "AGENCYSH_TEST_Z1" in env::all()
+        "#,
     );
-    for bad in ["\"\"", "\"a=b\"", "\"a\\x00\""] {
-        assert_eq!(engine.error_num(&format!("env::set({bad}, \"x\")")), 10);
+    TestEngine::new().assert_true(r#"env::get("AGENCYSH_TEST_Z1") == ()"#);
+    engine.assert_true(
+        r#"env::set("AGENCYSH_TEST_Z1", ()); env::get("AGENCYSH_TEST_Z1", 7) == 7 && !env::has("AGENCYSH_TEST_Z1")"#,
+    );
+
+    for bad in ["\"\"", r#""a=b""#, r#""a\x00""#] {
+        assert_eq!(engine.error_num(&format!(r#"env::set({bad}, "x")"#)), 10);
     }
-    assert_eq!(engine.error_num("env::set(\"A\", [])"), 10);
+
+    assert_eq!(engine.error_num(r#"env::set("A", [])"#), 10);
     assert_eq!(
-        TestEngine::with(|builder| { builder.permissions(Permissions::all().deny(Permission::Environment)) })
-            .error_num("env::get(\"PATH\")"),
+        engine_without(Permission::Environment).error_num(r#"env::get("PATH")"#),
         11
     );
 }
@@ -98,7 +109,7 @@ fn z2_arguments_keep_their_dashes() {
         },
         ..builder
     })
-    .assert_true("env::args() == [\"-x\", \"--y\", \"3\"]");
+    .assert_true(r#"env::args() == ["-x", "--y", "3"]"#);
 }
 
 #[test]
@@ -106,11 +117,11 @@ fn v1_integers_are_exact_and_larger_ones_become_floats() {
     let engine = TestEngine::new();
     for number in ["-9223372036854775808", "9223372036854775807", "9007199254740993"] {
         assert_eq!(
-            engine.eval_string(&format!("json::stringify(json::parse(\"{number}\"))")),
+            engine.eval_string(&format!(r#"json::stringify(json::parse("{number}"))"#)),
             number
         );
     }
-    engine.assert_true("type_of(json::parse(\"18446744073709551615\")) == \"f64\"");
+    engine.assert_true(r#"type_of(json::parse("18446744073709551615")) == "f64""#);
 }
 
 #[test]
@@ -138,14 +149,17 @@ fn v1_every_json_value_round_trips_through_velocypack() {
 
     for text in texts {
         engine.assert_true(&format!(
-            "let value = json::parse(`{text}`); let found = vpack::decode(vpack::encode(value)); \
-             type_of(found) == type_of(value) && json::stringify(found) == json::stringify(value)"
+            "
+                let value = json::parse(`{text}`);
+                let decoded = vpack::decode(vpack::encode(value));
+                type_of(decoded) == type_of(value) && json::stringify(decoded) == json::stringify(value)
+            "
         ));
     }
 
     // 2^64 - 1
-    engine.assert_true("type_of(vpack::decode(blob(1, 0x2f) + blob(8, 0xff))) == \"f64\"");
-    engine.assert_true("type_of(vpack::encode(1)) == \"blob\"");
+    engine.assert_true(r#"type_of(vpack::decode(blob(1, 0x2f) + blob(8, 0xff))) == "f64""#);
+    engine.assert_true(r#"type_of(vpack::encode(1)) == "blob""#);
 }
 
 #[test]
@@ -153,7 +167,7 @@ fn v2_values_without_a_json_type_are_null_in_velocypack() {
     let engine = TestEngine::new();
     engine.assert_true("vpack::encode([0.0/0.0, 1.0/0.0, ()]) == vpack::encode([(), (), ()])");
     engine.assert_true("vpack::decode(vpack::encode(())) == ()");
-    for value in ["|x| x", "[|x| x]", "#{ f: Fn(\"f\") }"] {
+    for value in ["|x| x", "[|x| x]", r#"#{ f: Fn("f") }"#] {
         assert_eq!(engine.error_num(&format!("vpack::encode({value})")), 10, "{value}");
     }
 }
@@ -163,16 +177,22 @@ fn v3_invalid_velocypack_raises_10_with_the_offset() {
     let engine = TestEngine::new();
     // all prefixes of a value, and all two-byte values that start an array or object
     engine.assert_true(
-        "let whole = vpack::encode(#{ a: [1, \"x\", 2.5], b: #{ c: () } }); \
-         for length in 0..whole.len { \
-             let raised = false; \
-             try { vpack::decode(whole.extract(0, length)) } catch (e) { raised = e.error_num == 10; } \
-             if !raised { return false; } \
-         } \
-         for head in 0..256 { \
-             try { vpack::decode(blob(1, head) + blob(9, 7)) } catch (e) { if e.error_num != 10 { return false; } } \
-         } \
-         true",
+        r#"
+            let whole = vpack::encode(#{ a: [1, "x", 2.5], b: #{ c: () } });
+            for length in 0..whole.len {
+                let raised = false;
+                try { vpack::decode(whole.extract(0, length)) } catch (e) { raised = e.error_num == 10; }
+                if !raised { return false; }
+            }
+            for head in 0..256 {
+                try {
+                    vpack::decode(blob(1, head) + blob(9, 7))
+                } catch (e) {
+                    if e.error_num != 10 { return false; }
+                }
+            }
+            true
+        "#,
     );
     let error = engine.error("vpack::decode(blob(1, 0x31) + blob(1, 0x1d))");
     assert_eq!(error["kind"].to_string(), "vpack.trailing");
@@ -182,7 +202,7 @@ fn v3_invalid_velocypack_raises_10_with_the_offset() {
     let message = error["message"].to_string();
     assert!(message.contains("binary data (type 0xc0) at offset 2"), "{message}");
     assert_eq!(
-        engine.error("vpack::decode(\"x\")")["kind"].to_string(),
+        engine.error(r#"vpack::decode("x")"#)["kind"].to_string(),
         "argument.type"
     );
 }
@@ -200,8 +220,9 @@ fn v2_nan_becomes_null_and_functions_raise_10() {
 #[test]
 fn v4_any_top_level_value_is_parsed_and_invalid_json_raises_37_with_its_location() {
     let engine = TestEngine::new();
-    engine.assert_true("json::parse(\"3\") == 3 && json::parse(\"null\") == () && json::parse(\"\\\"x\\\"\") == \"x\"");
-    let error = engine.error("json::parse(\"{\\n  x\")");
+    engine.assert_true(r#"json::parse("3") == 3 && json::parse("null") == () && json::parse("\"x\"") == "x""#);
+
+    let error = engine.error(r#"json::parse("{\n  x")"#);
     assert_eq!(error["error_num"].as_int(), Ok(37));
     let message = error["message"].to_string();
     assert!(message.contains("line 2") && message.contains("column"), "{message}");
@@ -218,15 +239,15 @@ fn v5_reserved_words_are_valid_keys() {
         engine.eval_string(&format!("json::stringify(json::parse(`{text}`))")),
         text
     );
-    engine.assert_true(&format!("json::parse(`{text}`)[\"new\"] == 1"));
+    engine.assert_true(&format!(r#"json::parse(`{text}`)["new"] == 1"#));
 }
 
 #[test]
 fn values_are_read_and_replaced_by_path() {
     let engine = TestEngine::new();
-    engine.assert_true("json::get([#{ a: 5 }], [0, \"a\"]) == 5 && json::get(5, \"/x\") == ()");
+    engine.assert_true(r#"json::get([#{ a: 5 }], [0, "a"]) == 5 && json::get(5, "/x") == ()"#);
     engine.assert_true(
-        "json::equal(json::set([1], [1], 2), [1, 2]) && json::equal(json::set((), \"/a/b\", 1), #{ a: #{ b: 1 } })",
+        r#"json::equal(json::set([1], [1], 2), [1, 2]) && json::equal(json::set((), "/a/b", 1), #{ a: #{ b: 1 } })"#,
     );
     assert_eq!(engine.error_num("json::set([1], [5], 2)"), 10);
     assert_eq!(engine.error_num("json::get(#{}, 5)"), 10);
@@ -236,60 +257,62 @@ fn values_are_read_and_replaced_by_path() {
 fn t1_t2_compact_and_pretty_have_the_same_tokens() {
     let engine = TestEngine::new();
     assert_eq!(
-        engine.eval_string("term::compact(#{a: 1, b: [1, \"x\"]})"),
+        engine.eval_string(r#"term::compact(#{a: 1, b: [1, "x"]})"#),
         r#"{ "a" : 1, "b" : [ 1, "x" ] }"#
     );
     assert_eq!(engine.eval_string("term::compact([]) + term::compact(#{})"), "[ ]{ }");
-    let pretty = engine.eval_string("term::pretty(#{a: 1, b: [1, \"x\"], c: []})");
+
+    let pretty = engine.eval_string(r#"term::pretty(#{a: 1, b: [1, "x"], c: []})"#);
     let joined: String = pretty.lines().map(str::trim_start).collect();
     assert_eq!(
         joined,
-        engine.eval_string("term::compact(#{a: 1, b: [1, \"x\"], c: []})")
+        engine.eval_string(r#"term::compact(#{a: 1, b: [1, "x"], c: []})"#)
     );
 }
 
 #[test]
 fn t3_print_joins_with_spaces_and_prints_strings_unquoted() {
     let engine = TestEngine::new();
-    engine.exec("print(\"a\", 1, [2]); print(); print([\"x\"]); print(1.5)");
+    engine.exec(r#"print("a", 1, [2]); print(); print(["x"]); print(1.5)"#);
     assert_eq!(*engine.output.lock().unwrap(), "a 1 [ 2 ]\n\n[ \"x\" ]\n1.5\n");
 }
 
 #[test]
 fn t4_escape_sequences_need_colors_enabled() {
     let engine = TestEngine::new();
-    engine.assert_true("term::color(\"bold_red\") == \"\"");
+    engine.assert_true(r#"term::color("bold_red") == """#);
     engine.assert_true(
-        "term::set_color(true); term::color(\"bold_red\") == \"\\x1b[1;31m\" && term::color(\"reset\") == \"\\x1b[0m\"",
+        r#"term::set_color(true); term::color("bold_red") == "\x1b[1;31m" && term::color("reset") == "\x1b[0m""#,
     );
-    assert_eq!(engine.error_num("term::color(\"pink\")"), 10);
+    assert_eq!(engine.error_num(r#"term::color("pink")"#), 10);
 }
 
 #[test]
 fn t5_capture_restores_the_output_after_an_error() {
     let engine = TestEngine::new();
-    engine.assert_true("term::capture(|| { print(1); term::write(\"x\"); }) == \"1\\nx\"");
-    engine.exec("try { term::capture(|| { print(\"lost\"); throw 1; }) } catch { } print(\"seen\")");
+    engine.assert_true(r#"term::capture(|| { print(1); term::write("x"); }) == "1\nx""#);
+    engine.exec(r#"try { term::capture(|| { print("lost"); throw 1; }) } catch { } print("seen")"#);
     assert_eq!(*engine.output.lock().unwrap(), "seen\n");
 }
 
 #[test]
 fn v4_json_accepts_extreme_values_and_rejects_invalid_ones() {
     let engine = TestEngine::new();
-    engine.assert_true("json::parse(`{\"a\":1,\"a\":2}`).a == 2");
-    engine.assert_true("json::parse(\"-0\") == 0 && json::parse(\" [ ] \") == []");
+    engine.assert_true(r#"json::parse(`{"a":1,"a":2}`).a == 2"#);
+    engine.assert_true(r#"json::parse("-0") == 0 && json::parse(" [ ] ") == []"#);
+
     for bad in [
         "",
         "1e400",
         "01",
         "[1,]",
-        "{\"a\":1",
-        "\\\"\\\\ud800\\\"",
+        r#"{"a":1"#,
+        r#"\"\\ud800\""#,
         "NaN",
         "1 2",
         "1\\ufeff",
     ] {
-        let error = engine.error(&format!("json::parse(\"{}\")", bad.replace("{\"a\"", "{\\\"a\\\"")));
+        let error = engine.error(&format!(r#"json::parse("{}")"#, bad.replace(r#"{"a""#, r#"{\"a\""#)));
         assert_eq!(error["error_num"].as_int(), Ok(37), "{bad}");
         assert!(
             error["message"].to_string().contains("line 1 column"),
@@ -306,20 +329,27 @@ fn v4_json_accepts_extreme_values_and_rejects_invalid_ones() {
 fn values_with_a_thousand_levels_are_rejected_or_truncated_without_a_crash() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let a = []; for i in 0..1000 { a = [a]; }
-         let m = #{}; for i in 0..1000 { m = #{ m: m }; }
-         let error_nums = 0;
-         for value in [a, m] {
-             try { json::stringify(value); } catch (e) { error_nums += e.error_num; }
-             try { json::equal(value, 1); } catch (e) { error_nums += e.error_num; }
-             try { http::post(\"http://h/\", \"\", #{ json: value }); } catch (e) { error_nums += e.error_num; }
-             try { jwt::encode(\"k\", #{ value: value }); } catch (e) { error_nums += e.error_num; }
-             if !(\"...\" in term::compact(value)) { return false; }
-             print(value); errors::normalize(value); term::pretty(value);
-         }
-         error_nums == 80",
+        r#"
+            let a = [];
+            for i in 0..1000 { a = [a]; }
+            let m = #{};
+            for i in 0..1000 { m = #{ m: m }; }
+            let error_nums = 0;
+            for value in [a, m] {
+                try { json::stringify(value); } catch (e) { error_nums += e.error_num; }
+                try { json::equal(value, 1); } catch (e) { error_nums += e.error_num; }
+                try { http::post("http://h/", "", #{ json: value }); } catch (e) { error_nums += e.error_num; }
+                try { jwt::encode("k", #{ value: value }); } catch (e) { error_nums += e.error_num; }
+                if !("..." in term::compact(value)) { return false; }
+                print(value);
+                errors::normalize(value);
+                term::pretty(value);
+            }
+            error_nums == 80
+        "#,
     );
-    let path = "let p = \"/a\"; for i in 0..20 { p += p; }";
+
+    let path = r#"let p = "/a"; for i in 0..20 { p += p; }"#;
     assert_eq!(engine.error_num(&format!("{path} json::set(#{{}}, p, 1)")), 10);
     engine.assert_true(&format!("{path} json::get(#{{}}, p) == ()"));
 }
@@ -329,18 +359,18 @@ fn n1_addresses_are_distinguished() {
     let engine = TestEngine::new();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
-    // 192.0.2.0 is reserved for documentation and unreachable
+
     engine.assert_true(&format!(
-        "net::can_connect(\"0.0.0.0:{port}\") && net::can_connect({port}.0)"
+        r#"net::can_connect("0.0.0.0:{port}") && net::can_connect({port}.0)"#
     ));
-    engine.assert_true(&format!("!net::can_connect(\"110.0.0.0:{port}\", 0.05)"));
+    engine.assert_true(&format!(r#"!net::can_connect("240.0.0.0:{port}", 0.05)"#));
     engine.assert_true(&format!(
-        "net::can_connect(\"localhost:{port}\") && !net::port_free(\"localhost:{port}\")"
+        r#"net::can_connect("localhost:{port}") && !net::port_free("localhost:{port}")"#
     ));
     engine.assert_true(
-        "!net::can_connect(\"no-such-host.invalid:80\") && !net::can_connect(1, 0) && !net::can_connect(1, -5)",
+        r#"!net::can_connect("no-such-host.invalid:80") && !net::can_connect(1, 0) && !net::can_connect(1, -5)"#,
     );
-    assert_eq!(engine.error_num("net::port_free(\"no-such-host.invalid:80\")"), 10);
+    assert_eq!(engine.error_num(r#"net::port_free("no-such-host.invalid:80")"#), 10);
     assert_eq!(
         engine.error_num("time::set_deadline(0.001); sleep(1); net::can_connect(1)"),
         36
@@ -361,7 +391,7 @@ fn n2_the_whole_range_is_used_and_exhaustion_is_an_error() {
     engine.assert_true(&format!("net::udp_port_free({port})"));
     let socket = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
     let port = socket.local_addr().unwrap().port();
-    engine.assert_true(&format!("!net::udp_port_free(\"127.0.0.1:{port}\")"));
+    engine.assert_true(&format!(r#"!net::udp_port_free("127.0.0.1:{port}")"#));
 }
 
 #[test]
@@ -369,31 +399,32 @@ fn t2_empty_values_functions_and_errors_have_a_short_form() {
     let engine = TestEngine::new();
     assert_eq!(engine.eval_string("term::pretty([])"), "[ ]");
     assert_eq!(
-        engine.eval_string("term::compact(errors::make(10, \"text\"))"),
+        engine.eval_string(r#"term::compact(errors::make(10, "text"))"#),
         "[ArangoError 10: text]"
     );
     assert_eq!(
         engine.eval_string("term::compact([(), true, 'c', 0.0 / 0.0, blob(2)])"),
         "[ null, true, c, NaN, [blob of 2 bytes] ]"
     );
-    engine.assert_true("term::compact([|x| x]).starts_with(\"[ [function anon$\")");
+    engine.assert_true(r#"term::compact([|x| x]).starts_with("[ [function anon$")"#);
 }
 
 #[test]
 fn t3_print_truncates_long_strings_inside_values_only() {
     let engine = TestEngine::new();
-    engine.exec("let long = \"\"; long.pad(300, 'ü'); print([long]); print(long); term::write(term::compact([long]))");
+    engine.exec(r#"let long = ""; long.pad(300, 'ü'); print([long]); print(long); term::write(term::compact([long]))"#);
+
     let output = engine.output.lock().unwrap().clone();
     let lines: Vec<&str> = output.lines().collect();
-    assert_eq!(lines[0], format!("[ \"{}...\" ]", "ü".repeat(256)));
+    assert_eq!(lines[0], format!(r#"[ "{}..." ]"#, "ü".repeat(256)));
     assert_eq!(lines[1], "ü".repeat(300));
-    assert_eq!(lines[2], format!("[ \"{}\" ]", "ü".repeat(300)));
+    assert_eq!(lines[2], format!(r#"[ "{}" ]"#, "ü".repeat(300)));
 }
 
 #[test]
 fn t3_print_accepts_up_to_eight_values_of_any_type() {
     let engine = TestEngine::new();
-    engine.exec("print((), true, 'c', 1, 1.0, \"s\", [1], #{})");
+    engine.exec(r#"print((), true, 'c', 1, 1.0, "s", [1], #{})"#);
     assert_eq!(*engine.output.lock().unwrap(), "null true c 1 1.0 s [ 1 ] { }\n");
     engine.exec("let x = 1; let f = || x += 1; f.call(); print(x, [x])");
     assert!(engine.output.lock().unwrap().ends_with("2 [ 2 ]\n"));

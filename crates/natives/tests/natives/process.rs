@@ -1,4 +1,4 @@
-//! P1-P14, P17, P18: children, signals, statistics.
+//! P1-P14, P17, P18: children, signals, statistics (host-natives.md).
 
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
@@ -13,36 +13,53 @@ use crate::engine::TestEngine;
 use crate::wait::wait_until;
 
 /// A child that exits when its stdin is closed, at the latest with the run.
-const RUNNING_CHILD: &str = "let child = process::start(\"cat\", [], #{ stdin: \"pipe\", stdout: \"null\" });";
+const RUNNING_CHILD: &str = r#"let child = process::start("cat", [], #{ stdin: "pipe", stdout: "null" });"#;
 
 /// A child that ignores SIGTERM and prints `ready` when it does.
-const IGNORING_SIGTERM: &str = "let child = process::start(\"sh\", [\"-c\", \"trap '' TERM; echo ready; read x\"], \
-                        #{ stdin: \"pipe\", stdout: \"pipe\" }); process::read_pipe(child.pid, 6);";
+const IGNORING_SIGTERM: &str = r#"
+    let child = process::start(
+        "sh",
+        ["-c", "trap '' TERM; echo ready; read x"],
+        #{ stdin: "pipe", stdout: "pipe" }
+    );
+    process::read_pipe(child.pid, 6);
+"#;
 
 /// Signals 32 and 33, which the C library uses.
 const C_LIBRARY_SIGNALS: u64 = 0b11 << 31;
 
 fn is_gone(pid: i64) -> bool {
-    !Path::new(&format!("/proc/{pid}")).exists()
+    let pid = nix::unistd::Pid::from_raw(pid.try_into().unwrap());
+    nix::sys::signal::kill(pid, None) == Err(nix::errno::Errno::ESRCH)
+}
+
+fn wait_for_status(engine: &TestEngine, pid: i64, status: &str) {
+    let call = format!("process::status({pid}).status");
+    wait_until(status, || engine.eval_string(&call) == status);
 }
 
 #[test]
 fn p1_start_returns_a_pid_and_status_follows_the_child() {
     let engine = TestEngine::new();
     engine.assert_true(&format!(
-        "{RUNNING_CHILD} child.pid > 0 && child.status == \"RUNNING\" && process::status(child.pid).status == \"RUNNING\""
+        r#"
+            {RUNNING_CHILD}
+            child.pid > 0 && child.status == "RUNNING" && process::status(child.pid).status == "RUNNING"
+        "#
     ));
     engine.assert_true(
-        "let child = process::start(\"sh\", [\"-c\", \"exit 3\"]); \
-         let end = process::status(child.pid, #{ wait: true }); \
-         end == #{ pid: child.pid, status: \"TERMINATED\", exit: 3 }",
+        r#"
+            let child = process::start("sh", ["-c", "exit 3"]);
+            let end = process::status(child.pid, #{ wait: true });
+            end == #{ pid: child.pid, status: "TERMINATED", exit: 3 }
+        "#,
     );
 }
 
 #[test]
 fn p2_a_killed_child_is_aborted_and_has_no_exit_code() {
     TestEngine::new().assert_true(&format!(
-        "{RUNNING_CHILD} process::kill(child.pid, 9) == #{{ pid: child.pid, status: \"ABORTED\", signal: 9 }}"
+        r#"{RUNNING_CHILD} process::kill(child.pid, 9) == #{{ pid: child.pid, status: "ABORTED", signal: 9 }}"#
     ));
 }
 
@@ -50,12 +67,19 @@ fn p2_a_killed_child_is_aborted_and_has_no_exit_code() {
 fn p3_the_final_status_is_stored_and_an_unknown_pid_is_not_found() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let child = process::start(\"false\", []); process::status(child.pid, #{ wait: true }); \
-         for i in 0..3 { if process::status(child.pid).exit != 1 { throw i; } } true",
+        r#"
+            let child = process::start("false", []);
+            process::status(child.pid, #{ wait: true });
+            for i in 0..3 { if process::status(child.pid).exit != 1 { throw i; } }
+            true
+        "#,
     );
     for unknown in ["1", "2147483647", "9223372036854775807", "-1", "0"] {
         engine.assert_true(&format!(
-            "let s = process::status({unknown}); s.status == \"NOT-FOUND\" && s.error_message.len > 0 && s.pid == {unknown}"
+            r#"
+                let s = process::status({unknown});
+                s.status == "NOT-FOUND" && s.error_message.len > 0 && s.pid == {unknown}
+            "#
         ));
     }
 }
@@ -63,7 +87,7 @@ fn p3_the_final_status_is_stored_and_an_unknown_pid_is_not_found() {
 #[test]
 fn p3_a_child_is_reaped_without_a_call() {
     let engine = TestEngine::new();
-    let pid = engine.eval("process::start(\"true\", []).pid").as_int().unwrap();
+    let pid = engine.eval(r#"process::start("true", []).pid"#).as_int().unwrap();
     wait_until("removal of the zombie", || is_gone(pid));
     engine.assert_true(&format!("process::status({pid}).exit == 0"));
 }
@@ -73,10 +97,14 @@ fn p4_a_timeout_leaves_the_child_running() {
     let engine = TestEngine::new();
     let begin = Instant::now();
     engine.assert_true(&format!(
-        "{RUNNING_CHILD} let first = process::status(child.pid, #{{ timeout: 0.2 }}); \
-         let second = process::status(child.pid); process::close_pipe(child.pid, \"write\"); \
-         let third = process::status(child.pid, #{{ wait: true }}); \
-         first.status == \"TIMEOUT\" && second.status == \"RUNNING\" && third.status == \"TERMINATED\""
+        r#"
+            {RUNNING_CHILD}
+            let first = process::status(child.pid, #{{ timeout: 0.2 }});
+            let second = process::status(child.pid);
+            process::close_pipe(child.pid, "write");
+            let third = process::status(child.pid, #{{ wait: true }});
+            first.status == "TIMEOUT" && second.status == "RUNNING" && third.status == "TERMINATED"
+        "#
     ));
     let lasted = begin.elapsed();
     assert!(
@@ -89,10 +117,12 @@ fn p4_a_timeout_leaves_the_child_running() {
 fn p5_run_returns_exit_code_and_exact_output() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let r = process::run(\"sh\", [\"-c\", \"printf 'a\\\\n b'; printf ü >&2; exit 4\"], #{ capture: true }); \
-         r == #{ pid: r.pid, status: \"TERMINATED\", exit: 4, stdout: \"a\\n b\", stderr: \"ü\" }",
+        r#"
+            let r = process::run("sh", ["-c", "printf 'a\\n b'; printf ü >&2; exit 4"], #{ capture: true });
+            r == #{ pid: r.pid, status: "TERMINATED", exit: 4, stdout: "a\n b", stderr: "ü" }
+        "#,
     );
-    engine.assert_true("let r = process::run(\"true\", []); r.exit == 0 && \"stdout\" in r == false");
+    engine.assert_true(r#"let r = process::run("true", []); r.exit == 0 && "stdout" in r == false"#);
 }
 
 #[test]
@@ -100,13 +130,22 @@ fn p5_a_timeout_of_run_leaves_the_child_running() {
     let engine = TestEngine::new();
     // a longer timeout is tried if it expires before the child has written anything
     engine.assert_true(
-        "let r = (); for seconds in [0.3, 1.2, 4.8, 19.2] { \
-         r = process::run(\"sh\", [\"-c\", \"echo a; read x; echo b\"], #{ capture: true, timeout: seconds, stdin: \"pipe\" }); \
-         if r.stdout != \"\" { break; } process::kill(r.pid, 9); } \
-         if r.status != \"TIMEOUT\" || r.stdout != \"a\\n\" { throw r; } \
-         if process::status(r.pid).status != \"RUNNING\" { throw \"dead\"; } \
-         process::write_pipe(r.pid, \"go\\n\"); \
-         process::read_pipe(r.pid) == \"b\\n\" && process::status(r.pid, #{ wait: true }).exit == 0",
+        r#"
+            let r = ();
+            for seconds in [0.3, 1.2, 4.8, 19.2] {
+                r = process::run(
+                    "sh",
+                    ["-c", "echo a; read x; echo b"],
+                    #{ capture: true, timeout: seconds, stdin: "pipe" }
+                );
+                if r.stdout != "" { break; }
+                process::kill(r.pid, 9);
+            }
+            if r.status != "TIMEOUT" || r.stdout != "a\n" { throw r; }
+            if process::status(r.pid).status != "RUNNING" { throw "dead"; }
+            process::write_pipe(r.pid, "go\n");
+            process::read_pipe(r.pid) == "b\n" && process::status(r.pid, #{ wait: true }).exit == 0
+        "#,
     );
 }
 
@@ -114,9 +153,12 @@ fn p5_a_timeout_of_run_leaves_the_child_running() {
 fn p5_large_input_and_output_do_not_deadlock() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let text = \"\"; text.pad(4000000, \"0123456789abcdef\"); \
-         let r = process::run(\"sh\", [\"-c\", \"tee /dev/stderr\"], #{ capture: true, input: text, timeout: 60 }); \
-         r.exit == 0 && r.stdout == text && r.stderr == text",
+        r#"
+            let text = "";
+            text.pad(4000000, "0123456789abcdef");
+            let r = process::run("sh", ["-c", "tee /dev/stderr"], #{ capture: true, input: text, timeout: 60 });
+            r.exit == 0 && r.stdout == text && r.stderr == text
+        "#,
     );
 }
 
@@ -124,15 +166,21 @@ fn p5_large_input_and_output_do_not_deadlock() {
 fn p5_run_does_not_wait_for_unread_input_or_grandchildren() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let text = \"\"; text.pad(1000000, 'x'); \
-         process::run(\"true\", [], #{ input: text }).exit == 0",
+        r#"
+            let text = "";
+            text.pad(1000000, 'x');
+            process::run("true", [], #{ input: text }).exit == 0
+        "#,
     );
 
     // the grandchild keeps the pipe open
     let begin = Instant::now();
     engine.assert_true(
-        "let r = process::run(\"sh\", [\"-c\", \"sleep 60 & echo $!\"], #{ capture: true }); \
-         process::kill(parse_int(r.stdout), 9); r.exit == 0",
+        r#"
+            let r = process::run("sh", ["-c", "sleep 60 & echo $!"], #{ capture: true });
+            process::kill(parse_int(r.stdout), 9);
+            r.exit == 0
+        "#,
     );
     assert!(begin.elapsed() < Duration::from_secs(40));
 }
@@ -140,7 +188,7 @@ fn p5_run_does_not_wait_for_unread_input_or_grandchildren() {
 #[test]
 fn p5_output_above_the_limit_is_an_error_with_the_pid() {
     let engine = TestEngine::new();
-    let error = engine.error("process::run(\"head\", [\"-c\", 70000000, \"/dev/zero\"], #{ capture: true })");
+    let error = engine.error(r#"process::run("head", ["-c", 70000000, "/dev/zero"], #{ capture: true })"#);
     assert_eq!(error["kind"].to_string(), "process.too_much_output");
     let context = error["context"].clone().cast::<rhai::Map>();
     engine.exec(&format!("process::kill({}, 9)", context["pid"]));
@@ -150,19 +198,26 @@ fn p5_output_above_the_limit_is_an_error_with_the_pid() {
 fn p6_a_failed_start_raises_an_error_and_leaves_no_child() {
     let engine = TestEngine::new();
     for missing in ["no-such-program-here", "/no/such/program", "./no-such"] {
-        let error = engine.error(&format!("process::start(\"{missing}\", [])"));
+        let error = engine.error(&format!(r#"process::start("{missing}", [])"#));
         assert_eq!(error["error_num"].as_int(), Ok(14), "{missing}");
         assert_eq!(error["kind"].to_string(), "process.not_found", "{missing}");
         assert!(error["message"].to_string().contains(missing), "{missing}");
-        assert_eq!(engine.error_num(&format!("process::run(\"{missing}\", [])")), 14);
+        assert_eq!(engine.error_num(&format!(r#"process::run("{missing}", [])"#)), 14);
         assert_eq!(
-            engine.error_num(&format!("process::run(\"{missing}\", [], #{{ cwd: dir }})")),
+            engine.error_num(&format!(r#"process::run("{missing}", [], #{{ cwd: dir }})"#)),
             14
         );
     }
-    engine.exec("fs::write(dir + \"/plain\", \"x\"); fs::write(dir + \"/invalid\", \"\\x00\\x01\"); fs::set_mode(dir + \"/invalid\", \"0755\")");
+
+    engine.exec(
+        r#"
+            fs::write(dir + "/plain", "x");
+            fs::write(dir + "/invalid", "\x00\x01");
+            fs::set_mode(dir + "/invalid", "0755")
+        "#,
+    );
     for unusable in ["/plain", "/invalid", ""] {
-        let error = engine.error(&format!("process::start(dir + \"{unusable}\", [])"));
+        let error = engine.error(&format!(r#"process::start(dir + "{unusable}", [])"#));
         assert_eq!(
             error["kind"].to_string(),
             "process.not_started",
@@ -170,7 +225,8 @@ fn p6_a_failed_start_raises_an_error_and_leaves_no_child() {
         );
         assert_eq!(error["name"].to_string(), "Error", "{unusable}");
     }
-    let error = engine.error("process::run(\"true\", [], #{ cwd: dir + \"/no\" })");
+
+    let error = engine.error(r#"process::run("true", [], #{ cwd: dir + "/no" })"#);
     assert_eq!(error["error_num"].as_int(), Ok(14));
     assert!(error["message"].to_string().contains("/no'"), "{error:?}");
     engine.assert_true("process::children() == []");
@@ -180,47 +236,59 @@ fn p6_a_failed_start_raises_an_error_and_leaves_no_child() {
 fn p7_arguments_are_passed_unchanged() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let odd = [\"a b\", \"\", \"'\\\"$x`\\\\*\", \"ü€😀\", \"-n\", 7, 1.5, true]; \
-         let r = process::run(\"printf\", [\"%s|\"] + odd, #{ capture: true }); \
-         r.stdout == \"a b||'\\\"$x`\\\\*|ü€😀|-n|7|1.5|true|\"",
+        r#"
+            let odd = ["a b", "", "'\"$x`\\*", "ü€😀", "-n", 7, 1.5, true];
+            let r = process::run("printf", ["%s|"] + odd, #{ capture: true });
+            r.stdout == "a b||'\"$x`\\*|ü€😀|-n|7|1.5|true|"
+        "#,
     );
-    engine.assert_true("process::run(\"echo\", \"a b\", #{ capture: true }).stdout == \"a b\\n\"");
-    for bad in ["[()]", "[[]]", "[#{}]", "5", "()", "[\"a\\x00b\"]"] {
-        assert_eq!(engine.error_num(&format!("process::run(\"true\", {bad})")), 10, "{bad}");
+    engine.assert_true(r#"process::run("echo", "a b", #{ capture: true }).stdout == "a b\n""#);
+    for bad in ["[()]", "[[]]", "[#{}]", "5", "()", r#"["a\x00b"]"#] {
+        assert_eq!(
+            engine.error_num(&format!(r#"process::run("true", {bad})"#)),
+            10,
+            "{bad}"
+        );
     }
-    assert_eq!(engine.error_num("process::run(\"\", [])"), 10);
+    assert_eq!(engine.error_num(r#"process::run("", [])"#), 10);
 }
 
 #[test]
 fn p8_env_and_cwd_only_apply_to_the_child() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "env::set(\"AGENCYSH_P8\", \"host\"); let show = [\"-c\", \"echo $AGENCYSH_P8,$AGENCYSH_P8B,${PATH:+path}\"]; \
-         let said = |env| process::run(\"sh\", show, #{ capture: true, env: env }).stdout; \
-         said.call(#{}) == \"host,,path\\n\" \
-         && said.call(#{ AGENCYSH_P8: \"own\", AGENCYSH_P8B: 5 }) == \"own,5,path\\n\" \
-         && said.call([\"AGENCYSH_P8=own=x\", \"AGENCYSH_P8B=\"]) == \"own=x,,path\\n\" \
-         && said.call(#{ AGENCYSH_P8: () }) == \",,path\\n\" && env::get(\"AGENCYSH_P8\") == \"host\"",
+        r#"
+            env::set("AGENCYSH_P8", "host");
+            let show = ["-c", "echo $AGENCYSH_P8,$AGENCYSH_P8B,${PATH:+path}"];
+            let said = |env| process::run("sh", show, #{ capture: true, env: env }).stdout;
+            said.call(#{}) == "host,,path\n"
+                && said.call(#{ AGENCYSH_P8: "own", AGENCYSH_P8B: 5 }) == "own,5,path\n"
+                && said.call(["AGENCYSH_P8=own=x", "AGENCYSH_P8B="]) == "own=x,,path\n"
+                && said.call(#{ AGENCYSH_P8: () }) == ",,path\n"
+                && env::get("AGENCYSH_P8") == "host"
+        "#,
     );
 
     let here = std::env::current_dir().unwrap();
     engine.assert_true(
-        "fs::create_dir(dir + \"/there\"); \
-         process::run(\"pwd\", [], #{ capture: true, cwd: dir + \"/there\" }).stdout.ends_with(\"/there\\n\")",
+        r#"
+            fs::create_dir(dir + "/there");
+            process::run("pwd", [], #{ capture: true, cwd: dir + "/there" }).stdout.ends_with("/there\n")
+        "#,
     );
     assert_eq!(std::env::current_dir().unwrap(), here);
 
     for bad in [
-        "#{ \"\": 1 }",
-        "#{ \"a=b\": 1 }",
-        "[\"novalue\"]",
+        r#"#{ "": 1 }"#,
+        r#"#{ "a=b": 1 }"#,
+        r#"["novalue"]"#,
         "[5]",
         "5",
         "#{ A: [] }",
-        "#{ A: \"\\x00\" }",
+        r#"#{ A: "\x00" }"#,
     ] {
         assert_eq!(
-            engine.error_num(&format!("process::run(\"true\", [], #{{ env: {bad} }})")),
+            engine.error_num(&format!(r#"process::run("true", [], #{{ env: {bad} }})"#)),
             10,
             "{bad}"
         );
@@ -230,8 +298,11 @@ fn p8_env_and_cwd_only_apply_to_the_child() {
 #[test]
 fn z1_a_set_variable_is_visible_to_children() {
     TestEngine::new().assert_true(
-        "env::set(\"AGENCYSH_Z1\", 42); env::remove(\"HOME\"); \
-         process::run(\"sh\", [\"-c\", \"echo $AGENCYSH_Z1,$HOME\"], #{ capture: true }).stdout == \"42,\\n\"",
+        r#"
+            env::set("AGENCYSH_Z1", 42);
+            env::remove("HOME");
+            process::run("sh", ["-c", "echo $AGENCYSH_Z1,$HOME"], #{ capture: true }).stdout == "42,\n"
+        "#,
     );
 }
 
@@ -241,18 +312,20 @@ fn p8_the_program_is_searched_in_the_path_of_the_child() {
     let program = engine.directory.path().join("agencysh-p8");
 
     // written by a child: children of other tests would inherit a descriptor of this process, and keep the file busy
-    engine.exec(
-        "process::run(\"sh\", [\"-c\", \"cat > agencysh-p8\"], #{ cwd: dir, input: \"#!/bin/sh\\necho found\\n\" })",
-    );
+    engine
+        .exec(r##"process::run("sh", ["-c", "cat > agencysh-p8"], #{ cwd: dir, input: "#!/bin/sh\necho found\n" })"##);
     std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
     engine.assert_true(
-        "let path = `:${dir}/no:${dir}:${env::get(\"PATH\")}`; \
-         process::run(\"agencysh-p8\", [], #{ capture: true, env: #{ PATH: path } }).stdout == \"found\\n\" \
-         && process::run(\"./agencysh-p8\", [], #{ capture: true, cwd: dir }).stdout == \"found\\n\"",
+        r#"
+            let path = `:${dir}/no:${dir}:${env::get("PATH")}`;
+            process::run("agencysh-p8", [], #{ capture: true, env: #{ PATH: path } }).stdout == "found\n"
+                && process::run("./agencysh-p8", [], #{ capture: true, cwd: dir }).stdout == "found\n"
+        "#,
     );
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn p9_the_child_has_no_stdin_default_signal_handlers_and_an_empty_mask() {
     // this thread blocks some signals, and the test runtime ignores SIGPIPE
     let mut blocked = SigSet::empty();
@@ -262,10 +335,11 @@ fn p9_the_child_has_no_stdin_default_signal_handlers_and_an_empty_mask() {
     blocked.thread_block().unwrap();
 
     let engine = TestEngine::new();
-    engine.assert_true("process::run(\"cat\", [], #{ capture: true, timeout: 20 }).stdout == \"\"");
+    engine.assert_true(r#"process::run("cat", [], #{ capture: true, timeout: 20 }).stdout == """#);
+
     for options in ["#{ capture: true }", "#{ capture: true, cwd: dir }"] {
         let status = engine.eval_string(&format!(
-            "process::run(\"cat\", [\"/proc/self/status\"], {options}).stdout"
+            r#"process::run("cat", ["/proc/self/status"], {options}).stdout"#
         ));
         for set in ["SigBlk", "SigIgn", "SigCgt"] {
             let line = status.lines().find(|line| line.starts_with(set)).unwrap();
@@ -276,16 +350,17 @@ fn p9_the_child_has_no_stdin_default_signal_handlers_and_an_empty_mask() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn p9_the_child_inherits_no_descriptors() {
     let _listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let engine = TestEngine::new();
-    engine.exec("process::start(\"cat\", [], #{ stdin: \"pipe\", stdout: \"pipe\" })");
+    engine.exec(r#"process::start("cat", [], #{ stdin: "pipe", stdout: "pipe" })"#);
     let own = own_sockets_and_pipes();
     assert!(own.len() > 2, "{own:?}");
 
     for options in ["#{ capture: true }", "#{ capture: true, cwd: dir }"] {
         let open = engine.eval_string(&format!(
-            "process::run(\"ls\", [\"-l\", \"/proc/self/fd\"], {options}).stdout"
+            r#"process::run("ls", ["-l", "/proc/self/fd"], {options}).stdout"#
         ));
         assert!(open.contains("pipe:"), "{open}");
         for link in &own {
@@ -296,24 +371,26 @@ fn p9_the_child_inherits_no_descriptors() {
 
 /// Returns open sockets and pipes of this process that it did not inherit.
 fn own_sockets_and_pipes() -> Vec<String> {
-    /// `O_CLOEXEC` in `/proc/self/fdinfo`.
-    const CLOSED_IN_CHILDREN: u32 = 0o2_000_000;
     let entries = std::fs::read_dir("/proc/self/fd").unwrap();
-    let link = |entry: std::io::Result<std::fs::DirEntry>| {
-        let entry = entry.ok()?;
-        // other tests of this process open and close files
-        let link = std::fs::read_link(entry.path()).ok()?.to_string_lossy().into_owned();
-        let facts = Path::new("/proc/self/fdinfo").join(entry.file_name());
-        let facts = std::fs::read_to_string(facts).ok()?;
-        let flags = facts
-            .lines()
-            .find_map(|line| line.strip_prefix("flags:"))?
-            .trim()
-            .to_owned();
-        let own = u32::from_str_radix(&flags, 8).ok()? & CLOSED_IN_CHILDREN != 0;
-        (own && (link.starts_with("socket:") || link.starts_with("pipe:"))).then_some(link)
-    };
-    entries.filter_map(link).collect()
+    entries
+        .flatten()
+        .filter_map(|entry| own_socket_or_pipe(&entry))
+        .collect()
+}
+
+/// The target of an entry of `/proc/self/fd`, if it is a socket or pipe that this process has opened.
+fn own_socket_or_pipe(entry: &std::fs::DirEntry) -> Option<String> {
+    /// As shown in `/proc/self/fdinfo`. An inherited descriptor cannot have it.
+    const O_CLOEXEC: u32 = 0o2_000_000;
+
+    // errors are expected: other tests of this process open and close files
+    let link = std::fs::read_link(entry.path()).ok()?.to_string_lossy().into_owned();
+    let fdinfo = std::fs::read_to_string(Path::new("/proc/self/fdinfo").join(entry.file_name())).ok()?;
+    let flags = fdinfo.lines().find_map(|line| line.strip_prefix("flags:"))?;
+    let flags = u32::from_str_radix(flags.trim(), 8).ok()?;
+
+    let is_socket_or_pipe = link.starts_with("socket:") || link.starts_with("pipe:");
+    (is_socket_or_pipe && flags & O_CLOEXEC != 0).then_some(link)
 }
 
 #[test]
@@ -321,8 +398,11 @@ fn p10_a_child_that_ignores_sigterm_is_killed_after_the_grace_period() {
     let engine = TestEngine::new();
     let begin = Instant::now();
     engine.assert_true(&format!(
-        "{IGNORING_SIGTERM} let end = process::kill(child.pid, process::SIGTERM, #{{ grace: 0.3 }}); \
-         end.status == \"ABORTED\" && end.signal == 9"
+        r#"
+            {IGNORING_SIGTERM}
+            let end = process::kill(child.pid, process::SIGTERM, #{{ grace: 0.3 }});
+            end.status == "ABORTED" && end.signal == 9
+        "#
     ));
     let lasted = begin.elapsed();
 
@@ -336,17 +416,24 @@ fn p10_a_child_that_ignores_sigterm_is_killed_after_the_grace_period() {
 #[test]
 fn p10_the_timeout_can_end_before_the_grace_period() {
     TestEngine::new().assert_true(&format!(
-        "{IGNORING_SIGTERM} let given_up = process::kill(child.pid, 15, #{{ timeout: 0.2 }}); \
-         let at_once = process::kill(child.pid, 15, #{{ wait: false }}); process::kill(child.pid, 9); \
-         given_up.status == \"RUNNING\" && at_once.status == \"RUNNING\""
+        r#"
+            {IGNORING_SIGTERM}
+            let given_up = process::kill(child.pid, 15, #{{ timeout: 0.2 }});
+            let at_once = process::kill(child.pid, 15, #{{ wait: false }});
+            process::kill(child.pid, 9);
+            given_up.status == "RUNNING" && at_once.status == "RUNNING"
+        "#
     ));
 }
 
 #[test]
 fn p11_status_never_kills_a_process() {
     TestEngine::new().assert_true(&format!(
-        "{RUNNING_CHILD} process::kill(child.pid, 0, #{{ wait: true, grace: 0, timeout: 0.1 }}).status == \"RUNNING\" \
-         && process::kill(child.pid, 1, #{{ wait: true, grace: 0 }}).status == \"ABORTED\""
+        r#"
+            {RUNNING_CHILD}
+            process::kill(child.pid, 0, #{{ wait: true, grace: 0, timeout: 0.1 }}).status == "RUNNING"
+                && process::kill(child.pid, 1, #{{ wait: true, grace: 0 }}).status == "ABORTED"
+        "#
     ));
 }
 
@@ -355,26 +442,30 @@ fn p11_signals_that_do_not_terminate_return_immediately() {
     let engine = TestEngine::new();
     let begin = Instant::now();
     engine.assert_true(
-        "let child = process::start(\"sh\", [\"-c\", \"trap '' HUP; echo ready; read x\"], #{ stdin: \"pipe\", stdout: \"pipe\" }); \
-         process::read_pipe(child.pid, 6); process::kill(child.pid, 1).status == \"RUNNING\"",
+        r#"
+            let child = process::start(
+                "sh",
+                ["-c", "trap '' HUP; echo ready; read x"],
+                #{ stdin: "pipe", stdout: "pipe" }
+            );
+            process::read_pipe(child.pid, 6);
+            process::kill(child.pid, 1).status == "RUNNING"
+        "#,
     );
     assert!(begin.elapsed() < Duration::from_secs(12));
 
     let engine = TestEngine::new();
     let pid = engine.eval(&format!("{RUNNING_CHILD} child.pid")).as_int().unwrap();
-    let becomes = |status: &str| {
-        wait_until(status, || {
-            engine.eval_string(&format!("process::status({pid}).status")) == status
-        });
-    };
+
     engine.exec(&format!("process::kill({pid}, process::SIGSTOP)"));
-    becomes("STOPPED");
+    wait_for_status(&engine, pid, "STOPPED");
     engine.assert_true(&format!("process::resume({pid})"));
-    becomes("RUNNING");
+    wait_for_status(&engine, pid, "RUNNING");
     engine.assert_true(&format!("process::suspend({pid})"));
-    becomes("STOPPED");
+    wait_for_status(&engine, pid, "STOPPED");
+
     engine.assert_true(&format!(
-        "process::status({pid}, #{{ timeout: 0.05 }}).status == \"TIMEOUT\""
+        r#"process::status({pid}, #{{ timeout: 0.05 }}).status == "TIMEOUT""#
     ));
     engine.assert_true(&format!("process::kill({pid}, 9).signal == 9"));
 }
@@ -394,17 +485,24 @@ fn p12_process_groups_are_rejected_and_exited_processes_not_found() {
     }
 
     engine.assert_true(
-        "let child = process::start(\"true\", []); process::status(child.pid, #{ wait: true }); \
-         let gone = process::kill(child.pid); \
-         gone.status == \"NOT-FOUND\" && gone.error_message.len > 0 && !process::suspend(child.pid) && !process::resume(child.pid)",
+        r#"
+            let child = process::start("true", []);
+            process::status(child.pid, #{ wait: true });
+            let gone = process::kill(child.pid);
+            gone.status == "NOT-FOUND"
+                && gone.error_message.len > 0
+                && !process::suspend(child.pid)
+                && !process::resume(child.pid)
+        "#,
     );
 
     for missing in ["2147483647", "9223372036854775807"] {
         engine.assert_true(&format!(
-            "process::kill({missing}).status == \"NOT-FOUND\" && !process::suspend({missing})"
+            r#"process::kill({missing}).status == "NOT-FOUND" && !process::suspend({missing})"#
         ));
     }
-    for bad in ["-1", "65", "9223372036854775807", "\"TERM\"", "40"] {
+
+    for bad in ["-1", "65", "9223372036854775807", r#""TERM""#, "40"] {
         assert_eq!(
             engine.error_num(&format!("process::kill(2147483647, {bad})")),
             10,
@@ -416,60 +514,86 @@ fn p12_process_groups_are_rejected_and_exited_processes_not_found() {
 #[test]
 fn p12_a_foreign_process_is_signalled_but_not_awaited() {
     let engine = TestEngine::new();
-    let mut other = std::process::Command::new("sleep").arg("60").spawn().unwrap();
-    let pid = other.id();
-    engine.assert_true(&format!("process::kill({pid}, 0).status == \"RUNNING\""));
-    engine.assert_true(&format!("process::status({pid}).status == \"NOT-FOUND\""));
+    let mut foreign = std::process::Command::new("sleep").arg("60").spawn().unwrap();
+    let pid = foreign.id();
+    engine.assert_true(&format!(r#"process::kill({pid}, 0).status == "RUNNING""#));
+    engine.assert_true(&format!(r#"process::status({pid}).status == "NOT-FOUND""#));
+
     engine.assert_true(&format!("process::suspend({pid})"));
     wait_until("the stopped state", || {
         engine.eval_string(&format!("process::kill({pid}, 0).status")) == "STOPPED"
     });
     engine.assert_true(&format!(
-        "process::resume({pid}) && process::kill({pid}).status == \"TERMINATED\""
+        r#"process::resume({pid}) && process::kill({pid}).status == "TERMINATED""#
     ));
 
     assert_eq!(
-        other.wait().unwrap().signal(),
+        foreign.wait().unwrap().signal(),
         Some(15),
         "its exit status is still available"
     );
-    engine.assert_true(&format!("process::kill({pid}).status == \"NOT-FOUND\""));
+    engine.assert_true(&format!(r#"process::kill({pid}).status == "NOT-FOUND""#));
 }
 
 #[test]
 fn p13_children_returns_running_children() {
     let engine = TestEngine::new();
     engine.assert_true(&format!(
-        "{RUNNING_CHILD} let list = process::children(); \
-         list.len == 1 && list[0].pid == child.pid && list[0].status == \"RUNNING\" \
-         && list[0].executable == \"cat\" && list[0].arguments == [\"cat\"]"
+        r#"
+            {RUNNING_CHILD}
+            let list = process::children();
+            list.len == 1
+                && list[0].pid == child.pid
+                && list[0].status == "RUNNING"
+                && list[0].executable == "cat"
+                && list[0].arguments == ["cat"]
+        "#
     ));
     engine.assert_true("for child in process::children() { process::kill(child.pid); } process::children() == []");
-    engine.assert_true("process::run(\"true\", []); process::children() == []");
+    engine.assert_true(r#"process::run("true", []); process::children() == []"#);
 }
 
 #[test]
 fn p14_statistics_belong_to_the_process() {
     let engine = TestEngine::new();
     engine.assert_true(&format!(
-        "{RUNNING_CHILD} let s = (); \
-         loop {{ s = process::statistics(child.pid); if s.resident_size > 0 {{ break; }} sleep(0.005); }} \
-         s.number_of_threads == 1 && s.virtual_size >= s.resident_size \
-         && s.resident_size_percent > 0.0 && s.resident_size_percent < 1.0 && s.user_time >= 0.0"
+        "
+            {RUNNING_CHILD}
+            let s = ();
+            loop {{
+                s = process::statistics(child.pid);
+                if s.resident_size > 0 {{ break; }}
+                sleep(0.005);
+            }}
+            s.number_of_threads == 1
+                && s.virtual_size >= s.resident_size
+                && s.resident_size_percent > 0.0
+                && s.resident_size_percent < 1.0
+                && s.user_time >= 0.0
+        "
     ));
     engine.assert_true("process::statistics().number_of_threads > 1");
     for unknown in ["2147483647", "0", "-5", "9223372036854775807"] {
-        engine.assert_true(&format!("let s = process::statistics({unknown}); s.resident_size == 0 && s.number_of_threads == 0 && s.user_time == 0.0"));
+        engine.assert_true(&format!(
+            "
+                let s = process::statistics({unknown});
+                s.resident_size == 0 && s.number_of_threads == 0 && s.user_time == 0.0
+            "
+        ));
     }
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn set_priority_changes_the_nice_value() {
     let engine = TestEngine::new();
     engine.assert_true(&format!(
-        "{RUNNING_CHILD} process::set_priority(child.pid, 15); \
-         process::run(\"ps\", [\"-o\", \"ni=\", \"-p\", child.pid], #{{ capture: true }}).stdout.contains(\"15\") \
-         || fs::read(`/proc/${{child.pid}}/stat`).split(\" \")[18] == \"15\""
+        r#"
+            {RUNNING_CHILD}
+            process::set_priority(child.pid, 15);
+            process::run("ps", ["-o", "ni=", "-p", child.pid], #{{ capture: true }}).stdout.contains("15")
+                || fs::read(`/proc/${{child.pid}}/stat`).split(" ")[18] == "15"
+        "#
     ));
 
     for bad in ["20", "-21", "9223372036854775807", "1.5"] {
@@ -487,31 +611,54 @@ fn set_priority_changes_the_nice_value() {
 fn p17_written_data_is_echoed_and_closing_stdin_ends_the_child() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let child = process::start(\"cat\", [], #{ stdin: \"pipe\", stdout: \"pipe\" }); let pid = child.pid; \
-         process::write_pipe(pid, \"hellö\\n\"); let a = process::read_pipe(pid, 7); \
-         process::write_pipe(pid, blob(3, 0x41)); process::close_pipe(pid, \"write\"); \
-         let b = process::read_pipe(pid); \
-         a == \"hellö\\n\" && b == \"AAA\" && process::read_pipe(pid) == \"\" \
-         && process::status(pid, #{ wait: true }).exit == 0 && !process::write_pipe(pid, \"x\")",
+        r#"
+            let child = process::start("cat", [], #{ stdin: "pipe", stdout: "pipe" });
+            let pid = child.pid;
+            process::write_pipe(pid, "hellö\n");
+            let a = process::read_pipe(pid, 7);
+            process::write_pipe(pid, blob(3, 0x41));
+            process::close_pipe(pid, "write");
+            let b = process::read_pipe(pid);
+            a == "hellö\n"
+                && b == "AAA"
+                && process::read_pipe(pid) == ""
+                && process::status(pid, #{ wait: true }).exit == 0
+                && !process::write_pipe(pid, "x")
+        "#,
     );
     engine.assert_true(
-        "let child = process::start(\"printf\", [\"a€b\"], #{ stdout: \"pipe\" }); let pid = child.pid; \
-         let parts = []; for i in 0..4 { parts.push(process::read_pipe(pid, 2)); } parts == [\"a€\", \"b\", \"\", \"\"]",
+        r#"
+            let child = process::start("printf", ["a€b"], #{ stdout: "pipe" });
+            let pid = child.pid;
+            let parts = [];
+            for i in 0..4 { parts.push(process::read_pipe(pid, 2)); }
+            parts == ["a€", "b", "", ""]
+        "#,
     );
     engine.assert_true(
-        "let child = process::start(\"sh\", [\"-c\", \"echo a; echo b >&2; echo c\"], #{ stdout: \"pipe\", stderr: \"pipe\" }); \
-         process::read_pipe(child.pid) == \"a\\nb\\nc\\n\"",
+        r#"
+            let child = process::start(
+                "sh",
+                ["-c", "echo a; echo b >&2; echo c"],
+                #{ stdout: "pipe", stderr: "pipe" }
+            );
+            process::read_pipe(child.pid) == "a\nb\nc\n"
+        "#,
     );
     engine.assert_true(
-        "let child = process::start(\"yes\", [], #{ stdout: \"pipe\" }); process::read_pipe(child.pid, 100000).len == 100000 \
-         && process::close_pipe(child.pid, \"read\") == () && process::status(child.pid, #{ wait: true }).signal == 13",
+        r#"
+            let child = process::start("yes", [], #{ stdout: "pipe" });
+            process::read_pipe(child.pid, 100000).len == 100000
+                && process::close_pipe(child.pid, "read") == ()
+                && process::status(child.pid, #{ wait: true }).signal == 13
+        "#,
     );
 
     for (call, number) in [
         ("read_pipe(1)", 1203),
-        ("write_pipe(1, \"\")", 1203),
-        ("close_pipe(1, \"read\")", 1203),
-        ("close_pipe(1, \"both\")", 10),
+        (r#"write_pipe(1, "")"#, 1203),
+        (r#"close_pipe(1, "read")"#, 1203),
+        (r#"close_pipe(1, "both")"#, 10),
         ("read_pipe(1, 0)", 10),
         ("read_pipe(1, 9223372036854775807)", 10),
         ("write_pipe(1, 5)", 10),
@@ -520,7 +667,7 @@ fn p17_written_data_is_echoed_and_closing_stdin_ends_the_child() {
     }
 
     assert_eq!(
-        engine.error_num("let c = process::start(\"true\", []); process::read_pipe(c.pid)"),
+        engine.error_num(r#"let c = process::start("true", []); process::read_pipe(c.pid)"#),
         1203
     );
 }
@@ -528,24 +675,44 @@ fn p17_written_data_is_echoed_and_closing_stdin_ends_the_child() {
 #[test]
 fn output_of_a_child_can_be_read_after_its_exit() {
     TestEngine::new().assert_true(
-        "let child = process::start(\"sh\", [\"-c\", \"head -c 5000 /dev/zero | tr '\\\\0' x\"], #{ stdout: \"pipe\" }); \
-         process::status(child.pid, #{ wait: true }); let read = 0; \
-         loop { let text = process::read_pipe(child.pid); if text == \"\" { break; } read += text.len; } read == 5000",
+        r#"
+            let child = process::start("sh", ["-c", "head -c 5000 /dev/zero | tr '\\0' x"], #{ stdout: "pipe" });
+            process::status(child.pid, #{ wait: true });
+            let read = 0;
+            loop {
+                let text = process::read_pipe(child.pid);
+                if text == "" { break; }
+                read += text.len;
+            }
+            read == 5000
+        "#,
     );
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn pipes_are_closed_when_the_child_exits_except_for_grandchildren() {
     let engine = TestEngine::new();
     // other tests of this process open some, too
     engine.assert_true(
-        "let open = || fs::list(\"/proc/self/fd\").len; let before = open.call(); \
-         for i in 0..400 { process::run(\"true\", [], #{ stdin: \"pipe\", stdout: \"pipe\" }); } open.call() < before + 700",
+        r#"
+            let open = || fs::list("/proc/self/fd").len;
+            let before = open.call();
+            for i in 0..400 { process::run("true", [], #{ stdin: "pipe", stdout: "pipe" }); }
+            open.call() < before + 700
+        "#,
     );
     engine.assert_true(
-        "let r = process::run(\"sh\", [\"-c\", \"(until [ -e go ]; do sleep 0.01; done; echo late; echo late >&2) & echo early\"], \
-         #{ capture: true, cwd: dir }); fs::write(dir + \"/go\", \"\"); let late = process::read_pipe(r.pid); \
-         r.exit == 0 && r.stdout == \"early\\n\" && late == \"late\\n\"",
+        r#"
+            let r = process::run(
+                "sh",
+                ["-c", "(until [ -e go ]; do sleep 0.01; done; echo late; echo late >&2) & echo early"],
+                #{ capture: true, cwd: dir }
+            );
+            fs::write(dir + "/go", "");
+            let late = process::read_pipe(r.pid);
+            r.exit == 0 && r.stdout == "early\n" && late == "late\n"
+        "#,
     );
 }
 
@@ -553,55 +720,71 @@ fn pipes_are_closed_when_the_child_exits_except_for_grandchildren() {
 fn streams_can_be_redirected_to_files() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let f = dir + \"/out\"; let to = |append| #{ stdout: #{ file: f, append: append }, cwd: \"/\" }; \
-         process::run(\"echo\", [1], to.call(false)); process::run(\"echo\", [2], to.call(false)); \
-         process::run(\"echo\", [3], to.call(true)); \
-         fs::read(f) == \"2\\n3\\n\" && process::run(\"cat\", [], #{ stdin: #{ file: f }, capture: true }).stdout == \"2\\n3\\n\"",
+        r#"
+            let f = dir + "/out";
+            let to = |append| #{ stdout: #{ file: f, append: append }, cwd: "/" };
+            process::run("echo", [1], to.call(false));
+            process::run("echo", [2], to.call(false));
+            process::run("echo", [3], to.call(true));
+            fs::read(f) == "2\n3\n"
+                && process::run("cat", [], #{ stdin: #{ file: f }, capture: true }).stdout == "2\n3\n"
+        "#,
     );
     engine.assert_true(
-        "process::run(\"sh\", [\"-c\", \"echo a; echo b >&2\"], #{ capture: true, stdout: \"null\" }).stderr == \"b\\n\"",
+        r#"
+            process::run("sh", ["-c", "echo a; echo b >&2"], #{ capture: true, stdout: "null" }).stderr == "b\n"
+        "#,
     );
 
     for bad in [
-        "#{ stdout: \"nul\" }",
+        r#"#{ stdout: "nul" }"#,
         "#{ stdout: 5 }",
         "#{ stdout: #{} }",
-        "#{ stdout: #{ fil: \"x\" } }",
-        "#{ stdin: #{ file: \"/dev/null\", append: true } }",
-        "#{ stdin: \"null\", input: \"x\" }",
+        r#"#{ stdout: #{ fil: "x" } }"#,
+        r#"#{ stdin: #{ file: "/dev/null", append: true } }"#,
+        r#"#{ stdin: "null", input: "x" }"#,
         "#{ captur: true }",
-        "#{ timeout: \"1\" }",
+        r#"#{ timeout: "1" }"#,
         "#{ input: 5 }",
     ] {
         assert_eq!(
-            engine.error_num(&format!("process::run(\"true\", [], {bad})")),
+            engine.error_num(&format!(r#"process::run("true", [], {bad})"#)),
             10,
             "{bad}"
         );
     }
-    assert_eq!(engine.error_num("process::start(\"true\", [], #{ timeout: 1 })"), 10);
+
+    assert_eq!(engine.error_num(r#"process::start("true", [], #{ timeout: 1 })"#), 10);
     assert_eq!(
-        engine.error_num("process::run(\"true\", [], #{ stdin: #{ file: dir + \"/no\" } })"),
+        engine.error_num(r#"process::run("true", [], #{ stdin: #{ file: dir + "/no" } })"#),
         14
     );
     assert_eq!(
-        engine.error_num("process::run(\"true\", [], #{ stdout: #{ file: dir } })"),
+        engine.error_num(r#"process::run("true", [], #{ stdout: #{ file: dir } })"#),
         2
     );
 
     let closed = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Files)));
     assert_eq!(
-        closed.error_num("process::run(\"true\", [], #{ stdout: #{ file: dir + \"/x\" } })"),
+        closed.error_num(r#"process::run("true", [], #{ stdout: #{ file: dir + "/x" } })"#),
         11
     );
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn new_group_creates_a_process_group() {
     TestEngine::new().assert_true(
-        "let group = |own| process::run(\"sh\", [\"-c\", \"echo $$; cut -d ' ' -f 5 /proc/$$/stat\"], \
-             #{ capture: true, new_group: own }).stdout.split(\"\\n\"); \
-         let its = group.call(true); let ours = group.call(false); its[0] == its[1] && ours[0] != ours[1]",
+        r#"
+            let group = |own| process::run(
+                "sh",
+                ["-c", "echo $$; cut -d ' ' -f 5 /proc/$$/stat"],
+                #{ capture: true, new_group: own }
+            ).stdout.split("\n");
+            let its = group.call(true);
+            let ours = group.call(false);
+            its[0] == its[1] && ours[0] != ours[1]
+        "#,
     );
 }
 
@@ -609,10 +792,10 @@ fn new_group_creates_a_process_group() {
 fn p18_without_the_process_permission_all_but_four_functions_raise_11() {
     let engine = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Processes)));
     for call in [
-        "start(\"true\", [])",
-        "start(\"true\", [], #{})",
-        "run(\"true\", [])",
-        "run(\"true\", [], #{})",
+        r#"start("true", [])"#,
+        r#"start("true", [], #{})"#,
+        r#"run("true", [])"#,
+        r#"run("true", [], #{})"#,
         "status(1)",
         "status(1, #{ wait: true })",
         "kill(1)",
@@ -628,8 +811,8 @@ fn p18_without_the_process_permission_all_but_four_functions_raise_11() {
         "unmonitor(1)",
         "read_pipe(1)",
         "read_pipe(1, 1)",
-        "write_pipe(1, \"\")",
-        "close_pipe(1, \"read\")",
+        r#"write_pipe(1, "")"#,
+        r#"close_pipe(1, "read")"#,
         "signal_name(1)",
     ] {
         let error = engine.error(&format!("process::{call}"));
@@ -644,19 +827,19 @@ fn p18_without_the_process_permission_all_but_four_functions_raise_11() {
 
 #[test]
 fn s8_two_runs_have_separate_children() {
-    let one = TestEngine::new();
-    let pid = one.eval(&format!("{RUNNING_CHILD} child.pid")).as_int().unwrap();
-    let other = TestEngine::new();
-    other.assert_true(&format!(
-        "process::children() == [] && process::status({pid}).status == \"NOT-FOUND\""
+    let owner = TestEngine::new();
+    let pid = owner.eval(&format!("{RUNNING_CHILD} child.pid")).as_int().unwrap();
+    let stranger = TestEngine::new();
+    stranger.assert_true(&format!(
+        r#"process::children() == [] && process::status({pid}).status == "NOT-FOUND""#
     ));
-    one.assert_true(&format!("process::kill({pid}).signal == 15"));
+    owner.assert_true(&format!("process::kill({pid}).signal == 15"));
 }
 
 #[test]
 fn children_outlive_the_run() {
     let engine = TestEngine::new();
-    let pid = engine.eval("process::start(\"sleep\", [60]).pid").as_int().unwrap();
+    let pid = engine.eval(r#"process::start("sleep", [60]).pid"#).as_int().unwrap();
     drop(engine);
     assert!(!is_gone(pid));
     nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid.try_into().unwrap()), Signal::SIGKILL).unwrap();

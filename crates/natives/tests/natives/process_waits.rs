@@ -1,4 +1,4 @@
-//! D8-D10, P19: deadlines, interrupts and monitored children.
+//! D8-D10, P19: deadlines, interrupts and monitored children (host-natives.md).
 
 use std::net::TcpListener;
 use std::sync::{Arc, Barrier};
@@ -12,13 +12,13 @@ use crate::wait::wait_until;
 
 /// A child that neither reads nor writes, and runs for 60 s.
 const IDLE_CHILD: &str =
-    "let child = process::start(\"sh\", [\"-c\", \"exec sleep 60\"], #{ stdin: \"pipe\", stdout: \"pipe\" });";
+    r#"let child = process::start("sh", ["-c", "exec sleep 60"], #{ stdin: "pipe", stdout: "pipe" });"#;
 
 /// Longer than any of these waits takes, and shorter than the 30 s or more that they take without an end.
 const MAX_DURATION: Duration = Duration::from_secs(20);
 
 /// More than the capacity of a pipe.
-const LONG_TEXT: &str = "let text = \"\"; text.pad(200000, 'x');";
+const LONG_TEXT: &str = r#"let text = ""; text.pad(200000, 'x');"#;
 
 /// All calls that can block on a child; its pid is `pid`.
 const BLOCKING_CALLS: &[&str] = &[
@@ -26,15 +26,35 @@ const BLOCKING_CALLS: &[&str] = &[
     "process::read_pipe(pid)",
     "process::read_pipe(pid, 1)",
     "process::write_pipe(pid, text)",
-    "process::run(\"sleep\", [30])",
-    "process::run(\"sleep\", [30], #{ capture: true })",
-    "process::run(\"yes\", [], #{ stdout: \"pipe\" })",
-    "process::run(\"sleep\", [30], #{ input: text })",
+    r#"process::run("sleep", [30])"#,
+    r#"process::run("sleep", [30], #{ capture: true })"#,
+    r#"process::run("yes", [], #{ stdout: "pipe" })"#,
+    r#"process::run("sleep", [30], #{ input: text })"#,
 ];
 
 /// Kills all remaining children.
 fn kill_all(engine: &TestEngine) {
     engine.exec("for child in process::children() { process::kill(child.pid, 9); }");
+}
+
+/// Checks that `call` ends with the error of the script's deadline after `limit`. Returns whether the error has a pid.
+fn run_until_deadline(engine: &TestEngine, pid: &rhai::Dynamic, call: &str, limit: Duration) -> bool {
+    let seconds = limit.as_secs_f64();
+    let begin = Instant::now();
+    let error = engine.error(&format!(
+        "let pid = {pid}; {LONG_TEXT} time::set_deadline({seconds}); {call}"
+    ));
+    let lasted = begin.elapsed();
+    engine.exec("time::clear_deadline()");
+
+    assert_eq!(error["error_num"].as_int(), Ok(36), "{call}");
+    assert_eq!(error["kind"].to_string(), "deadline.script", "{call}");
+    assert!(lasted >= limit && lasted < MAX_DURATION, "{call}: {lasted:?}");
+
+    let context = error
+        .get("context")
+        .and_then(|context| context.clone().try_cast::<rhai::Map>());
+    context.is_some_and(|context| context.contains_key("pid"))
 }
 
 #[test]
@@ -46,22 +66,7 @@ fn d8_a_wait_without_timeout_raises_36_at_the_scripts_deadline() {
         let has_pid = [100, 400, 1600, 6400]
             .into_iter()
             .map(Duration::from_millis)
-            .any(|limit| {
-                let seconds = limit.as_secs_f64();
-                let begin = Instant::now();
-                let error = engine.error(&format!(
-                    "let pid = {pid}; {LONG_TEXT} time::set_deadline({seconds}); {hanging}"
-                ));
-                let lasted = begin.elapsed();
-                assert_eq!(error["error_num"].as_int(), Ok(36), "{hanging}");
-                assert_eq!(error["kind"].to_string(), "deadline.script", "{hanging}");
-                assert!(lasted >= limit && lasted < MAX_DURATION, "{hanging}: {lasted:?}");
-                engine.exec("time::clear_deadline()");
-                let context = error
-                    .get("context")
-                    .and_then(|context| context.clone().try_cast::<rhai::Map>());
-                context.is_some_and(|context| context.contains_key("pid"))
-            });
+            .any(|limit| run_until_deadline(&engine, &pid, hanging, limit));
         assert!(has_pid, "{hanging}");
     }
 
@@ -73,10 +78,20 @@ fn a_wait_with_a_timeout_returns_normally_at_the_scripts_deadline() {
     let engine = TestEngine::new();
     // the call raises an error if the deadline passes before it begins
     engine.assert_true(&format!(
-        "{IDLE_CHILD} let status = (); for seconds in [0.1, 0.4, 1.6, 6.4] {{ time::set_deadline(seconds); \
-         try {{ status = process::status(child.pid, #{{ timeout: 60 }}).status; }} catch {{ }} if status != () {{ break; }} }} \
-         let raised = try_sleep(); fn try_sleep() {{ try {{ sleep(0); return false; }} catch (e) {{ return e.error_num == 36; }} }} \
-         time::clear_deadline(); process::kill(child.pid, 9); status == \"TIMEOUT\" && raised"
+        r#"
+            {IDLE_CHILD}
+            let status = ();
+            for seconds in [0.1, 0.4, 1.6, 6.4] {{
+                time::set_deadline(seconds);
+                try {{ status = process::status(child.pid, #{{ timeout: 60 }}).status; }} catch {{ }}
+                if status != () {{ break; }}
+            }}
+            let raised = try_sleep();
+            fn try_sleep() {{ try {{ sleep(0); return false; }} catch (e) {{ return e.error_num == 36; }} }}
+            time::clear_deadline();
+            process::kill(child.pid, 9);
+            status == "TIMEOUT" && raised
+        "#
     ));
 }
 
@@ -84,7 +99,7 @@ fn a_wait_with_a_timeout_returns_normally_at_the_scripts_deadline() {
 fn the_deadline_of_the_run_ends_every_wait() {
     for hanging in BLOCKING_CALLS.iter().chain(&[
         "process::status(pid, #{ timeout: 60 })",
-        "process::run(\"sleep\", [30], #{ timeout: 60 })",
+        r#"process::run("sleep", [30], #{ timeout: 60 })"#,
         "process::kill(pid, process::SIGCONT, #{ wait: true, grace: 60, timeout: 60 })",
         "process::kill(process::id(), 0, #{ wait: true, grace: 60, timeout: 60 })",
     ]) {
@@ -114,16 +129,18 @@ fn an_interrupt_ends_every_wait() {
         let deadline = Deadline::default();
         let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
         let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
-        let both = Arc::new(Barrier::new(2));
+
+        let barrier = Arc::new(Barrier::new(2));
         let begin = Instant::now();
         let interrupter = std::thread::spawn({
-            let (both, deadline) = (Arc::clone(&both), deadline.clone());
+            let (barrier, deadline) = (Arc::clone(&barrier), deadline.clone());
             move || {
-                both.wait();
+                barrier.wait();
                 deadline.interrupt();
             }
         });
-        both.wait();
+
+        barrier.wait();
         let error = engine
             .try_eval(&format!("let pid = {pid}; {LONG_TEXT} {hanging}"))
             .unwrap_err();
@@ -146,21 +163,27 @@ fn d4_process_functions_check_the_deadline_except_for_cleanup() {
     engine.exec("time::set_deadline(0.01); try { sleep(60); } catch { }");
 
     for checked in [
-        "process::start(\"true\", [])",
-        "process::run(\"true\", [])",
+        r#"process::start("true", [])"#,
+        r#"process::run("true", [])"#,
         "process::status(1)",
         "process::set_priority(1, 1)",
         "process::monitor(1)",
         "process::unmonitor(1)",
         "process::read_pipe(1)",
-        "process::write_pipe(1, \"\")",
+        r#"process::write_pipe(1, "")"#,
     ] {
         assert_eq!(engine.error_num(checked), 36, "{checked}");
     }
 
     engine.assert_true(&format!(
-        "process::suspend({pid}); process::resume({pid}); process::statistics({pid}); process::children(); \
-         process::close_pipe({pid}, \"read\"); process::kill({pid}).signal == 15"
+        r#"
+            process::suspend({pid});
+            process::resume({pid});
+            process::statistics({pid});
+            process::children();
+            process::close_pipe({pid}, "read");
+            process::kill({pid}).signal == 15
+        "#
     ));
 }
 
@@ -170,9 +193,9 @@ fn a_fifo_without_a_reader_is_an_error() {
     let fifo = engine.directory.path().join("fifo");
     nix::unistd::mkfifo(&fifo, nix::sys::stat::Mode::S_IRWXU).unwrap();
     let begin = Instant::now();
-    let error = engine.error("process::run(\"true\", [], #{ stdout: #{ file: dir + \"/fifo\" } })");
+    let error = engine.error(r#"process::run("true", [], #{ stdout: #{ file: dir + "/fifo" } })"#);
     assert_eq!(error["kind"].to_string(), "fs.failed");
-    engine.assert_true("process::run(\"true\", [], #{ stdin: #{ file: dir + \"/fifo\" } }).exit == 0");
+    engine.assert_true(r#"process::run("true", [], #{ stdin: #{ file: dir + "/fifo" } }).exit == 0"#);
     assert!(begin.elapsed() < MAX_DURATION);
 }
 
@@ -180,11 +203,15 @@ fn a_fifo_without_a_reader_is_an_error() {
 fn a_deadline_does_not_lose_output() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let child = process::start(\"sh\", [\"-c\", \"echo a; read x; echo b\"], #{ stdin: \"pipe\", stdout: \"pipe\" }); \
-         time::set_deadline(0.3); let raised = 0; \
-         try { process::read_pipe(child.pid); } catch (e) { raised = e.error_num; } \
-         time::clear_deadline(); process::write_pipe(child.pid, \"\\n\"); \
-         raised == 36 && process::read_pipe(child.pid) == \"a\\nb\\n\"",
+        r#"
+            let child = process::start("sh", ["-c", "echo a; read x; echo b"], #{ stdin: "pipe", stdout: "pipe" });
+            time::set_deadline(0.3);
+            let raised = 0;
+            try { process::read_pipe(child.pid); } catch (e) { raised = e.error_num; }
+            time::clear_deadline();
+            process::write_pipe(child.pid, "\n");
+            raised == 36 && process::read_pipe(child.pid) == "a\nb\n"
+        "#,
     );
 }
 
@@ -193,12 +220,20 @@ fn d9_the_exit_of_a_monitored_child_ends_a_sleep_with_its_pid() {
     let engine = TestEngine::new();
     let begin = Instant::now();
     engine.assert_true(
-        "let child = process::start(\"cat\", [], #{ stdin: \"pipe\" }); process::monitor(child.pid); \
-         process::close_pipe(child.pid, \"write\"); try { sleep(60); } catch { } let caught = (); \
-         try { sleep(0); } catch (e) { caught = e; } \
-         let reason = time::deadline_reason(); \
-         caught.error_num == 36 && caught.message == reason && reason.ends_with(` - ${child.pid}`) \
-         && time::clear_deadline() && time::deadline_reason() == \"execution deadline reached\"",
+        r#"
+            let child = process::start("cat", [], #{ stdin: "pipe" });
+            process::monitor(child.pid);
+            process::close_pipe(child.pid, "write");
+            try { sleep(60); } catch { }
+            let caught = ();
+            try { sleep(0); } catch (e) { caught = e; }
+            let reason = time::deadline_reason();
+            caught.error_num == 36
+                && caught.message == reason
+                && reason.ends_with(` - ${child.pid}`)
+                && time::clear_deadline()
+                && time::deadline_reason() == "execution deadline reached"
+        "#,
     );
     assert!(begin.elapsed() < MAX_DURATION, "{:?}", begin.elapsed());
 }
@@ -210,8 +245,16 @@ fn d9_the_exit_of_a_monitored_child_ends_a_request() {
     let url = format!("http://{}/", silent.local_addr().unwrap());
     let begin = Instant::now();
     engine.exec(&format!(
-        "let child = process::start(\"sleep\", [0.2]); process::monitor(child.pid); \
-         try {{ http::get(\"{url}\", #{{ timeout: 60 }}); sleep(0); }} catch (e) {{ if e.error_num != 36 {{ throw e; }} }}"
+        r#"
+            let child = process::start("sleep", [0.2]);
+            process::monitor(child.pid);
+            try {{
+                http::get("{url}", #{{ timeout: 60 }});
+                sleep(0);
+            }} catch (e) {{
+                if e.error_num != 36 {{ throw e; }}
+            }}
+        "#
     ));
     assert!(begin.elapsed() < MAX_DURATION, "{:?}", begin.elapsed());
 }
@@ -220,8 +263,11 @@ fn d9_the_exit_of_a_monitored_child_ends_a_request() {
 fn d9_monitoring_an_exited_child_triggers_immediately_and_an_unknown_one_raises() {
     let engine = TestEngine::new();
     engine.exec(
-        "let child = process::start(\"true\", []); process::status(child.pid, #{ wait: true }); \
-         process::monitor(child.pid)",
+        r#"
+            let child = process::start("true", []);
+            process::status(child.pid, #{ wait: true });
+            process::monitor(child.pid)
+        "#,
     );
     wait_until("the expired deadline", || engine.try_eval("sleep(0)").is_err());
     engine.exec("time::clear_deadline()");
@@ -233,9 +279,15 @@ fn d9_monitoring_an_exited_child_triggers_immediately_and_an_unknown_one_raises(
 fn d10_after_unmonitor_the_exit_of_the_child_has_no_effect() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let child = process::start(\"cat\", [], #{ stdin: \"pipe\" }); process::monitor(child.pid); \
-         process::unmonitor(child.pid); process::kill(child.pid); \
-         process::run(\"sleep\", [0.2]); sleep(0); !time::deadline_reached()",
+        r#"
+            let child = process::start("cat", [], #{ stdin: "pipe" });
+            process::monitor(child.pid);
+            process::unmonitor(child.pid);
+            process::kill(child.pid);
+            process::run("sleep", [0.2]);
+            sleep(0);
+            !time::deadline_reached()
+        "#,
     );
 }
 
@@ -243,22 +295,39 @@ fn d10_after_unmonitor_the_exit_of_the_child_has_no_effect() {
 fn p19_two_monitored_children_trigger_once_each() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "let one = process::start(\"cat\", [], #{ stdin: \"pipe\" }).pid; let two = process::start(\"cat\", [], #{ stdin: \"pipe\" }).pid; \
-         process::monitor(one); process::monitor(two); \
-         process::kill(one, 9); let first = time::deadline_reason(); time::clear_deadline(); \
-         process::kill(two, 9); let second = time::deadline_reason(); let passed = time::clear_deadline(); \
-         sleep(0.2); sleep(0); \
-         first.ends_with(` - ${one}`) && second.ends_with(` - ${two}`) && passed && !time::deadline_reached()",
+        r#"
+            let a = process::start("cat", [], #{ stdin: "pipe" }).pid;
+            let b = process::start("cat", [], #{ stdin: "pipe" }).pid;
+            process::monitor(a);
+            process::monitor(b);
+            process::kill(a, 9);
+            let first = time::deadline_reason();
+            time::clear_deadline();
+            process::kill(b, 9);
+            let second = time::deadline_reason();
+            let passed = time::clear_deadline();
+            sleep(0.2);
+            sleep(0);
+            first.ends_with(` - ${a}`) && second.ends_with(` - ${b}`) && passed && !time::deadline_reached()
+        "#,
     );
 
     // both exit in any order relative to these calls
     for _ in 0..20 {
         engine.exec(
-            "let pids = []; for i in 0..2 { pids.push(process::start(\"cat\", [], #{ stdin: \"pipe\" }).pid); } \
-             for pid in pids { process::monitor(pid); } for pid in pids { process::close_pipe(pid, \"write\"); } \
-             try { sleep(60); } catch { } time::clear_deadline(); \
-             for pid in pids { loop { try { if process::status(pid).exit == 0 { break; } } catch { time::clear_deadline(); } } } \
-             time::clear_deadline(); sleep(0)",
+            r#"
+                let pids = [];
+                for i in 0..2 { pids.push(process::start("cat", [], #{ stdin: "pipe" }).pid); }
+                for pid in pids { process::monitor(pid); }
+                for pid in pids { process::close_pipe(pid, "write"); }
+                try { sleep(60); } catch { }
+                time::clear_deadline();
+                for pid in pids {
+                    loop { try { if process::status(pid).exit == 0 { break; } } catch { time::clear_deadline(); } }
+                }
+                time::clear_deadline();
+                sleep(0)
+            "#,
         );
     }
 }

@@ -1,6 +1,6 @@
-//! D1-D14.
+//! D1-D14 (host-natives.md).
 
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use agencysh_client::{Deadline, Environment};
 use agencysh_emulator::environment::Simulation;
@@ -21,12 +21,14 @@ fn duration_of(deadline: &Deadline, work: impl FnOnce()) -> Duration {
     deadline.environment().since(start)
 }
 
+/// The time of the system clock in Unix seconds.
+fn system_time() -> f64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs_f64()
+}
+
 #[test]
 fn d1_now_is_the_system_clock() {
-    let before = std::time::SystemTime::now()
-        .duration_since(std::time::UNIX_EPOCH)
-        .unwrap()
-        .as_secs_f64();
+    let before = system_time();
     let now = TestEngine::new().eval("time::now()").as_float().unwrap();
     assert!((-1.0..60.0).contains(&(now - before)), "{now}, {before}");
 }
@@ -64,10 +66,18 @@ fn d3_a_sleep_returns_normally_at_the_deadline_and_the_next_call_raises() {
 fn d4_functions_raise_after_the_deadline_until_it_is_cleared() {
     let engine = TestEngine::new();
     engine.assert_true(
-        "time::set_deadline(0.01); try { sleep(60); } catch { } let raised = 0;
-         for i in 0..3 { try { sleep(0); } catch (e) { if e.error_num == 36 { raised += 1; } } }
-         fs::write(dir + \"/x\", \"1\"); log::info(\"x\"); print(1);
-         time::clear_deadline(); sleep(0); raised == 3",
+        r#"
+            time::set_deadline(0.01);
+            try { sleep(60); } catch { }
+            let raised = 0;
+            for i in 0..3 { try { sleep(0); } catch (e) { if e.error_num == 36 { raised += 1; } } }
+            fs::write(dir + "/x", "1");
+            log::info("x");
+            print(1);
+            time::clear_deadline();
+            sleep(0);
+            raised == 3
+        "#,
     );
 }
 
@@ -81,16 +91,27 @@ fn d5_clear_returns_whether_the_deadline_had_passed() {
 #[test]
 fn d6_zero_and_negative_timeouts_clear_the_deadline() {
     TestEngine::new().assert_true(
-        "time::set_deadline(100); time::set_deadline(0); let a = time::deadline_remaining();
-         time::set_deadline(100); time::set_deadline(-1.5); a == () && time::deadline_remaining() == ()",
+        "
+            time::set_deadline(100);
+            time::set_deadline(0);
+            let a = time::deadline_remaining();
+            time::set_deadline(100);
+            time::set_deadline(-1.5);
+            a == () && time::deadline_remaining() == ()
+        ",
     );
 }
 
 #[test]
 fn d7_an_expired_deadline_can_be_caught() {
     let engine = TestEngine::new();
-    let script = "let number = 0; time::set_deadline(0.02); try { sleep(60); } catch { } \
-                  try { sleep(1); } catch (error) { number = error.error_num; } number";
+    let script = "
+            let number = 0;
+            time::set_deadline(0.02);
+            try { sleep(60); } catch { }
+            try { sleep(1); } catch (error) { number = error.error_num; }
+            number
+        ";
     assert_eq!(engine.eval(script).as_int().unwrap(), 36);
 }
 
@@ -106,14 +127,20 @@ fn d11_an_interrupt_can_expire_the_script_deadline() {
         error["message"].to_string(),
         agencysh_client::deadline::INTERRUPT_REASON
     );
-    engine.assert_true("time::clear_deadline() && time::deadline_reason() == \"execution deadline reached\"");
+    engine.assert_true(r#"time::clear_deadline() && time::deadline_reason() == "execution deadline reached""#);
 }
 
 #[test]
 fn d13_remaining_is_unit_without_a_deadline_and_never_negative() {
     let engine = TestEngine::new();
     engine.assert_true("time::deadline_remaining() == ()");
-    engine.assert_true("time::set_deadline(0.01); try { sleep(60); } catch { } time::deadline_remaining() == 0.0 && time::deadline_reached()");
+    engine.assert_true(
+        "
+            time::set_deadline(0.01);
+            try { sleep(60); } catch { }
+            time::deadline_remaining() == 0.0 && time::deadline_reached()
+        ",
+    );
 }
 
 #[test]
@@ -134,7 +161,7 @@ fn an_interrupt_ends_a_sleep() {
     let deadline = Deadline::default();
     let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
     let start = Instant::now();
-    let other = std::thread::spawn(move || {
+    let interrupter = std::thread::spawn(move || {
         std::thread::sleep(Duration::from_millis(100));
         deadline.interrupt();
     });
@@ -143,7 +170,8 @@ fn an_interrupt_ends_a_sleep() {
         *engine.try_eval("try { sleep(60) } catch { 1 }").unwrap_err(),
         EvalAltResult::ErrorTerminated(..)
     ));
-    other.join().unwrap();
+
+    interrupter.join().unwrap();
     assert!(start.elapsed() < Duration::from_secs(10), "{:?}", start.elapsed());
 }
 
@@ -154,13 +182,14 @@ fn timestamps_round_trip_through_iso8601() {
         engine.eval_string("time::iso8601(1704164645.678)"),
         "2024-01-02T03:04:05.678Z"
     );
-    engine.assert_true("time::parse_iso8601(\"2024-01-02T04:04:05.678+01:00\") == 1704164645.678");
+
+    engine.assert_true(r#"time::parse_iso8601("2024-01-02T04:04:05.678+01:00") == 1704164645.678"#);
     for short in ["2024-01-02T04:04:00+0100", "2024-01-02T03:04Z", "2024-01-02 01:04-02"] {
-        engine.assert_true(&format!("time::parse_iso8601(\"{short}\") == 1704164640.0"));
+        engine.assert_true(&format!(r#"time::parse_iso8601("{short}") == 1704164640.0"#));
     }
 
     assert_eq!(
-        engine.error("time::parse_iso8601(\"soon\")")["name"].to_string(),
+        engine.error(r#"time::parse_iso8601("soon")"#)["name"].to_string(),
         "SyntaxError"
     );
     assert_eq!(engine.error_num("time::iso8601(1e300)"), 10);
@@ -169,19 +198,13 @@ fn timestamps_round_trip_through_iso8601() {
 #[test]
 fn d1_now_has_a_precision_below_one_millisecond() {
     let engine = TestEngine::new();
-    let system = || {
-        std::time::SystemTime::now()
-            .duration_since(std::time::UNIX_EPOCH)
-            .unwrap()
-            .as_secs_f64()
-    };
-    let fine = (0..20).any(|_| {
-        let before = system();
+    let has_fraction = (0..20).any(|_| {
+        let before = system_time();
         let now = engine.eval("time::now()").as_float().unwrap();
-        assert!(before <= now + 1e-6 && now <= system() + 1e-6);
+        assert!(before <= now + 1e-6 && now <= system_time() + 1e-6);
         (now * 1e3).fract() > 1e-3
     });
-    assert!(fine);
+    assert!(has_fraction);
 }
 
 #[test]
@@ -204,23 +227,35 @@ fn d4_all_functions_that_check_the_deadline_raise_36() {
     for checked in [
         "sleep(0)",
         "time::sleep(0.0)",
-        "http::get(\"http://127.0.0.1:1/\")",
-        "http::download(\"http://127.0.0.1:1/\", dir + \"/x\")",
+        r#"http::get("http://127.0.0.1:1/")"#,
+        r#"http::download("http://127.0.0.1:1/", dir + "/x")"#,
         "net::can_connect(1)",
-        "net::port_free(\"localhost:1\")",
+        r#"net::port_free("localhost:1")"#,
         "term::read_line()",
         "cluster::agents()",
-        "agency::connect(#{ endpoints: \"h\" }).get(\"x\")",
-        "agency::connect(#{ endpoints: \"h\" }).set(\"x\", 1)",
-        "agency::connect(#{ endpoints: \"h\" }).poll(0, 1)",
-        "agency::connect(#{ endpoints: \"h\" }).watch(\"x\", |v| true, 1)",
-        "agency::connect(#{ endpoints: \"h\" }).leader()",
+        r#"agency::connect(#{ endpoints: "h" }).get("x")"#,
+        r#"agency::connect(#{ endpoints: "h" }).set("x", 1)"#,
+        r#"agency::connect(#{ endpoints: "h" }).poll(0, 1)"#,
+        r#"agency::connect(#{ endpoints: "h" }).watch("x", |v| true, 1)"#,
+        r#"agency::connect(#{ endpoints: "h" }).leader()"#,
     ] {
         let error = engine.error(checked);
         assert_eq!(error["error_num"].as_int(), Ok(36), "{checked}: {error:?}");
         assert_eq!(error["kind"].to_string(), "deadline.script", "{checked}");
     }
-    engine.exec("fs::write(dir + \"/x\", \"\"); fs::read(dir + \"/x\"); fs::list_tree(dir); crypto::md5(\"x\"); net::port_free(\"127.0.0.1:0\"); log::error(\"x\"); random::digits(1); json::parse(\"1\")");
+
+    engine.exec(
+        r#"
+            fs::write(dir + "/x", "");
+            fs::read(dir + "/x");
+            fs::list_tree(dir);
+            crypto::md5("x");
+            net::port_free("127.0.0.1:0");
+            log::error("x");
+            random::digits(1);
+            json::parse("1")
+        "#,
+    );
 }
 
 #[test]
@@ -238,9 +273,9 @@ fn d12_setting_and_clearing_reset_the_reason() {
     for reset in ["time::set_deadline(60)", "time::clear_deadline()"] {
         engine.exec("time::interrupt_sets_deadline(true)");
         deadline.interrupt();
-        engine.assert_true("time::deadline_reason() == \"interrupted by a signal\"");
+        engine.assert_true(r#"time::deadline_reason() == "interrupted by a signal""#);
         engine.assert_true(&format!(
-            "{reset}; time::deadline_reason() == \"execution deadline reached\""
+            r#"{reset}; time::deadline_reason() == "execution deadline reached""#
         ));
     }
 }
@@ -248,7 +283,7 @@ fn d12_setting_and_clearing_reset_the_reason() {
 #[test]
 fn timestamps_out_of_range_are_rejected() {
     let engine = TestEngine::new();
-    for odd in [
+    for timestamp in [
         "0.0 / 0.0",
         "1.0 / 0.0",
         "-1e300",
@@ -256,8 +291,16 @@ fn timestamps_out_of_range_are_rejected() {
         "-9223372036854775807",
         "253402300800",
     ] {
-        assert_eq!(engine.error_num(&format!("time::iso8601({odd})")), 10, "{odd}");
-        assert_eq!(engine.error_num(&format!("time::local({odd})")), 10, "{odd}");
+        assert_eq!(
+            engine.error_num(&format!("time::iso8601({timestamp})")),
+            10,
+            "{timestamp}"
+        );
+        assert_eq!(
+            engine.error_num(&format!("time::local({timestamp})")),
+            10,
+            "{timestamp}"
+        );
     }
 
     assert_eq!(
@@ -269,7 +312,7 @@ fn timestamps_out_of_range_are_rejected() {
     engine.exec("time::local(-62135596800); time::local(253402300799)");
     for bad in ["", "2024-01-32", "2024-13-01T00:00:00Z", "2024-01-02T03:04:05"] {
         assert_eq!(
-            engine.error(&format!("time::parse_iso8601(\"{bad}\")"))["name"].to_string(),
+            engine.error(&format!(r#"time::parse_iso8601("{bad}")"#))["name"].to_string(),
             "SyntaxError"
         );
     }

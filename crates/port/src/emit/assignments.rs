@@ -8,10 +8,11 @@ use super::calls::needs_list;
 use super::conditions::{is_nullish, truth};
 use super::operators::operator_function;
 use super::patterns::Mode;
+use crate::operator::BinaryOp;
 use crate::paths::Path;
 use crate::rhai::{self, StmtKind, js};
 use crate::syntax::{Expr, ExprKind, Name, Pattern, Span};
-use crate::types::{INT, STRING, arithmetic};
+use crate::types::{Kinds, arithmetic};
 
 impl<'a> Emitter<'a> {
     /// `target = value;`
@@ -176,18 +177,21 @@ impl<'a> Emitter<'a> {
     }
 
     /// `target += value;` and its kin. Returns the new value.
-    pub(super) fn compound(&mut self, operator: &'static str, target: &'a Expr, value: &'a Expr) -> rhai::Expr {
+    pub(super) fn compound(&mut self, operator: BinaryOp, target: &'a Expr, value: &'a Expr) -> rhai::Expr {
         let Some(place) = self.place(target, Some(value)) else {
             self.reject_assignment(target.span);
             return rhai::Expr::Unit;
         };
 
-        let types = (self.types.expr(target), self.types.expr(value));
+        let target_type = self.types.expr(target);
+        let value_type = self.types.expr(value);
+
+        // `??=`, `||=` and `&&=` evaluate the value only if they assign it
         let Some(function) = operator_function(operator) else {
             let test = match operator {
-                "??" => is_nullish(place.clone(), types.0),
-                "||" => truth(place.clone(), types.0).negated(),
-                _ => truth(place.clone(), types.0),
+                BinaryOp::Coalesce => is_nullish(place.clone(), target_type),
+                BinaryOp::Or => truth(place.clone(), target_type).negated(),
+                _ => truth(place.clone(), target_type),
             };
             let value = self.value(value);
             self.push_if(test, |this| this.push_assign(place.clone(), value));
@@ -199,32 +203,29 @@ impl<'a> Emitter<'a> {
             .scopes
             .binding_of(target)
             .is_none_or(|id| self.is_changed_by(id, value.span));
-        let is_text = operator == "+" && types.0.is(STRING);
-        let is_whole = arithmetic(operator, types.0, types.1).is(INT);
-        let own = [("+", "+="), ("-", "-="), ("*", "*=")]
-            .into_iter()
-            .find(|(other, _)| *other == operator);
-        match own.filter(|_| !is_changed && (is_text || is_whole)) {
-            Some((_, operator)) => {
-                let value = if is_text { self.text(value) } else { self.operand(value) };
-                self.push(StmtKind::Assign {
-                    target: place.clone(),
-                    operator,
-                    value,
-                });
-            }
-            None => {
-                let is_variable = matches!(place, rhai::Expr::Name(_));
-                let old = if is_changed && is_variable {
-                    js("handle", [place.clone()])
-                } else {
-                    place.clone()
-                };
-                let value = js(function, [old, self.operand(value)]);
-                return self.store(target, place, value);
-            }
+        let is_text = operator == BinaryOp::Add && target_type.is(Kinds::STRING);
+        let is_whole = arithmetic(operator, target_type, value_type).is(Kinds::INT);
+        if let Some(operator) = rhai_compound(operator)
+            && !is_changed
+            && (is_text || is_whole)
+        {
+            let value = if is_text { self.text(value) } else { self.operand(value) };
+            self.push(StmtKind::Assign {
+                target: place.clone(),
+                operator,
+                value,
+            });
+            return place;
         }
-        place
+
+        let is_variable = matches!(place, rhai::Expr::Name(_));
+        let old = if is_changed && is_variable {
+            js("handle", [place.clone()])
+        } else {
+            place.clone()
+        };
+        let value = js(function, [old, self.operand(value)]);
+        self.store(target, place, value)
     }
 
     /// `target++;` and `target--;`
@@ -245,10 +246,13 @@ impl<'a> Emitter<'a> {
             if is_prefix {
                 return this.step(target, place.clone(), place, by);
             }
-            if this.types.expr(target).is(INT) {
+
+            if this.types.expr(target).is(Kinds::INT) {
+                // the old value of an integer follows from the new one, without a variable
+                let undo = if by > 0 { "-" } else { "+" };
                 return this
                     .step(target, place.clone(), place, by)
-                    .binary(if by > 0 { "-" } else { "+" }, rhai::Expr::integer(1));
+                    .binary(undo, rhai::Expr::integer(1));
             }
 
             let before = this.temporary("before", js("number", [place.clone()]));
@@ -259,24 +263,21 @@ impl<'a> Emitter<'a> {
 
     /// Assigns the number before or after `old`. Returns the new value.
     fn step(&mut self, target: &Expr, place: rhai::Expr, old: rhai::Expr, by: i8) -> rhai::Expr {
-        let one = rhai::Expr::integer(1);
-        if self.types.expr(target).is(INT) {
+        if self.types.expr(target).is(Kinds::INT) {
             self.push(StmtKind::Assign {
                 target: place.clone(),
                 operator: if by > 0 { "+=" } else { "-=" },
-                value: one,
+                value: rhai::Expr::integer(1),
             });
             return place;
         }
-        self.store(
-            target,
-            place,
-            if by > 0 {
-                js("increment", [old])
-            } else {
-                js("sub", [old, one])
-            },
-        )
+
+        let new = if by > 0 {
+            js("increment", [old])
+        } else {
+            js("sub", [old, rhai::Expr::integer(1)])
+        };
+        self.store(target, place, new)
     }
 
     /// Assigns a value, and returns an expression for it that calls no getter.
@@ -289,5 +290,15 @@ impl<'a> Emitter<'a> {
         let value = self.temporary("value", value);
         self.push_assign(place, value.clone());
         value
+    }
+}
+
+/// Rhai's own assignment operator for an operator, where it means the same for integers.
+fn rhai_compound(operator: BinaryOp) -> Option<&'static str> {
+    match operator {
+        BinaryOp::Add => Some("+="),
+        BinaryOp::Sub => Some("-="),
+        BinaryOp::Mul => Some("*="),
+        _ => None,
     }
 }

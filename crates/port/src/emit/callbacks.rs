@@ -6,7 +6,7 @@ use super::loops::Head;
 use super::patterns::Mode;
 use crate::scopes::{FunctionId, Parent};
 use crate::syntax::{Body, Expr, ExprKind, Function, StmtKind};
-use crate::types::ARRAY;
+use crate::types::Kinds;
 
 /// A call that loops over a collection.
 pub(super) struct Iteration<'a> {
@@ -49,12 +49,14 @@ impl<'a> Emitter<'a> {
             is_lodash,
         } = *iteration;
         let list = self.value(collection);
-        let list = match self.types.expr(collection).is(ARRAY) {
-            true => list,
+        let list = if self.types.expr(collection).is(Kinds::ARRAY) {
+            list
+        } else if is_lodash {
             // lodash takes missing collections for empty ones
-            false if is_lodash => self.call_builtin("lodash.values", [list].into()),
+            self.call_builtin("lodash.values", [list].into())
+        } else {
             // a loop over a `Map` would get pairs
-            false => list.method("values", []),
+            list.method("values", [])
         };
 
         let Some(element) = callback.params.first() else {
@@ -118,7 +120,11 @@ impl<'a> Emitter<'a> {
 
         let info = self.scopes.info(callback);
         // the callback of a `Map` or an object gets a key where that of an array gets the index
-        let max_params = if self.types.expr(collection).is(ARRAY) { 2 } else { 1 };
+        let max_params = if self.types.expr(collection).is(Kinds::ARRAY) {
+            2
+        } else {
+            1
+        };
         let is_loop = self.is_statement(call)
             && callback.params.len() <= max_params
             && callback.unsupported.is_none()

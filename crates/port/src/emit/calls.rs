@@ -9,7 +9,7 @@ use crate::paths::Path;
 use crate::rhai::{self, Items, Link, js};
 use crate::scopes::BindingId;
 use crate::syntax::{Expr, ExprKind, Span};
-use crate::types::{BOOL, FUNCTION, INT, NUMBER, STRING};
+use crate::types::Kinds;
 
 /// Maximum number of arguments that functions of `js` pass on one by one.
 pub(super) const MAX_ARGUMENTS: usize = 12;
@@ -36,7 +36,7 @@ impl<'a> Emitter<'a> {
         match &callee.kind {
             ExprKind::Super => self.super_call(call, "constructor", args),
             ExprKind::Member { object, name, .. } => self.method_call(call, (object, name), args),
-            ExprKind::Index { object, index, .. } if !self.types.expr(index).is(INT) => js(
+            ExprKind::Index { object, index, .. } if !self.types.expr(index).is(Kinds::INT) => js(
                 "apply_method",
                 [self.value(object), self.operand(index), self.argument_list(call, args)],
             ),
@@ -53,14 +53,15 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Returns whether the arguments of a call assign to a member with the name of the called one.
     fn is_replaced_by_arguments(&self, call: &Expr, callee: &Expr) -> bool {
-        let name = |member: &'_ Expr| member.member().map(|(_, name)| name.to_owned());
+        let name = callee.member().map(|(_, name)| name);
         let mut written = self
             .scopes
             .written_members
             .iter()
             .filter(|member| parentheses(call).contains(member.span.start));
-        written.any(|member| name(member) == name(callee))
+        written.any(|member| member.member().map(|(_, name)| name) == name)
     }
 
     /// A call of a method that is read before its arguments are evaluated.
@@ -154,7 +155,11 @@ impl<'a> Emitter<'a> {
         let is_standard = ["Number", "String"]
             .iter()
             .any(|class| builtin(&format!("{class}.prototype.{name}")).is_some());
-        if needs_list(args) || is_out_of_order || !is_standard && self.types.expr(object).is(BOOL | NUMBER | STRING) {
+
+        if needs_list(args)
+            || is_out_of_order
+            || !is_standard && self.types.expr(object).is(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING)
+        {
             return js(
                 "apply_method",
                 [receiver, rhai::Expr::string(name), self.argument_list(call, args)],
@@ -162,16 +167,14 @@ impl<'a> Emitter<'a> {
         }
 
         let args = self.operands(call, args);
-        let is_string = self.types.expr(object).is(STRING) || !self.scopes.methods.contains(name);
+        let is_string = self.types.expr(object).is(Kinds::STRING) || !self.scopes.methods.contains(name);
         match (name, args.len()) {
             ("split", 1 | 2) | ("trim", 0) | ("replace", 2) if is_string => js(name, args.after([receiver])),
             ("match", 1) if is_string => js("matches", args.after([receiver])),
-            _ => self.method(
-                receiver,
-                name,
-                args,
-                self.source.breaks(object.span.end, parentheses(call).start),
-            ),
+            _ => {
+                let starts_line = self.source.breaks(object.span.end, parentheses(call).start);
+                self.method(receiver, name, args, starts_line)
+            }
         }
     }
 
@@ -206,6 +209,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// The translation of a method call that does not follow the general rule, or that has to be reported.
     fn special_method(
         &mut self,
         call: &'a Expr,
@@ -223,19 +227,12 @@ impl<'a> Emitter<'a> {
         }
 
         // `[].slice.call(arguments)`: methods are members of the prototype only
-        if let Some((
-            Expr {
-                kind: ExprKind::Array(_),
-                ..
-            },
-            method,
-        )) = object.member()
+        if let Some((owner, method)) = object.member()
+            && matches!(owner.kind, ExprKind::Array(_))
             && matches!(name, "apply" | "call")
         {
-            let method = self.path_value(
-                &Path::Builtin("Array.prototype".to_owned()).member(method)?,
-                object.span,
-            );
+            let path = Path::Builtin("Array.prototype".to_owned()).member(method)?;
+            let method = self.path_value(&path, object.span);
             return Some(js(
                 "apply_method",
                 [method, rhai::Expr::string(name), self.argument_list(call, args)],
@@ -245,7 +242,7 @@ impl<'a> Emitter<'a> {
         if let ("call", Some((this, rest))) = (name, args.split_first())
             && !needs_list(args)
             && !self.scopes.methods.contains(name)
-            && self.types.expr(object).is(FUNCTION)
+            && self.types.expr(object).is(Kinds::FUNCTION)
         {
             let first = [self.operand(this), self.value(object)];
             return Some(js("call_on", self.operands(call, rest).after(first)));

@@ -7,10 +7,11 @@
 
 use super::Emitter;
 use super::effects::is_listed;
+use crate::operator::BinaryOp;
 use crate::rhai;
 use crate::scopes::{BindingId, BindingKind, FunctionId, Parent};
 use crate::syntax::{Expr, ExprKind, Function, Property, Span};
-use crate::types::{FUNCTION, INT};
+use crate::types::Kinds;
 
 /// Built-in methods that call their argument before they return, and do not keep it.
 const CALLBACK_METHODS: &str = "every filter find findIndex findLast findLastIndex flatMap forEach map reduce \
@@ -107,15 +108,18 @@ impl<'a> Emitter<'a> {
             return false;
         }
 
+        // a write in another function happens here only if this code calls it
+        self.writes(id).any(|write| {
+            span.contains(write.at) || write.function != binding.function && self.may_call_user_of(id, span)
+        })
+    }
+
+    /// Returns whether the code in a part of the source may run a function that uses a variable.
+    fn may_call_user_of(&self, id: BindingId, span: Span) -> bool {
         // functions reach a variable by capturing it, or as a member of the file's state
-        let calls_closure = || {
-            (self.is_captured(id) || !self.is_variable(id))
-                && (!self.scopes.accessors.is_empty()
-                    || self.scopes.calls_in(span).any(|call| self.may_run_script(call)))
-                && self.is_reached_from(id, span)
-        };
-        self.writes(id)
-            .any(|write| span.contains(write.at) || write.function != binding.function && calls_closure())
+        (self.is_captured(id) || !self.is_variable(id))
+            && (!self.scopes.accessors.is_empty() || self.scopes.calls_in(span).any(|call| self.may_run_script(call)))
+            && self.is_reached_from(id, span)
     }
 
     /// The operands after this one, which Rhai may evaluate before it.
@@ -125,21 +129,18 @@ impl<'a> Emitter<'a> {
         };
 
         let (first, end) = match &user.kind {
-            ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => (
-                if std::ptr::eq(&**callee, expr) {
-                    expr
-                } else {
-                    args.first()?
-                },
-                user.span.end,
-            ),
+            ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => {
+                let is_callee = std::ptr::eq(&**callee, expr);
+                let first = if is_callee { expr } else { args.first()? };
+                (first, user.span.end)
+            }
             ExprKind::Member { object, .. } | ExprKind::Index { object, .. } if self.scopes.is_written(user) => {
                 let Parent::Expr(assignment) = self.scopes.parent(user) else {
                     return None;
                 };
                 (&**object, assignment.span.end)
             }
-            ExprKind::Binary("&&" | "||" | "??", ..) => return None,
+            ExprKind::Binary(BinaryOp::And | BinaryOp::Or | BinaryOp::Coalesce, ..) => return None,
             ExprKind::Binary(_, first, _) => (&**first, user.span.end),
             ExprKind::Member { object, .. } => (&**object, self.scopes.call_of(user)?.0.span.end),
             _ => return None,
@@ -182,7 +183,7 @@ impl<'a> Emitter<'a> {
                 self.scopes.accessors.contains(name) && is_open() || self.chain_races(user, variable)
             }
             (ExprKind::Index { object, index, .. }, None) if std::ptr::eq(&**object, link) => {
-                let may_be_accessor = !self.scopes.accessors.is_empty() && !self.types.expr(index).is(INT);
+                let may_be_accessor = !self.scopes.accessors.is_empty() && !self.types.expr(index).is(Kinds::INT);
                 may_be_accessor && is_open() || self.chain_races(user, variable)
             }
             _ => false,
@@ -192,20 +193,25 @@ impl<'a> Emitter<'a> {
     /// Returns whether the functions that a part of the source contains or calls may use a variable.
     fn is_reached_from(&self, id: BindingId, span: Span) -> bool {
         let Access { functions, is_open } = self.access(id);
-        let references = |id: BindingId| self.scopes.bindings[id].references.iter();
-        let is_inside = |function: FunctionId| {
-            self.scopes.functions[function]
-                .function
-                .is_some_and(|function| span.contains(function.span.start))
-        };
+        let references = &self.scopes.bindings[id].references;
+        let mut calls = functions
+            .into_iter()
+            .flat_map(|function| &self.scopes.bindings[function].references);
+
         is_open
-            || references(id).any(|reference| is_inside(reference.function))
-            || functions
-                .into_iter()
-                .flat_map(references)
-                .any(|reference| span.contains(reference.at))
+            || references
+                .iter()
+                .any(|reference| self.begins_in(reference.function, span))
+            || calls.any(|call| span.contains(call.at))
     }
 
+    fn begins_in(&self, id: FunctionId, span: Span) -> bool {
+        self.scopes.functions[id]
+            .function
+            .is_some_and(|function| span.contains(function.span.start))
+    }
+
+    /// Follows the closures that capture a variable, and those that capture them in turn.
     fn access(&self, variable: BindingId) -> Access {
         let mut access = Access::default();
         let mut pending = vec![variable];
@@ -275,7 +281,7 @@ impl<'a> Emitter<'a> {
             }),
             ExprKind::Function(function) => variable.is_none_or(|id| self.scopes.info(function).free.contains(&id)),
             ExprKind::Assign { value, .. } => self.may_hold_closure(value, variable),
-            _ => self.types.expr(value).may_be(FUNCTION),
+            _ => self.types.expr(value).may_be(Kinds::FUNCTION),
         }
     }
 

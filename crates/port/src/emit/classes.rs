@@ -19,10 +19,8 @@ impl<'a> Emitter<'a> {
         let body = rhai::Expr::Map(self.items(class.span, members, Self::class_member));
         self.at.parent_class = outer;
 
-        js(
-            "class",
-            [name].into_iter().chain(parent).chain([body]).collect::<Items>(),
-        )
+        let args: Items = [name].into_iter().chain(parent).chain([body]).collect();
+        js("class", args)
     }
 
     fn class_member(&mut self, member: &'a Member) -> (Option<String>, rhai::Expr) {
@@ -33,6 +31,7 @@ impl<'a> Emitter<'a> {
 
         let is_initializer =
             member.kind == MemberKind::Field && member.value.as_ref().is_some_and(|value| !value.is_literal());
+        // `js::class` reads the kind of a member from the prefix of its key
         let prefix = match (member.is_static, is_initializer) {
             (true, _) => "static ",
             (false, true) => "field ",
@@ -58,18 +57,10 @@ impl<'a> Emitter<'a> {
 
     /// `super(…)` and `super.name(…)`
     pub(super) fn super_call(&mut self, call: &'a Expr, name: &str, args: &'a [Expr]) -> rhai::Expr {
-        let is_hidden = |parent: &Expr| {
-            let mut namesakes = parent
-                .root()
-                .and_then(Expr::name)
-                .into_iter()
-                .flat_map(|name| self.scopes.bindings_named(name));
-            namesakes.any(|other| other.block.start > parent.span.start && other.block.contains(call.span.start))
-        };
         let Some(parent) = self
             .at
             .parent_class
-            .filter(|parent| parent.is_simple() && !is_hidden(parent))
+            .filter(|parent| parent.is_simple() && !self.is_hidden_at(parent, call.span.start))
         else {
             return self.unsupported(
                 call.span,
@@ -87,6 +78,16 @@ impl<'a> Emitter<'a> {
         }
 
         js("call_super", self.operands(call, args).after(first))
+    }
+
+    /// Returns whether a later declaration hides, at an offset, the variable with which an expression begins.
+    fn is_hidden_at(&self, expr: &Expr, offset: usize) -> bool {
+        let Some(name) = expr.root().and_then(Expr::name) else {
+            return false;
+        };
+
+        let mut namesakes = self.scopes.bindings_named(name);
+        namesakes.any(|namesake| namesake.block.start > expr.span.start && namesake.block.contains(offset))
     }
 
     /// `new Class(…)`
@@ -108,7 +109,7 @@ impl<'a> Emitter<'a> {
 
     pub(super) fn construct_builtin(&mut self, expr: &'a Expr, class: &str, args: &'a [Expr]) -> rhai::Expr {
         let mut operands = self.operands(expr, args);
-        let (function, max) = match (class, args.len()) {
+        let (function, max_arguments) = match (class, args.len()) {
             ("Error", _) => ("error", 1),
             ("ArangoError", 1) => ("arango_error", 1),
             (_, 0 | 1) if class.ends_with("Error") && class != "ArangoError" => {
@@ -122,20 +123,18 @@ impl<'a> Emitter<'a> {
             ("RegExp", 1 | 2) => ("regex", 2),
             ("Object", 0) => ("object", 0),
             ("Array", _) => return self.call_builtin(class, operands),
-            _ => {
-                return js(
-                    "construct",
-                    operands.after([js("builtin", [rhai::Expr::string(class)])]),
-                );
-            }
+            _ => return construct_by_name(class, operands),
         };
-        if args.len() > max {
-            // JavaScript evaluates them, and ignores them
-            return js(
-                "construct",
-                operands.after([js("builtin", [rhai::Expr::string(class)])]),
-            );
+
+        if args.len() > max_arguments {
+            // JavaScript evaluates surplus arguments, and ignores them
+            return construct_by_name(class, operands);
         }
         js(function, operands)
     }
+}
+
+/// `new Class(…)` for any built-in class, with any number of arguments.
+fn construct_by_name(class: &str, args: Items) -> rhai::Expr {
+    js("construct", args.after([js("builtin", [rhai::Expr::string(class)])]))
 }

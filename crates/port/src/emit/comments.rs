@@ -4,7 +4,13 @@
 
 use super::Emitter;
 use crate::rhai::{self, Item, Items, StmtKind};
-use crate::syntax::{self, Comment, Span, Stmt};
+use crate::syntax::{self, Comment, Span};
+
+/// A comment that begins with one of these names is an instruction to that linter.
+const LINTERS: &[&str] = &["jshint", "jslint", "eslint"];
+
+/// Beginnings of block comments that declare names to linters.
+const LINTER_DIRECTIVES: &[&str] = &["global ", "globals ", "exported "];
 
 impl<'a> Emitter<'a> {
     /// Takes the next comment, if it fulfils a condition.
@@ -32,13 +38,9 @@ impl<'a> Emitter<'a> {
     /// Adds the comments that head the file: all before its code, except those that describe its first statement.
     pub(super) fn heading(&mut self) {
         // "use strict" is no code
-        let is_code = |stmt: &&Stmt| !matches!(&stmt.kind, syntax::StmtKind::Expr(expr) if expr.is_literal());
-        let first = self
-            .source
-            .program
-            .body
-            .iter()
-            .find(is_code)
+        let mut statements = self.source.program.body.iter();
+        let first = statements
+            .find(|stmt| !matches!(&stmt.kind, syntax::StmtKind::Expr(expr) if expr.is_literal()))
             .map_or(self.source.text.len(), |first| first.span.start);
 
         let comments = self.source.program.comments.iter().map(|comment| comment.span.start);
@@ -59,10 +61,12 @@ impl<'a> Emitter<'a> {
     pub(super) fn comment_after(&mut self, end: usize) -> Option<String> {
         let source = self.source;
         let comment = self.take_comment(|comment| {
-            let is_gap = |letter| matches!(letter, ' ' | '\t' | ',' | ';');
             comment.span.start >= end
                 && !source.breaks(end, comment.span.end)
-                && source.between(end, comment.span.start).chars().all(is_gap)
+                && source
+                    .between(end, comment.span.start)
+                    .chars()
+                    .all(|letter| matches!(letter, ' ' | '\t' | ',' | ';'))
         })?;
         lines_of(comment).pop()
     }
@@ -108,6 +112,7 @@ impl<'a> Emitter<'a> {
         items
     }
 
+    /// Takes the comments that begin before `offset`, as lines.
     pub(super) fn comment_lines(&mut self, offset: usize) -> Vec<String> {
         std::iter::from_fn(|| self.take_comment(|comment| comment.span.start < offset))
             .flat_map(lines_of)
@@ -119,13 +124,8 @@ impl<'a> Emitter<'a> {
 fn lines_of(comment: &Comment) -> Vec<String> {
     let words = comment.text.trim_start_matches(['/', '*', '!']).trim_start();
     let is_block = comment.text.starts_with("/*");
-    let is_instruction = ["jshint", "jslint", "eslint"]
-        .iter()
-        .any(|linter| words.starts_with(linter))
-        || is_block
-            && ["global ", "globals ", "exported "]
-                .iter()
-                .any(|directive| words.starts_with(directive));
+    let is_instruction = LINTERS.iter().any(|linter| words.starts_with(linter))
+        || is_block && LINTER_DIRECTIVES.iter().any(|directive| words.starts_with(directive));
     if is_instruction {
         return Vec::new();
     }

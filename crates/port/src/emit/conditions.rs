@@ -1,82 +1,97 @@
 //! Conditions and comparisons.
 
 use super::Emitter;
+use super::operators::Operand;
+use crate::operator::{BinaryOp, UnaryOp};
 use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind};
-use crate::types::{ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NUMBER, OBJECT, OTHER, STRING, Type, UNDEFINED};
+use crate::types::{Kinds, Type};
+
+/// JavaScript's two kinds of equality.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Equality {
+    /// `===`
+    Strict,
+    /// `==`
+    Loose,
+}
 
 impl<'a> Emitter<'a> {
     /// An expression as a boolean: JavaScript's truthiness.
     pub(super) fn condition(&mut self, expr: &'a Expr) -> rhai::Expr {
         match &expr.kind {
-            ExprKind::Unary("!", value) => self.condition(value).negated(),
-            ExprKind::Binary(operator @ ("&&" | "||"), left, right) => {
+            ExprKind::Unary(UnaryOp::Not, value) => self.condition(value).negated(),
+            ExprKind::Binary(operator @ (BinaryOp::And | BinaryOp::Or), left, right) => {
                 let (first, second) = (self.condition(left), self.condition(right));
-                self.infix((left, first), operator, (right, second))
+                self.infix(Operand::new(left, first), *operator, Operand::new(right, second))
             }
-            ExprKind::Binary("===", left, right) => self.equality(left, right, true),
-            ExprKind::Binary("!==", left, right) => self.equality(left, right, true).negated(),
-            ExprKind::Binary("==", left, right) => self.equality(left, right, false),
-            ExprKind::Binary("!=", left, right) => self.equality(left, right, false).negated(),
-            ExprKind::Binary(operator @ ("<" | ">" | "<=" | ">="), left, right) => {
-                self.comparison(operator, left, right)
+            ExprKind::Binary(BinaryOp::StrictEq, left, right) => self.equality(left, right, Equality::Strict),
+            ExprKind::Binary(BinaryOp::StrictNe, left, right) => self.equality(left, right, Equality::Strict).negated(),
+            ExprKind::Binary(BinaryOp::Eq, left, right) => self.equality(left, right, Equality::Loose),
+            ExprKind::Binary(BinaryOp::Ne, left, right) => self.equality(left, right, Equality::Loose).negated(),
+            ExprKind::Binary(operator @ (BinaryOp::Lt | BinaryOp::Gt | BinaryOp::Le | BinaryOp::Ge), left, right) => {
+                self.comparison(*operator, left, right)
             }
-            ExprKind::Binary("in", key, object) => self
+            ExprKind::Binary(BinaryOp::In, key, object) => self
                 .has_global(object, key)
                 .unwrap_or_else(|| self.operator_call("in_object", key, object)),
-            ExprKind::Binary("instanceof", value, class) => {
+            ExprKind::Binary(BinaryOp::Instanceof, value, class) => {
                 js("instance_of", [self.operand(value), self.class_value(class)])
             }
             _ => truth(self.operand(expr), self.types.expr(expr)),
         }
     }
 
-    fn equality(&mut self, left: &'a Expr, right: &'a Expr, is_strict: bool) -> rhai::Expr {
-        let types = (self.types.expr(left), self.types.expr(right));
-        let converts = !is_strict
-            && ![BOOL, NUMBER, STRING]
-                .into_iter()
-                .any(|kind| types.0.or(types.1).is(kind));
-        if !converts {
+    fn equality(&mut self, left: &'a Expr, right: &'a Expr, equality: Equality) -> rhai::Expr {
+        let (left_type, right_type) = (self.types.expr(left), self.types.expr(right));
+
+        // `==` converts nothing between two values of the same primitive type
+        let either = left_type.or(right_type);
+        let is_same_type = [Kinds::BOOL, Kinds::NUMBER, Kinds::STRING]
+            .into_iter()
+            .any(|kind| either.is(kind));
+        if equality == Equality::Strict || is_same_type {
             let (first, second) = (self.value(left), self.value(right));
-            return self.strict_equality((left, first), (right, second));
+            return self.strict_equality(Operand::new(left, first), Operand::new(right, second));
         }
 
         match (&left.kind, &right.kind) {
-            (_, ExprKind::Null | ExprKind::Undefined) => is_nullish(self.value(left), types.0),
-            (ExprKind::Null | ExprKind::Undefined, _) => is_nullish(self.value(right), types.1),
+            (_, ExprKind::Null | ExprKind::Undefined) => is_nullish(self.value(left), left_type),
+            (ExprKind::Null | ExprKind::Undefined, _) => is_nullish(self.value(right), right_type),
             _ => self.operator_call("same", left, right),
         }
     }
 
     /// `left === right`
-    pub(super) fn strict_equality(&self, left: (&Expr, rhai::Expr), right: (&Expr, rhai::Expr)) -> rhai::Expr {
+    pub(super) fn strict_equality(&self, left: Operand<'_>, right: Operand<'_>) -> rhai::Expr {
         // Rhai's `==` has a tolerance for floats, is wrong for NaN and infinity, and throws for two functions
-        let types = (self.types.expr(left.0), self.types.expr(right.0));
-        let may_both_be = |kinds: u16| types.0.may_be(kinds) && types.1.may_be(kinds);
-        let differs = may_both_be(FUNCTION) || may_both_be(NUMBER) && (types.0.may_be(FLOAT) || types.1.may_be(FLOAT));
-        if differs {
-            js("identical", [left.1, right.1])
+        let (left_type, right_type) = (self.types.expr(left.source), self.types.expr(right.source));
+        let may_be_functions = left_type.may_be(Kinds::FUNCTION) && right_type.may_be(Kinds::FUNCTION);
+        let may_be_numbers = left_type.may_be(Kinds::NUMBER) && right_type.may_be(Kinds::NUMBER);
+        let may_have_float = left_type.may_be(Kinds::FLOAT) || right_type.may_be(Kinds::FLOAT);
+
+        if may_be_functions || may_be_numbers && may_have_float {
+            js("identical", [left.value, right.value])
         } else {
-            self.infix(left, "==", right)
+            self.infix(left, BinaryOp::Eq, right)
         }
     }
 
-    fn comparison(&mut self, operator: &'static str, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
+    fn comparison(&mut self, operator: BinaryOp, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
         // Rhai compares floats with a tolerance, and values of different types are neither less nor greater
-        let types = (self.types.expr(left), self.types.expr(right));
-        if [INT, STRING]
+        let (left_type, right_type) = (self.types.expr(left), self.types.expr(right));
+        if [Kinds::INT, Kinds::STRING]
             .into_iter()
-            .any(|kind| types.0.is(kind) && types.1.is(kind))
+            .any(|kind| left_type.is(kind) && right_type.is(kind))
         {
             let (first, second) = (self.operand(left), self.operand(right));
-            return self.infix((left, first), operator, (right, second));
+            return self.infix(Operand::new(left, first), operator, Operand::new(right, second));
         }
 
         let function = match operator {
-            "<" => "less",
-            ">" => "greater",
-            "<=" => "at_most",
+            BinaryOp::Lt => "less",
+            BinaryOp::Gt => "greater",
+            BinaryOp::Le => "at_most",
             _ => "at_least",
         };
         self.operator_call(function, left, right)
@@ -84,8 +99,8 @@ impl<'a> Emitter<'a> {
 }
 
 /// Whether a value of a type is `null` or `undefined`.
-pub(super) fn is_nullish(value: rhai::Expr, of: Type) -> rhai::Expr {
-    if of.may_be(NULL) {
+pub(super) fn is_nullish(value: rhai::Expr, value_type: Type) -> rhai::Expr {
+    if value_type.may_be(Kinds::NULL) {
         js("is_nil", [value])
     } else {
         value.binary("==", rhai::Expr::Unit)
@@ -93,19 +108,23 @@ pub(super) fn is_nullish(value: rhai::Expr, of: Type) -> rhai::Expr {
 }
 
 /// The truthiness of a value of a type.
-pub(super) fn truth(value: rhai::Expr, of: Type) -> rhai::Expr {
-    if of.is(BOOL) {
+pub(super) fn truth(value: rhai::Expr, value_type: Type) -> rhai::Expr {
+    if value_type.is(Kinds::BOOL) {
         return value;
     }
-    for (kind, falsy) in [(INT, rhai::Expr::integer(0)), (STRING, rhai::Expr::string(""))] {
-        if of.is(kind) {
+    for (kind, falsy) in [
+        (Kinds::INT, rhai::Expr::integer(0)),
+        (Kinds::STRING, rhai::Expr::string("")),
+    ] {
+        if value_type.is(kind) {
             return value.binary("!=", falsy);
         }
     }
 
-    let objects = ARRAY | OBJECT | FUNCTION | OTHER;
-    for (kind, falsy) in [(UNDEFINED, rhai::Expr::Unit), (NULL, rhai::Expr::null())] {
-        if of.is(objects | kind) && of.may_be(kind) {
+    // objects are always truthy, so only the missing value needs a test
+    let objects = Kinds::ARRAY | Kinds::OBJECT | Kinds::FUNCTION | Kinds::OTHER;
+    for (kind, falsy) in [(Kinds::UNDEFINED, rhai::Expr::Unit), (Kinds::NULL, rhai::Expr::null())] {
+        if value_type.is(objects | kind) && value_type.may_be(kind) {
             return value.binary("!=", falsy);
         }
     }

@@ -5,7 +5,7 @@ use super::jumps::FrameKind;
 use super::patterns::Mode;
 use crate::names::export_name;
 use crate::rhai::{self, Item, Items, js};
-use crate::scopes::{BindingId, BindingKind, FILE, Reference, Source};
+use crate::scopes::{BindingId, BindingKind, FILE, Source};
 use crate::syntax::{Class, DeclKind, Declarator, Function, Name, Pattern, Stmt, StmtKind};
 
 /// The declarations of a block that are needed before their place: Rhai has no hoisting.
@@ -33,9 +33,11 @@ impl<'a> Emitter<'a> {
         let is_fn: Vec<bool> = (body.iter().zip(&functions))
             .map(|(stmt, id)| stmt.is_empty() || id.is_some_and(|id| self.plan.functions.contains_key(&id)))
             .collect();
-        let moves = |at: usize| matches!(body[at].kind, StmtKind::Function(_)) && !is_fn[at];
         let positions = (0..body.len())
-            .map(|at| if moves(at) { needed[at].min(at) } else { at })
+            .map(|at| {
+                let moves = matches!(body[at].kind, StmtKind::Function(_)) && !is_fn[at];
+                if moves { needed[at].min(at) } else { at }
+            })
             .collect();
 
         let mut hoisting = Hoisting {
@@ -77,17 +79,17 @@ impl<'a> Emitter<'a> {
             .map(|(at, id)| if id.is_some() { body.len() } else { at })
             .collect();
 
+        // a function may run as early as any statement that names it; that may be another function, so repeat until
+        // nothing changes
         let mut has_changed = true;
         while std::mem::take(&mut has_changed) {
             for (at, id) in functions.iter().enumerate() {
                 let references = id.iter().flat_map(|id| &self.scopes.bindings[*id].references);
                 let users = references.filter_map(|reference| statement_at(body, reference.at));
-                if let Some(earliest) = users
-                    .map(|user| first[user])
-                    .min()
-                    .filter(|earliest| *earliest < first[at])
-                {
-                    (first[at], has_changed) = (earliest, true);
+                let earliest = users.map(|user| first[user]).min();
+                if let Some(earliest) = earliest.filter(|earliest| *earliest < first[at]) {
+                    first[at] = earliest;
+                    has_changed = true;
                 }
             }
         }
@@ -102,8 +104,6 @@ impl<'a> Emitter<'a> {
             return None;
         }
 
-        // moved functions come first, in their order
-        let order = |at: usize| (positions[at], if positions[at] == at { usize::MAX } else { at });
         let uses = binding
             .references
             .iter()
@@ -121,13 +121,13 @@ impl<'a> Emitter<'a> {
             return (binding.kind == BindingKind::Var && !is_local).then_some(first);
         }
 
-        let is_early = |(at, reference): &(usize, &Reference<'_>)| {
+        let early_uses = uses.filter(|(at, reference)| {
             let is_in_own_value = reference.at < binding.at
                 || declarator_at(&body[own], binding.at)
                     .is_none_or(|declarator| declarator.span.contains(reference.at));
-            order(*at) < order(own) || *at == own && is_in_own_value
-        };
-        uses.filter(is_early).map(|(at, _)| positions[at]).min()
+            output_order(positions, *at) < output_order(positions, own) || *at == own && is_in_own_value
+        });
+        early_uses.map(|(at, _)| positions[at]).min()
     }
 
     /// Returns whether the declaration of a variable is a `let` in its place.
@@ -164,12 +164,6 @@ impl<'a> Emitter<'a> {
     /// A variable or function, as the current code reaches it.
     pub(super) fn variable(&self, id: BindingId) -> rhai::Expr {
         let name = self.variable_name(id);
-        let in_function = || {
-            self.at
-                .frames
-                .iter()
-                .any(|frame| matches!(frame.kind, FrameKind::Function { .. }))
-        };
 
         if self.plan.functions.contains_key(&id) {
             // before its definition, Rhai does not know a function as a value
@@ -181,14 +175,21 @@ impl<'a> Emitter<'a> {
             };
         }
         if self.plan.state.contains(&id) {
-            let prefix = if in_function() { "global::" } else { "" };
+            let prefix = if self.is_in_function() { "global::" } else { "" };
             return rhai::Expr::name(format!("{prefix}{}", self.plan.state_name)).member(&name);
         }
 
         // a closure can capture a constant only after its declaration
         let can_capture = self.out.declared.contains(&id) && !self.at.is_movable && !self.scopes.is_exported(id);
-        let is_global = self.plan.constants.contains(&id) && in_function() && !can_capture;
+        let is_global = self.plan.constants.contains(&id) && self.is_in_function() && !can_capture;
         rhai::Expr::Name(if is_global { format!("global::{name}") } else { name })
+    }
+
+    fn is_in_function(&self) -> bool {
+        self.at
+            .frames
+            .iter()
+            .any(|frame| matches!(frame.kind, FrameKind::Function { .. }))
     }
 
     pub(super) fn declarator(&mut self, kind: DeclKind, declarator: &'a Declarator) {
@@ -210,20 +211,17 @@ impl<'a> Emitter<'a> {
     }
 
     pub(super) fn function_declaration(&mut self, function: &'a Function) {
-        let Some(id) = function
-            .name
-            .as_ref()
-            .and_then(|name| self.scopes.binding_at(name.span.start))
-        else {
+        let Some(name) = &function.name else { return };
+        let Some(id) = self.scopes.binding_at(name.span.start) else {
             return;
         };
 
         let binding = &self.scopes.bindings[id];
-        if binding
+        let is_used_outside = binding
             .references
             .iter()
-            .any(|reference| !binding.block.contains(reference.at))
-        {
+            .any(|reference| !binding.block.contains(reference.at));
+        if is_used_outside {
             return self.push_unsupported(function.span, "this function", "declare it outside of the block");
         }
 
@@ -317,18 +315,27 @@ impl<'a> Emitter<'a> {
             });
         }
 
-        if members.len() > 0 {
-            let (name, value) = (self.plan.state_name.clone(), js("object", [rhai::Expr::Map(members)]));
-            self.push(rhai::StmtKind::Comment(
-                " The variables that functions share.".to_owned(),
-            ));
-            self.push(rhai::StmtKind::Declare {
-                keywords: "const",
-                name,
-                value,
-            });
+        if members.len() == 0 {
+            return;
         }
+
+        let name = self.plan.state_name.clone();
+        let value = js("object", [rhai::Expr::Map(members)]);
+        self.push(rhai::StmtKind::Comment(
+            " The variables that functions share.".to_owned(),
+        ));
+        self.push(rhai::StmtKind::Declare {
+            keywords: "const",
+            name,
+            value,
+        });
     }
+}
+
+/// Sort key of a statement after hoisting: at each position, the moved functions come first, in their order.
+fn output_order(positions: &[usize], at: usize) -> (usize, usize) {
+    let has_moved = positions[at] != at;
+    (positions[at], if has_moved { at } else { usize::MAX })
 }
 
 /// The statement that an offset lies in.

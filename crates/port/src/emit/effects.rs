@@ -1,9 +1,10 @@
 //! What code may change, and so whether it may be evaluated at another moment than in the original.
 
 use super::Emitter;
+use crate::operator::{BinaryOp, UnaryOp};
 use crate::scopes::{BindingId, Parent, Reference};
 use crate::syntax::{Body, Expr, ExprKind, Key, Part, Property, Span};
-use crate::types::PRIMITIVE;
+use crate::types::Kinds;
 
 /// Methods that change their array, `Set` or `Map`.
 const MUTATING_METHODS: &str = "add clear copyWithin delete fill pop push reverse set shift sort splice unshift";
@@ -17,6 +18,7 @@ const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries ever
 const READING_FUNCTIONS: &str = "Array Boolean Error JSON. Math. Number Object.entries Object.keys Object.values \
     String lodash.is lodash.size parse";
 
+/// Returns whether a list of names, separated by whitespace, has a name.
 pub(super) fn is_listed(names: &str, name: &str) -> bool {
     names.split_whitespace().any(|listed| listed == name)
 }
@@ -24,44 +26,54 @@ pub(super) fn is_listed(names: &str, name: &str) -> bool {
 impl<'a> Emitter<'a> {
     /// Returns whether an expression may change something.
     pub(super) fn has_effects(&self, expr: &Expr) -> bool {
-        let any = |exprs: &[&Expr]| exprs.iter().any(|expr| self.has_effects(expr));
         match &expr.kind {
             _ if expr.is_inert() || self.scopes.path(expr).is_some() => false,
             ExprKind::This => false,
             _ if self.is_accessor(expr) => true,
-            ExprKind::Member { object, .. } => any(&[object]),
+            ExprKind::Member { object, .. } => self.has_effects(object),
             ExprKind::Index {
                 object: left,
                 index: right,
                 ..
             }
-            | ExprKind::Binary(_, left, right) => any(&[left, right]),
-            ExprKind::Unary(operator, value) => *operator == "delete" || any(&[value]),
-            ExprKind::Spread(value) => any(&[value]),
-            ExprKind::Conditional(test, then, otherwise) => any(&[test, then, otherwise]),
+            | ExprKind::Binary(_, left, right) => self.has_effects(left) || self.has_effects(right),
+            ExprKind::Unary(operator, value) => *operator == UnaryOp::Delete || self.has_effects(value),
+            ExprKind::Spread(value) => self.has_effects(value),
+            ExprKind::Conditional(test, then, otherwise) => {
+                self.has_effects(test) || self.has_effects(then) || self.has_effects(otherwise)
+            }
             ExprKind::Template(parts) => parts
                 .iter()
-                .any(|part| matches!(part, Part::Value(value) if any(&[value]))),
-            ExprKind::Array(items) => items.iter().flatten().any(|item| any(&[item])),
-            ExprKind::Object(properties) => properties.iter().any(|property| match property {
-                Property::Value {
-                    key: Key::Computed(key),
-                    value,
-                    ..
-                } => any(&[key, value]),
-                Property::Value { value, .. } | Property::Spread(value) => any(&[value]),
-            }),
-            ExprKind::Call { callee, args, .. } => {
-                let is_reading = match self.scopes.builtin(callee) {
-                    Some(path) => READING_FUNCTIONS
-                        .split_whitespace()
-                        .any(|start| path.starts_with(start)),
-                    None => self.is_built_in_method(callee, READING_METHODS) && !any(&[callee]),
-                };
-                !is_reading || args.iter().any(|arg| any(&[arg]) || self.calls_back_with_effects(arg))
-            }
+                .any(|part| matches!(part, Part::Value(value) if self.has_effects(value))),
+            ExprKind::Array(items) => items.iter().flatten().any(|item| self.has_effects(item)),
+            ExprKind::Object(properties) => properties.iter().any(|property| self.property_has_effects(property)),
+            ExprKind::Call { callee, args, .. } => self.call_has_effects(callee, args),
             _ => true,
         }
+    }
+
+    fn property_has_effects(&self, property: &Property) -> bool {
+        match property {
+            Property::Value {
+                key: Key::Computed(key),
+                value,
+                ..
+            } => self.has_effects(key) || self.has_effects(value),
+            Property::Value { value, .. } | Property::Spread(value) => self.has_effects(value),
+        }
+    }
+
+    fn call_has_effects(&self, callee: &Expr, args: &[Expr]) -> bool {
+        let is_reading = match self.scopes.builtin(callee) {
+            Some(path) => READING_FUNCTIONS
+                .split_whitespace()
+                .any(|start| path.starts_with(start)),
+            None => self.is_built_in_method(callee, READING_METHODS) && !self.has_effects(callee),
+        };
+        !is_reading
+            || args
+                .iter()
+                .any(|arg| self.has_effects(arg) || self.calls_back_with_effects(arg))
     }
 
     /// Returns whether a member has the name of a getter or setter of the file.
@@ -81,6 +93,7 @@ impl<'a> Emitter<'a> {
             })
     }
 
+    /// Returns whether a callee is one of the listed methods, and the file defines no method of that name.
     pub(super) fn is_built_in_method(&self, callee: &Expr, names: &str) -> bool {
         callee
             .member()
@@ -92,7 +105,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn is_fixed(&self, expr: &Expr) -> bool {
         match &expr.kind {
             ExprKind::This | ExprKind::Function(_) | ExprKind::Regex { .. } => true,
-            ExprKind::Unary("-", value) => value.is_literal(),
+            ExprKind::Unary(UnaryOp::Minus, value) => value.is_literal(),
             ExprKind::Array(items) => items.iter().flatten().all(|item| self.is_fixed(item)),
             ExprKind::Object(properties) => properties.iter().all(
                 |property| matches!(property, Property::Value { key: Key::Name(_), value, .. } if self.is_fixed(value)),
@@ -109,14 +122,18 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether it shows if `second` is evaluated before `first`.
     pub(super) fn order_matters(&self, first: &Expr, second: &Expr) -> bool {
-        let is_affected = |read: &Expr, code: &Expr| match self.scopes.binding_of(read) {
+        self.is_affected_by(first, second) || self.is_affected_by(second, first)
+    }
+
+    /// Returns whether the value of `read` may depend on whether `code` has been evaluated.
+    fn is_affected_by(&self, read: &Expr, code: &Expr) -> bool {
+        match self.scopes.binding_of(read) {
             Some(id) => self.is_changed_by(id, code.span),
             None if self.is_fixed(read) => false,
-            // Members are assumed to stay, unless the code names their object: else each `a.b.f(g())` would need a detour.
+            // members are assumed to stay, unless the code names their object: else each `a.b.f(g())` needs a detour
             None if read.is_simple() => self.is_mutated_in(read, code.span) || self.index_is_changed(read, code.span),
             None => self.has_effects(code),
-        };
-        is_affected(first, second) || is_affected(second, first)
+        }
     }
 
     fn index_is_changed(&self, place: &Expr, span: Span) -> bool {
@@ -133,7 +150,9 @@ impl<'a> Emitter<'a> {
     /// Returns whether an expression keeps its value while a part of the source runs.
     pub(super) fn is_stable(&self, expr: &Expr, span: Span) -> bool {
         match &expr.kind {
-            ExprKind::Binary("+" | "-" | "*", left, right) => self.is_stable(left, span) && self.is_stable(right, span),
+            ExprKind::Binary(BinaryOp::Add | BinaryOp::Sub | BinaryOp::Mul, left, right) => {
+                self.is_stable(left, span) && self.is_stable(right, span)
+            }
             _ if expr.is_literal() => true,
             _ => expr.is_simple() && !self.is_mutated_in(expr, span) && !self.index_is_changed(expr, span),
         }
@@ -147,22 +166,18 @@ impl<'a> Emitter<'a> {
         if self.is_changed_by(id, span) {
             return true;
         }
-        if self.types.binding(id).is(PRIMITIVE) {
+        if self.types.binding(id).is(Kinds::PRIMITIVE) {
             return false;
         }
 
         // the code may call other functions that use the variable
         let has_calls = self.scopes.calls_in(span).any(|call| self.may_run_script(call));
         let binding = &self.scopes.bindings[id];
-        let may_run = |reference: &&Reference<'_>| {
+        let mut uses = binding.references.iter().filter(|reference| {
             span.contains(reference.at)
                 || has_calls && reference.function != binding.function && !span.contains(binding.at)
-        };
-        binding
-            .references
-            .iter()
-            .filter(may_run)
-            .any(|reference| reference.expr.is_none_or(|expr| self.is_mutation(expr)))
+        });
+        uses.any(|reference| reference.expr.is_none_or(|expr| self.is_mutation(expr)))
     }
 
     /// Returns whether a use of a variable changes a part of it, or gives the whole to a function that could.

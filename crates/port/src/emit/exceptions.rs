@@ -1,9 +1,8 @@
 //! `try`, `catch` and `finally`.
 
 use super::Emitter;
-use super::jumps::FrameKind;
+use super::jumps::{FrameKind, Tail};
 use super::patterns::Mode;
-use super::statements::Tail;
 use crate::rhai::{self, js};
 use crate::syntax::{Handler, Pattern, Span, Stmt, StmtKind};
 
@@ -35,20 +34,19 @@ impl<'a> Emitter<'a> {
         let overrides = !cleanup_frame.passing.is_empty();
         if overrides {
             self.end_with_unit(&mut cleanup);
-            jumps.extend(
-                cleanup_frame
-                    .passing
-                    .into_iter()
-                    .filter(|jump| !jumps.contains(jump))
-                    .collect::<Vec<_>>(),
-            );
+            for jump in cleanup_frame.passing {
+                if !jumps.contains(&jump) {
+                    jumps.push(jump);
+                }
+            }
         }
         if !jumps.is_empty() {
             self.end_with_unit(&mut action);
         }
 
+        let function = if overrides { "overriding_finally" } else { "finally" };
         let call = js(
-            if overrides { "overriding_finally" } else { "finally" },
+            function,
             [action, cleanup].map(|body| rhai::Expr::closure(Vec::new(), body)),
         );
         if jumps.is_empty() {

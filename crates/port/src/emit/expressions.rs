@@ -7,11 +7,12 @@ use super::effects::is_listed;
 use super::jumps::FrameKind;
 use super::literals::is_sorted;
 use crate::numbers;
+use crate::operator::UnaryOp;
 use crate::paths::Path;
 use crate::rhai::{self, Items, Link, js};
 use crate::scopes::{BindingId, BindingKind, Parent, Source};
 use crate::syntax::{Expr, ExprKind, Pattern, Span};
-use crate::types::{ARRAY, BOOL, FUNCTION, NULLISH, OBJECT, PRIMITIVE, STRING, UNDEFINED};
+use crate::types::Kinds;
 
 /// Methods that only strings have.
 const STRING_METHODS: &str =
@@ -22,7 +23,19 @@ const RHAI_PROPERTIES: &str = "bits bytes ceiling chars floor fraction int is_an
     is_infinite is_nan is_odd is_zero len round tag";
 
 /// Maximum number of characters of the source in a report.
-const MAX_EXCERPT: usize = 60;
+const MAX_EXCERPT_CHARS: usize = 60;
+
+/// What to do about a name that has neither a declaration nor a translation.
+fn advice_for_undeclared(name: &str) -> &'static str {
+    match name {
+        "eval" => "write the code in place of the string, or read data with JSON.parse",
+        "Promise" => "call the functions one after the other",
+        "Atomics" | "FinalizationRegistry" | "Intl" | "Proxy" | "Reflect" | "WeakRef" | "WebAssembly" => {
+            "it is built into JavaScript; rewrite the code without it"
+        }
+        _ => "nothing declares it; declare or require it",
+    }
+}
 
 impl<'a> Emitter<'a> {
     /// The value of an expression. Array and object literals become those of `js`, which are shared and not copied.
@@ -54,16 +67,14 @@ impl<'a> Emitter<'a> {
             ExprKind::Undefined => rhai::Expr::Unit,
             ExprKind::Null => rhai::Expr::null(),
             ExprKind::Bool(value) => rhai::Expr::Bool(*value),
-            ExprKind::Number(literal) => numbers::rhai(literal).map_or_else(
-                || {
-                    self.unsupported(
-                        expr.span,
-                        &format!("the number {literal}"),
-                        "use one below 2^63, without n",
-                    )
-                },
-                rhai::Expr::Number,
-            ),
+            ExprKind::Number(literal) => match numbers::rhai(literal) {
+                Some(number) => rhai::Expr::Number(number),
+                None => self.unsupported(
+                    expr.span,
+                    &format!("the number {literal}"),
+                    "use one below 2^63, without n",
+                ),
+            },
             ExprKind::Str(text) => rhai::Expr::string(text),
             ExprKind::Template(_) => self.concatenation(expr),
             ExprKind::Regex { pattern, flags } if flags.is_empty() => {
@@ -76,8 +87,8 @@ impl<'a> Emitter<'a> {
             ExprKind::Array(_) | ExprKind::Object(_) => self.literal(expr, is_sorted(expr)),
             ExprKind::Function(function) => self.function_value(function),
             ExprKind::Class(class) => self.class(class),
-            ExprKind::Unary(operator, value) => self.unary(expr, operator, value),
-            ExprKind::Binary(operator, left, right) => self.binary(expr, operator, left, right),
+            ExprKind::Unary(operator, value) => self.unary(expr, *operator, value),
+            ExprKind::Binary(operator, left, right) => self.binary(expr, *operator, left, right),
             ExprKind::Conditional(test, then, otherwise) => {
                 rhai::Expr::choice(self.condition(test), self.value(then), self.value(otherwise))
             }
@@ -87,7 +98,7 @@ impl<'a> Emitter<'a> {
                 operator,
                 target,
                 value,
-            } => self.block_value(|this| this.compound(operator, target, value)),
+            } => self.block_value(|this| this.compound(*operator, target, value)),
             ExprKind::Member { .. } | ExprKind::Index { .. } | ExprKind::Call { .. } => self.chain(expr),
             ExprKind::New { callee, args } => self.construct(expr, callee, args),
             ExprKind::Spread(value) => self.operand(value),
@@ -95,10 +106,14 @@ impl<'a> Emitter<'a> {
                 let Some((last, first)) = items.split_last() else {
                     return rhai::Expr::Unit;
                 };
-                first.iter().for_each(|item| this.effect(item));
+                for item in first {
+                    this.effect(item);
+                }
                 this.value(last)
             }),
-            ExprKind::Unsupported(what) => self.unsupported(expr.span, what, "rewrite it with plain functions"),
+            ExprKind::Unsupported(construct) => {
+                self.unsupported(expr.span, construct, "rewrite it with plain functions")
+            }
         }
     }
 
@@ -108,7 +123,7 @@ impl<'a> Emitter<'a> {
         let start: String = text
             .chars()
             .take_while(|letter| !letter.is_control())
-            .take(MAX_EXCERPT)
+            .take(MAX_EXCERPT_CHARS)
             .collect();
         if start.len() < text.len() {
             format!("{start}…")
@@ -159,12 +174,10 @@ impl<'a> Emitter<'a> {
     }
 
     fn undeclared(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
+        // `typeof name` is how JavaScript tests for a name that may not exist
         let is_asked_for = matches!(
             self.scopes.parent(expr),
-            Parent::Expr(Expr {
-                kind: ExprKind::Unary("typeof", _),
-                ..
-            })
+            Parent::Expr(user) if matches!(user.kind, ExprKind::Unary(UnaryOp::Typeof, _))
         );
 
         match name {
@@ -175,11 +188,7 @@ impl<'a> Emitter<'a> {
             // with these, ArangoDB's runner asks a file for something else than its tests
             "getOptions" | "runSetup" => rhai::Expr::Bool(false),
             _ if is_asked_for || self.assigned_globals.contains(name) => js("globals", []).member(name),
-            _ => self.unsupported(
-                expr.span,
-                &format!("the name {name}"),
-                "nothing declares it; declare or require it",
-            ),
+            _ => self.unsupported(expr.span, &format!("the name {name}"), advice_for_undeclared(name)),
         }
     }
 
@@ -187,40 +196,43 @@ impl<'a> Emitter<'a> {
     fn chain(&mut self, expr: &'a Expr) -> rhai::Expr {
         let mut links: Vec<&'a Expr> = std::iter::successors(Some(expr), |link| Some(link.link()?.0)).collect();
         links.reverse();
-        let is_test = |link: &&Expr| {
-            link.link().is_some_and(|(object, optional)| {
-                optional
-                    && self.evaluated(object).is_none()
-                    && matches!(self.scopes.path(object), None | Some(Path::Member(..)))
-            })
-        };
-        let Some(first_test) = links.iter().position(is_test) else {
+        let Some(first_test) = links.iter().position(|link| self.needs_nullish_test(link)) else {
             return self.link(expr);
         };
         let (object, skipped) = (links[first_test - 1], &links[first_test..]);
 
-        // the keys of `a?.b?.[c]` can be evaluated even if they are not needed
-        let is_optional_read = |link: &&Expr| match &link.kind {
-            ExprKind::Member { optional, .. } => *optional,
-            ExprKind::Index { index, optional, .. } => *optional && self.is_fixed(index),
-            _ => false,
-        };
-        if skipped.len() > MAX_ARGUMENTS || !skipped.iter().all(is_optional_read) {
+        if skipped.len() > MAX_ARGUMENTS || !skipped.iter().all(|link| self.is_optional_read(link)) {
             return self.tested_chain(expr, object);
         }
 
         let holder = self.value(object);
-        if skipped.len() == 1 && self.types.expr(object).is(ARRAY | OBJECT | UNDEFINED) {
+        let is_object_or_undefined = self
+            .types
+            .expr(object)
+            .is(Kinds::ARRAY | Kinds::OBJECT | Kinds::UNDEFINED);
+        if skipped.len() == 1 && is_object_or_undefined {
             return holder.link(Link::to(self.key(expr)), true);
         }
-        js(
-            "optional",
-            skipped
-                .iter()
-                .map(|link| self.key(link))
-                .collect::<Items>()
-                .after([holder]),
-        )
+
+        let keys: Items = skipped.iter().map(|link| self.key(link)).collect();
+        js("optional", keys.after([holder]))
+    }
+
+    /// Returns whether a link has `?.`, and its object is neither tested already nor certain to exist.
+    fn needs_nullish_test(&self, link: &Expr) -> bool {
+        let Some((object, true)) = link.link() else {
+            return false;
+        };
+        self.evaluated(object).is_none() && matches!(self.scopes.path(object), None | Some(Path::Member(..)))
+    }
+
+    /// Returns whether a link is `?.b` or `?.[c]`, with a key that can be evaluated even if it is not needed.
+    fn is_optional_read(&self, link: &Expr) -> bool {
+        match &link.kind {
+            ExprKind::Member { optional, .. } => *optional,
+            ExprKind::Index { index, optional, .. } => *optional && self.is_fixed(index),
+            _ => false,
+        }
     }
 
     /// A chain that is `()` if its `object` is missing.
@@ -269,11 +281,12 @@ impl<'a> Emitter<'a> {
         value
     }
 
+    /// The variable that holds the value of an expression, after [`Self::evaluate`].
     pub(super) fn evaluated(&self, expr: &Expr) -> Option<&rhai::Expr> {
         self.at
             .evaluated
             .iter()
-            .find(|(other, _)| std::ptr::eq(*other, expr))
+            .find(|(known, _)| std::ptr::eq(*known, expr))
             .map(|(_, value)| value)
     }
 
@@ -300,18 +313,22 @@ impl<'a> Emitter<'a> {
                 index,
                 optional,
             } => {
-                let is_converted = self.types.expr(index).is(ARRAY | BOOL | FUNCTION | NULLISH | OBJECT);
+                let converted = Kinds::ARRAY | Kinds::BOOL | Kinds::FUNCTION | Kinds::NULLISH | Kinds::OBJECT;
+                let is_converted = self.types.expr(index).is(converted);
                 (object, is_converted || self.order_matters(object, index), *optional)
             }
             _ => return rhai::Expr::Unit,
         };
 
         // Rhai's strings and numbers have no members that are missing; `?.` says that the author expects anything
-        let is_length =
-            matches!(expr.member(), Some((_, "length"))) && self.types.expr(object).is(STRING | ARRAY | NULLISH);
+        let is_length = matches!(expr.member(), Some((_, "length")))
+            && self
+                .types
+                .expr(object)
+                .is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH);
         let is_rhai_property = expr.member().is_some_and(|(_, name)| is_listed(RHAI_PROPERTIES, name));
         let may_differ =
-            optional || self.may_be_primitive(object) || is_rhai_property && !self.types.expr(object).is(OBJECT);
+            optional || self.may_be_primitive(object) || is_rhai_property && !self.types.expr(object).is(Kinds::OBJECT);
         let needs_js = has_odd_key || may_differ && !is_length;
 
         let (holder, key) = (self.value(object), self.key(expr));
@@ -337,13 +354,8 @@ impl<'a> Emitter<'a> {
 
         // iterators are lists: `map.keys().next().value`
         if let ("value", ExprKind::Call { callee, .. }) = (name, &object.kind)
-            && let Some((
-                iterator @ Expr {
-                    kind: ExprKind::Call { callee, .. },
-                    ..
-                },
-                "next",
-            )) = callee.member()
+            && let Some((iterator, "next")) = callee.member()
+            && let ExprKind::Call { callee, .. } = &iterator.kind
             && self.is_built_in_method(callee, "entries keys values")
         {
             return Some(self.value(iterator).index(rhai::Expr::integer(0)));
@@ -354,9 +366,9 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether there is a reason to expect a string, a number, a boolean or a function: no object of `js`.
     pub(super) fn may_be_primitive(&self, expr: &Expr) -> bool {
-        let of = self.types.expr(expr);
-        if !of.is_unknown() {
-            return of.may_be(PRIMITIVE & !NULLISH | FUNCTION) && !self.is_class(expr);
+        let value_type = self.types.expr(expr);
+        if !value_type.is_unknown() {
+            return value_type.may_be((Kinds::PRIMITIVE - Kinds::NULLISH) | Kinds::FUNCTION) && !self.is_class(expr);
         }
 
         let Some(binding) = self.scopes.binding_of(expr).map(|id| &self.scopes.bindings[id]) else {
@@ -373,13 +385,13 @@ impl<'a> Emitter<'a> {
     }
 
     fn is_class(&self, expr: &Expr) -> bool {
-        let is_class =
-            |id: BindingId| self.scopes.bindings[id].kind == BindingKind::Class || self.scopes.is_class_like(id);
-        self.scopes.binding_of(expr).is_some_and(is_class)
+        self.scopes
+            .binding_of(expr)
+            .is_some_and(|id| self.scopes.bindings[id].kind == BindingKind::Class || self.scopes.is_class_like(id))
     }
 
     fn may_throw_primitive(&self, value: &Expr) -> bool {
-        let of = self.types.expr(value);
-        !of.is_unknown() && of.may_be(PRIMITIVE)
+        let value_type = self.types.expr(value);
+        !value_type.is_unknown() && value_type.may_be(Kinds::PRIMITIVE)
     }
 }

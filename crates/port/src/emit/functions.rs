@@ -1,9 +1,8 @@
 //! Functions and closures.
 
 use super::Emitter;
-use super::jumps::FrameKind;
+use super::jumps::{FrameKind, Tail};
 use super::patterns::Mode;
-use super::statements::Tail;
 use crate::names::singular;
 use crate::rhai::{self, Block, StmtKind, js};
 use crate::scopes::{BindingId, Parent};
@@ -12,8 +11,8 @@ use crate::syntax::{self, Body, Expr, Function, Pattern};
 impl<'a> Emitter<'a> {
     /// A function as a value: a closure.
     pub(super) fn function_value(&mut self, function: &'a Function) -> rhai::Expr {
-        if let Some(what) = function.unsupported {
-            return self.unsupported(function.span, what, "rewrite it as a plain function");
+        if let Some(construct) = function.unsupported {
+            return self.unsupported(function.span, construct, "rewrite it as a plain function");
         }
 
         // a function expression that calls itself by a name of its own
@@ -41,15 +40,7 @@ impl<'a> Emitter<'a> {
 
         let is_short = !self.source.breaks(function.span.start, function.span.end);
         let body = match (&function.body, body.as_slice()) {
-            (
-                Body::Expr(_),
-                [
-                    rhai::Stmt {
-                        kind: StmtKind::Value(value),
-                        ..
-                    },
-                ],
-            ) => value.clone(),
+            (Body::Expr(_), [only]) if let StmtKind::Value(value) = &only.kind => value.clone(),
             _ => rhai::Expr::Block {
                 body,
                 is_inline: is_short,
@@ -158,17 +149,13 @@ impl<'a> Emitter<'a> {
     /// Returns the names of the parameters, and adds the statements for defaults and patterns.
     fn params(&mut self, function: &'a Function) -> Vec<String> {
         if self.scopes.info(function).uses_arguments {
-            let arguments = || rhai::Expr::name("arguments");
+            let arguments = rhai::Expr::name("arguments");
             for (at, param) in function.params.iter().enumerate() {
-                self.destructure(param, arguments().index(rhai::Expr::position(at)), Mode::Declare);
+                self.destructure(param, arguments.clone().index(rhai::Expr::position(at)), Mode::Declare);
             }
             if let Some(rest) = &function.rest {
-                let others = self.method(
-                    arguments(),
-                    "slice",
-                    [rhai::Expr::position(function.params.len())].into(),
-                    false,
-                );
+                let first = rhai::Expr::position(function.params.len());
+                let others = self.method(arguments, "slice", [first].into(), false);
                 self.destructure(rest, others, Mode::Declare);
             }
             return vec!["arguments".to_owned()];
@@ -191,15 +178,11 @@ impl<'a> Emitter<'a> {
             Pattern::Default(inner, _) => self.param_name(function, inner),
             Pattern::Array { .. } => self.unused_name("entry"),
             _ => {
-                let list = self
-                    .scopes
-                    .call_with(self.scopes.id_of(function))
-                    .and_then(|(callee, _)| callee.member());
-                self.unused_name(
-                    &list
-                        .and_then(|(list, _)| singular(list))
-                        .unwrap_or("options".to_owned()),
-                )
+                // in `servers.map(({ id }) => …)` it is a `server`
+                let call = self.scopes.call_with(self.scopes.id_of(function));
+                let method = call.and_then(|(callee, _)| callee.member());
+                let element = method.and_then(|(list, _)| singular(list));
+                self.unused_name(element.as_deref().unwrap_or("options"))
             }
         }
     }
@@ -210,17 +193,13 @@ impl<'a> Emitter<'a> {
             return !self.is_built_in_method(callee, "forEach");
         }
 
-        let is_statement = |call: &Expr| {
-            matches!(
-                self.scopes.parent(call),
-                Parent::Stmt(syntax::Stmt {
-                    kind: syntax::StmtKind::Expr(_),
-                    ..
-                })
-            )
-        };
         self.scopes
             .call_exprs(function)
-            .is_none_or(|calls| !calls.into_iter().all(is_statement))
+            .is_none_or(|calls| !calls.into_iter().all(|call| self.is_discarded(call)))
+    }
+
+    /// Returns whether an expression is a whole statement of the source.
+    fn is_discarded(&self, expr: &Expr) -> bool {
+        matches!(self.scopes.parent(expr), Parent::Stmt(stmt) if matches!(stmt.kind, syntax::StmtKind::Expr(_)))
     }
 }

@@ -101,25 +101,25 @@ impl<'a> Emitter<'a> {
 
     /// The kind that all values of a variable have.
     fn kind_of_variable(&self, name: &Expr, variables: usize) -> Option<Kind> {
-        let sources = self.scopes.bindings[self.scopes.binding_of(name)?].sources.iter();
-        let mut kinds = sources.filter_map(|source| match source {
-            Source::Uninitialized => None,
-            Source::Value(value) if value.is_literal() => None,
-            Source::Value(value) => Some(self.kind_of(value, variables)),
-            Source::Element(list) => Some(self.element_of(list, variables)),
-            Source::Argument(callback, 0) => Some(
-                self.types
-                    .receiver_of(*callback)
-                    .and_then(|list| self.element_of(list, variables)),
-            ),
-            _ => Some(None),
-        });
+        let id = self.scopes.binding_of(name)?;
+        let mut kinds = self.scopes.bindings[id]
+            .sources
+            .iter()
+            .filter_map(|source| match source {
+                Source::Uninitialized => None,
+                Source::Value(value) if value.is_literal() => None,
+                Source::Value(value) => Some(self.kind_of(value, variables)),
+                Source::Element(list) => Some(self.element_of(list, variables)),
+                Source::Argument(callback, 0) => Some(
+                    self.types
+                        .receiver_of(*callback)
+                        .and_then(|list| self.element_of(list, variables)),
+                ),
+                _ => Some(None),
+            });
 
         let first = kinds.next()??;
-        let is_whole = self
-            .scopes
-            .binding_of(name)
-            .is_some_and(|id| !self.scopes.part_keys.contains_key(&id));
+        let is_whole = !self.scopes.part_keys.contains_key(&id);
         (is_whole && kinds.all(|kind| kind.as_ref() == Some(&first))).then_some(first)
     }
 
@@ -131,12 +131,13 @@ impl<'a> Emitter<'a> {
     }
 }
 
+/// The kind that a signature gives as its result: `collection`, or `[collection]` for a list.
 fn result_of(function: &Function) -> Option<Kind> {
-    match function
+    let element = function
         .result
         .strip_prefix('[')
-        .and_then(|result| result.strip_suffix(']'))
-    {
+        .and_then(|result| result.strip_suffix(']'));
+    match element {
         Some(element) => Module::library(element).map(Kind::ListOf),
         None => Module::library(&function.result).map(Kind::Handle),
     }

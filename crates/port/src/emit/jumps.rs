@@ -4,7 +4,6 @@
 //! with a note of where it is going, and the code after that frame jumps again.
 
 use super::Emitter;
-use super::statements::Tail;
 use crate::rhai::{self, Block, StmtKind};
 use crate::scopes::BindingId;
 use crate::syntax::{self, Expr, Span, Stmt};
@@ -46,7 +45,7 @@ pub(super) enum FrameKind<'a> {
     Labeled,
 }
 
-/// What happens between two rounds of a loop, and so before each `continue`.
+/// The code that runs between two rounds of a loop, and so before each `continue`.
 #[derive(Default, Clone)]
 pub(super) struct Round<'a> {
     pub(super) update: Option<&'a Expr>,
@@ -54,6 +53,17 @@ pub(super) struct Round<'a> {
     pub(super) condition: Option<&'a Expr>,
     /// Variables of which the body has copies, with their own names.
     pub(super) copies: Vec<BindingId>,
+}
+
+/// The construct that ends with a statement, so that a jump there needs no code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Tail {
+    Nothing,
+    File,
+    /// The function, whose result is the statement's value.
+    Function,
+    /// A case of a `switch` or a round of a loop, which this jump would end, too.
+    Before(Jump),
 }
 
 impl<'a> Emitter<'a> {
@@ -136,19 +146,23 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// The position of the frame that a jump goes to, within the current function.
     fn target(&self, label: Option<&str>, is_target: impl Fn(&FrameKind<'a>) -> bool) -> Option<usize> {
         let frames = self.at.frames.iter().enumerate().rev();
         let mut own = frames.take_while(|(_, frame)| !frame.is_function());
-        let found = own.find(|(_, frame)| label.map_or(is_target(&frame.kind), |label| frame.labels.contains(&label)));
-        found.map(|(position, _)| position)
+        let target = own.find(|(_, frame)| label.map_or(is_target(&frame.kind), |label| frame.labels.contains(&label)));
+        target.map(|(position, _)| position)
     }
 
     pub(super) fn return_statement(&mut self, value: Option<&'a Expr>, tail: Tail) {
         let function = self.at.frames.iter().rposition(Frame::is_function);
-        if let Some(position) =
-            function.filter(|position| matches!(self.at.frames[*position].kind, FrameKind::Callback))
+        if let Some(position) = function
+            && matches!(self.at.frames[position].kind, FrameKind::Callback)
         {
-            value.into_iter().for_each(|value| self.effect(value));
+            // the callback has become the body of a loop, so `return` ends a round
+            if let Some(value) = value {
+                self.effect(value);
+            }
             if tail != Tail::Before(Jump::Continue(position)) {
                 self.jump(Jump::Continue(position));
             }
@@ -165,13 +179,11 @@ impl<'a> Emitter<'a> {
     }
 
     fn leave_function(&mut self, value: Option<rhai::Expr>) {
-        let is_closure = |frame: &Frame<'_>| matches!(frame.kind, FrameKind::Function { .. } | FrameKind::Protected);
-        match self.at.frames.iter().rposition(is_closure) {
+        match self.at.frames.iter().rposition(Frame::is_closure) {
             Some(position) if !self.at.frames[position].is_function() => {
                 self.at.frames[position].pass(Jump::Return);
-                self.push(StmtKind::Return(Some(rhai::Expr::Array(
-                    [value.unwrap_or(rhai::Expr::Unit)].into(),
-                ))));
+                let result = value.unwrap_or(rhai::Expr::Unit);
+                self.push(StmtKind::Return(Some(rhai::Expr::Array([result].into()))));
             }
             _ => self.push(StmtKind::Return(value)),
         }
@@ -181,14 +193,13 @@ impl<'a> Emitter<'a> {
         let (Jump::Break(target) | Jump::Continue(target)) = jump else {
             return self.leave_function(None);
         };
-        let is_in_the_way = |frame: &Frame<'_>| !matches!(frame.kind, FrameKind::Switch { is_loop: false });
-        let innermost = self
-            .at
-            .frames
+
+        // a `switch` that is no loop does not stop Rhai's `break` and `continue`
+        let frames = &self.at.frames;
+        let innermost = frames
             .iter()
-            .rposition(is_in_the_way)
-            .filter(|position| *position > target);
-        if let Some(position) = innermost {
+            .rposition(|frame| !matches!(frame.kind, FrameKind::Switch { is_loop: false }));
+        if let Some(position) = innermost.filter(|position| *position > target) {
             return self.pass_through(position, jump);
         }
 
@@ -207,6 +218,7 @@ impl<'a> Emitter<'a> {
         self.push(StmtKind::Continue);
     }
 
+    /// Leaves the frame at a position with a note of the jump, which the code after that frame continues.
     fn pass_through(&mut self, position: usize, jump: Jump) {
         let note = self.note_of(jump);
         self.at.frames[position].pass(jump);
@@ -247,6 +259,11 @@ impl Frame<'_> {
     /// Returns whether it is a function in the source.
     fn is_function(&self) -> bool {
         matches!(self.kind, FrameKind::Function { .. } | FrameKind::Callback)
+    }
+
+    /// Returns whether it is a function or closure in Rhai.
+    fn is_closure(&self) -> bool {
+        matches!(self.kind, FrameKind::Function { .. } | FrameKind::Protected)
     }
 
     fn passes_jumps(&self) -> bool {

@@ -15,11 +15,7 @@ impl<'a> Emitter<'a> {
                 return self.spread_list(&items.iter().flatten().collect::<Vec<_>>());
             }
             ExprKind::Array(items) => ("list", rhai::Expr::Array(self.elements(expr.span, items))),
-            ExprKind::Object(properties)
-                if properties
-                    .iter()
-                    .any(|property| matches!(property, Property::Spread(_))) =>
-            {
+            ExprKind::Object(properties) if properties.iter().any(is_spread) => {
                 return self.merged(properties);
             }
             ExprKind::Object(properties) if !is_map(properties) => {
@@ -36,7 +32,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// A value inside of a literal: `js` converts, and keeps the order of, all literals that are nested in its argument.
+    /// A value inside of a literal: `js` converts all literals that are nested in its argument, and keeps their order.
     fn nested(&mut self, expr: &'a Expr) -> rhai::Expr {
         self.literal(expr, true)
     }
@@ -80,9 +76,8 @@ impl<'a> Emitter<'a> {
 
     /// `{ ...a, b: 1 }`
     fn merged(&mut self, properties: &'a [Property]) -> rhai::Expr {
-        let is_value = |property: &Property| matches!(property, Property::Value { .. });
         let mut parts = vec![rhai::Expr::Map(Items::default())];
-        for group in properties.chunk_by(|a, b| is_value(a) && is_value(b)) {
+        for group in properties.chunk_by(|left, right| !is_spread(left) && !is_spread(right)) {
             let spans: Vec<Span> = values(group).map(|(span, _)| span).collect();
             let span = spans.first().zip(spans.last()).map(|(first, last)| Span {
                 start: first.start,
@@ -103,7 +98,7 @@ impl<'a> Emitter<'a> {
 
     /// A new list with the elements of others: `[a, ...b]`.
     pub(super) fn spread_list(&mut self, items: &[&'a Expr]) -> rhai::Expr {
-        let groups = items.chunk_by(|a, b| !a.is_spread() && !b.is_spread());
+        let groups = items.chunk_by(|left, right| !left.is_spread() && !right.is_spread());
         let mut parts: Vec<rhai::Expr> = Vec::new();
         for group in groups {
             let values = group.iter().map(|item| self.operand(item));
@@ -127,6 +122,11 @@ impl<'a> Emitter<'a> {
     }
 }
 
+fn is_spread(property: &Property) -> bool {
+    matches!(property, Property::Spread(_))
+}
+
+/// The members of an object literal that are not spread, each with its span.
 fn values(properties: &[Property]) -> impl Iterator<Item = (Span, (&Key, MemberKind, &Expr))> {
     properties.iter().filter_map(|property| match property {
         Property::Value { key, kind, value, span } => Some((*span, (key, *kind, value))),

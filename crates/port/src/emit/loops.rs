@@ -1,14 +1,14 @@
 //! Loops.
 
 use super::Emitter;
-use super::jumps::{FrameKind, Jump, Round};
+use super::jumps::{FrameKind, Jump, Round, Tail};
 use super::patterns::Mode;
-use super::statements::Tail;
 use crate::names::singular;
+use crate::operator::{BinaryOp, UnaryOp};
 use crate::rhai::{self, js};
 use crate::scopes::{BindingId, BindingKind, Parent};
 use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind};
-use crate::types::{BOOL, INT, NUMBER, STRING, UNDEFINED};
+use crate::types::Kinds;
 
 /// The head of a `for … in` of Rhai, and the statements with which each round begins.
 pub(super) struct Head {
@@ -51,41 +51,42 @@ impl<'a> Emitter<'a> {
                 body,
             } => {
                 let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
-                let mut head = of
-                    .then(|| self.entries_head(left, right, body.span, mode))
-                    .flatten()
-                    .unwrap_or_else(|| {
-                        let list = if *of {
-                            self.iterable(right)
-                        } else {
-                            js("keys_in", [self.operand(right)])
-                        };
-                        self.head(list, (left, right), mode)
-                    });
-                if !of && right.is_simple() && self.may_lose_members(right, body.span) {
-                    let test = js("in_object", [rhai::Expr::name(&head.element), self.operand(right)]);
-                    let skip =
-                        self.block(|this| this.push_if(test.negated(), |this| this.push(rhai::StmtKind::Continue)));
-                    head.start.splice(0..0, skip);
-                }
+                let head = if *of {
+                    self.for_of_head(left, right, body.span, mode)
+                } else {
+                    self.for_in_head(left, right, body.span, mode)
+                };
                 self.for_loop(head, labels, body);
             }
             _ => {}
         }
     }
 
+    fn for_of_head(&mut self, pattern: &'a Pattern, iterated: &'a Expr, body: Span, mode: Mode) -> Head {
+        if let Some(head) = self.entries_head(pattern, iterated, body, mode) {
+            return head;
+        }
+
+        let list = self.iterable(iterated);
+        self.head(list, (pattern, iterated), mode)
+    }
+
+    fn for_in_head(&mut self, pattern: &'a Pattern, object: &'a Expr, body: Span, mode: Mode) -> Head {
+        let keys = js("keys_in", [self.operand(object)]);
+        let mut head = self.head(keys, (pattern, object), mode);
+
+        // JavaScript skips a key that an earlier round has removed
+        if object.is_simple() && self.may_lose_members(object, body) {
+            let test = js("in_object", [rhai::Expr::name(&head.element), self.operand(object)]);
+            let skip = self.block(|this| this.push_if(test.negated(), |this| this.push(rhai::StmtKind::Continue)));
+            head.start.splice(0..0, skip);
+        }
+        head
+    }
+
     /// Returns whether the body of `for … in` may remove members, which the loop then skips.
     fn may_lose_members(&self, object: &Expr, body: Span) -> bool {
-        let is_removal = |member: &&Expr| {
-            matches!(
-                self.scopes.parent(member),
-                Parent::Expr(Expr {
-                    kind: ExprKind::Unary("delete", _),
-                    ..
-                })
-            ) || matches!(member.member(), Some((_, "length")))
-        };
-        let removes = self.scopes.written_members.iter().any(is_removal)
+        let removes = self.scopes.written_members.iter().any(|member| self.is_removal(member))
             || self
                 .scopes
                 .all_calls()
@@ -96,6 +97,14 @@ impl<'a> Emitter<'a> {
             .binding_of(object)
             .is_some_and(|id| !self.is_changed_by(id, body));
         removes && is_same_object && !self.may_be_primitive(object) && self.is_mutated_in(object, body)
+    }
+
+    /// Returns whether a write to a member may remove members: `delete a.b`, `a.length = 0`.
+    fn is_removal(&self, member: &Expr) -> bool {
+        let Parent::Expr(user) = self.scopes.parent(member) else {
+            return false;
+        };
+        matches!(user.kind, ExprKind::Unary(UnaryOp::Delete, _)) || matches!(member.member(), Some((_, "length")))
     }
 
     fn for_loop(&mut self, head: Head, labels: Vec<&'a str>, body: &'a Stmt) {
@@ -202,9 +211,11 @@ impl<'a> Emitter<'a> {
 
     fn iterable(&mut self, list: &'a Expr) -> rhai::Expr {
         // Rhai would loop over characters, which are no strings, and refuse a number before the run
-        let of = self.types.expr(list);
+        let list_type = self.types.expr(list);
+        let may_be_primitive = list_type.may_be(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING);
+
         let list = self.value(list);
-        if (of.may_be(BOOL | NUMBER | STRING) || of.is(UNDEFINED)) && !of.is_unknown() {
+        if (may_be_primitive || list_type.is(Kinds::UNDEFINED)) && !list_type.is_unknown() {
             js("iterate", [list])
         } else {
             list
@@ -221,30 +232,27 @@ impl<'a> Emitter<'a> {
         let declared = init.map_or(0..0, |init| init.span.start..init.span.end);
         let own: Vec<BindingId> = self.scopes.declared_in(self.at.function, declared).collect();
         let copies = own.iter().copied().filter(|id| self.outlives_round(*id)).collect();
-        update
-            .into_iter()
-            .for_each(|update| self.rename_hiding_variables(body, update.span));
+        if let Some(update) = update {
+            self.rename_hiding_variables(body, update.span);
+        }
 
+        let round = Round {
+            update,
+            condition: None,
+            copies,
+        };
         let mut code = self.block(|this| {
-            init.into_iter()
-                .for_each(|init| this.statements(std::slice::from_ref(init), Tail::Nothing));
-            this.while_loop(
-                labels,
-                test,
-                Round {
-                    update,
-                    condition: None,
-                    copies,
-                },
-                body,
-            );
+            if let Some(init) = init {
+                this.statements(std::slice::from_ref(init), Tail::Nothing);
+            }
+            this.while_loop(labels, test, round, body);
         });
 
         // the variables of the loop must not hide others after it
-        let mut others = own
+        let mut namesakes = own
             .iter()
             .flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
-        let is_used_later = others.any(|binding| {
+        let is_used_later = namesakes.any(|binding| {
             binding.block != stmt.span
                 && (binding.block.contains(stmt.span.start)
                     || binding.kind == BindingKind::Var && binding.function == self.at.function)
@@ -290,7 +298,10 @@ impl<'a> Emitter<'a> {
                 self.push_assign(rhai::Expr::name(self.plan.name(*id)), rhai::Expr::Name(copy));
             }
         }
-        round.update.into_iter().for_each(|update| self.effect(update));
+
+        if let Some(update) = round.update {
+            self.effect(update);
+        }
         self.at.renamed = inner_names;
     }
 
@@ -301,11 +312,11 @@ impl<'a> Emitter<'a> {
             .declared_in(self.at.function, body.span.start..body.span.end)
         {
             let binding = &self.scopes.bindings[id];
-            let mut others = self
+            let mut namesakes = self
                 .scopes
                 .bindings_named(&binding.name)
-                .filter(|other| other.at != binding.at);
-            if others.any(|other| other.references.iter().any(|reference| code.contains(reference.at))) {
+                .filter(|namesake| namesake.at != binding.at);
+            if namesakes.any(|namesake| namesake.references.iter().any(|reference| code.contains(reference.at))) {
                 let name = self.unused_name(&format!("inner_{}", binding.name));
                 self.at.renamed.insert(id, name);
             }
@@ -330,7 +341,7 @@ impl<'a> Emitter<'a> {
             return None;
         };
         let (id, from) = (self.variable_of(&declarator.pattern)?, declarator.init.as_ref()?);
-        let ExprKind::Binary(operator @ ("<" | "<="), counter, to) = &test.kind else {
+        let ExprKind::Binary(operator @ (BinaryOp::Lt | BinaryOp::Le), counter, to) = &test.kind else {
             return None;
         };
         let ExprKind::Update { by: 1, target, .. } = &update.kind else {
@@ -338,14 +349,14 @@ impl<'a> Emitter<'a> {
         };
 
         let binding = &self.scopes.bindings[id];
-        let is_whole = self.types.expr(to).is(INT);
+        let is_whole = self.types.expr(to).is(Kinds::INT);
         let is_range = [counter, target].iter().all(|name| self.scopes.binding_of(name) == Some(id))
             && binding.sources.len() == 2
             && self.is_fresh(id)
             // closures see the final value of a `var`, which is beyond the range
             && !(binding.kind == BindingKind::Var && binding.is_captured())
-            && self.types.expr(from).is(INT)
-            && (is_whole || *operator == "<")
+            && self.types.expr(from).is(Kinds::INT)
+            && (is_whole || *operator == BinaryOp::Lt)
             && self.is_stable(to, body.span);
         if !is_range {
             return None;
@@ -362,7 +373,7 @@ impl<'a> Emitter<'a> {
         Some(Head {
             element,
             index: None,
-            list: from.binary(if *operator == "<" { ".." } else { "..=" }, to),
+            list: from.binary(if *operator == BinaryOp::Lt { ".." } else { "..=" }, to),
             start,
         })
     }

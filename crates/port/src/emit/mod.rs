@@ -34,8 +34,7 @@ mod switch;
 use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use jumps::Frame;
-use statements::Tail;
+use jumps::{Frame, Tail};
 
 use crate::exports::Exports;
 use crate::plan::Plan;
@@ -49,7 +48,7 @@ use crate::{Finding, Line, Translation, names};
 
 /// All that is known about a file.
 pub(crate) struct Analysis<'a> {
-    /// What is to be reported already.
+    /// Findings of the earlier passes.
     pub(crate) findings: Vec<Finding>,
     pub(crate) source: &'a Source,
     pub(crate) scopes: &'a Scopes<'a>,
@@ -73,8 +72,6 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         suite,
         assigned_globals,
     } = analysis;
-    let captured = vec![Cell::new(None); scopes.bindings.len()];
-    let (out, at) = (Output::default(), Place::default());
     let mut emitter = Emitter {
         source,
         scopes,
@@ -83,9 +80,9 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         exports,
         suite,
         assigned_globals,
-        captured,
-        out,
-        at,
+        captured: vec![Cell::new(None); scopes.bindings.len()],
+        out: Output::default(),
+        at: Place::default(),
     };
 
     let mut heading = 0;
@@ -108,6 +105,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
     }
 }
 
+/// Translates the code of one file. Each module of this folder adds the methods for its constructs.
 struct Emitter<'a> {
     source: &'a Source,
     scopes: &'a Scopes<'a>,
@@ -122,7 +120,7 @@ struct Emitter<'a> {
     at: Place<'a>,
 }
 
-/// What has been translated so far.
+/// The translation so far.
 #[derive(Default)]
 struct Output {
     /// The statements of the current block.
@@ -201,7 +199,9 @@ impl Emitter<'_> {
 
     /// Returns the statements that `write` adds.
     fn block(&mut self, write: impl FnOnce(&mut Self)) -> rhai::Block {
-        let (outer, line) = (std::mem::take(&mut self.out.block), self.at.line);
+        let outer = std::mem::take(&mut self.out.block);
+        let line = self.at.line;
+
         write(self);
 
         self.at.line = line;
@@ -235,32 +235,35 @@ impl Emitter<'_> {
 
     /// A name that hides nothing which the current function uses. It stays taken up to the end of the statement.
     fn unused_name(&mut self, wanted: &str) -> String {
+        let wanted = names::rhai_name(wanted);
+        let mut name = wanted.clone();
+        let mut number = 1;
+        while self.is_name_taken(&name) {
+            number += 1;
+            name = format!("{wanted}{number}");
+        }
+
+        self.at.temporaries.push(name.clone());
+        name
+    }
+
+    fn is_name_taken(&self, name: &String) -> bool {
         let (scopes, plan) = (self.scopes, self.plan);
+
+        // only the variables that the outermost function around the code declares or uses can be hidden
         let functions = scopes.functions_between(self.at.function, FILE);
         let outermost = functions.last().and_then(|id| scopes.functions[id].function);
         let is_near = |offset: usize| outermost.is_none_or(|function| function.span.contains(offset));
 
-        let is_taken = |name: &String| {
-            let mut variables = scopes
-                .bindings
-                .iter()
-                .enumerate()
-                .filter(|(id, _)| plan.name(*id) == name);
-            variables
-                .any(|(_, binding)| is_near(binding.at) || binding.references.iter().any(|usage| is_near(usage.at)))
-                || plan.has_function(name, None)
-                || [&plan.state_name, &plan.this_name].contains(&name)
-                || self.at.temporaries.contains(name)
-        };
-        let wanted = names::rhai_name(wanted);
-        let numbered = (2..).map(|number| format!("{wanted}{number}"));
-        let name = std::iter::once(wanted.clone())
-            .chain(numbered)
-            .find(|name| !is_taken(name))
-            .unwrap_or_default();
-
-        self.at.temporaries.push(name.clone());
-        name
+        let mut variables = scopes
+            .bindings
+            .iter()
+            .enumerate()
+            .filter(|(id, _)| plan.name(*id) == name);
+        variables.any(|(_, binding)| is_near(binding.at) || binding.references.iter().any(|usage| is_near(usage.at)))
+            || plan.has_function(name, None)
+            || [&plan.state_name, &plan.this_name].contains(&name)
+            || self.at.temporaries.contains(name)
     }
 
     /// Adds a place to the report.

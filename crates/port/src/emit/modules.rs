@@ -25,9 +25,8 @@ impl<'a> Emitter<'a> {
             return alias.clone();
         }
 
-        let is_named = |id: &usize| matches!(self.scopes.alias(*id), Some(Path::Module(other)) if other == *module);
         let declared = (0..self.scopes.bindings.len())
-            .find(is_named)
+            .find(|id| matches!(self.scopes.alias(*id), Some(Path::Module(aliased)) if aliased == *module))
             .map(|id| self.scopes.bindings[id].name.as_str());
         let global = ["instanceManager"]
             .into_iter()
@@ -35,7 +34,8 @@ impl<'a> Emitter<'a> {
 
         let mut alias = rhai_name(declared.or(global).unwrap_or(module.name()));
         let aliases = &mut self.out.aliases;
-        while ["js", "errors"].contains(&alias.as_str()) || aliases.values().any(|other| *other == alias) {
+        // an import would hide the namespaces that the translation itself calls
+        while ["js", "errors"].contains(&alias.as_str()) || aliases.values().any(|taken| *taken == alias) {
             alias.push('_');
         }
         aliases.insert(module.path.clone(), alias.clone());
@@ -70,34 +70,30 @@ impl<'a> Emitter<'a> {
     pub(super) fn insert_imports(&mut self, script: &mut Block, heading: usize) {
         let aliases = std::mem::take(&mut self.out.aliases);
         let mut imports = self.block(|this| {
-            for (path, alias) in aliases
+            let of_library = aliases
                 .into_iter()
-                .filter(|(path, _)| Module::library(path).is_some_and(|module| module.path == *path))
-            {
+                .filter(|(path, _)| Module::library(path).is_some_and(|module| module.path == *path));
+            for (path, alias) in of_library {
                 this.push(StmtKind::Import { path, alias });
             }
         });
         let state = self.block(Self::declare_state);
 
         // user modules may be among the first statements: the state follows them
-        let is_head = |stmt: &rhai::Stmt| matches!(stmt.kind, StmtKind::Import { .. } | StmtKind::Blank);
-        let end_of_imports = heading + script[heading..].iter().take_while(|stmt| is_head(stmt)).count();
+        let end_of_imports = skip_while(script, heading, |kind| {
+            matches!(kind, StmtKind::Import { .. } | StmtKind::Blank)
+        });
         if !state.is_empty() {
             let blank = self.block(|this| this.push(StmtKind::Blank));
             script.splice(end_of_imports..end_of_imports, [blank.clone(), state, blank].concat());
         }
-        let at = heading
-            + script[heading..]
-                .iter()
-                .take_while(|stmt| stmt.kind == StmtKind::Blank)
-                .count();
-        if matches!(
-            script.get(at),
-            Some(rhai::Stmt {
-                kind: StmtKind::Comment(_),
-                ..
-            })
-        ) {
+
+        // a comment that follows belongs to the code, not to the last import
+        let at = skip_while(script, heading, |kind| *kind == StmtKind::Blank);
+        if script
+            .get(at)
+            .is_some_and(|stmt| matches!(stmt.kind, StmtKind::Comment(_)))
+        {
             imports.extend(self.block(|this| this.push(StmtKind::Blank)));
         }
         script.splice(at..at, imports);
@@ -106,13 +102,15 @@ impl<'a> Emitter<'a> {
     /// A path that is not called.
     pub(super) fn path_value(&mut self, path: &Path, span: Span) -> rhai::Expr {
         match path {
-            Path::Builtin(name) => match name
-                .strip_prefix("errors.ERROR_")
-                .and_then(|error| error.strip_suffix(".code"))
-            {
-                Some(error) => rhai::Expr::name(format!("errors::{error}")),
-                None => js("builtin", [rhai::Expr::string(name)]),
-            },
+            Path::Builtin(name) => {
+                let error = name
+                    .strip_prefix("errors.ERROR_")
+                    .and_then(|error| error.strip_suffix(".code"));
+                match error {
+                    Some(error) => rhai::Expr::name(format!("errors::{error}")),
+                    None => js("builtin", [rhai::Expr::string(name)]),
+                }
+            }
             Path::Global => js("globals", []),
             Path::Require | Path::Load => {
                 self.unsupported(span, &format!("{} as a value", self.excerpt(span)), "call it")
@@ -220,14 +218,8 @@ impl<'a> Emitter<'a> {
         }
 
         if needs_list(args) {
-            return js(
-                "apply_method",
-                [
-                    object_of(module),
-                    rhai::Expr::string(name),
-                    self.argument_list(call, args),
-                ],
-            );
+            let list = self.argument_list(call, args);
+            return js("apply_method", [object_of(module), rhai::Expr::string(name), list]);
         }
         let args = self.operands(call, args);
         self.method(object_of(module), name, args, false)
@@ -242,11 +234,8 @@ impl<'a> Emitter<'a> {
     ) -> rhai::Expr {
         let first_unused = function.counts.iter().max().map_or(1, |count| count + 1);
         let advice = format!("`agencysh doc {}` lists the parameters that there are", module.path);
-        self.unsupported(
-            span,
-            &format!("argument {first_unused} of {}.{name}", module.name()),
-            &advice,
-        )
+        let construct = format!("argument {first_unused} of {}.{name}", module.name());
+        self.unsupported(span, &construct, &advice)
     }
 
     fn module_call(&mut self, module: &Module, function: &Function, args: Items) -> rhai::Expr {
@@ -303,14 +292,10 @@ impl<'a> Emitter<'a> {
     pub(super) fn call_builtin(&self, path: &str, args: Items) -> rhai::Expr {
         match builtin(path) {
             Some(Builtin::Function { name, arguments }) if arguments.contains(&args.len()) => js(name, args),
-            _ => js(
-                "apply",
-                [
-                    js("builtin", [rhai::Expr::string(path)]),
-                    rhai::Expr::Unit,
-                    rhai::Expr::Array(args),
-                ],
-            ),
+            _ => {
+                let function = js("builtin", [rhai::Expr::string(path)]);
+                js("apply", [function, rhai::Expr::Unit, rhai::Expr::Array(args)])
+            }
         }
     }
 
@@ -320,6 +305,12 @@ impl<'a> Emitter<'a> {
     }
 }
 
+/// The position of the first statement from `start` on that is not of a skipped kind.
+fn skip_while(script: &Block, start: usize, is_skipped: impl Fn(&StmtKind) -> bool) -> usize {
+    start + script[start..].iter().take_while(|stmt| is_skipped(&stmt.kind)).count()
+}
+
+/// A module as an object of `js`.
 fn object_of(module: &Module) -> rhai::Expr {
     js("require", [rhai::Expr::string(&module.path)])
 }

@@ -2,75 +2,79 @@
 
 use super::Emitter;
 use super::conditions::truth;
+use crate::operator::{BinaryOp, UnaryOp};
 use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind};
-use crate::types::{BOOL, INT, NULL, NUMBER, STRING};
+use crate::types::Kinds;
+
+/// An operand and its translation.
+pub(super) struct Operand<'a> {
+    pub(super) source: &'a Expr,
+    pub(super) value: rhai::Expr,
+}
+
+impl<'a> Operand<'a> {
+    pub(super) fn new(source: &'a Expr, value: rhai::Expr) -> Self {
+        Self { source, value }
+    }
+}
 
 impl<'a> Emitter<'a> {
-    pub(super) fn unary(&mut self, expr: &'a Expr, operator: &str, value: &'a Expr) -> rhai::Expr {
+    pub(super) fn unary(&mut self, expr: &'a Expr, operator: UnaryOp, value: &'a Expr) -> rhai::Expr {
         match operator {
-            "!" => self.condition(expr),
-            "-" if matches!(value.kind, ExprKind::Number(_)) || self.types.expr(value).is(INT) => {
+            UnaryOp::Not => self.condition(expr),
+            UnaryOp::Minus if matches!(value.kind, ExprKind::Number(_)) || self.types.expr(value).is(Kinds::INT) => {
                 rhai::Expr::Unary("-", Box::new(self.operand(value)))
             }
-            "-" => js("negate", [self.operand(value)]),
-            "+" => js("number", [self.operand(value)]),
-            "~" => js("bit_not", [self.operand(value)]),
-            "typeof" => self
+            UnaryOp::Minus => js("negate", [self.operand(value)]),
+            UnaryOp::Plus => js("number", [self.operand(value)]),
+            UnaryOp::BitNot => js("bit_not", [self.operand(value)]),
+            UnaryOp::Typeof => self
                 .type_of_path(value)
                 .unwrap_or_else(|| js("typeof", [self.operand(value)])),
-            "void" => self.block_value(|this| {
+            UnaryOp::Void => self.block_value(|this| {
                 this.effect(value);
                 rhai::Expr::Unit
             }),
-            _ => match self.object_and_key(value) {
+            UnaryOp::Delete => match self.object_and_key(value) {
                 Some((object, key)) => js("delete", [object, key]),
                 None => self.unsupported(expr.span, &self.excerpt(expr.span), "only members can be deleted"),
             },
         }
     }
 
-    pub(super) fn binary(
-        &mut self,
-        expr: &'a Expr,
-        operator: &'static str,
-        left: &'a Expr,
-        right: &'a Expr,
-    ) -> rhai::Expr {
-        let of = self.types.expr(expr);
+    pub(super) fn binary(&mut self, expr: &'a Expr, operator: BinaryOp, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
+        let result_type = self.types.expr(expr);
         match (operator, operator_function(operator)) {
-            ("&&" | "||", _) => self.logical(expr, operator, left, right),
-            ("??", _) => {
+            (BinaryOp::And | BinaryOp::Or, _) => self.logical(expr, operator, left, right),
+            (BinaryOp::Coalesce, _) => {
                 let value = self.value(left);
-                let value = if self.types.expr(left).may_be(NULL) {
+                let value = if self.types.expr(left).may_be(Kinds::NULL) {
                     js("defined", [value])
                 } else {
                     value
                 };
                 value.binary("??", self.value(right))
             }
-            ("+", _) if of.is(STRING) => self.concatenation(expr),
-            ("+" | "-" | "*" | "%" | "**", _) if of.is(INT) => {
+            (BinaryOp::Add, _) if result_type.is(Kinds::STRING) => self.concatenation(expr),
+            (BinaryOp::Add | BinaryOp::Sub | BinaryOp::Mul | BinaryOp::Rem | BinaryOp::Pow, _)
+                if result_type.is(Kinds::INT) =>
+            {
                 let (first, second) = (self.operand(left), self.operand(right));
-                self.infix((left, first), operator, (right, second))
+                self.infix(Operand::new(left, first), operator, Operand::new(right, second))
             }
             (_, Some(function)) => self.operator_call(function, left, right),
             (_, None) => self.condition(expr),
         }
     }
 
-    /// `left operator right`, with the line break that the source has between them.
-    pub(super) fn infix(
-        &self,
-        left: (&Expr, rhai::Expr),
-        operator: &'static str,
-        right: (&Expr, rhai::Expr),
-    ) -> rhai::Expr {
-        let starts_line = self.source.breaks(left.0.span.end, right.0.span.start);
+    /// `left operator right` with Rhai's operator of the same symbol, and the line break that the source has there.
+    pub(super) fn infix(&self, left: Operand<'_>, operator: BinaryOp, right: Operand<'_>) -> rhai::Expr {
+        let starts_line = self.source.breaks(left.source.span.end, right.source.span.start);
         rhai::Expr::Binary {
-            operator,
-            left: Box::new(left.1),
-            right: Box::new(right.1),
+            operator: operator.symbol(),
+            left: Box::new(left.value),
+            right: Box::new(right.value),
             starts_line,
         }
     }
@@ -80,23 +84,25 @@ impl<'a> Emitter<'a> {
     }
 
     /// `a || b` and `a && b` as values.
-    fn logical(&mut self, expr: &'a Expr, operator: &str, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
-        let of = self.types.expr(left);
-        if of.is(BOOL) && self.types.expr(right).is(BOOL) {
+    fn logical(&mut self, expr: &'a Expr, operator: BinaryOp, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
+        let left_type = self.types.expr(left);
+        if left_type.is(Kinds::BOOL) && self.types.expr(right).is(Kinds::BOOL) {
             return self.condition(expr);
         }
-        if operator == "||" && !of.may_be(BOOL | NUMBER | STRING | NULL) {
+        // if `undefined` is the only falsy value that it can have, `||` is `??`
+        if operator == BinaryOp::Or && !left_type.may_be(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING | Kinds::NULL) {
             return self.value(left).binary("??", self.value(right));
         }
         // a call evaluates both sides
         if right.is_inert() && self.scopes.global_name(right).is_none() && !self.order_matters(left, right) {
-            return self.operator_call(if operator == "||" { "or" } else { "and" }, left, right);
+            let function = if operator == BinaryOp::Or { "or" } else { "and" };
+            return self.operator_call(function, left, right);
         }
 
         self.block_value(|this| {
             let value = this.value(left);
-            let (test, value) = if of.is(BOOL) {
-                (value, rhai::Expr::Bool(operator == "||"))
+            let (test, value) = if left_type.is(Kinds::BOOL) {
+                (value, rhai::Expr::Bool(operator == BinaryOp::Or))
             } else {
                 let is_repeatable = left.is_simple() && !this.has_effects(left);
                 let value = if is_repeatable {
@@ -104,34 +110,34 @@ impl<'a> Emitter<'a> {
                 } else {
                     this.temporary("value", value)
                 };
-                (truth(value.clone(), of), value)
+                (truth(value.clone(), left_type), value)
             };
 
-            let other = this.value(right);
-            if operator == "||" {
-                rhai::Expr::choice(test, value, other)
+            let right = this.value(right);
+            if operator == BinaryOp::Or {
+                rhai::Expr::choice(test, value, right)
             } else {
-                rhai::Expr::choice(test, other, value)
+                rhai::Expr::choice(test, right, value)
             }
         })
     }
 }
 
 /// The function of `js` for an operator that calculates.
-pub(super) fn operator_function(operator: &str) -> Option<&'static str> {
+pub(super) fn operator_function(operator: BinaryOp) -> Option<&'static str> {
     Some(match operator {
-        "+" => "add",
-        "-" => "sub",
-        "*" => "mul",
-        "/" => "div",
-        "%" => "rem",
-        "**" => "pow",
-        "&" => "bit_and",
-        "|" => "bit_or",
-        "^" => "bit_xor",
-        "<<" => "shift_left",
-        ">>" => "shift_right",
-        ">>>" => "shift_right_unsigned",
+        BinaryOp::Add => "add",
+        BinaryOp::Sub => "sub",
+        BinaryOp::Mul => "mul",
+        BinaryOp::Div => "div",
+        BinaryOp::Rem => "rem",
+        BinaryOp::Pow => "pow",
+        BinaryOp::BitAnd => "bit_and",
+        BinaryOp::BitOr => "bit_or",
+        BinaryOp::BitXor => "bit_xor",
+        BinaryOp::Shl => "shift_left",
+        BinaryOp::Shr => "shift_right",
+        BinaryOp::UnsignedShr => "shift_right_unsigned",
         _ => return None,
     })
 }

@@ -5,9 +5,9 @@ use crate::names::singular;
 use crate::paths::Path;
 use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind, Key, Pattern, PatternEntry};
-use crate::types::ARRAY;
+use crate::types::Kinds;
 
-/// What happens to the names of a pattern.
+/// Whether the names of a pattern are declared or assigned to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mode {
     Declare,
@@ -30,7 +30,7 @@ impl<'a> Emitter<'a> {
 
         let from = self.value(value);
         let from = match pattern {
-            Pattern::Array { items, rest } if self.types.expr(value).is(ARRAY) => {
+            Pattern::Array { items, rest } if self.types.expr(value).is(Kinds::ARRAY) => {
                 let list = self.holder(pattern, "list", from, self.is_constant_name(value));
                 return self.destructure_list(items, rest.as_deref(), &list, mode);
             }
@@ -66,26 +66,24 @@ impl<'a> Emitter<'a> {
                 }
             }
             Pattern::Object { entries, rest: None } => {
-                let key_of = |entry: &'a PatternEntry| match &entry.key {
-                    Key::Name(key) => Some((key, &entry.value)),
-                    Key::Computed(_) => None,
-                };
-                let Some(entries) = entries.iter().map(key_of).collect::<Option<Vec<_>>>() else {
+                let Some(entries) = entries.iter().map(named_entry).collect::<Option<Vec<_>>>() else {
                     return false;
                 };
 
                 for (key, part) in entries {
                     let member = self.scopes.member_path(path, key);
-                    if !member
+                    if member
                         .as_ref()
                         .is_some_and(|member| self.destructure_path(part, member, value))
                     {
-                        let part_value = match &member {
-                            Some(member) => self.path_value(member, value.span),
-                            None => self.path_value(path, value.span).member(key),
-                        };
-                        self.destructure(part, part_value, Mode::Declare);
+                        continue;
                     }
+
+                    let part_value = match &member {
+                        Some(member) => self.path_value(member, value.span),
+                        None => self.path_value(path, value.span).member(key),
+                    };
+                    self.destructure(part, part_value, Mode::Declare);
                 }
             }
             _ => return false,
@@ -171,5 +169,13 @@ impl<'a> Emitter<'a> {
             let others = self.method(list.clone(), "slice", [rhai::Expr::position(items.len())].into(), false);
             self.destructure(rest, others, mode);
         }
+    }
+}
+
+/// Key and pattern of an entry, unless its key is computed.
+fn named_entry(entry: &PatternEntry) -> Option<(&String, &Pattern)> {
+    match &entry.key {
+        Key::Name(key) => Some((key, &entry.value)),
+        Key::Computed(_) => None,
     }
 }

@@ -6,7 +6,7 @@
 use super::Emitter;
 use crate::scopes::{BindingId, Parent};
 use crate::syntax::{Declarator, Expr, ExprKind, Key, MemberKind, Pattern, Property, Span, StmtKind};
-use crate::types::{STRING, Type};
+use crate::types::{Kinds, Type};
 
 /// A use that Rhai's arrays or maps support.
 enum PlainUse<'a> {
@@ -52,7 +52,7 @@ impl<'a> Emitter<'a> {
             PlainUse::Read | PlainUse::Push(_) => true,
             PlainUse::Loop(span) => !pushed.clone().any(|value| span.contains(value.span.start)),
             PlainUse::Join => elements.is_plain_text(),
-            PlainUse::Search => elements.is(STRING),
+            PlainUse::Search => elements.is(Kinds::STRING),
         })
     }
 
@@ -119,8 +119,8 @@ impl<'a> Emitter<'a> {
             // Rhai's `push` does not return the length
             ("push", [value]) if self.is_statement(call) => Some(PlainUse::Push(value)),
             ("join", []) => Some(PlainUse::Join),
-            ("join", [separator]) if self.types.expr(separator).is(STRING) => Some(PlainUse::Join),
-            ("includes" | "indexOf", [value]) if self.types.expr(value).is(STRING) => Some(PlainUse::Search),
+            ("join", [separator]) if self.types.expr(separator).is(Kinds::STRING) => Some(PlainUse::Join),
+            ("includes" | "indexOf", [value]) if self.types.expr(value).is(Kinds::STRING) => Some(PlainUse::Search),
             _ => None,
         }
     }
@@ -144,11 +144,13 @@ fn flat_values(literal: &Expr) -> Option<Vec<&Expr>> {
             .collect(),
         _ => None,
     };
-    let is_nested = |value: &&Expr| {
-        matches!(
-            value.kind,
-            ExprKind::Array(_) | ExprKind::Object(_) | ExprKind::Spread(_)
-        )
-    };
-    values.filter(|values| !values.iter().any(is_nested))
+
+    values.filter(|values| !values.iter().any(|value| is_nested(value)))
+}
+
+fn is_nested(value: &Expr) -> bool {
+    matches!(
+        value.kind,
+        ExprKind::Array(_) | ExprKind::Object(_) | ExprKind::Spread(_)
+    )
 }

@@ -1,20 +1,18 @@
 //! Statements.
 
 use super::Emitter;
-use super::jumps::Jump;
+use super::jumps::Tail;
+use crate::operator::{BinaryOp, UnaryOp};
 use crate::rhai::{self, Block};
 use crate::syntax::{Expr, ExprKind, Span, Stmt, StmtKind};
-use crate::types::UNDEFINED;
+use crate::types::Kinds;
 
-/// What ends with a statement, so that a jump there needs no code.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Tail {
-    Nothing,
-    File,
-    /// The function, whose result is the statement's value.
-    Function,
-    /// A case of a `switch` or a round of a loop, which this jump would end, too.
-    Before(Jump),
+/// The order of the code that hoisting puts at one position of a block.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Variable,
+    MovedFunction,
+    OwnStatement,
 }
 
 impl<'a> Emitter<'a> {
@@ -24,24 +22,28 @@ impl<'a> Emitter<'a> {
         self.out.declared.extend(hoisting.variables.iter().map(|(_, id)| id));
 
         // functions after a `return` are moved before it, if they are needed
-        let is_code = |stmt: &Stmt| !matches!(stmt.kind, StmtKind::Function(_) | StmtKind::Empty);
-        let last = body.iter().rposition(is_code).filter(|last| hoisting.is_last(*last));
+        let last_code = body
+            .iter()
+            .rposition(|stmt| !matches!(stmt.kind, StmtKind::Function(_) | StmtKind::Empty));
+        let last = last_code.filter(|last| hoisting.is_last(*last));
         let mut parts: Vec<Block> = Vec::with_capacity(body.len());
         for (at, stmt) in body.iter().enumerate() {
             let tail = if Some(at) == last { tail } else { Tail::Nothing };
             parts.push(self.block(|this| this.statement(stmt, tail)));
         }
 
-        // at each position: variables, then the functions that have moved there, then its own statement
-        let mut ordered: Vec<((usize, u8), Block)> = Vec::with_capacity(parts.len());
+        let mut ordered: Vec<((usize, Rank), Block)> = Vec::with_capacity(parts.len());
         for (before, id) in &hoisting.variables {
-            ordered.push((
-                (*before, 0),
-                self.block(|this| this.push_let(this.plan.name(*id), rhai::Expr::Unit)),
-            ));
+            let declaration = self.block(|this| this.push_let(this.plan.name(*id), rhai::Expr::Unit));
+            ordered.push(((*before, Rank::Variable), declaration));
         }
         for (at, (part, position)) in parts.into_iter().zip(hoisting.positions).enumerate() {
-            ordered.push(((position, if position == at { 2 } else { 1 }), part));
+            let rank = if position == at {
+                Rank::OwnStatement
+            } else {
+                Rank::MovedFunction
+            };
+            ordered.push(((position, rank), part));
         }
 
         ordered.sort_by_key(|(place, _)| *place);
@@ -92,14 +94,16 @@ impl<'a> Emitter<'a> {
         match &stmt.kind {
             StmtKind::Expr(expr) => self.effect(expr),
             StmtKind::Declare(kind, declarators) => {
-                declarators
-                    .iter()
-                    .for_each(|declarator| self.declarator(*kind, declarator));
+                for declarator in declarators {
+                    self.declarator(*kind, declarator);
+                }
             }
             StmtKind::Function(function) => self.function_declaration(function),
             StmtKind::Class(class) => {
                 let value = self.class(class);
-                class.name.iter().for_each(|name| self.declare(name, value.clone()));
+                if let Some(name) = &class.name {
+                    self.declare(name, value);
+                }
             }
             StmtKind::Return(value) => self.return_statement(value.as_ref(), tail),
             StmtKind::Throw(value) => {
@@ -131,8 +135,12 @@ impl<'a> Emitter<'a> {
                 self.push(rhai::StmtKind::Block(body));
             }
             StmtKind::Empty => {}
-            StmtKind::Unsupported(what) => {
-                self.push_unsupported(stmt.span, what, "rewrite it with require, exports or plain statements");
+            StmtKind::Unsupported(construct) => {
+                self.push_unsupported(
+                    stmt.span,
+                    construct,
+                    "rewrite it with require, exports or plain statements",
+                );
             }
         }
     }
@@ -145,13 +153,16 @@ impl<'a> Emitter<'a> {
                 operator,
                 target,
                 value,
-            } => drop(self.compound(operator, target, value)),
+            } => drop(self.compound(*operator, target, value)),
             ExprKind::Update { by, target, .. } => self.count(target, *by),
-            ExprKind::Binary(operator @ ("&&" | "||"), left, right) => {
+            ExprKind::Binary(operator @ (BinaryOp::And | BinaryOp::Or), left, right) => {
                 let test = self.condition(left);
-                self.push_if(if *operator == "&&" { test } else { test.negated() }, |this| {
-                    this.effect(right)
-                });
+                let test = if *operator == BinaryOp::And {
+                    test
+                } else {
+                    test.negated()
+                };
+                self.push_if(test, |this| this.effect(right));
             }
             ExprKind::Conditional(test, then, otherwise) => {
                 let test = self.condition(test);
@@ -160,12 +171,12 @@ impl<'a> Emitter<'a> {
                 self.push(rhai::StmtKind::If { test, then, otherwise });
             }
             ExprKind::Sequence(items) => items.iter().for_each(|item| self.effect(item)),
-            ExprKind::Unary("void" | "!", value) => self.effect(value),
+            ExprKind::Unary(UnaryOp::Void | UnaryOp::Not, value) => self.effect(value),
             // also "use strict"
             _ if expr.is_literal() => {}
             _ if self.import(expr) || self.callback_loop(expr) => {}
             _ => {
-                let is_unit = self.types.expr(expr).is(UNDEFINED);
+                let is_unit = self.types.expr(expr).is(Kinds::UNDEFINED);
                 let expr = self.operand(expr);
                 self.push(rhai::StmtKind::Effect { expr, is_unit });
             }

@@ -1,12 +1,13 @@
 //! Template strings and concatenation.
 
 use super::Emitter;
+use crate::operator::BinaryOp;
 use crate::rhai::{self, is_verbatim, js};
 use crate::syntax::{Expr, ExprKind, Part};
-use crate::types::STRING;
+use crate::types::Kinds;
 
 /// Maximum length in the source of a concatenation that becomes one template string, which cannot be broken.
-const MAX_TEMPLATE: usize = 70;
+const MAX_TEMPLATE_BYTES: usize = 70;
 
 /// A part of a string.
 struct Piece {
@@ -19,20 +20,10 @@ struct Piece {
 impl<'a> Emitter<'a> {
     /// A template string, or a chain of `+` with strings.
     pub(super) fn concatenation(&mut self, expr: &'a Expr) -> rhai::Expr {
-        let is_template = matches!(expr.kind, ExprKind::Template(_));
         let mut pieces = Vec::new();
         self.add_pieces(expr, false, &mut pieces);
 
-        let texts = || pieces.iter().filter_map(|piece| literal_text(&piece.value));
-        let has_lines = self.source.breaks(expr.span.start, expr.span.end);
-        let is_short = is_template || expr.span.end - expr.span.start <= MAX_TEMPLATE && !has_lines;
-        // an escaped line break stays one
-        let fits = |text: &str| is_verbatim(text) && (is_template && has_lines || !text.contains('\n'));
-        let has_values = texts().count() < pieces.len();
-        if is_short
-            && texts().all(fits)
-            && (has_values && texts().count() > 0 || is_template && (has_values || has_lines))
-        {
+        if self.fits_template(expr, &pieces) {
             return rhai::Expr::Template(merged(pieces));
         }
 
@@ -52,9 +43,27 @@ impl<'a> Emitter<'a> {
         })
     }
 
+    /// Returns whether the pieces of an expression are written as one template string, and not with `+`.
+    fn fits_template(&self, expr: &Expr, pieces: &[Piece]) -> bool {
+        let is_template = matches!(expr.kind, ExprKind::Template(_));
+        let has_lines = self.source.breaks(expr.span.start, expr.span.end);
+        let is_short = is_template || expr.span.end - expr.span.start <= MAX_TEMPLATE_BYTES && !has_lines;
+
+        // an escaped line break stays one
+        let may_break = is_template && has_lines;
+        let texts: Vec<&str> = pieces.iter().filter_map(|piece| literal_text(&piece.value)).collect();
+        let texts_fit = texts
+            .iter()
+            .all(|text| is_verbatim(text) && (may_break || !text.contains('\n')));
+
+        let has_values = texts.len() < pieces.len();
+        let is_useful = has_values && !texts.is_empty() || is_template && (has_values || has_lines);
+        is_short && texts_fit && is_useful
+    }
+
     fn add_pieces(&mut self, expr: &'a Expr, starts_line: bool, pieces: &mut Vec<Piece>) {
         match &expr.kind {
-            ExprKind::Binary("+", left, right) if self.types.expr(expr).is(STRING) => {
+            ExprKind::Binary(BinaryOp::Add, left, right) if self.types.expr(expr).is(Kinds::STRING) => {
                 // a template on a line of its own stays one
                 let is_one_line = !self.source.breaks(expr.span.start, expr.span.end);
                 let breaks = self.source.breaks(left.span.end, right.span.start);
@@ -83,10 +92,10 @@ impl<'a> Emitter<'a> {
     }
 
     fn piece(&mut self, expr: &'a Expr, starts_line: bool) -> Piece {
-        let of = self.types.expr(expr);
+        let value_type = self.types.expr(expr);
         Piece {
             value: self.text(expr),
-            is_string: of.is(STRING) || !of.is_plain_text(),
+            is_string: value_type.is(Kinds::STRING) || !value_type.is_plain_text(),
             starts_line,
         }
     }

@@ -3,11 +3,11 @@
 use std::collections::HashSet;
 
 use super::Emitter;
-use super::jumps::{FrameKind, Jump};
-use super::statements::Tail;
+use super::jumps::{FrameKind, Jump, Tail};
+use super::operators::Operand;
 use crate::rhai::{self, Block, js};
 use crate::syntax::{Case, Expr, ExprKind, Stmt, StmtKind, for_each_child};
-use crate::types::{BOOL, INT, STRING};
+use crate::types::Kinds;
 
 /// Cases that share their statements.
 #[derive(Default)]
@@ -88,6 +88,7 @@ impl<'a> Emitter<'a> {
             branches.push(std::mem::take(&mut next));
         }
 
+        // from the last case backwards, so that a copy includes the cases that it falls into itself
         for at in (1..branches.len()).rev() {
             if branches[at - 1].falls_through {
                 let following = branches[at].body.clone();
@@ -99,9 +100,10 @@ impl<'a> Emitter<'a> {
 
     fn literal_switch(&mut self, value: &Expr, subject: rhai::Expr, mut branches: Vec<Branch<'a>>) {
         // Rhai's `switch` tells characters from strings, and floats from integers
-        let is_plain = self.types.expr(value).is(INT | STRING);
+        let is_plain = self.types.expr(value).is(Kinds::INT | Kinds::STRING);
         let value = if is_plain { subject } else { js("value", [subject]) };
 
+        // Rhai requires the default case to be the last one
         branches.sort_by_key(|branch| branch.is_default);
         let cases = branches.into_iter().map(|branch| {
             let tests = branch.tests.iter().filter(|_| !branch.is_default);
@@ -126,17 +128,15 @@ impl<'a> Emitter<'a> {
                 otherwise.clone_from(&branch.body);
             }
             let tests = branch.tests.iter().map(|test| match value.kind {
-                ExprKind::Bool(true) if self.types.expr(test).is(BOOL) => self.condition(test),
+                ExprKind::Bool(true) if self.types.expr(test).is(Kinds::BOOL) => self.condition(test),
                 _ => {
                     let case = self.value(test);
-                    self.strict_equality((value, subject.clone()), (test, case))
+                    self.strict_equality(Operand::new(value, subject.clone()), Operand::new(test, case))
                 }
             });
-            conditions.extend(
-                tests
-                    .reduce(|all, test| all.binary("||", test))
-                    .map(|test| (test, branch.body)),
-            );
+            if let Some(test) = tests.reduce(|all, test| all.binary("||", test)) {
+                conditions.push((test, branch.body));
+            }
         }
 
         for (test, then) in conditions.into_iter().rev() {
@@ -186,6 +186,7 @@ fn breaks_early(body: &[Stmt]) -> bool {
         }
 }
 
+/// Returns whether a statement has a `break` that leaves the `switch` around it.
 fn has_break(stmt: &Stmt) -> bool {
     let mut found = matches!(stmt.kind, StmtKind::Break(None));
     if !stmt.is_loop() && !matches!(stmt.kind, StmtKind::Switch { .. }) {

@@ -2,10 +2,23 @@
 
 use tree_sitter::Node;
 
-use super::{Reader, is_comment, method_kind, named, span};
+use super::{Reader, first_named, is_comment, method_kind, named, span};
+use crate::operator::{BinaryOp, UnaryOp};
 use crate::syntax::{Expr, ExprKind, Key, MemberKind, Part, Property, Span};
 
+/// Stands for an operator that a later version of the grammar may add.
+const UNKNOWN_OPERATOR: &str = "this operator";
+
+/// What becomes of the escape sequences in a template string.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Escapes {
+    Decoded,
+    /// They stay as they are written.
+    Raw,
+}
+
 impl Reader<'_> {
+    /// An expression that may be missing, which is `undefined` then.
     pub(super) fn optional(&self, node: Option<Node<'_>>) -> Expr {
         node.map_or(
             Expr {
@@ -18,21 +31,7 @@ impl Reader<'_> {
 
     pub(super) fn expr(&self, node: Node<'_>) -> Expr {
         if node.kind() == "parenthesized_expression" {
-            let inner = self.optional(named(node).into_iter().next());
-            // in `(a?.b).c`, the parentheses end the chain that `?.` skips
-            let is_continued = node.parent().is_some_and(|parent| {
-                matches!(
-                    parent.kind(),
-                    "call_expression" | "member_expression" | "subscript_expression"
-                )
-            });
-            if is_continued && inner.is_optional_chain() {
-                return Expr {
-                    kind: ExprKind::Sequence(vec![inner]),
-                    span: span(node),
-                };
-            }
-            return inner;
+            return self.parenthesized(node);
         }
         Expr {
             kind: self.expr_kind(node),
@@ -40,9 +39,34 @@ impl Reader<'_> {
         }
     }
 
+    fn parenthesized(&self, node: Node<'_>) -> Expr {
+        let inner = self.optional(first_named(node));
+
+        // in `(a?.b).c`, the parentheses end the chain that `?.` skips
+        let is_continued = node.parent().is_some_and(|parent| {
+            matches!(
+                parent.kind(),
+                "call_expression" | "member_expression" | "subscript_expression"
+            )
+        });
+        if is_continued && inner.is_optional_chain() {
+            return Expr {
+                kind: ExprKind::Sequence(vec![inner]),
+                span: span(node),
+            };
+        }
+        inner
+    }
+
+    /// The source of a field of a node; empty if the field is missing.
+    fn text_field(&self, node: Node<'_>, field: &str) -> String {
+        node.child_by_field_name(field)
+            .map(|child| self.text(child))
+            .unwrap_or_default()
+    }
+
     pub(super) fn expr_kind(&self, node: Node<'_>) -> ExprKind {
-        let field = |name| self.optional(node.child_by_field_name(name));
-        let boxed = |name| Box::new(field(name));
+        let boxed = |field| Box::new(self.optional(node.child_by_field_name(field)));
         let optional = node.child_by_field_name("optional_chain").is_some();
 
         match node.kind() {
@@ -58,16 +82,10 @@ impl Reader<'_> {
             "false" => ExprKind::Bool(false),
             "number" => ExprKind::Number(self.text(node)),
             "string" => ExprKind::Str(self.string(node)),
-            "template_string" => ExprKind::Template(self.template(node, false)),
+            "template_string" => ExprKind::Template(self.template(node, Escapes::Decoded)),
             "regex" => ExprKind::Regex {
-                pattern: node
-                    .child_by_field_name("pattern")
-                    .map(|part| self.text(part))
-                    .unwrap_or_default(),
-                flags: node
-                    .child_by_field_name("flags")
-                    .map(|part| self.text(part))
-                    .unwrap_or_default(),
+                pattern: self.text_field(node, "pattern"),
+                flags: self.text_field(node, "flags"),
             },
             "array" => ExprKind::Array(
                 with_holes(node)
@@ -80,8 +98,14 @@ impl Reader<'_> {
                 ExprKind::Function(Box::new(self.function(node)))
             }
             "class" => ExprKind::Class(Box::new(self.class(node))),
-            "unary_expression" => ExprKind::Unary(operator(node), boxed("argument")),
-            "binary_expression" => ExprKind::Binary(operator(node), boxed("left"), boxed("right")),
+            "unary_expression" => match UnaryOp::from_symbol(operator(node)) {
+                Some(operator) => ExprKind::Unary(operator, boxed("argument")),
+                None => ExprKind::Unsupported(UNKNOWN_OPERATOR),
+            },
+            "binary_expression" => match BinaryOp::from_symbol(operator(node)) {
+                Some(operator) => ExprKind::Binary(operator, boxed("left"), boxed("right")),
+                None => ExprKind::Unsupported(UNKNOWN_OPERATOR),
+            },
             "ternary_expression" => {
                 ExprKind::Conditional(boxed("condition"), boxed("consequence"), boxed("alternative"))
             }
@@ -90,25 +114,21 @@ impl Reader<'_> {
                 prefix: node.child(0).is_some_and(|first| !first.is_named()),
                 target: boxed("argument"),
             },
-            "assignment_expression" => {
-                let left = node.child_by_field_name("left");
-                let target = left.map_or_else(|| self.no_pattern(node), |left| self.pattern(left));
-                ExprKind::Assign {
-                    target: Box::new(target),
-                    value: boxed("right"),
-                }
-            }
-            "augmented_assignment_expression" => ExprKind::Compound {
-                operator: operator(node).strip_suffix('=').unwrap_or_default(),
-                target: boxed("left"),
+            "assignment_expression" => ExprKind::Assign {
+                target: Box::new(self.pattern_field(node, "left")),
                 value: boxed("right"),
+            },
+            "augmented_assignment_expression" => match compound_operator(node) {
+                Some(operator) => ExprKind::Compound {
+                    operator,
+                    target: boxed("left"),
+                    value: boxed("right"),
+                },
+                None => ExprKind::Unsupported(UNKNOWN_OPERATOR),
             },
             "member_expression" => ExprKind::Member {
                 object: boxed("object"),
-                name: node
-                    .child_by_field_name("property")
-                    .map(|name| self.text(name))
-                    .unwrap_or_default(),
+                name: self.text_field(node, "property"),
                 optional,
             },
             "subscript_expression" => ExprKind::Index {
@@ -131,7 +151,7 @@ impl Reader<'_> {
                 callee: boxed("constructor"),
                 args: self.args(node.child_by_field_name("arguments")),
             },
-            "spread_element" => ExprKind::Spread(Box::new(self.optional(named(node).into_iter().next()))),
+            "spread_element" => ExprKind::Spread(Box::new(self.optional(first_named(node)))),
             "sequence_expression" => {
                 ExprKind::Sequence(named(node).into_iter().map(|child| self.expr(child)).collect())
             }
@@ -152,12 +172,10 @@ impl Reader<'_> {
     pub(super) fn property(&self, node: Node<'_>) -> Property {
         let span = span(node);
         match node.kind() {
-            "spread_element" => Property::Spread(self.optional(named(node).into_iter().next())),
+            "spread_element" => Property::Spread(self.optional(first_named(node))),
             "method_definition" => {
                 let (kind, _) = method_kind(node);
-                let key = node
-                    .child_by_field_name("name")
-                    .map_or(Key::Name(String::new()), |key| self.key(key));
+                let key = self.key_field(node, "name");
                 let value = Expr {
                     kind: ExprKind::Function(Box::new(self.function(node))),
                     span,
@@ -165,9 +183,7 @@ impl Reader<'_> {
                 Property::Value { key, kind, value, span }
             }
             "pair" => {
-                let key = node
-                    .child_by_field_name("key")
-                    .map_or(Key::Name(String::new()), |key| self.key(key));
+                let key = self.key_field(node, "key");
                 let value = self.optional(node.child_by_field_name("value"));
                 Property::Value {
                     key,
@@ -192,23 +208,38 @@ impl Reader<'_> {
         let mut cursor = node.walk();
         node.named_children(&mut cursor)
             .map(|part| match part.kind() {
-                "escape_sequence" => unescape(&self.text(part)),
+                "escape_sequence" => self.escape_sequence(part),
                 _ => self.text(part),
             })
             .collect()
     }
 
+    /// The text that an escape sequence stands for. The halves of a surrogate pair are two nodes, but one character,
+    /// which is returned for the first.
+    fn escape_sequence(&self, node: Node<'_>) -> String {
+        let unit = |node: Option<Node<'_>>| {
+            let escape = node.filter(|node| node.kind() == "escape_sequence")?;
+            u16::from_str_radix(self.text(escape).strip_prefix("\\u")?, 16).ok()
+        };
+
+        if let Some(character) = surrogate_pair(unit(Some(node)), unit(node.next_sibling())) {
+            return character.to_string();
+        }
+        if surrogate_pair(unit(node.prev_sibling()), unit(Some(node))).is_some() {
+            return String::new();
+        }
+        unescape(&self.text(node))
+    }
+
     /// `` tag`a${b}c` `` is a call: `tag(["a", "c"], b)`.
     fn tagged_template(&self, tag: Box<Expr>, template: Node<'_>) -> ExprKind {
         if matches!(tag.member(), Some((object, "raw")) if object.name() == Some("String")) {
-            return ExprKind::Template(self.template(template, true));
+            return ExprKind::Template(self.template(template, Escapes::Raw));
         }
-        let expr = |kind| Expr {
-            kind,
-            span: span(template),
-        };
-        let (mut strings, mut values) = (vec![String::new()], Vec::new());
-        for part in self.template(template, false) {
+
+        let mut strings = vec![String::new()];
+        let mut values = Vec::new();
+        for part in self.template(template, Escapes::Decoded) {
             match (part, strings.last_mut()) {
                 (Part::Str(text), Some(last)) => *last = text,
                 (Part::Value(value), _) => {
@@ -218,11 +249,24 @@ impl Reader<'_> {
                 _ => {}
             }
         }
+
+        let span = span(template);
         let strings = strings
             .into_iter()
-            .map(|text| Some(expr(ExprKind::Str(text))))
+            .map(|text| {
+                Some(Expr {
+                    kind: ExprKind::Str(text),
+                    span,
+                })
+            })
             .collect();
-        values.insert(0, expr(ExprKind::Array(strings)));
+        values.insert(
+            0,
+            Expr {
+                kind: ExprKind::Array(strings),
+                span,
+            },
+        );
         ExprKind::Call {
             callee: tag,
             args: values,
@@ -230,17 +274,16 @@ impl Reader<'_> {
         }
     }
 
-    /// `raw`: escape sequences stay as they are written.
-    pub(super) fn template(&self, node: Node<'_>, raw: bool) -> Vec<Part> {
+    pub(super) fn template(&self, node: Node<'_>, escapes: Escapes) -> Vec<Part> {
         let mut parts = Vec::new();
         let mut cursor = node.walk();
         for part in node.named_children(&mut cursor) {
             let text = match part.kind() {
                 "template_substitution" => {
-                    parts.push(Part::Value(self.optional(named(part).into_iter().next())));
+                    parts.push(Part::Value(self.optional(first_named(part))));
                     continue;
                 }
-                "escape_sequence" if !raw => unescape(&self.text(part)),
+                "escape_sequence" if escapes == Escapes::Decoded => self.escape_sequence(part),
                 "comment" => continue,
                 _ => self.text(part),
             };
@@ -260,21 +303,25 @@ fn operator(node: Node<'_>) -> &'static str {
         .map_or("", |operator| operator.kind())
 }
 
+/// The operation of a compound assignment: `+` for `+=`.
+fn compound_operator(node: Node<'_>) -> Option<BinaryOp> {
+    BinaryOp::from_symbol(operator(node).strip_suffix('=')?)
+}
+
 /// The elements of a list, `None` for holes.
 pub(super) fn with_holes<'t>(node: Node<'t>) -> Vec<Option<Node<'t>>> {
     let mut items = Vec::new();
-    let mut pending = true;
+    let mut expects_item = true;
     let mut cursor = node.walk();
-    for child in node.children(&mut cursor) {
-        if is_comment(child) {
-        } else if child.is_named() {
+    for child in node.children(&mut cursor).filter(|child| !is_comment(*child)) {
+        if child.is_named() {
             items.push(Some(child));
-            pending = false;
+            expects_item = false;
         } else if child.kind() == "," {
-            if pending {
+            if expects_item {
                 items.push(None);
             }
-            pending = true;
+            expects_item = true;
         }
     }
 
@@ -284,12 +331,7 @@ pub(super) fn with_holes<'t>(node: Node<'t>) -> Vec<Option<Node<'t>>> {
 /// The characters of an escape sequence.
 fn unescape(sequence: &str) -> String {
     let rest = sequence.strip_prefix('\\').unwrap_or(sequence);
-    let code = |digits: &str, radix| u32::from_str_radix(digits, radix).ok().and_then(char::from_u32);
-    let hex = |digits: &str| {
-        code(digits.trim_matches(['{', '}']), 16)
-            .unwrap_or('\u{fffd}')
-            .to_string()
-    };
+
     match rest.chars().next() {
         Some('n') => "\n".to_owned(),
         Some('t') => "\t".to_owned(),
@@ -297,9 +339,25 @@ fn unescape(sequence: &str) -> String {
         Some('b') => "\u{8}".to_owned(),
         Some('f') => "\u{c}".to_owned(),
         Some('v') => "\u{b}".to_owned(),
-        Some('u' | 'x') => hex(&rest[1..]),
-        Some('0'..='7') => code(rest, 8).unwrap_or('\0').to_string(),
+        Some('u' | 'x') => {
+            let digits = rest[1..].trim_matches(['{', '}']);
+            code_point(digits, 16)
+                .unwrap_or(char::REPLACEMENT_CHARACTER)
+                .to_string()
+        }
+        Some('0'..='7') => code_point(rest, 8).unwrap_or('\0').to_string(),
+        // a backslash at the end of a line continues the string
         Some('\n' | '\r' | '\u{2028}' | '\u{2029}') => String::new(),
         _ => rest.to_owned(),
     }
+}
+
+/// The character that two UTF-16 code units encode together, if they do.
+fn surrogate_pair(high: Option<u16>, low: Option<u16>) -> Option<char> {
+    let character = char::decode_utf16([high?, low?]).next()?.ok()?;
+    (character.len_utf16() == 2).then_some(character)
+}
+
+fn code_point(digits: &str, radix: u32) -> Option<char> {
+    u32::from_str_radix(digits, radix).ok().and_then(char::from_u32)
 }

@@ -145,7 +145,7 @@ pub(crate) enum Expr {
     },
 }
 
-/// What follows an object in a chain.
+/// A step that follows an object in a chain.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Link {
     Member(String),
@@ -353,23 +353,16 @@ impl Stmt {
 
 /// Returns whether a function that ends with this block may return something else than `()` without `return`.
 pub(crate) fn leaks_value(block: &[Stmt]) -> bool {
-    block
-        .iter()
-        .rfind(|stmt| stmt.is_code())
-        .is_some_and(|last| match &last.kind {
-            StmtKind::Effect { is_unit, .. } => !is_unit,
-            StmtKind::Block(body) => leaks_value(body),
-            StmtKind::If {
-                then: first,
-                otherwise: second,
-                ..
-            }
-            | StmtKind::Try {
-                body: first,
-                handler: second,
-                ..
-            } => leaks_value(first) || leaks_value(second),
-            StmtKind::Switch { cases, .. } => cases.iter().any(|(_, body)| leaks_value(body)),
-            _ => false,
-        })
+    let Some(last) = block.iter().rfind(|stmt| stmt.is_code()) else {
+        return false;
+    };
+
+    match &last.kind {
+        StmtKind::Effect { is_unit, .. } => !is_unit,
+        StmtKind::Block(body) => leaks_value(body),
+        StmtKind::If { then, otherwise, .. } => leaks_value(then) || leaks_value(otherwise),
+        StmtKind::Try { body, handler, .. } => leaks_value(body) || leaks_value(handler),
+        StmtKind::Switch { cases, .. } => cases.iter().any(|(_, body)| leaks_value(body)),
+        _ => false,
+    }
 }

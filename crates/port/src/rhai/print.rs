@@ -11,6 +11,9 @@ use crate::names::is_member_name;
 const MAX_WIDTH: usize = 120;
 const INDENT: &str = "    ";
 
+/// Columns that are kept free after a statement for its closing characters.
+const STATEMENT_END_COLUMNS: usize = 2;
+
 // Precedences, with Rhai's numbers. Closures, blocks and `if` extend as far as they can.
 const OPEN: u8 = 0;
 const PREFIX: u8 = 220;
@@ -89,6 +92,7 @@ impl Printer {
         Ok(())
     }
 
+    /// Returns whether the first line of something has room. A probe starts no probes of its own.
     fn fits(&self, print: impl FnOnce(&mut Self) -> Printed) -> bool {
         if self.is_probe || self.is_flat {
             return true;
@@ -108,12 +112,16 @@ impl Printer {
         }
     }
 
-    /// Prints one level deeper, and with so many columns `reserved` at the end of the last line.
+    /// Prints so many `levels` deeper, and with so many columns `reserved` at the end of the last line.
     fn nested(&mut self, levels: usize, reserved: usize, print: impl FnOnce(&mut Self) -> Printed) -> Printed {
-        let outer = (self.depth, self.reserved);
-        (self.depth, self.reserved) = (self.depth + levels, reserved);
+        let (outer_depth, outer_reserved) = (self.depth, self.reserved);
+        self.depth += levels;
+        self.reserved = reserved;
+
         let printed = print(self);
-        (self.depth, self.reserved) = outer;
+
+        self.depth = outer_depth;
+        self.reserved = outer_reserved;
         printed
     }
 
@@ -128,10 +136,11 @@ impl Printer {
             if previous.is_some_and(|previous| is_apart || needs_blank(previous, stmt)) {
                 self.end_line()?;
             }
-            (previous, is_apart) = (Some(stmt), false);
+            previous = Some(stmt);
+            is_apart = false;
 
             self.line = stmt.line;
-            self.nested(0, 2, |this| this.statement(&stmt.kind))?;
+            self.nested(0, STATEMENT_END_COLUMNS, |this| this.statement(&stmt.kind))?;
             self.trailing_comment(stmt.comment.as_deref())?;
             self.end_line()?;
         }
@@ -258,6 +267,7 @@ impl Printer {
                     comment: None,
                 },
             ] => {
+                // the line of `} else if` belongs to the inner condition
                 self.line = *line;
                 self.lines.pop();
                 self.lines.push(*line);
@@ -275,7 +285,9 @@ impl Printer {
 
         for (values, body) in cases {
             self.nested(1, 0, |this| {
-                this.write(if values.is_empty() { "_" } else { "" })?;
+                if values.is_empty() {
+                    this.write("_")?;
+                }
                 for (at, value) in values.iter().enumerate() {
                     this.write(if at == 0 { "" } else { " | " })?;
                     this.expr(value, OPEN)?;
@@ -354,16 +366,18 @@ impl Printer {
             return self.expr(right, minimum);
         }
 
-        let print = |this: &mut Self, space: &str| {
-            this.write(&format!("{space}{operator} "))?;
-            this.expr(right, minimum)
-        };
-        if (self.is_flat || !starts_line) && self.fits(|probe| print(probe, " ")) {
-            return print(self, " ");
+        if (self.is_flat || !starts_line) && self.fits(|probe| probe.operation(" ", operator, right, minimum)) {
+            return self.operation(" ", operator, right, minimum);
         }
 
         self.end_line()?;
-        self.nested(1, self.reserved, |this| print(this, ""))
+        self.nested(1, self.reserved, |this| this.operation("", operator, right, minimum))
+    }
+
+    /// An operator and its right operand.
+    fn operation(&mut self, space: &str, operator: &str, right: &Expr, minimum: u8) -> Printed {
+        self.write(&format!("{space}{operator} "))?;
+        self.expr(right, minimum)
     }
 
     /// Members and methods. Once a method begins a line, the rest of the chain is indented.
@@ -397,20 +411,23 @@ impl Printer {
                 args,
                 starts_line,
             } => {
-                let print = |this: &mut Self| {
-                    this.write(&format!("{mark}.{name}"))?;
-                    this.items("(", args, ")")
-                };
                 let follows_call = !object.is_place();
-                if !self.is_flat && *starts_line || follows_call && !self.fits(print) {
+                let keeps_break = !self.is_flat && *starts_line;
+                if keeps_break || follows_call && !self.fits(|probe| probe.method(mark, name, args)) {
                     self.end_line()?;
                     self.depth = depth + 1;
                 }
-                print(self)
+                self.method(mark, name, args)
             }
         }
     }
 
+    fn method(&mut self, mark: &str, name: &str, args: &Items) -> Printed {
+        self.write(&format!("{mark}.{name}"))?;
+        self.items("(", args, ")")
+    }
+
+    /// `if … else if … else …` as a value.
     fn choice(&mut self, expr: &Expr, is_inline: bool) -> Printed {
         let Expr::If { test, then, otherwise } = expr else {
             return self.branch(expr, is_inline);
@@ -497,21 +514,24 @@ impl Printer {
         }
 
         let has_layout = !items.last_comments.is_empty() || items.items.iter().any(has_layout);
-        let is_joined = !has_layout
-            && (items.items.is_empty()
-                || self.fits(|probe| probe.joined(items, close))
-                || last_bracket(items).is_some_and(|inner| {
-                    // `f(a, #{` can stay together if only the map is broken
-                    self.fits(|probe| {
-                        probe.break_at = Some(address(inner));
-                        probe.joined(items, close)
-                    })
-                }));
-        if is_joined {
+        if !has_layout && self.fits_joined(items, close) {
             self.joined(items, close)
         } else {
             self.broken(items, has_layout, close)
         }
+    }
+
+    fn fits_joined(&self, items: &Items, close: &str) -> bool {
+        if items.items.is_empty() || self.fits(|probe| probe.joined(items, close)) {
+            return true;
+        }
+
+        // `f(a, #{` can stay together if only the map is broken
+        let Some(inner) = last_bracket(items) else { return false };
+        self.fits(|probe| {
+            probe.break_at = Some(address(inner));
+            probe.joined(items, close)
+        })
     }
 
     fn joined(&mut self, items: &Items, close: &str) -> Printed {
@@ -541,11 +561,8 @@ impl Printer {
         self.nested(1, 1, |this| {
             let mut is_line_full = true;
             for (at, item) in items.items.iter().enumerate() {
-                let follows = |this: &mut Self| {
-                    this.write(" ")?;
-                    this.item(item)
-                };
-                if is_line_full || !shares_lines || item.starts_line.is_some() || !this.fits(follows) {
+                let needs_line = is_line_full || !shares_lines || item.starts_line.is_some();
+                if needs_line || !this.fits(|probe| probe.item_after_space(item)) {
                     this.line = item.starts_line.unwrap_or(this.line);
                     this.end_line()?;
                     if item.follows_blank && at > 0 {
@@ -554,7 +571,7 @@ impl Printer {
                     this.comment_lines(&item.comments_before)?;
                     this.item(item)?;
                 } else {
-                    follows(this)?;
+                    this.item_after_space(item)?;
                 }
 
                 // Rhai allows no comma after the last argument
@@ -579,13 +596,15 @@ impl Printer {
         Ok(())
     }
 
+    fn item_after_space(&mut self, item: &Item) -> Printed {
+        self.write(" ")?;
+        self.item(item)
+    }
+
     fn item(&mut self, item: &Item) -> Printed {
         if let Some(key) = &item.key {
-            self.write(&if is_member_name(key) {
-                format!("{key}: ")
-            } else {
-                format!("{}: ", quoted(key))
-            })?;
+            let key = if is_member_name(key) { key.clone() } else { quoted(key) };
+            self.write(&format!("{key}: "))?;
         }
         self.expr(&item.value, OPEN)
     }
@@ -649,6 +668,7 @@ fn last_bracket(items: &Items) -> Option<&Items> {
     }
 }
 
+/// Identifies items in the tree, since equal ones may occur in several places.
 fn address(items: &Items) -> usize {
     std::ptr::from_ref(items).addr()
 }

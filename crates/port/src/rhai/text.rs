@@ -27,17 +27,21 @@ pub(super) fn raw(text: &str) -> String {
 
 /// Returns whether a text means itself between back-quotes, also before `${`.
 pub(crate) fn is_verbatim(text: &str) -> bool {
-    let is_special = |letter: char| matches!(letter, '`' | '\\') || letter.is_control() && letter != '\n';
-    !text.contains(is_special) && !text.contains("${") && !text.ends_with('$')
+    let has_special = text.contains(['`', '\\']) || text.contains(|letter: char| letter.is_control() && letter != '\n');
+    !has_special && !text.contains("${") && !text.ends_with('$')
 }
 
 /// A line comment. Rhai takes `///` and `//!` for documentation, which may stand in a few places only.
 pub(super) fn comment(text: &str) -> String {
     let text = text.trim_end();
     match text.strip_prefix(['/', '!']) {
+        // `/// text` and `//! text` become `// text`
         Some(rest) if !rest.starts_with(['/', '!']) => format!("//{rest}"),
+        // `//// text` is no documentation, and stays
         _ if text.starts_with("//") => format!("//{text}"),
+        // `//!! text` becomes `// !! text`
         Some(_) => format!("// {text}"),
+        // `// text` stays
         None => format!("//{text}"),
     }
 }

@@ -1,10 +1,14 @@
 //! Scope analysis: declarations and uses of names by function.
+//!
+//! This file has the result, `builder` computes it. A binding also records what it requires or exports, so those
+//! modules and this one refer to each other.
 
 mod builder;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use crate::exports::Exports;
+use crate::operator::{BinaryOp, UnaryOp};
 use crate::paths::Path;
 use crate::requires::Required;
 use crate::syntax::{Declarator, Expr, ExprKind, Function, Pattern, Program, Span, Stmt, StmtKind};
@@ -40,7 +44,7 @@ pub(crate) enum Source<'a> {
     Function(&'a Function),
     Class,
     /// `x += value`, `x++`: the operator.
-    Compound(&'static str, Option<&'a Expr>),
+    Compound(BinaryOp, Option<&'a Expr>),
     /// `let x;`
     Uninitialized,
     /// An argument: function and position.
@@ -242,16 +246,6 @@ impl<'a> Scopes<'a> {
     /// Returns whether a function is used as an object: `new f()`, `f.prototype`, `f.member = …`.
     pub(crate) fn is_class_like(&self, id: BindingId) -> bool {
         let binding = &self.bindings[id];
-        let is_use = |expr: &Expr| match (self.parent(expr), self.member_of(expr)) {
-            (_, Some(member)) => matches!(member.member(), Some((_, "prototype"))) || self.is_written(member),
-            (Parent::Expr(user), None) => match &user.kind {
-                ExprKind::New { callee: class, .. } | ExprKind::Binary("instanceof", _, class) => {
-                    std::ptr::eq(&**class, expr)
-                }
-                _ => false,
-            },
-            (parent, None) => matches!(parent, Parent::Class),
-        };
 
         // other files may construct it
         let is_constructor = binding.name.starts_with(char::is_uppercase)
@@ -263,7 +257,20 @@ impl<'a> Scopes<'a> {
                 .references
                 .iter()
                 .filter_map(|reference| reference.expr)
-                .any(is_use)
+                .any(|expr| self.is_used_as_class(expr))
+    }
+
+    fn is_used_as_class(&self, expr: &Expr) -> bool {
+        match (self.parent(expr), self.member_of(expr)) {
+            (_, Some(member)) => matches!(member.member(), Some((_, "prototype"))) || self.is_written(member),
+            (Parent::Expr(user), None) => match &user.kind {
+                ExprKind::New { callee: class, .. } | ExprKind::Binary(BinaryOp::Instanceof, _, class) => {
+                    std::ptr::eq(&**class, expr)
+                }
+                _ => false,
+            },
+            (parent, None) => matches!(parent, Parent::Class),
+        }
     }
 
     pub(crate) fn binding_at(&self, offset: usize) -> Option<BindingId> {
@@ -339,15 +346,13 @@ impl<'a> Scopes<'a> {
 
     /// The call of an expression, and its arguments.
     pub(crate) fn call_of(&self, expr: &Expr) -> Option<(&'a Expr, &'a [Expr])> {
-        match self.parent(expr) {
-            Parent::Expr(
-                call @ Expr {
-                    kind: ExprKind::Call { callee, args, .. },
-                    ..
-                },
-            ) if std::ptr::eq(&**callee, expr) => Some((call, args)),
-            _ => None,
-        }
+        let Parent::Expr(call) = self.parent(expr) else {
+            return None;
+        };
+        let ExprKind::Call { callee, args, .. } = &call.kind else {
+            return None;
+        };
+        std::ptr::eq(&**callee, expr).then_some((call, args))
     }
 
     /// The callee and the arguments of the call that has a function expression among its arguments.
@@ -376,7 +381,7 @@ impl<'a> Scopes<'a> {
         match self.parent(expr) {
             Parent::Expr(user) => match &user.kind {
                 ExprKind::Assign { value, .. } | ExprKind::Compound { value, .. } => !std::ptr::eq(&**value, expr),
-                ExprKind::Update { .. } | ExprKind::Unary("delete", _) => true,
+                ExprKind::Update { .. } | ExprKind::Unary(UnaryOp::Delete, _) => true,
                 _ => false,
             },
             parent => matches!(parent, Parent::Target),
@@ -401,28 +406,32 @@ impl<'a> Scopes<'a> {
 
     /// The arguments of all calls of a function; `None` if other files or functions may call it, too.
     pub(crate) fn calls(&self, function: &Function) -> Option<Vec<&'a [Expr]>> {
-        let arguments = |call: &'a Expr| match &call.kind {
+        let calls = self.call_exprs(function)?.into_iter();
+        let arguments = calls.map(|call| match &call.kind {
             ExprKind::Call { args, .. } => args.as_slice(),
             _ => &[],
-        };
-        Some(self.call_exprs(function)?.into_iter().map(arguments).collect())
+        });
+        Some(arguments.collect())
     }
 
     /// All calls of a function; `None` if other files or functions may call it, too.
     pub(crate) fn call_exprs(&self, function: &Function) -> Option<Vec<&'a Expr>> {
-        let binding = &self.bindings[self.name_of(function)?];
-        if !binding.is_constant() {
+        let id = self.name_of(function)?;
+        let binding = &self.bindings[id];
+        if !binding.is_constant() || self.is_exported(id) {
             return None;
         }
-        let is_exported = self.is_exported(self.name_of(function)?);
-        let calls = binding
+
+        // any use other than a call may pass the function on
+        binding
             .references
             .iter()
-            .map(|reference| Some(self.call_of(reference.expr?)?.0));
-        calls.collect::<Option<_>>().filter(|_| !is_exported)
+            .map(|reference| Some(self.call_of(reference.expr?)?.0))
+            .collect()
     }
 }
 
+/// Identifies a node of the tree, which is borrowed and so cannot move.
 fn address<T>(node: &T) -> usize {
     std::ptr::from_ref(node).addr()
 }

@@ -1,95 +1,104 @@
 //! The kinds of values that an expression can have.
 
-pub(crate) const UNDEFINED: u16 = 1;
-pub(crate) const NULL: u16 = 2;
-pub(crate) const NULLISH: u16 = UNDEFINED | NULL;
-pub(crate) const BOOL: u16 = 4;
-pub(crate) const INT: u16 = 8;
-/// All other numbers: fractions, NaN and infinity. Rhai compares and prints them differently.
-pub(crate) const FLOAT: u16 = 16;
-pub(crate) const NUMBER: u16 = INT | FLOAT;
-pub(crate) const STRING: u16 = 32;
-pub(crate) const ARRAY: u16 = 64;
-pub(crate) const OBJECT: u16 = 128;
-pub(crate) const FUNCTION: u16 = 256;
-/// Dates, patterns, sets, …
-pub(crate) const OTHER: u16 = 512;
-pub(crate) const PRIMITIVE: u16 = NULLISH | BOOL | NUMBER | STRING;
-const ANY: u16 = 1023;
+bitflags::bitflags! {
+    /// A set of JavaScript's kinds of values.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+    pub(crate) struct Kinds: u16 {
+        const UNDEFINED = 1 << 0;
+        const NULL = 1 << 1;
+        const BOOL = 1 << 2;
+        const INT = 1 << 3;
+        /// All other numbers: fractions, NaN and infinity. Rhai compares and prints them differently.
+        const FLOAT = 1 << 4;
+        const STRING = 1 << 5;
+        const ARRAY = 1 << 6;
+        const OBJECT = 1 << 7;
+        const FUNCTION = 1 << 8;
+        /// Dates, patterns, sets, …
+        const OTHER = 1 << 9;
+
+        const NULLISH = Self::UNDEFINED.bits() | Self::NULL.bits();
+        const NUMBER = Self::INT.bits() | Self::FLOAT.bits();
+        const PRIMITIVE = Self::NULLISH.bits() | Self::BOOL.bits() | Self::NUMBER.bits() | Self::STRING.bits();
+    }
+}
 
 /// The kinds that a value can have; none while the inference has not reached it.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub(crate) struct Type {
-    pub(crate) bits: u16,
+    pub(crate) kinds: Kinds,
     /// The kinds of the elements, if it is an array.
-    elements: u16,
+    elements: Kinds,
 }
 
 impl Type {
-    pub(crate) const fn of(bits: u16) -> Self {
-        Self {
-            bits,
-            elements: if bits & ARRAY == 0 { 0 } else { ANY },
-        }
+    pub(crate) const fn of(kinds: Kinds) -> Self {
+        let elements = if kinds.contains(Kinds::ARRAY) {
+            Kinds::all()
+        } else {
+            Kinds::empty()
+        };
+        Self { kinds, elements }
     }
 
     /// An array with elements of a type.
     pub(crate) fn list(element: Self) -> Self {
         Self {
-            bits: ARRAY,
-            elements: element.bits,
+            kinds: Kinds::ARRAY,
+            elements: element.kinds,
         }
     }
 
     pub(crate) fn any() -> Self {
-        Self::of(ANY)
+        Self::of(Kinds::all())
     }
 
     /// Returns whether it has nothing but these kinds.
-    pub(crate) fn is(self, bits: u16) -> bool {
-        self.bits != 0 && self.bits & !bits == 0
+    pub(crate) fn is(self, kinds: Kinds) -> bool {
+        !self.kinds.is_empty() && kinds.contains(self.kinds)
     }
 
-    pub(crate) fn may_be(self, bits: u16) -> bool {
-        self.bits == 0 || self.bits & bits != 0
+    pub(crate) fn may_be(self, kinds: Kinds) -> bool {
+        self.kinds.is_empty() || self.kinds.intersects(kinds)
     }
 
     /// Returns whether nothing is known about it, except that it may have a value.
     pub(crate) fn is_unknown(self) -> bool {
-        self.bits | NULLISH == ANY
+        (self.kinds | Kinds::NULLISH).is_all()
     }
 
     /// Returns whether Rhai converts it to a string as JavaScript does.
     pub(crate) fn is_plain_text(self) -> bool {
-        self.is(STRING | INT | BOOL)
+        self.is(Kinds::STRING | Kinds::INT | Kinds::BOOL)
     }
 
-    pub(super) fn without(self, bits: u16) -> Self {
+    pub(super) fn without(self, kinds: Kinds) -> Self {
         Self {
-            bits: self.bits & !bits,
+            kinds: self.kinds - kinds,
             ..self
         }
     }
 
     pub(crate) fn or(self, other: Self) -> Self {
         Self {
-            bits: self.bits | other.bits,
+            kinds: self.kinds | other.kinds,
             elements: self.elements | other.elements,
         }
     }
 
     /// The type of the values that a loop gets.
     pub(crate) fn element(self) -> Self {
-        match self.bits {
-            0 | STRING => self,
-            ARRAY => Self::of(self.elements),
+        match self.kinds {
+            kinds if kinds.is_empty() => self,
+            Kinds::STRING => self,
+            Kinds::ARRAY => Self::of(self.elements),
             _ => Self::any(),
         }
     }
 
     /// The type of a value to which other code can add elements.
     pub(super) fn with_any_elements(self) -> Self {
-        Self::of(self.bits)
+        Self::of(self.kinds)
     }
 }
 

@@ -1,16 +1,17 @@
 //! Type inference within a file. Nothing is known about members of objects and about values from other files.
+//!
+//! `kinds` has the types, `results` those of calls and well-known names; this file infers the others.
 
 mod kinds;
 mod results;
 
-pub(crate) use kinds::{
-    ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NULLISH, NUMBER, OBJECT, OTHER, PRIMITIVE, STRING, Type, UNDEFINED,
-};
-use results::builtin_type;
-
 use crate::numbers;
+use crate::operator::{BinaryOp, UnaryOp};
 use crate::scopes::{BindingId, FunctionId, Parent, Scopes, Source};
 use crate::syntax::{Body, Expr, ExprKind, Function, Pattern, Stmt, StmtKind, for_each_child};
+
+pub(crate) use kinds::{Kinds, Type};
+use results::builtin_type;
 
 /// The types of all names.
 pub(crate) struct Types<'a> {
@@ -42,13 +43,8 @@ const READING_MEMBERS: &[&str] = &["concat", "includes", "indexOf", "join", "len
 
 impl<'a> Types<'a> {
     pub(crate) fn of(scopes: &'a Scopes<'a>) -> Self {
-        let filled = |of: Type| Self {
-            scopes,
-            bindings: vec![of; scopes.bindings.len()],
-            results: vec![of; scopes.functions.len()],
-        };
-
-        let mut types = filled(Type::default());
+        // types depend on each other, also in cycles: begin with none, and infer until nothing changes
+        let mut types = Self::filled(scopes, Type::default());
         for _ in 0..MAX_ITERATIONS {
             let before = (types.bindings.clone(), types.results.clone());
             for (id, info) in scopes.functions.iter().enumerate() {
@@ -64,7 +60,15 @@ impl<'a> Types<'a> {
                 return types;
             }
         }
-        filled(Type::any())
+        Self::filled(scopes, Type::any())
+    }
+
+    fn filled(scopes: &'a Scopes<'a>, initial: Type) -> Self {
+        Self {
+            scopes,
+            bindings: vec![initial; scopes.bindings.len()],
+            results: vec![initial; scopes.functions.len()],
+        }
     }
 
     pub(crate) fn binding(&self, id: BindingId) -> Type {
@@ -72,31 +76,35 @@ impl<'a> Types<'a> {
     }
 
     fn binding_type(&self, id: BindingId) -> Type {
+        let sources = self.scopes.bindings[id].sources.iter();
+        let assigned: Type = sources.map(|source| self.source_type(id, *source)).collect();
+        if self.is_only_read(id) {
+            assigned
+        } else {
+            assigned.with_any_elements()
+        }
+    }
+
+    /// The type of the value that a variable gets from one of its sources.
+    fn source_type(&self, id: BindingId, source: Source<'a>) -> Type {
         let is_part = self.scopes.part_keys.contains_key(&id);
-        let source_type = |source: &Source<'a>| match *source {
+        match source {
             Source::Element(list) if is_part => self.part_of_element(id, Some(list)),
             Source::Argument(callback, 0) if is_part => self.part_of_element(id, self.receiver_of(callback)),
             Source::Argument(..) if is_part => Type::any(),
             Source::Value(value) => self.expr(value),
             Source::Element(list) => self.expr(list).element(),
-            Source::Key => Type::of(STRING),
-            Source::Function(_) | Source::Class => Type::of(FUNCTION),
+            Source::Key => Type::of(Kinds::STRING),
+            Source::Function(_) | Source::Class => Type::of(Kinds::FUNCTION),
             Source::Compound(operator, value) => arithmetic(
                 operator,
                 self.bindings[id],
-                value.map_or(Type::of(INT), |value| self.expr(value)),
+                value.map_or(Type::of(Kinds::INT), |value| self.expr(value)),
             ),
-            Source::Uninitialized => Type::of(UNDEFINED),
+            Source::Uninitialized => Type::of(Kinds::UNDEFINED),
             Source::Argument(function, at) => self.argument(function, at),
-            Source::Rest => Type::of(ARRAY),
+            Source::Rest => Type::of(Kinds::ARRAY),
             Source::Part(_) | Source::Caught | Source::Unknown => Type::any(),
-        };
-
-        let found: Type = self.scopes.bindings[id].sources.iter().map(source_type).collect();
-        if self.is_only_read(id) {
-            found
-        } else {
-            found.with_any_elements()
         }
     }
 
@@ -107,7 +115,7 @@ impl<'a> Types<'a> {
         };
         let is_entry = self.scopes.builtin(callee).as_deref() == Some("Object.entries");
         if is_entry && self.scopes.part_keys[&id] == ["0"] {
-            Type::of(STRING)
+            Type::of(Kinds::STRING)
         } else {
             Type::any()
         }
@@ -124,22 +132,26 @@ impl<'a> Types<'a> {
 
     /// Returns whether an array in a variable keeps its elements: no code changes it, and nothing else refers to it.
     fn is_only_read(&self, id: BindingId) -> bool {
-        let is_read = |expr: &Expr| match self.scopes.parent(expr) {
+        let references = &self.scopes.bindings[id].references;
+        references
+            .iter()
+            .all(|reference| reference.expr.is_some_and(|expr| self.is_read(expr)))
+    }
+
+    /// Returns whether a use of an array neither changes it nor passes it on.
+    fn is_read(&self, expr: &Expr) -> bool {
+        match self.scopes.parent(expr) {
             Parent::Stmt(stmt) => matches!(stmt.kind, StmtKind::ForEach { .. }),
             Parent::Expr(user) => match &user.kind {
                 ExprKind::Member { name, .. } => {
                     let mut names = ELEMENT_METHODS.iter().chain(READING_MEMBERS);
                     names.any(|reading| reading == name) && !self.scopes.is_written(user)
                 }
-                ExprKind::Index { index, .. } => self.expr(index).is(INT) && !self.scopes.is_written(user),
+                ExprKind::Index { index, .. } => self.expr(index).is(Kinds::INT) && !self.scopes.is_written(user),
                 _ => false,
             },
             _ => false,
-        };
-        self.scopes.bindings[id]
-            .references
-            .iter()
-            .all(|reference| reference.expr.is_some_and(is_read))
+        }
     }
 
     /// Returns the type of an argument if all calls of the function are known.
@@ -154,16 +166,16 @@ impl<'a> Types<'a> {
         };
 
         match declared.params.get(at) {
-            Some(Pattern::Default(_, default)) => passed.without(UNDEFINED).or(self.expr(default)),
+            Some(Pattern::Default(_, default)) => passed.without(Kinds::UNDEFINED).or(self.expr(default)),
             _ => passed,
         }
     }
 
     fn passed(&self, args: &[Expr], at: usize) -> Type {
-        if args.iter().any(|arg| matches!(arg.kind, ExprKind::Spread(_))) {
+        if args.iter().any(Expr::is_spread) {
             return Type::any();
         }
-        args.get(at).map_or(Type::of(UNDEFINED), |arg| self.expr(arg))
+        args.get(at).map_or(Type::of(Kinds::UNDEFINED), |arg| self.expr(arg))
     }
 
     fn callback_argument(&self, callee: &Expr, args: &[Expr], at: usize) -> Type {
@@ -181,11 +193,13 @@ impl<'a> Types<'a> {
         match (method, at) {
             ("reduce" | "reduceRight", 0) => self.accumulator(list, args),
             ("reduce" | "reduceRight", 1) | ("sort", 0 | 1) => list.element(),
-            ("replace", 0) => Type::of(STRING),
+            ("replace", 0) => Type::of(Kinds::STRING),
             (_, 0) if gets_elements => list.element(),
-            (_, 1) if gets_elements && lodash.is_some() && !list.is(ARRAY) => Type::of(STRING | INT),
+            (_, 1) if gets_elements && lodash.is_some() && !list.is(Kinds::ARRAY) => {
+                Type::of(Kinds::STRING | Kinds::INT)
+            }
             // a `Map` has keys of any type
-            (_, 1) if gets_elements && (method != "forEach" || list.is(ARRAY)) => Type::of(INT),
+            (_, 1) if gets_elements && (method != "forEach" || list.is(Kinds::ARRAY)) => Type::of(Kinds::INT),
             _ => Type::any(),
         }
     }
@@ -208,7 +222,7 @@ impl<'a> Types<'a> {
             .copied()
             .chain(reaches_end.then_some(None));
         values
-            .map(|value| value.map_or(Type::of(UNDEFINED), |value| self.expr(value)))
+            .map(|value| value.map_or(Type::of(Kinds::UNDEFINED), |value| self.expr(value)))
             .collect()
     }
 
@@ -223,70 +237,72 @@ impl<'a> Types<'a> {
 
         match &expr.kind {
             ExprKind::Name(_) => self.scopes.binding_of(expr).map_or(Type::any(), |id| self.binding(id)),
-            ExprKind::Undefined => Type::of(UNDEFINED),
-            ExprKind::Null => Type::of(NULL),
-            ExprKind::Bool(_) => Type::of(BOOL),
-            ExprKind::Number(literal) if numbers::value(literal).is_some_and(numbers::is_whole) => Type::of(INT),
-            ExprKind::Number(_) => Type::of(FLOAT),
-            ExprKind::Str(_) | ExprKind::Template(_) => Type::of(STRING),
-            ExprKind::Regex { .. } => Type::of(OTHER),
-            ExprKind::Function(_) | ExprKind::Class(_) => Type::of(FUNCTION),
-            ExprKind::Array(items) => {
-                let element = |item: &Option<Expr>| match item {
-                    Some(Expr {
-                        kind: ExprKind::Spread(list),
-                        ..
-                    }) => self.expr(list).element(),
-                    Some(item) => self.expr(item),
-                    None => Type::of(UNDEFINED),
-                };
-                Type::list(items.iter().map(element).collect())
-            }
-            ExprKind::Object(_) => Type::of(OBJECT),
-            ExprKind::Unary("!" | "delete", _) => Type::of(BOOL),
-            ExprKind::Unary("typeof", _) => Type::of(STRING),
-            ExprKind::Unary("void", _) => Type::of(UNDEFINED),
-            ExprKind::Unary("~", _) => Type::of(INT),
+            ExprKind::Undefined => Type::of(Kinds::UNDEFINED),
+            ExprKind::Null => Type::of(Kinds::NULL),
+            ExprKind::Bool(_) => Type::of(Kinds::BOOL),
+            ExprKind::Number(literal) if numbers::value(literal).is_some_and(numbers::is_whole) => Type::of(Kinds::INT),
+            ExprKind::Number(_) => Type::of(Kinds::FLOAT),
+            ExprKind::Str(_) | ExprKind::Template(_) => Type::of(Kinds::STRING),
+            ExprKind::Regex { .. } => Type::of(Kinds::OTHER),
+            ExprKind::Function(_) | ExprKind::Class(_) => Type::of(Kinds::FUNCTION),
+            ExprKind::Array(items) => Type::list(items.iter().map(|item| self.array_item(item.as_ref())).collect()),
+            ExprKind::Object(_) => Type::of(Kinds::OBJECT),
+            ExprKind::Unary(UnaryOp::Not | UnaryOp::Delete, _) => Type::of(Kinds::BOOL),
+            ExprKind::Unary(UnaryOp::Typeof, _) => Type::of(Kinds::STRING),
+            ExprKind::Unary(UnaryOp::Void, _) => Type::of(Kinds::UNDEFINED),
+            ExprKind::Unary(UnaryOp::BitNot, _) => Type::of(Kinds::INT),
             ExprKind::Unary(_, value) | ExprKind::Update { target: value, .. } => {
-                arithmetic("-", self.expr(value), Type::of(INT))
+                arithmetic(BinaryOp::Sub, self.expr(value), Type::of(Kinds::INT))
             }
-            ExprKind::Binary(operator, left, right) => self.binary(operator, left, right),
+            ExprKind::Binary(operator, left, right) => self.binary(*operator, left, right),
             ExprKind::Conditional(_, then, otherwise) => self.expr(then).or(self.expr(otherwise)),
             ExprKind::Assign { value, .. } => self.expr(value).with_any_elements(),
             ExprKind::Compound {
                 operator,
                 target,
                 value,
-            } => arithmetic(operator, self.expr(target), self.expr(value)),
+            } => arithmetic(*operator, self.expr(target), self.expr(value)),
             ExprKind::Member { object, name, .. } if name == "length" => {
                 // what is known to be something else has no length; of all else, the author expects one
-                let of = self.expr(object);
-                let is_length = of.bits == 0
-                    || of.is(STRING | ARRAY | NULLISH)
-                    || of.is_unknown() && !self.scopes.methods.contains("length");
-                if is_length { Type::of(INT) } else { Type::any() }
+                let object_type = self.expr(object);
+                let is_length = object_type.kinds.is_empty()
+                    || object_type.is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH)
+                    || object_type.is_unknown() && !self.scopes.methods.contains("length");
+                if is_length { Type::of(Kinds::INT) } else { Type::any() }
             }
-            ExprKind::Index { object, index, .. } if self.expr(index).is(INT) => {
-                self.expr(object).element().or(Type::of(UNDEFINED))
+            ExprKind::Index { object, index, .. } if self.expr(index).is(Kinds::INT) => {
+                self.expr(object).element().or(Type::of(Kinds::UNDEFINED))
             }
             ExprKind::Call { callee, args, .. } => self.call(callee, args),
             ExprKind::New { callee, .. } => match self.scopes.builtin(callee).as_deref() {
-                Some("Array") => Type::of(ARRAY),
-                Some("Date" | "RegExp" | "Set" | "Map") => Type::of(OTHER),
-                _ => Type::of(OBJECT | ARRAY | OTHER),
+                Some("Array") => Type::of(Kinds::ARRAY),
+                Some("Date" | "RegExp" | "Set" | "Map") => Type::of(Kinds::OTHER),
+                _ => Type::of(Kinds::OBJECT | Kinds::ARRAY | Kinds::OTHER),
             },
             ExprKind::Sequence(items) => items.last().map_or(Type::any(), |last| self.expr(last)),
             _ => Type::any(),
         }
     }
 
-    fn binary(&self, operator: &str, left: &Expr, right: &Expr) -> Type {
-        let is_positive = |literal: &str| numbers::value(literal).is_some_and(|value| value > 0.0);
+    /// The type of the elements that an item adds to an array literal; `None` is a hole.
+    fn array_item(&self, item: Option<&Expr>) -> Type {
+        let Some(item) = item else {
+            return Type::of(Kinds::UNDEFINED);
+        };
+        match &item.kind {
+            ExprKind::Spread(list) => self.expr(list).element(),
+            _ => self.expr(item),
+        }
+    }
+
+    fn binary(&self, operator: BinaryOp, left: &Expr, right: &Expr) -> Type {
         match (operator, &right.kind) {
-            ("==" | "===" | "!=" | "!==" | "<" | ">" | "<=" | ">=" | "in" | "instanceof", _) => Type::of(BOOL),
+            _ if operator.is_relation() => Type::of(Kinds::BOOL),
             // `n % 0` is NaN, and `n ** -1` a fraction
-            ("%" | "**", ExprKind::Number(literal)) if is_positive(literal) => {
-                arithmetic("*", self.expr(left), self.expr(right))
+            (BinaryOp::Rem | BinaryOp::Pow, ExprKind::Number(literal))
+                if numbers::value(literal).is_some_and(|value| value > 0.0) =>
+            {
+                arithmetic(BinaryOp::Mul, self.expr(left), self.expr(right))
             }
             _ => arithmetic(operator, self.expr(left), self.expr(right)),
         }
@@ -294,17 +310,20 @@ impl<'a> Types<'a> {
 }
 
 /// The type of the result of an operator.
-pub(crate) fn arithmetic(operator: &str, left: Type, right: Type) -> Type {
+pub(crate) fn arithmetic(operator: BinaryOp, left: Type, right: Type) -> Type {
     match operator {
-        "&&" => Type::of(left.bits & PRIMITIVE).or(right),
-        "||" | "??" => left.without(NULLISH).or(right),
-        "&" | "|" | "^" | "<<" | ">>" | ">>>" => Type::of(INT),
-        "+" if left.is(STRING) || right.is(STRING) => Type::of(STRING),
+        BinaryOp::And => Type::of(left.kinds & Kinds::PRIMITIVE).or(right),
+        BinaryOp::Or | BinaryOp::Coalesce => left.without(Kinds::NULLISH).or(right),
+        BinaryOp::BitAnd | BinaryOp::BitOr | BinaryOp::BitXor => Type::of(Kinds::INT),
+        BinaryOp::Shl | BinaryOp::Shr | BinaryOp::UnsignedShr => Type::of(Kinds::INT),
+        BinaryOp::Add if left.is(Kinds::STRING) || right.is(Kinds::STRING) => Type::of(Kinds::STRING),
         // a later iteration knows more
-        _ if left.bits == 0 || right.bits == 0 => Type::default(),
-        "+" | "-" | "*" if left.or(right).is(INT) => Type::of(INT),
-        "+" if !left.or(right).is(NUMBER | BOOL | NULLISH) => Type::of(STRING | NUMBER),
-        _ => Type::of(NUMBER),
+        _ if left.kinds.is_empty() || right.kinds.is_empty() => Type::default(),
+        BinaryOp::Add | BinaryOp::Sub | BinaryOp::Mul if left.or(right).is(Kinds::INT) => Type::of(Kinds::INT),
+        BinaryOp::Add if !left.or(right).is(Kinds::NUMBER | Kinds::BOOL | Kinds::NULLISH) => {
+            Type::of(Kinds::STRING | Kinds::NUMBER)
+        }
+        _ => Type::of(Kinds::NUMBER),
     }
 }
 
@@ -316,19 +335,21 @@ pub(crate) fn ends_with_return(body: &[Stmt]) -> bool {
             then,
             otherwise: Some(otherwise),
             ..
-        }) => {
-            let ends = |stmt: &Stmt| match &stmt.kind {
-                StmtKind::Block(body) => ends_with_return(body),
-                _ => ends_with_return(std::slice::from_ref(stmt)),
-            };
-            ends(then) && ends(otherwise)
-        }
+        }) => branch_ends_with_return(then) && branch_ends_with_return(otherwise),
+        // a declaration after the `return` is hoisted
         Some(StmtKind::Function(_)) => ends_with_return(&body[..body.len() - 1]),
         Some(StmtKind::While { test, body }) => matches!(test.kind, ExprKind::Bool(true)) && !has_break(body),
         Some(StmtKind::Try { body, handler, .. }) => {
             ends_with_return(body) && handler.as_ref().is_none_or(|handler| ends_with_return(&handler.body))
         }
         _ => false,
+    }
+}
+
+fn branch_ends_with_return(branch: &Stmt) -> bool {
+    match &branch.kind {
+        StmtKind::Block(body) => ends_with_return(body),
+        _ => ends_with_return(std::slice::from_ref(branch)),
     }
 }
 

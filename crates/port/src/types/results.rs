@@ -1,6 +1,6 @@
 //! Types of the results of calls, and of names of arangosh and JavaScript.
 
-use super::{ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NUMBER, OBJECT, STRING, Type, Types, UNDEFINED};
+use super::{Kinds, Type, Types};
 use crate::interface::Member;
 use crate::paths::Path;
 use crate::syntax::{Expr, ExprKind};
@@ -30,21 +30,21 @@ impl Types<'_> {
         match name {
             "toUpperCase" | "toLowerCase" | "trim" | "trimStart" | "trimEnd" | "substring" | "substr" | "replace"
             | "replaceAll" | "join" | "charAt" | "padStart" | "padEnd" | "repeat" | "toFixed" | "toISOString"
-            | "toString" => Type::of(STRING),
-            "indexOf" | "lastIndexOf" | "search" | "findIndex" | "localeCompare" | "push" => Type::of(INT),
-            "charCodeAt" | "getTime" => Type::of(NUMBER),
+            | "toString" => Type::of(Kinds::STRING),
+            "indexOf" | "lastIndexOf" | "search" | "findIndex" | "localeCompare" | "push" => Type::of(Kinds::INT),
+            "charCodeAt" | "getTime" => Type::of(Kinds::NUMBER),
             "includes" | "startsWith" | "endsWith" | "some" | "every" | "hasOwnProperty" | "test" | "has" => {
-                Type::of(BOOL)
+                Type::of(Kinds::BOOL)
             }
-            "forEach" => Type::of(UNDEFINED),
-            "split" => Type::list(Type::of(STRING)),
-            "match" | "exec" => Type::of(ARRAY | NULL),
+            "forEach" => Type::of(Kinds::UNDEFINED),
+            "split" => Type::list(Type::of(Kinds::STRING)),
+            "match" | "exec" => Type::of(Kinds::ARRAY | Kinds::NULL),
             "map" => Type::list(self.callback_result(args.first())),
-            "filter" | "slice" | "reverse" | "sort" | "splice" if object.bits & !ARRAY == 0 => object,
-            "filter" | "reverse" | "sort" | "splice" => Type::of(ARRAY),
-            "slice" | "concat" if object.is(ARRAY | STRING) => object.with_any_elements(),
-            "slice" => Type::of(ARRAY | STRING),
-            "find" | "pop" | "shift" => object.element().or(Type::of(UNDEFINED)),
+            "filter" | "slice" | "reverse" | "sort" | "splice" if Kinds::ARRAY.contains(object.kinds) => object,
+            "filter" | "reverse" | "sort" | "splice" => Type::of(Kinds::ARRAY),
+            "slice" | "concat" if object.is(Kinds::ARRAY | Kinds::STRING) => object.with_any_elements(),
+            "slice" => Type::of(Kinds::ARRAY | Kinds::STRING),
+            "find" | "pop" | "shift" => object.element().or(Type::of(Kinds::UNDEFINED)),
             "reduce" | "reduceRight" => self.accumulator(object, args),
             _ => Type::any(),
         }
@@ -67,44 +67,49 @@ impl Types<'_> {
             .map_or(Type::any(), |function| self.result(function))
     }
 
+    fn first_argument(&self, args: &[Expr]) -> Type {
+        args.first().map_or(Type::any(), |arg| self.expr(arg))
+    }
+
     fn path_result(&self, path: &Path, args: &[Expr]) -> Type {
-        let first = || args.first().map_or(Type::any(), |arg| self.expr(arg));
         if let Path::Member(module, name) = path
             && let Some(Member::Function(function)) = module.member(name)
         {
             return match function.result.as_str() {
-                "()" => Type::of(UNDEFINED),
-                "boolean" => Type::of(BOOL),
-                "string" => Type::of(STRING),
+                "()" => Type::of(Kinds::UNDEFINED),
+                "boolean" => Type::of(Kinds::BOOL),
+                "string" => Type::of(Kinds::STRING),
                 _ => Type::any(),
             };
         }
 
         match path.builtin().unwrap_or_default() {
-            "Object.keys" | "lodash.keys" => Type::list(Type::of(STRING)),
+            "Object.keys" | "lodash.keys" => Type::list(Type::of(Kinds::STRING)),
             "lodash.sortBy" | "lodash.filter" | "lodash.reject" | "lodash.uniq" | "lodash.difference"
-            | "lodash.without" => Type::list(first().element()),
+            | "lodash.without" => Type::list(self.first_argument(args).element()),
             "lodash.map" => Type::list(self.callback_result(args.get(1))),
             "Array" | "Array.from" | "Object.entries" | "Object.values" | "lodash.flatten" | "lodash.range"
-            | "lodash.values" => Type::of(ARRAY),
-            "Error" | "ArangoError" | "lodash.countBy" | "lodash.groupBy" => Type::of(OBJECT),
-            "String" | "encodeURIComponent" | "String.fromCharCode" => Type::of(STRING),
-            "JSON.stringify" if first().may_be(UNDEFINED | FUNCTION) => Type::of(STRING | UNDEFINED),
-            "JSON.stringify" => Type::of(STRING),
+            | "lodash.values" => Type::of(Kinds::ARRAY),
+            "Error" | "ArangoError" | "lodash.countBy" | "lodash.groupBy" => Type::of(Kinds::OBJECT),
+            "String" | "encodeURIComponent" | "String.fromCharCode" => Type::of(Kinds::STRING),
+            "JSON.stringify" if self.first_argument(args).may_be(Kinds::UNDEFINED | Kinds::FUNCTION) => {
+                Type::of(Kinds::STRING | Kinds::UNDEFINED)
+            }
+            "JSON.stringify" => Type::of(Kinds::STRING),
             "Boolean" | "isNaN" | "Array.isArray" | "lodash.has" | "lodash.includes" | "lodash.some"
-            | "lodash.every" => Type::of(BOOL),
-            path if path.starts_with("lodash.is") || path.starts_with("Number.is") => Type::of(BOOL),
+            | "lodash.every" => Type::of(Kinds::BOOL),
+            path if path.starts_with("lodash.is") || path.starts_with("Number.is") => Type::of(Kinds::BOOL),
             path if path == "print" || path.starts_with("console.") || path.starts_with("assertions.") => {
-                Type::of(UNDEFINED)
+                Type::of(Kinds::UNDEFINED)
             }
-            "lodash.size" | "lodash.indexOf" | "Date.now" => Type::of(INT),
+            "lodash.size" | "lodash.indexOf" | "Date.now" => Type::of(Kinds::INT),
             "Math.abs" | "Math.min" | "Math.max"
-                if !args.is_empty() && args.iter().map(|arg| self.expr(arg)).collect::<Type>().is(INT) =>
+                if !args.is_empty() && args.iter().map(|arg| self.expr(arg)).collect::<Type>().is(Kinds::INT) =>
             {
-                Type::of(INT)
+                Type::of(Kinds::INT)
             }
-            path if path.starts_with("Math.") => Type::of(NUMBER),
-            "Number" | "parseFloat" | "parseInt" | "Date.parse" => Type::of(NUMBER),
+            path if path.starts_with("Math.") => Type::of(Kinds::NUMBER),
+            "Number" | "parseFloat" | "parseInt" | "Date.parse" => Type::of(Kinds::NUMBER),
             _ => Type::any(),
         }
     }
@@ -112,8 +117,8 @@ impl Types<'_> {
 
 pub(super) fn builtin_type(path: &str) -> Type {
     match path {
-        "Infinity" | "NaN" => Type::of(FLOAT),
-        _ if path.starts_with("errors.") && path.ends_with(".code") => Type::of(INT),
+        "Infinity" | "NaN" => Type::of(Kinds::FLOAT),
+        _ if path.starts_with("errors.") && path.ends_with(".code") => Type::of(Kinds::INT),
         _ => Type::any(),
     }
 }

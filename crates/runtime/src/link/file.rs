@@ -10,8 +10,7 @@ use rhai::{
     Module, Position, Scope, ScriptFuncDef, Shared,
 };
 
-use super::Imports;
-use crate::script::resolver::CLOSURE_PREFIX;
+use super::{CLOSURE_PREFIX, Imports};
 use crate::{EngineResult, lock};
 
 /// The keyword in the body of a gateway.
@@ -160,25 +159,30 @@ impl File {
 
     /// Returns its public functions and the variables that it has exported so far, in the order of its text.
     pub fn declared_exports(&self) -> Vec<Export> {
-        let functions = self.overloads.values().filter_map(|numbers| {
-            let overloads = numbers.iter().map(|number| self.function(*number));
-            let public = overloads.filter(|function| function.access == FnAccess::Public);
-            let first = public.min_by_key(|function| function.body.start_position())?;
-            // the library has no variables for closures
-            let value = self.library.get_var(&first.name)?;
-            let position = first.body.start_position();
-            Some(Export {
-                name: first.name.clone(),
-                value,
-                is_function: true,
-                position,
-            })
-        });
-
+        let functions = self
+            .overloads
+            .values()
+            .filter_map(|numbers| self.function_export(numbers));
         let mut exports = lock(&self.variables).clone();
         exports.extend(functions);
         exports.sort_by_key(|export| export.position);
         exports
+    }
+
+    /// The export for the overloads of a function, at the position of the first public one.
+    fn function_export(&self, numbers: &[usize]) -> Option<Export> {
+        let overloads = numbers.iter().map(|number| self.function(*number));
+        let public = overloads.filter(|function| function.access == FnAccess::Public);
+        let first = public.min_by_key(|function| function.body.start_position())?;
+
+        // the library has no variables for closures
+        let value = self.library.get_var(&first.name)?;
+        Some(Export {
+            name: first.name.clone(),
+            value,
+            is_function: true,
+            position: first.body.start_position(),
+        })
     }
 
     /// Calls `observer` whenever [`Self::declared_exports`] has changed. Only the first observer counts.
@@ -196,6 +200,8 @@ impl File {
         let mut variables = lock(&self.variables);
         variables.retain(|known| known.name != variable.name);
         variables.push(variable);
+
+        // the observer reads the variables
         drop(variables);
         self.notify_observer();
     }
@@ -262,11 +268,11 @@ impl File {
 
         // besides the arguments it has the variables of a caller that uses `call!`
         let mut scope = std::mem::take(caller.scope_mut());
-        let take = |name: &ImmutableString| match scope.get_mut(name) {
-            Some(value) => value.take(),
-            None => scope.get(name).cloned().unwrap_or_default(),
-        };
-        let mut values: Vec<Dynamic> = function.params.iter().map(take).collect();
+        let mut values: Vec<Dynamic> = function
+            .params
+            .iter()
+            .map(|name| take_argument(&mut scope, name))
+            .collect();
 
         let engine = caller.engine();
         let this = caller.this_ptr_mut();
@@ -297,6 +303,7 @@ impl File {
         if let Some(imports) = environment.block_imports.last() {
             frame.global.extend(imports.iter().cloned());
         }
+        // the gateways are the second of the three libraries; see the documentation of `link`
         frame.global.lib[1] = gateways;
         frame.global.level = level;
         Some(frame)
@@ -319,6 +326,7 @@ impl File {
         let mut context = EvalContext::new(engine, global, caches, scope, None);
         let result = context.call_fn_raw(&function.name, is_method, is_method, &mut arguments);
 
+        // the frame is used again, so the imports of this call must go
         global.truncate_imports(self.top_level_imports.load(Ordering::Relaxed));
         lock(&self.environment).idle_frames.push(frame);
         result
@@ -379,6 +387,15 @@ impl File {
     }
 }
 
+/// Moves an argument out of the scope of a gateway. A constant cannot be moved, and is copied.
+fn take_argument(scope: &mut Scope<'_>, name: &str) -> Dynamic {
+    match scope.get_mut(name) {
+        Some(value) => value.take(),
+        None => scope.get(name).cloned().unwrap_or_default(),
+    }
+}
+
+/// A copy of a module with only `levels` levels of sub-modules.
 fn pruned(module: &Module, levels: usize) -> Module {
     let mut copy = Module::new();
     copy.set_id(module.id().unwrap_or_default());

@@ -79,9 +79,9 @@ impl<'a> LinkedFunction<'a> {
         } = self;
 
         let function = file.function(number);
-        let all = pointer.curry().iter().cloned().chain(arguments);
-        let all = all.chain(std::iter::repeat(Dynamic::UNIT));
-        let mut values: Vec<Dynamic> = all.take(function.params.len()).collect();
+        let padded = pointer.curry().iter().cloned().chain(arguments);
+        let padded = padded.chain(std::iter::repeat(Dynamic::UNIT));
+        let mut values: Vec<Dynamic> = padded.take(function.params.len()).collect();
 
         let imports = caller.block_imports(call.global_runtime_state());
         let result = caller.with_block_imports(imports, || {
@@ -138,7 +138,9 @@ pub fn call_new_gateway(
     resolver.linker.refresh(context.global_runtime_state_mut());
 
     // the caller's cache may remember that the function is missing
-    let (engine, mut caches, mut scope) = (context.engine(), Caches::new(), Scope::new());
+    let mut caches = Caches::new();
+    let mut scope = Scope::new();
+    let engine = context.engine();
     let global = context.global_runtime_state_mut();
     let mut context = EvalContext::new(engine, global, &mut caches, &mut scope, None);
     context.call_fn_raw(name, is_method, is_method, arguments).map(Some)

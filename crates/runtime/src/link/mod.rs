@@ -17,16 +17,20 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
-use file::{ENTER, FILE_NUMBER};
-pub use file::{Export, File, written_name};
-pub use function::{LinkedFunction, call_new_gateway};
-pub(crate) use prepare::Usage;
 use rhai::{
     AST, ASTFlags, CustomExpr, Dynamic, Engine, EvalAltResult, EvalContext, Expr, Expression, FnPtr,
     GlobalRuntimeState, ImmutableString, Module, NativeCallContext, Position, Scope, Shared, Stmt,
 };
 
 use crate::{EngineResult, NativeContext, lock};
+use file::{ENTER, FILE_NUMBER};
+
+pub use file::{Export, File, written_name};
+pub use function::{LinkedFunction, call_new_gateway};
+pub(crate) use prepare::Usage;
+
+/// Prefix of the engine's names for closures.
+pub const CLOSURE_PREFIX: &str = "anon$";
 
 /// Key of the statement that records the state of a file. Scripts cannot write it.
 const RECORD: &str = "record$";
@@ -72,6 +76,22 @@ impl Files {
             .extend(file.overloads.keys().map(|name| (name.clone(), file.number)));
     }
 
+    /// Makes `script` the running script. The gateways are built anew, without those of the former one.
+    fn replace_script(&mut self, script: &Arc<File>) {
+        self.script = Some(Arc::clone(script));
+
+        let mut gateways = Module::new();
+        gateways.set_sub_module(SCRIPT_MODULE, Shared::clone(&script.library));
+        self.gateways = gateways.into();
+        self.owners.clear();
+
+        for file in self.all().cloned().collect::<Vec<_>>() {
+            // the caches may hold gateways of the former script
+            file.clear_caches();
+            self.add_gateways(&file);
+        }
+    }
+
     fn get(&self, number: usize) -> Option<&Arc<File>> {
         match number {
             SCRIPT => self.script.as_ref(),
@@ -83,6 +103,11 @@ impl Files {
     fn owner(&self, name: &str) -> Option<(&Arc<File>, &[usize])> {
         let file = self.get(*self.owners.get(name)?)?;
         Some((file, file.overloads.get(name)?))
+    }
+
+    /// The file that was loaded last under the id of `exports`.
+    fn module_with_id(&self, exports: &Module) -> Option<&Arc<File>> {
+        self.modules.iter().rev().find(|file| exports.id() == Some(&file.name))
     }
 
     fn all(&self) -> impl Iterator<Item = &Arc<File>> {
@@ -171,16 +196,13 @@ impl Linker {
             self.publish(&files);
         }
 
+        // no lock is held while the module runs: its imports load further ones
         let mut scope = Scope::new();
         engine.run_ast_with_scope(&mut scope, &with_records(ast, &file, Imports::new()))?;
 
         // as in Rhai, the imports of a module are its sub-modules
         let files = lock(&self.files);
-        let exports_of = |import: &Module| {
-            let mut modules = files.modules.iter().rev();
-            modules.find(|file| import.id() == Some(&file.name))?.exports()
-        };
-        Ok(file.finish(scope, exports_of))
+        Ok(file.finish(scope, |import| files.module_with_id(import)?.exports()))
     }
 
     /// Returns the exports of a module as they are imported: with only those levels of sub-modules that files name.
@@ -189,8 +211,9 @@ impl Linker {
     pub fn view(&self, exports: &Shared<Module>) -> Shared<Module> {
         let nesting = self.nesting.load(Ordering::Relaxed);
         let files = lock(&self.files);
-        let file = files.modules.iter().rev().find(|file| exports.id() == Some(&file.name));
-        file.and_then(|file| file.view(nesting))
+        files
+            .module_with_id(exports)
+            .and_then(|file| file.view(nesting))
             .unwrap_or_else(|| Shared::clone(exports))
     }
 
@@ -208,18 +231,21 @@ impl Linker {
     #[inline]
     pub fn variable(&self, name: &str, index: usize, context: &mut EvalContext) -> Option<Dynamic> {
         let global = context.global_runtime_state_mut();
+        // only a linked file has three libraries
         if global.lib.len() < 3 {
             return None;
         }
 
         // a callback runs in a copy of the state, so that its imports are unknown to its caller
         self.refresh(global);
+        // an index means that the parser has found a declaration of the variable
         if index > 0 || context.scope().contains(name) {
             return None;
         }
         context.global_runtime_state().lib[0].get_var(name)
     }
 
+    /// Lets [`Self::refresh`] see that the gateways have changed.
     fn publish(&self, files: &Files) {
         self.gateways_address
             .store(Arc::as_ptr(&files.gateways).addr(), Ordering::Relaxed);
@@ -237,12 +263,11 @@ impl Linker {
             } => {
                 // a script that is reduced to its functions lacks most variables
                 if let Some(value) = context.scope().get(variable).map(Dynamic::flatten_clone) {
-                    let (name, position) = (alias.clone(), *position);
                     record.file.add_variable(Export {
-                        name,
+                        name: alias.clone(),
                         value,
                         is_function: false,
-                        position,
+                        position: *position,
                     });
                 }
                 return;
@@ -254,19 +279,11 @@ impl Linker {
         record.file.set_state(global);
     }
 
+    /// The first statement of a file: gives the run its constants, imports and stack of libraries.
     fn begin(&self, context: &mut EvalContext, file: &Arc<File>, inherited: &Imports) {
         let mut files = lock(&self.files);
         if file.number == SCRIPT && !files.script.as_ref().is_some_and(|old| Arc::ptr_eq(old, file)) {
-            files.script = Some(Arc::clone(file));
-            let mut gateways = Module::new();
-            gateways.set_sub_module(SCRIPT_MODULE, Shared::clone(&file.library));
-            files.gateways = gateways.into();
-            files.owners.clear();
-            for file in files.all().cloned().collect::<Vec<_>>() {
-                // the caches may hold gateways of the former script
-                file.clear_caches();
-                files.add_gateways(&file);
-            }
+            files.replace_script(file);
             self.publish(&files);
         }
 
@@ -288,18 +305,16 @@ impl Linker {
 
     /// The body of a gateway; `numbers` are those of the file and of its function.
     fn enter(&self, context: &mut EvalContext, numbers: &[Expression]) -> EngineResult<Dynamic> {
-        let number = |index: usize| {
-            let number = numbers.get(index)?.get_literal_value::<rhai::INT>()?;
-            usize::try_from(number).ok()
-        };
         let global = context.global_runtime_state();
         let caller = file_number(global);
 
         let files = lock(&self.files);
-        let [caller, file] = [caller, number(0)].map(|number| files.get(number?).cloned());
+        let [caller, file] = [caller, number_at(numbers, 0)].map(|number| files.get(number?).cloned());
         let gateways = Shared::clone(&files.gateways);
         drop(files);
-        let (Some(file), Some(function)) = (file, number(1)) else {
+
+        // only a script that writes the keyword itself can have other numbers
+        let (Some(file), Some(function)) = (file, number_at(numbers, 1)) else {
             return Err(format!("'{ENTER}' is a reserved word").into());
         };
 
@@ -310,9 +325,16 @@ impl Linker {
             }
             None => file.call(function, gateways, context),
         };
+        // the call may have loaded modules
         self.refresh(context.global_runtime_state_mut());
         result
     }
+}
+
+/// One of the integer literals in the body of a gateway.
+fn number_at(numbers: &[Expression], index: usize) -> Option<usize> {
+    let number = numbers.get(index)?.get_literal_value::<rhai::INT>()?;
+    usize::try_from(number).ok()
 }
 
 /// The number of the file whose code runs in `global`, if it is linked.
@@ -329,30 +351,32 @@ pub fn calling_file(call: &NativeCallContext) -> Option<Arc<File>> {
 
 /// Returns a script with a [`RECORD`] statement at its beginning, after each export, and after each run of imports.
 fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
-    let record = |event| {
-        let custom = CustomExpr {
-            inputs: Default::default(),
-            tokens: [RECORD.into()].into_iter().collect(),
-            state: Dynamic::from(Record {
-                file: Arc::clone(file),
-                event,
-            }),
-            scope_may_be_changed: false,
-            self_terminated: true,
-        };
-        Stmt::Expr(Box::new(Expr::Custom(Box::new(custom), Position::NONE)))
-    };
-
-    let mut statements = vec![record(Event::Begin(inherited))];
-    let is_import = |statement: &Stmt| matches!(statement, Stmt::Import(..));
-    for run in ast.statements().chunk_by(|a, b| is_import(a) && is_import(b)) {
+    let mut statements = vec![record_statement(file, Event::Begin(inherited))];
+    for run in ast
+        .statements()
+        .chunk_by(|a, b| matches!((a, b), (Stmt::Import(..), Stmt::Import(..))))
+    {
         statements.extend_from_slice(run);
-        statements.extend(event_of(&run[0]).map(record));
+        statements.extend(event_of(&run[0]).map(|event| record_statement(file, event)));
     }
 
     let mut linked = AST::new(statements, Shared::clone(&file.library));
     linked.set_source(file.name.clone());
     linked
+}
+
+fn record_statement(file: &Arc<File>, event: Event) -> Stmt {
+    let custom = CustomExpr {
+        inputs: Default::default(),
+        tokens: [RECORD.into()].into_iter().collect(),
+        state: Dynamic::from(Record {
+            file: Arc::clone(file),
+            event,
+        }),
+        scope_may_be_changed: false,
+        self_terminated: true,
+    };
+    Stmt::Expr(Box::new(Expr::Custom(Box::new(custom), Position::NONE)))
 }
 
 fn event_of(statement: &Stmt) -> Option<Event> {
@@ -403,6 +427,8 @@ pub(crate) fn register_functions(module: &mut Module) {
         let pointer = libraries.find_map(|library| library.get_var_value::<FnPtr>(&name));
         pointer.map_or_else(|| FnPtr::new(name), Ok)
     });
+
+    // scripts see the name of a function, not that of its gateway
     module.set_native_fn("to_string", |pointer: FnPtr| {
         Ok(format!("Fn({})", written_name(pointer.fn_name())))
     });

@@ -84,14 +84,8 @@ impl Linker {
         let usage = Usage::of(&ast);
         self.nesting.fetch_max(usage.nesting, Ordering::Relaxed);
 
-        let parse = |text: &str| {
-            self.renames_pointers.store(true, Ordering::Relaxed);
-            let parsed = parse(text);
-            self.renames_pointers.store(false, Ordering::Relaxed);
-            parsed
-        };
         if usage.has_named_pointers {
-            ast = parse(text)?;
+            ast = self.with_renamed_pointers(|| parse(text))?;
         }
 
         // Rhai names a closure after its text and position. If another file has the same one at the same position,
@@ -102,13 +96,25 @@ impl Linker {
             if places.is_empty() {
                 break;
             }
+
+            // from the end, so that a blank does not move the places that are still to come
             places.sort_unstable_by_key(|place| (place.line(), place.position()));
-            places.iter().rev().for_each(|place| insert_blank(&mut shifted, *place));
-            ast = parse(&shifted)?;
+            for place in places.into_iter().rev() {
+                insert_blank(&mut shifted, place);
+            }
+            ast = self.with_renamed_pointers(|| parse(&shifted))?;
         }
 
         ast.set_source(name);
         Ok(ast)
+    }
+
+    /// Runs `parse` while [`Self::token`] replaces `Fn` by [`POINTER_TO`].
+    fn with_renamed_pointers<T>(&self, parse: impl FnOnce() -> T) -> T {
+        self.renames_pointers.store(true, Ordering::Relaxed);
+        let parsed = parse();
+        self.renames_pointers.store(false, Ordering::Relaxed);
+        parsed
     }
 
     /// For `Engine::on_parse_token`.

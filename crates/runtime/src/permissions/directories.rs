@@ -19,16 +19,21 @@ pub enum FinalSymlink {
     Keep,
 }
 
+/// Adds the components of a path to a stack, the first one on top.
+fn push_components(stack: &mut Vec<OsString>, path: &Path) {
+    stack.extend(path.components().rev().map(|part| part.as_os_str().to_owned()));
+}
+
 /// Resolves all symlinks and `..`. Missing components are kept.
 pub(super) fn resolve_symlinks(path: &Path, last: FinalSymlink) -> io::Result<PathBuf> {
     let mut remaining: Vec<OsString> = Vec::new();
-    let push = |remaining: &mut Vec<OsString>, path: &Path| {
-        remaining.extend(path.components().rev().map(|part| part.as_os_str().to_owned()));
-    };
-    push(&mut remaining, &std::path::absolute(path)?);
+    push_components(&mut remaining, &std::path::absolute(path)?);
+
     // a trailing slash follows the link
     let has_trailing_slash = path.as_os_str().as_encoded_bytes().ends_with(b"/");
-    let (mut real, mut links) = (PathBuf::new(), 0);
+
+    let mut real = PathBuf::new();
+    let mut links = 0;
     while let Some(part) = remaining.pop() {
         match Path::new(&part).components().next() {
             Some(Component::ParentDir) => {
@@ -51,7 +56,8 @@ pub(super) fn resolve_symlinks(path: &Path, last: FinalSymlink) -> io::Result<Pa
             }
             let target = std::fs::read_link(&real)?;
             real.pop();
-            push(&mut remaining, &target);
+            // an absolute target begins with the root, which replaces `real` when it is pushed
+            push_components(&mut remaining, &target);
         }
     }
 
@@ -88,7 +94,7 @@ mod tests {
             self.folder.path().join(name)
         }
 
-        fn takes(&self, name: &str, last: FinalSymlink) -> bool {
+        fn permits(&self, name: &str, last: FinalSymlink) -> bool {
             self.run.permitted_path(&self.path(name), last).is_ok()
         }
     }
@@ -97,7 +103,7 @@ mod tests {
     fn paths_below_a_directory_are_inside() {
         let tree = tree();
         for name in ["root", "root/", "root/sub/new", "root/sub/../x", "root/none/of/these"] {
-            assert!(tree.takes(name, FinalSymlink::Follow), "{name}");
+            assert!(tree.permits(name, FinalSymlink::Follow), "{name}");
         }
     }
 
@@ -111,7 +117,7 @@ mod tests {
             "root-independent/x",
             "root/..",
         ] {
-            assert!(!tree.takes(name, FinalSymlink::Follow), "{name}");
+            assert!(!tree.permits(name, FinalSymlink::Follow), "{name}");
         }
     }
 
@@ -130,23 +136,31 @@ mod tests {
             "root/up/secret",
             "root/up/new",
         ] {
-            assert!(!tree.takes(name, FinalSymlink::Follow), "{name}");
+            assert!(!tree.permits(name, FinalSymlink::Follow), "{name}");
         }
-        assert!(tree.takes("root/link", FinalSymlink::Keep), "the link itself is inside");
-        assert!(!tree.takes("root/up/secret", FinalSymlink::Keep), "its folder is not");
-        assert!(!tree.takes("root/up/", FinalSymlink::Keep), "a slash follows the link");
+
+        assert!(
+            tree.permits("root/link", FinalSymlink::Keep),
+            "the link itself is inside"
+        );
+        assert!(!tree.permits("root/up/secret", FinalSymlink::Keep), "its folder is not");
+        assert!(
+            !tree.permits("root/up/", FinalSymlink::Keep),
+            "a slash follows the link"
+        );
     }
 
     #[test]
     fn symlinks_inside_are_followed() {
         let tree = tree();
         symlink("sub", tree.path("root/alias")).unwrap();
-        let found = tree
+
+        let permitted = tree
             .run
             .permitted_path(&tree.path("root/alias/file"), FinalSymlink::Follow);
 
         assert_eq!(
-            *found.unwrap(),
+            *permitted.unwrap(),
             tree.path("root/sub/file")
                 .canonicalize()
                 .unwrap_or(tree.folder.path().canonicalize().unwrap().join("root/sub/file"))

@@ -14,13 +14,14 @@ use std::sync::Arc;
 
 use agencysh_client::http::{AllowedHosts, HostPattern};
 use agencysh_client::is_read_only_request;
-pub use directories::FinalSymlink;
-use directories::resolve_symlinks;
-pub use permitted_path::PermittedPath;
-pub use temp_directory::{TempDirectory, temp_directory};
 
 use crate::NativeContext;
 use crate::prelude::*;
+use directories::resolve_symlinks;
+
+pub use directories::FinalSymlink;
+pub use permitted_path::PermittedPath;
+pub use temp_directory::{TempDirectory, temp_directory};
 
 /// A permission of scripts; computation and requests to the target need none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,58 +54,65 @@ impl Permission {
 
     /// The command-line option that revokes or restricts the permission.
     pub fn option(self) -> &'static str {
-        self.texts()[0]
+        match self {
+            Self::Files => "--fs-root",
+            Self::Network => "--no-net",
+            Self::Ports => "--no-port-test",
+            Self::Environment => "--env",
+            Self::Processes => "--no-exec",
+            Self::AgencyWrites => "--read-only",
+        }
     }
 
-    /// Command-line option; subject, kind and hint of the error.
-    fn texts(self) -> [&'static str; 4] {
+    fn denial(self) -> Denial {
         match self {
-            Self::Files => [
-                "--fs-root",
-                "file access",
-                "permission.files",
-                "name its folder with --fs-root",
-            ],
-            Self::Network => [
-                "--no-net",
-                "network access",
-                "permission.network",
-                "name the server with --endpoint or --net, or remove --no-net",
-            ],
-            Self::Ports => [
-                "--no-port-test",
-                "testing ports",
-                "permission.ports",
-                "remove --no-net and --no-port-test",
-            ],
-            Self::Environment => [
-                "--env",
-                "access to the environment",
-                "permission.environment",
-                "name the variable with --env",
-            ],
-            Self::Processes => [
-                "--no-exec",
-                "control of processes and servers",
-                "permission.processes",
-                "remove --no-exec",
-            ],
-            Self::AgencyWrites => [
-                "--read-only",
-                "writing to the agency",
-                "permission.agency_writes",
-                "remove --read-only",
-            ],
+            Self::Files => Denial {
+                subject: "file access",
+                kind: "permission.files",
+                hint: "name its folder with --fs-root",
+            },
+            Self::Network => Denial {
+                subject: "network access",
+                kind: "permission.network",
+                hint: "name the server with --endpoint or --net, or remove --no-net",
+            },
+            Self::Ports => Denial {
+                subject: "testing ports",
+                kind: "permission.ports",
+                hint: "remove --no-net and --no-port-test",
+            },
+            Self::Environment => Denial {
+                subject: "access to the environment",
+                kind: "permission.environment",
+                hint: "name the variable with --env",
+            },
+            Self::Processes => Denial {
+                subject: "control of processes and servers",
+                kind: "permission.processes",
+                hint: "remove --no-exec",
+            },
+            Self::AgencyWrites => Denial {
+                subject: "writing to the agency",
+                kind: "permission.agency_writes",
+                hint: "remove --read-only",
+            },
         }
     }
 
     /// Returns the error for a missing permission; `object` is the file, host or variable.
     pub fn denied(self, object: Option<&str>) -> NativeError {
-        let [_, subject, kind, hint] = self.texts();
+        let Denial { subject, kind, hint } = self.denial();
         let subject = object.map_or_else(|| subject.to_owned(), |object| format!("{subject} ('{object}')"));
         let message = format!("{subject} is not allowed in this run; {hint}, or permit it where the host is built");
-        NativeError::arango(kind, 11, message)
+        NativeError::arango(kind, ErrorCode::Forbidden, message)
     }
+}
+
+/// The parts of the error for a missing permission.
+struct Denial {
+    subject: &'static str,
+    kind: &'static str,
+    hint: &'static str,
 }
 
 /// Permissions of scripts beyond computing and requests to their target.
@@ -167,6 +175,7 @@ impl Permissions {
     /// Grants a permission completely.
     #[must_use]
     pub fn allow(self, permission: Permission) -> Self {
+        // `deny` also removes the restrictions of the permission
         let mut permissions = self.deny(permission);
         permissions.granted.insert(permission);
         permissions
@@ -204,7 +213,9 @@ impl Permissions {
         Ok(self)
     }
 
-    /// Restricts network access to these servers (`HOST`, `HOST:PORT`, `*.DOMAIN`, `[IPV6]:PORT`, `unix:PATH`); call it again for more.
+    /// Restricts network access to these servers; call it again for more.
+    ///
+    /// A pattern is `HOST`, `HOST:PORT`, `*.DOMAIN`, `[IPV6]:PORT` or `unix:PATH`.
     ///
     /// # Errors
     /// The pattern is invalid.
@@ -215,7 +226,9 @@ impl Permissions {
         Ok(self)
     }
 
-    /// Restricts access to this environment variable, or with a trailing `*` to all with this prefix; call it again for more.
+    /// Restricts access to this environment variable; call it again for more.
+    ///
+    /// A trailing `*` stands for all variables with this prefix.
     #[must_use]
     pub fn variable(mut self, name: impl Into<String>) -> Self {
         self.granted.insert(Permission::Environment);
@@ -259,7 +272,11 @@ impl NativeContext {
             return Ok(());
         }
         let message = format!("a simulated run cannot use {what}: choose the backend embedded or processes");
-        Err(NativeError::arango("simulation.unsupported", 9, message))
+        Err(NativeError::arango(
+            "simulation.unsupported",
+            ErrorCode::NotImplemented,
+            message,
+        ))
     }
 
     /// Checks file access and returns the path to use instead of `path`.
@@ -278,9 +295,7 @@ impl NativeContext {
     /// # Errors
     /// Number 11 for a link to a file that the run may not read.
     pub fn permitted_host_path(&self, path: &Path) -> Result<PermittedPath> {
-        let is_replaceable =
-            |path: &Path| path.file_name().is_some() && self.path_in_roots(path, FinalSymlink::Keep).is_ok();
-        if path.ancestors().any(is_replaceable) {
+        if path.ancestors().any(|ancestor| self.is_replaceable(ancestor)) {
             return self.permitted_path(path, FinalSymlink::Follow);
         }
         Ok(PermittedPath::new(path.to_owned()))
@@ -295,6 +310,12 @@ impl NativeContext {
             .build()
     }
 
+    /// Returns whether a script may put a link in the place of `path`.
+    fn is_replaceable(&self, path: &Path) -> bool {
+        path.file_name().is_some() && self.path_in_roots(path, FinalSymlink::Keep).is_ok()
+    }
+
+    /// Checks that a path is inside of the permitted folders. Where there are such, the result is the resolved path.
     fn path_in_roots(&self, path: &Path, last: FinalSymlink) -> Result<PathBuf> {
         self.require(Permission::Files)?;
 
@@ -304,7 +325,8 @@ impl NativeContext {
 
         let real = resolve_symlinks(path, last).map_err(|error| {
             let message = format!("{error}: while following {}", path.display());
-            NativeError::arango("fs.failed", 2, message).with_context("path", path.to_string_lossy().into_owned())
+            NativeError::arango("fs.failed", ErrorCode::SysError, message)
+                .with_context("path", path.to_string_lossy().into_owned())
         })?;
 
         let temporary = self.extension::<TempDirectory>().path();
@@ -358,18 +380,16 @@ impl NativeContext {
         }
     }
 
-    /// Like [`Self::check_send`] for a known ArangoDB server, where other paths, such as Foxx services, can write as well.
+    /// Like [`Self::check_send`] for a known ArangoDB server, where other paths can write as well: Foxx services, say.
     pub fn check_send_to_arangodb(&self, method: &str, target: &str) -> Result<()> {
-        let controls = || SERVER_CONTROL.iter().any(|path| may_match_path(target, path));
-        if !self.permissions.includes(Permission::Processes) && !is_safe_method(method) && controls() {
+        if !self.permissions.includes(Permission::Processes) && !is_safe_method(method) && may_control_server(target) {
             return Err(Permission::Processes.denied(Some(target)));
         }
 
         if !self.permissions.includes(Permission::AgencyWrites) && !is_read_only_request(method, target) {
-            Err(Permission::AgencyWrites.denied(Some(target)))
-        } else {
-            Ok(())
+            return Err(Permission::AgencyWrites.denied(Some(target)));
         }
+        Ok(())
     }
 
     /// Returns whether redirects may be followed: they could turn an allowed POST into a write or a shutdown.
@@ -389,13 +409,9 @@ impl NativeContext {
 
     /// Returns whether the run may access this environment variable.
     pub fn can_read_variable(&self, name: &str) -> bool {
-        let matches = |pattern: &String| match pattern.strip_suffix('*') {
-            Some(start) => name.starts_with(start),
-            None => pattern == name,
-        };
-        let names = &self.permissions.environment;
+        let patterns = self.permissions.environment.as_ref();
         self.permissions.includes(Permission::Environment)
-            && names.as_ref().is_none_or(|names| names.iter().any(matches))
+            && patterns.is_none_or(|patterns| patterns.iter().any(|pattern| matches_variable(pattern, name)))
     }
 }
 
@@ -413,6 +429,13 @@ pub fn resolve_no_follow(run: &Run, path: &str) -> Result<PermittedPath> {
     run.permitted_path(Path::new(path), FinalSymlink::Keep)
 }
 
+fn matches_variable(pattern: &str, name: &str) -> bool {
+    match pattern.strip_suffix('*') {
+        Some(prefix) => name.starts_with(prefix),
+        None => pattern == name,
+    }
+}
+
 /// Returns whether an HTTP method is safe.
 fn is_safe_method(method: &str) -> bool {
     matches!(method.to_ascii_uppercase().as_str(), "GET" | "HEAD" | "OPTIONS")
@@ -428,6 +451,10 @@ const SERVER_CONTROL: [&[&str]; 4] = [
     &["_admin", "debug"],
     &["_api", "batch"],
 ];
+
+fn may_control_server(url: &str) -> bool {
+    SERVER_CONTROL.iter().any(|path| may_match_path(url, path))
+}
 
 /// Returns whether a server could interpret the path of `url` as one that contains the segments `segments`.
 ///
@@ -460,7 +487,7 @@ fn may_match_path(url: &str, segments: &[&str]) -> bool {
 fn is_environ(path: &Path) -> bool {
     use nix::sys::statfs::{PROC_SUPER_MAGIC, statfs};
     path.file_name().is_some_and(|name| name == "environ")
-        && statfs(path).is_ok_and(|found| found.filesystem_type() == PROC_SUPER_MAGIC)
+        && statfs(path).is_ok_and(|status| status.filesystem_type() == PROC_SUPER_MAGIC)
 }
 
 #[cfg(not(target_os = "linux"))]
@@ -471,6 +498,12 @@ fn is_environ(_path: &Path) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn run_without(permission: Permission) -> Arc<NativeContext> {
+        NativeContext::builder()
+            .permissions(Permissions::all().deny(permission))
+            .build()
+    }
 
     #[test]
     fn a_trailing_star_matches_any_suffix() {
@@ -485,12 +518,9 @@ mod tests {
 
     #[test]
     fn encoded_paths_of_arangodb_endpoints_are_recognized() {
-        let run = |permission| {
-            NativeContext::builder()
-                .permissions(Permissions::all().deny(permission))
-                .build()
-        };
-        let (reads, starts_nothing) = (run(Permission::AgencyWrites), run(Permission::Processes));
+        let reads = run_without(Permission::AgencyWrites);
+        let starts_nothing = run_without(Permission::Processes);
+
         for path in [
             "/_api/agency/write",
             "//_api//agency/write?x=1",

@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, Once, PoisonError};
 
-use agencysh_client::process_identity::{has_ended, own_identity};
+use agencysh_os::process_identity::{has_ended, own_identity};
 
 use super::resolve_symlinks;
 use crate::prelude::*;
@@ -55,8 +55,7 @@ impl TempDirectory {
 
     /// The path of the directory; `None` before its first use unless it is configured.
     pub(super) fn path(&self) -> Option<PathBuf> {
-        let created = || lock(&self.created).clone();
-        self.configured.clone().or_else(created)
+        self.configured.clone().or_else(|| lock(&self.created).clone())
     }
 }
 
@@ -87,6 +86,7 @@ fn remove_abandoned(parent: &Path) {
 pub fn temp_directory(run: &Run) -> Result<PathBuf> {
     run.require(Permission::Files)?;
     let directory = run.extension::<TempDirectory>();
+    // a script may have replaced the directory by a link
     if let Some(path) = directory.path() {
         run.permitted_path(&path, FinalSymlink::Follow)?;
     }

@@ -85,13 +85,22 @@ impl JqValue {
 
 /// Resolves the bounds of a slice of `length` elements or characters.
 fn slice_range(range: &Range<Option<&JqValue>>, length: usize) -> Result<Range<usize>, Error> {
-    let end = |end: Option<&JqValue>, default: usize| match end {
+    let start = slice_bound(range.start, length, 0)?;
+    let end = slice_bound(range.end, length, length)?;
+    Ok(start..end.max(start))
+}
+
+fn slice_bound(bound: Option<&JqValue>, length: usize, default: usize) -> Result<usize, Error> {
+    match bound {
         None | Some(JqValue::Null) => Ok(default),
         Some(value) if value.as_float().is_none() => Err(Error::typ(value.clone(), "number")),
         Some(value) => Ok(value.as_index(length).unwrap_or(0).min(length)),
-    };
-    let start = end(range.start, 0)?;
-    Ok(start..end(range.end, length)?.max(start))
+    }
+}
+
+/// Takes the old value out of its container, so that it has one owner and is changed in place.
+fn take_part(old: Option<&mut Json>, depth: usize) -> JqValue {
+    old.map_or(JqValue::Null, |old| JqValue::new(std::mem::take(old), depth))
 }
 
 fn not_iterable(value: JqValue) -> Error {
@@ -133,7 +142,7 @@ impl jaq_core::ValT for JqValue {
     }
 
     fn index(self, index: &Self) -> Value {
-        let found = match (&self, index) {
+        let part = match (&self, index) {
             (Self::Null, Self::Null | Self::Integer(_) | Self::Float(_) | Self::Text(_)) => None,
             (Self::Object(..), Self::Text(key)) => self.member(key),
             (Self::Array(..), Self::Integer(_) | Self::Float(_)) => {
@@ -143,7 +152,7 @@ impl jaq_core::ValT for JqValue {
             (Self::Array(..), Self::Array(..)) => return filters::indices(&self, index),
             _ => return Err(Error::index(self, index.clone())),
         };
-        Ok(found.unwrap_or(Self::Null))
+        Ok(part.unwrap_or(Self::Null))
     }
 
     fn range(self, range: Range<Option<&Self>>) -> Value {
@@ -188,12 +197,12 @@ impl jaq_core::ValT for JqValue {
             (container, _) => container,
         };
         let depth = container.depth().saturating_sub(1);
-        // taken out of the container, so that it is changed in place
-        let take = |old: Option<&mut Json>| old.map_or(Self::Null, |old| Self::new(std::mem::take(old), depth));
+
         match (container, index) {
             (Self::Object(mut members, _), Self::Text(key)) => {
-                let new = f(take(members.get_mut(key.as_str()))).next().transpose()?;
+                let new = f(take_part(members.get_mut(key.as_str()), depth)).next().transpose()?;
                 let depth = depth.max(new.as_ref().map_or(0, Self::depth));
+                // an update without a result removes the member
                 match new {
                     Some(new) => members.insert(key.as_str().into(), new.into_json()),
                     None => members.remove(key.as_str()),
@@ -208,7 +217,8 @@ impl jaq_core::ValT for JqValue {
                     let message = format!("index {index} is out of bounds");
                     return opt.fail(Self::array(items, depth), |_| Error::str(message).into());
                 };
-                let new = f(take(items.get_mut(position))).next().transpose()?;
+
+                let new = f(take_part(items.get_mut(position), depth)).next().transpose()?;
                 let depth = depth.max(new.as_ref().map_or(0, Self::depth));
                 match new {
                     Some(new) => {
@@ -222,10 +232,11 @@ impl jaq_core::ValT for JqValue {
                 Ok(Self::array(items, depth))
             }
             (list @ Self::Array(..), Self::Object(..)) => {
+                // a slice as an element of a path
                 let (start, end) = (index.member("start"), index.member("end"));
                 list.map_range(start.as_ref()..end.as_ref(), opt, f)
             }
-            (container, _) => opt.fail(container, |one| Error::index(one, index.clone()).into()),
+            (container, _) => opt.fail(container, |container| Error::index(container, index.clone()).into()),
         }
     }
 

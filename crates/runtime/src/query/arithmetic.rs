@@ -45,6 +45,7 @@ impl Add for JqValue {
 
     fn add(self, other: Self) -> Value {
         match (self, other) {
+            // in jq, adding null changes nothing
             (Self::Null, value) | (value, Self::Null) => Ok(value),
             (Self::Text(mut text), Self::Text(more)) => {
                 if text.len() + more.len() > MAX_STRING_BYTES {
@@ -83,6 +84,7 @@ impl Sub for JqValue {
         match (self, other) {
             (list @ Self::Array(..), removed @ Self::Array(..)) => {
                 let mut removed: Vec<Self> = removed.into_seq().unwrap_or_default();
+                // sorted for the binary search
                 removed.sort();
                 let values = list.parts().map(|(_, value)| value);
                 Ok(values.filter(|value| removed.binary_search(value).is_err()).collect())
@@ -122,6 +124,7 @@ impl Mul for JqValue {
 }
 
 fn repeat(text: &str, times: f64) -> Value {
+    // as in jq
     if times.is_nan() || times <= 0.0 {
         return Ok(JqValue::Null);
     }
@@ -139,15 +142,15 @@ fn repeat(text: &str, times: f64) -> Value {
     Ok(JqValue::text(&text.repeat(times.ceil() as usize)))
 }
 
+/// The quotient of two integers, if it is one.
+fn divide_exactly(a: i64, b: i64) -> Option<i64> {
+    if a.checked_rem(b)? == 0 { a.checked_div(b) } else { None }
+}
+
 impl Div for JqValue {
     type Output = Value;
 
     fn div(self, other: Self) -> Value {
-        let divide_exactly = |a: i64, b: i64| {
-            a.checked_rem(b)
-                .filter(|rest| *rest == 0)
-                .and_then(|_| a.checked_div(b))
-        };
         match (self, other) {
             (Self::Text(text), Self::Text(separator)) => Ok(match (&*text, &*separator) {
                 ("", _) => Self::array(Vec::new(), 0),
@@ -175,6 +178,7 @@ impl Neg for JqValue {
 
     fn neg(self) -> Value {
         match self {
+            // a multiplication makes a float of `i64::MIN`, which has no opposite
             Self::Integer(_) | Self::Float(_) => self * Self::Integer(-1),
             other => Err(Error::typ(other, "number")),
         }

@@ -32,15 +32,15 @@ thread_local! {
 
 /// Sets the limits of this thread, whose stack is nearly empty.
 pub(super) fn begin(limits: &Limits, deadline: &Deadline) {
-    let (limits, deadline) = (limits.clone(), deadline.clone());
     BUDGET.set(Budget {
-        deadline,
-        limits,
+        deadline: deadline.clone(),
+        limits: limits.clone(),
         stack_top: stack_pointer(),
         error: None,
     });
 }
 
+/// An address on the stack, near its current end.
 #[inline(never)]
 fn stack_pointer() -> usize {
     let marker = 0_u8;

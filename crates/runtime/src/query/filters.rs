@@ -8,6 +8,7 @@ use jaq_core::native::{Filter, Fun, bome, run, unary, v};
 use jaq_core::{Cv, DataT, Exn, Native, RunPtr, ValXs};
 use jaq_std::ValT as _;
 use regex_bites::{Captures, Regex, RegexBuilder};
+use rhai::ImmutableString;
 
 use super::arithmetic::{Error, Value};
 use super::budget;
@@ -89,30 +90,33 @@ fn own_filters<D: for<'a> DataT<V<'a> = JqValue>>() -> Box<[Filter<RunPtr<D>>]> 
         ("split_matches", v(2), |cv| bome(match_regex(cv, RegexOutput::Both))),
         ("split_", v(2), |cv| bome(match_regex(cv, RegexOutput::Between))),
         ("range", v(3), |mut cv| {
+            // the last argument is on top
             let (by, to, from) = (cv.0.pop_var(), cv.0.pop_var(), cv.0.pop_var());
             Box::new(range(from, to, by).map(|value| value.map_err(Exn::from)))
         }),
     ])
 }
 
+/// `range(from; to; by)`. It counts its steps, since it need not end.
 fn range(from: JqValue, to: JqValue, by: JqValue) -> impl Iterator<Item = Value> {
     let direction = by.cmp(&JqValue::Integer(0));
     let mut next = Some(from);
     std::iter::from_fn(move || {
-        let now = next.take().filter(|_| budget::count_step())?;
-        let goes_on = match direction {
-            Ordering::Greater => now < to,
-            Ordering::Less => now > to,
-            Ordering::Equal => now != to,
+        let current = next.take().filter(|_| budget::count_step())?;
+        let is_in_range = match direction {
+            Ordering::Greater => current < to,
+            Ordering::Less => current > to,
+            Ordering::Equal => current != to,
         };
-        if !goes_on {
+        if !is_in_range {
             return None;
         }
-        match now.clone() + by.clone() {
+
+        match current.clone() + by.clone() {
             Ok(sum) => next = Some(sum),
             Err(error) => return Some(Err(error)),
         }
-        Some(Ok(now))
+        Some(Ok(current))
     })
 }
 
@@ -151,14 +155,14 @@ fn has(value: JqValue, key: &JqValue) -> Value {
 }
 
 fn contains(value: &JqValue, part: &JqValue) -> bool {
-    let parts = |value: &JqValue| value.clone().parts();
     match (value, part) {
         (JqValue::Text(text), JqValue::Text(part)) => text.contains(part.as_str()),
         (JqValue::Array(..), JqValue::Array(..)) => {
-            parts(part).all(|(_, part)| parts(value).any(|(_, one)| contains(&one, &part)))
+            let mut wanted = part.clone().parts();
+            wanted.all(|(_, part)| value.clone().parts().any(|(_, element)| contains(&element, &part)))
         }
-        (JqValue::Object(..), JqValue::Object(..)) => parts(part).all(|(key, part)| match key {
-            JqValue::Text(key) => value.member(&key).is_some_and(|one| contains(&one, &part)),
+        (JqValue::Object(..), JqValue::Object(..)) => part.clone().parts().all(|(key, part)| match key {
+            JqValue::Text(key) => value.member(&key).is_some_and(|member| contains(&member, &part)),
             _ => false,
         }),
         _ => value == part,
@@ -171,23 +175,22 @@ pub(super) fn indices(value: &JqValue, part: &JqValue) -> Value {
         (JqValue::Null, _) => Ok(JqValue::Null),
         (JqValue::Text(text), JqValue::Text(part)) => {
             let starts = text.char_indices().enumerate().filter(|_| !part.is_empty());
-            let found = starts.filter(|(_, (at, _))| text[*at..].starts_with(part.as_str()));
-            Ok(found.map(|(index, _)| index.into()).collect())
+            let matching = starts.filter(|(_, (at, _))| text[*at..].starts_with(part.as_str()));
+            Ok(matching.map(|(index, _)| index.into()).collect())
         }
         (JqValue::Array(..), JqValue::Array(..)) => {
-            let list = |value: &JqValue| value.clone().into_seq::<Vec<_>>().unwrap_or_default();
-            let (values, part) = (list(value), list(part));
+            let [values, part] = [value, part].map(|array| array.clone().into_seq::<Vec<_>>().unwrap_or_default());
             if part.is_empty() {
                 return Ok(JqValue::Null);
             }
 
             let windows = values.windows(part.len()).enumerate();
-            let found = windows.filter(|(_, window)| budget::count_step() && *window == part);
-            Ok(found.map(|(index, _)| index.into()).collect())
+            let matching = windows.filter(|(_, window)| budget::count_step() && *window == part);
+            Ok(matching.map(|(index, _)| index.into()).collect())
         }
         (JqValue::Array(..), _) => {
-            let found = value.clone().parts().filter(|(_, one)| one == part);
-            Ok(found.map(|(index, _)| index).collect())
+            let matching = value.clone().parts().filter(|(_, element)| element == part);
+            Ok(matching.map(|(index, _)| index).collect())
         }
         _ => Err(Error::index(value.clone(), part.clone())),
     }
@@ -231,18 +234,25 @@ fn build_regex(regex: &str, flags: &str) -> Result<Regex, Error> {
         .map_err(|error| Error::str(format!("invalid regex: {error}")))
 }
 
+fn into_text(value: JqValue) -> Result<ImmutableString, Error> {
+    match value {
+        JqValue::Text(text) => Ok(text),
+        other => Err(Error::typ(other, "string")),
+    }
+}
+
 fn match_regex<D>(mut cv: Cv<'_, D>, output: RegexOutput) -> Value
 where
     D: for<'a> DataT<V<'a> = JqValue>,
 {
-    let string = |value: JqValue| match value {
-        JqValue::Text(text) => Ok(text),
-        other => Err(Error::typ(other, "string")),
-    };
-    let (flags, regex) = (string(cv.0.pop_var())?, string(cv.0.pop_var())?);
-    let (regex, text) = (build_regex(&regex, &flags)?, string(cv.1)?);
+    let flags = into_text(cv.0.pop_var())?;
+    let pattern = into_text(cv.0.pop_var())?;
+    let regex = build_regex(&pattern, &flags)?;
+    let text = into_text(cv.1)?;
+
     let mut parts = Vec::new();
-    let (mut end, mut counted, mut characters) = (0, 0, 0);
+    let mut end = 0;
+    let (mut counted, mut characters) = (0, 0);
     for captures in regex.captures_iter(&text) {
         let Some(found) = captures.get(0).filter(|_| budget::count_step()) else {
             break;

@@ -3,6 +3,10 @@
 //! Programs work on the values of the agency, so that a tree needs no conversion. Wherever a program can run long, it
 //! checks the deadline.
 //!
+//! jaq's own value type, in the crate `jaq-json`, does not fit. It is a closed enum that owns its children, so each
+//! query would first copy the whole tree. And its operators and filters cannot be interrupted or limited: one step
+//! such as `"x" * 10000000000` allocates without bound, and a value can nest until dropping it overflows the stack.
+//!
 //! * `value`: the value type, its order and its serialization; `arithmetic`, `access`: its other operations
 //! * `filters`: filters that jaq lacks or that need limits
 //! * `program`: parses, compiles and runs programs
@@ -19,14 +23,14 @@ mod value;
 
 use rhai::{Array, Dynamic};
 
-use crate::{NativeContext, NativeError, NativeResult};
+use crate::{ErrorCode, NativeContext, NativeError, NativeResult};
 
 /// Stack size of the query thread; deeper recursion is an error.
 const STACK_BYTES: usize = 128 << 20;
 
 /// Creates the error of a program that fails.
 fn failed(reason: impl Into<String>) -> NativeError {
-    NativeError::arango("query.failed", 10, reason)
+    NativeError::arango("query.failed", ErrorCode::BadParameter, reason)
 }
 
 /// Returns all results of a jq program on a value. Its steps count as operations of the run.

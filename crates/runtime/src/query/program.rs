@@ -12,7 +12,7 @@ use super::filters::{self, CHECK_FILTER};
 use super::value::{JqValue, input_json};
 use super::{budget, failed};
 use crate::tree::{expand, of_tree, to_tree};
-use crate::{NativeError, NativeResult, too_large};
+use crate::{ErrorCode, NativeError, NativeResult, too_large};
 
 /// Maximum program size: the compiler is recursive.
 pub(super) const MAX_PROGRAM_BYTES: usize = 8 << 10;
@@ -22,6 +22,9 @@ const MAX_DEPTH: usize = 200;
 
 /// Maximum number of arrays and maps in one result.
 const MAX_RESULT_CONTAINERS: usize = 1 << 22;
+
+/// Characters of the program that a syntax error quotes.
+const MAX_QUOTED_CHARS: usize = 20;
 
 /// Name of the definition that contains the program.
 const MAIN_DEFINITION: &str = "main_program";
@@ -37,14 +40,12 @@ pub(super) fn run(value: &Dynamic, program: &str) -> NativeResult<Array> {
     });
 
     let arena = Arena::default();
+    let file = File {
+        code: MAIN_DEFINITION,
+        path: (),
+    };
     let modules = Loader::new(definitions)
-        .load(
-            &arena,
-            File {
-                code: MAIN_DEFINITION,
-                path: (),
-            },
-        )
+        .load(&arena, file)
         .map_err(|_| syntax("invalid program".to_owned()))?;
     let filter = Compiler::default()
         .with_funs(filters::native_filters::<JustLut<JqValue>>())
@@ -55,6 +56,7 @@ pub(super) fn run(value: &Dynamic, program: &str) -> NativeResult<Array> {
     let is_tree = of_tree(value).is_some();
     let mut results = Array::new();
     for result in filter.id.run((context, JqValue::new(input_json(value), 0))) {
+        // an exhausted budget cuts values short, so its error comes before any result
         budget::check()?;
         match result.map_err(|exception| exception.get_err()) {
             Ok(_) if results.len() >= budget::max_array() => {
@@ -109,9 +111,10 @@ fn definitions<'s>() -> Vec<Def<&'s str>> {
 }
 
 fn syntax(reason: String) -> NativeError {
-    NativeError::arango("query.syntax", 10, reason)
+    NativeError::arango("query.syntax", ErrorCode::BadParameter, reason)
 }
 
+/// Rejects programs whose size or nesting could overflow the stack of the parser or compiler.
 fn check_size(program: &str) -> NativeResult<()> {
     if program.len() > MAX_PROGRAM_BYTES {
         return Err(syntax(format!(
@@ -152,17 +155,15 @@ fn parse(program: &str) -> NativeResult<Term<&str>> {
 /// Inserts a budget check at the beginning of each definition, where it keeps tail calls. Everything else that can run
 /// long iterates over an array, an object or `range`, which check the budget themselves.
 fn add_checks(tokens: Vec<Token<&str>>) -> Vec<Token<&str>> {
-    let in_string = |part| match part {
-        StrPart::Term(Token(text, Tok::Block(inner))) => StrPart::Term(Token(text, Tok::Block(add_checks(inner)))),
-        part => part,
-    };
     let mut checked: Vec<Token<&str>> = Vec::new();
     for Token(text, kind) in tokens {
         let kind = match kind {
             Tok::Block(inner) => Tok::Block(add_checks(inner)),
-            Tok::Str(parts) => Tok::Str(parts.into_iter().map(in_string).collect()),
+            Tok::Str(parts) => Tok::Str(parts.into_iter().map(add_checks_in_string).collect()),
             kind => kind,
         };
+
+        // the colon of `def name:` or `def name(parameters):`
         let begins_body = text == ":"
             && matches!(
                 &checked[..],
@@ -177,6 +178,14 @@ fn add_checks(tokens: Vec<Token<&str>>) -> Vec<Token<&str>> {
     checked
 }
 
+/// [`add_checks`] for an interpolation, `"\(…)"`.
+fn add_checks_in_string<'s>(part: StrPart<&'s str, Token<&'s str>>) -> StrPart<&'s str, Token<&'s str>> {
+    match part {
+        StrPart::Term(Token(text, Tok::Block(inner))) => StrPart::Term(Token(text, Tok::Block(add_checks(inner)))),
+        part => part,
+    }
+}
+
 /// Describes the first error.
 fn compile_errors(program: &str, errors: &jaq_core::compile::Errors<&str, ()>) -> String {
     let undefined = errors.iter().find_map(|(_, errors)| errors.first());
@@ -188,7 +197,7 @@ fn compile_errors(program: &str, errors: &jaq_core::compile::Errors<&str, ()>) -
 /// Creates the error for the first unexpected part of the program.
 fn unexpected(program: &str, error: Option<(&str, &str)>) -> NativeError {
     let (expected, found) = error.unwrap_or_default();
-    let beginning: String = found.chars().take(20).collect();
+    let beginning: String = found.chars().take(MAX_QUOTED_CHARS).collect();
     let found_text = if found.is_empty() {
         "the end"
     } else {
@@ -202,6 +211,7 @@ fn unexpected(program: &str, error: Option<(&str, &str)>) -> NativeError {
 
 /// Formats line and column of a part of the program.
 fn position(program: &str, part: &str) -> String {
+    // jaq reports slices of the program, not offsets
     let start = part.as_ptr().addr().wrapping_sub(program.as_ptr().addr());
     match program.get(..start) {
         Some(before) if !part.is_empty() => {

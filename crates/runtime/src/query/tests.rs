@@ -28,9 +28,14 @@ fn run(input: &str, program: &str) -> Result<Value, (String, String)> {
 
 /// Returns the message of an error.
 fn error(input: &str, program: &str, kind: &str) -> String {
-    let (found, message) = run(input, program).unwrap_err();
-    assert_eq!(found, kind, "{program}: {message}");
+    let (actual_kind, message) = run(input, program).unwrap_err();
+    assert_eq!(actual_kind, kind, "{program}: {message}");
     message
+}
+
+/// Returns the message of a program that fails while it runs.
+fn failed(input: &str, program: &str) -> String {
+    error(input, program, "query.failed")
 }
 
 /// Each program, with its input and all its results in one array.
@@ -183,7 +188,6 @@ fn updates_work_as_in_jq_and_leave_the_input_unchanged() {
 
 #[test]
 fn errors_describe_the_cause() {
-    let failed = |input: &str, program: &str| error(input, program, "query.failed");
     assert_eq!(failed("[1]", ".a"), "cannot index [1] with \"a\"");
     assert_eq!(failed("3", ".[]"), "cannot use 3 as iterable (array or object)");
     assert_eq!(failed("3", "error(\"mine\")"), "\"mine\"");
@@ -379,7 +383,7 @@ fn capture_groups_may_match_in_any_order() {
         let results: Vec<String> = results.as_array().unwrap().iter().map(Value::to_string).collect();
         assert_eq!(results.join(","), expected, "{program}");
     }
-    let failed = |input: &str, program: &str| error(input, program, "query.failed");
+
     assert!(failed("\"a\"", "test(\"(\")").contains("invalid regex"));
     assert!(failed("\"a\"", "test(\"a\"; \"q\")").contains("invalid regex flag: q"));
     assert!(failed("1", "test(\"a\")").contains("string"));

@@ -149,6 +149,7 @@ impl JqValue {
         parts.take_while(|_| budget::count_step())
     }
 
+    /// The position of the type in jq's order of values.
     fn rank(&self) -> u8 {
         match self {
             Self::Null => 0,
@@ -179,6 +180,7 @@ impl JqValue {
 
     /// Serializes the value as JSON.
     pub(super) fn to_json(&self) -> String {
+        // fails only when the query has been stopped, which discards its results
         serde_json::to_string(self).unwrap_or_default()
     }
 }
@@ -238,6 +240,7 @@ impl Ord for JqValue {
                 values(self).cmp(values(other))
             }
             (Self::Object(a, _), Self::Object(b, _)) => {
+                // jq compares all keys before any value
                 let value = |(_, value): (_, &Json)| Self::new(value.clone(), 0);
                 // the result is irrelevant when the query stops
                 let values = a.iter().take_while(|_| budget::count_step()).map(value);
@@ -295,6 +298,7 @@ impl fmt::Display for JqValue {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         // a character takes up to four bytes
         let mut buffer = [0_u8; MAX_MESSAGE_CHARS * 4 + 4];
+        // a fixed buffer ends the serialization early, however large the value is
         let mut rest = &mut buffer[..];
         let is_complete = serde_json::to_writer(&mut rest, self).is_ok();
         let unused = rest.len();

@@ -10,11 +10,9 @@ use super::exit::{ExitRequest, register_exit};
 use super::operands::{self, Operands};
 use super::resolver::{Resolver, ResolverHandle};
 use super::runtime_checks::RuntimeChecks;
-use crate::NativeContext;
 use crate::link::Linker;
-use crate::lock;
 use crate::log::{LogLevels, log_server_lines};
-use crate::{Limits, MAX_CALL_DEPTH};
+use crate::{Limits, MAX_CALL_DEPTH, NativeContext, lock};
 
 /// Maximum nesting depth of expressions.
 const MAX_EXPRESSION_DEPTH: usize = 256;
@@ -102,12 +100,16 @@ fn apply_limits(engine: &mut Engine, limits: &Limits) {
     // our own check comes first, since its error has a trace; but it needs the use of a variable
     let call_depth = limits.call_depth.min(MAX_CALL_DEPTH) + CALL_DEPTH_MARGIN;
 
-    // for the engine, 0 means unlimited
     engine
         .set_max_call_levels(call_depth)
-        .set_max_string_size(limits.string_size.map_or(0, |most| most.max(1)))
-        .set_max_array_size(limits.array_size.map_or(0, |most| most.max(1)))
-        .set_max_map_size(limits.map_size.map_or(0, |most| most.max(1)));
+        .set_max_string_size(engine_limit(limits.string_size))
+        .set_max_array_size(engine_limit(limits.array_size))
+        .set_max_map_size(engine_limit(limits.map_size));
+}
+
+/// Converts a size limit for the engine, for which 0 means unlimited.
+fn engine_limit(limit: Option<usize>) -> usize {
+    limit.map_or(0, |max| max.max(1))
 }
 
 /// Rhai's standard package, created once for all engines of the process.
@@ -153,6 +155,7 @@ fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_i
         let number = tokens.fetch_add(1, Ordering::Relaxed);
         let is_due = deadline.is_stopped() || number.is_multiple_of(TOKENS_BETWEEN_CHECKS);
         if is_due && deadline.check_run().is_err() {
+            // the hook cannot fail, but an invalid token ends the parsing
             Token::LexError(LexError::Runtime("the run has ended".to_owned()).into())
         } else if token == Token::Underscore && repl_input.is_last_value(position) {
             Token::Identifier(Box::new(LAST_VALUE_VARIABLE.into()))

@@ -143,7 +143,9 @@ impl ScriptError {
         })
     }
 
-    /// Returns `deadline`, `interrupted` or `limit` if that ended the run or, for `deadline`, the script's own deadline passed.
+    /// Returns `deadline`, `interrupted` or `limit` if that ended the run.
+    ///
+    /// It is `deadline` also if the script's own deadline has passed.
     pub fn stop_name(&self) -> Option<&'static str> {
         match &self.stop {
             Some(Stop::Deadline | Stop::ScriptDeadline { .. }) => Some("deadline"),
@@ -155,6 +157,12 @@ impl ScriptError {
 }
 
 impl Frame {
+    /// Returns whether the standard library has made this call.
+    fn is_in_library(&self) -> bool {
+        let location = self.location.as_ref();
+        location.is_some_and(|location| location.source.starts_with(SOURCE_PREFIX))
+    }
+
     fn to_json(&self) -> Value {
         let location = self.location.as_ref();
         json!({
@@ -199,12 +207,16 @@ impl Cause {
     where
         I: IntoIterator<Item = String, IntoIter: DoubleEndedIterator>,
     {
-        let behind = |cause, message| Some(Box::new(Self { message, cause }));
-        messages.into_iter().rev().fold(None, behind)
+        messages
+            .into_iter()
+            .rev()
+            .fold(None, |cause, message| Some(Box::new(Self { message, cause })))
     }
 }
 
-/// Removes `causes` from the error context and from the end of the message: scripts get one message, reports a line per cause.
+/// Removes `causes` from the error context and from the end of the message.
+///
+/// Scripts get one message, but reports have a line for each cause.
 pub fn split_causes(
     message: String,
     context: &mut serde_json::Map<String, serde_json::Value>,
@@ -217,8 +229,8 @@ pub fn split_causes(
         .iter()
         .filter_map(|cause| cause.as_str().map(str::to_owned))
         .collect();
-    let all = format!(": {}", causes.join(": "));
-    let message = message.strip_suffix(&all).map(str::to_owned).unwrap_or(message);
+    let suffix = format!(": {}", causes.join(": "));
+    let message = message.strip_suffix(&suffix).map(str::to_owned).unwrap_or(message);
     (message, Cause::chain(causes))
 }
 
@@ -250,15 +262,9 @@ impl ScriptError {
     /// user's call that led to them.
     pub fn folded_trace(&self) -> Vec<FoldedFrame<'_>> {
         let mut calls: Vec<FoldedFrame<'_>> = Vec::new();
-        let in_library = |frame: &Frame| {
-            frame
-                .location
-                .as_ref()
-                .is_some_and(|place| place.source.starts_with(SOURCE_PREFIX))
-        };
         for frame in &self.trace {
             match calls.last_mut() {
-                Some(outer) if in_library(frame) && !in_library(outer.frame) => outer.folded += 1,
+                Some(outer) if frame.is_in_library() && !outer.frame.is_in_library() => outer.folded += 1,
                 _ => calls.push(FoldedFrame { frame, folded: 0 }),
             }
         }
@@ -267,22 +273,35 @@ impl ScriptError {
         calls
     }
 
-    /// Returns `key: value` for the members of `context` that the message does not have.
-    pub fn context_lines(&self) -> Vec<String> {
-        // the message of an assertion has its values, abbreviated to what matters
-        let is_compared = |key: &str| ["actual", "expected", "item", "pattern"].contains(&key);
-
-        let line = |(key, value): (&String, &Value)| {
-            if key == "func" || self.is_assertion() && is_compared(key) {
-                return None;
-            }
-            let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-            (!self.message.contains(&value)).then(|| format!("{key}: {value}"))
-        };
-        self.context.iter().filter_map(line).collect()
+    /// Returns the lines that every report has below the source line: the causes, the given lines of the call stack,
+    /// and the context.
+    pub fn notes(&self, call_stack: Vec<String>) -> Vec<String> {
+        let causes = self.causes().map(|cause| format!("caused by: {cause}"));
+        causes.chain(call_stack).chain(self.context_lines()).collect()
     }
 
-    /// Formats the error on several lines: kind and message, source line with a caret below the column, causes, stack trace, context, hint.
+    /// Returns `key: value` for the members of `context` that the message does not have.
+    fn context_lines(&self) -> Vec<String> {
+        self.context
+            .iter()
+            .filter_map(|(key, value)| self.context_line(key, value))
+            .collect()
+    }
+
+    fn context_line(&self, key: &str, value: &Value) -> Option<String> {
+        // the message of an assertion has its values, abbreviated to what matters
+        let is_compared = self.is_assertion() && ["actual", "expected", "item", "pattern"].contains(&key);
+        if key == "func" || is_compared {
+            return None;
+        }
+
+        let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        (!self.message.contains(&value)).then(|| format!("{key}: {value}"))
+    }
+
+    /// Formats the error on several lines.
+    ///
+    /// They have kind and message, the source line with a caret below the column, causes, stack trace, context, hint.
     pub fn report(&self) -> String {
         let mut text = format!("{}: {}", self.kind, self.message);
         if let Some(number) = self.error_num {
@@ -292,11 +311,9 @@ impl ScriptError {
             text.push_str(&format!("\n  --> {location}"));
             add_source_line(&mut text, location);
         }
-        for cause in self.causes() {
-            text.push_str(&format!("\n  caused by: {cause}"));
-        }
-        let calls = self.folded_trace().into_iter().map(|call| call.to_string());
-        for line in calls.chain(self.context_lines()) {
+
+        let calls = self.folded_trace().iter().map(ToString::to_string).collect();
+        for line in self.notes(calls) {
             text.push_str(&format!("\n  {line}"));
         }
         if let Some(hint) = &self.hint {
@@ -310,8 +327,9 @@ fn add_source_line(text: &mut String, location: &Location) {
     let Some(line) = &location.text else { return };
     text.push_str(&format!("\n  | {line}"));
     if let Some(column) = location.column {
-        let blank = |letter: char| if letter == '\t' { '\t' } else { ' ' };
-        let before: String = line.chars().take(column.saturating_sub(1)).map(blank).collect();
+        // tabs stay, so that the caret is below the column however wide they are
+        let before = line.chars().take(column.saturating_sub(1));
+        let before: String = before.map(|letter| if letter == '\t' { '\t' } else { ' ' }).collect();
         text.push_str(&format!("\n  | {before}^"));
     }
 }

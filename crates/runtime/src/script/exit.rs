@@ -14,7 +14,14 @@ use crate::prelude::*;
 ///
 /// Needed as scripts can catch the engine's error for an ended run on its way through functions.
 #[derive(Debug, Clone, Default)]
-pub struct ExitRequest(Arc<(AtomicBool, Mutex<Option<Exit>>)>);
+pub struct ExitRequest(Arc<ExitState>);
+
+#[derive(Debug, Default)]
+struct ExitState {
+    /// Whether there is an `exit`; it can be read without the lock.
+    is_set: AtomicBool,
+    exit: Mutex<Option<Exit>>,
+}
 
 #[derive(Debug)]
 enum Exit {
@@ -25,18 +32,18 @@ enum Exit {
 impl ExitRequest {
     /// Requests the end of the run; only the first request counts.
     fn request(&self, exit: Exit) {
-        lock(&self.0.1).get_or_insert(exit);
-        self.0.0.store(true, Ordering::Release);
+        lock(&self.0.exit).get_or_insert(exit);
+        self.0.is_set.store(true, Ordering::Release);
     }
 
     /// Returns whether the run has to end. Cheap, as it is called for each operation of a script.
     pub fn is_set(&self) -> bool {
-        self.0.0.load(Ordering::Acquire)
+        self.0.is_set.load(Ordering::Acquire)
     }
 
     /// The exit code, if a script gave one.
     pub fn exit_code(&self) -> Option<i64> {
-        match &*lock(&self.0.1) {
+        match &*lock(&self.0.exit) {
             Some(Exit::Code(code)) => Some(*code),
             _ => None,
         }
@@ -44,7 +51,7 @@ impl ExitRequest {
 
     /// The error of [`abort`], if that has ended the run.
     pub fn error(&self) -> Option<ScriptError> {
-        match &*lock(&self.0.1) {
+        match &*lock(&self.0.exit) {
             Some(Exit::Error(error)) => Some(ScriptError::clone(error)),
             _ => None,
         }
@@ -52,8 +59,8 @@ impl ExitRequest {
 
     /// Resets the request for the next run.
     pub fn clear(&self) {
-        self.0.0.store(false, Ordering::Relaxed);
-        *lock(&self.0.1) = None;
+        self.0.is_set.store(false, Ordering::Relaxed);
+        *lock(&self.0.exit) = None;
     }
 }
 

@@ -87,14 +87,30 @@ impl Interpreter {
     }
 }
 
-/// Reduces a script to its functions, top-level imports and constants, so that its functions can be called without running it.
+/// Reduces a script to its functions, top-level imports and constants.
+///
+/// Its functions can then be called without running it.
 ///
 /// `scope` has the variables of its last run. Constants that it lacks are kept if their values are literals.
 pub fn without_top_level_code(ast: &AST, scope: &Scope<'_>) -> AST {
-    let kept = ast.statements().iter().filter_map(|one| match one {
+    let kept = ast
+        .statements()
+        .iter()
+        .filter_map(|statement| kept_statement(statement, scope));
+    let mut callable = AST::new(kept, Arc::clone(ast.shared_lib()));
+    // files are imported relative to the script
+    if let Some(name) = ast.source() {
+        callable.set_source(name);
+    }
+    callable
+}
+
+/// The form in which [`without_top_level_code`] keeps a statement, if it does.
+fn kept_statement(statement: &Stmt, scope: &Scope<'_>) -> Option<Stmt> {
+    match statement {
         // computed paths may depend on variables
         Stmt::Import(import, _) if matches!(import.0, Expr::StringConstant(..)) && !import.1.name.is_empty() => {
-            Some(one.clone())
+            Some(statement.clone())
         }
         Stmt::Var(variable, flags, position) if flags.intersects(ASTFlags::CONSTANT) => {
             let (name, value, index) = &**variable;
@@ -105,13 +121,7 @@ pub fn without_top_level_code(ast: &AST, scope: &Scope<'_>) -> AST {
             };
             Some(Stmt::Var(Box::new((name.clone(), value, *index)), *flags, *position))
         }
-        Stmt::Share(_) => Some(one.clone()),
-        _ => link::is_link_statement(one).then(|| one.clone()),
-    });
-    let mut callable = AST::new(kept, Arc::clone(ast.shared_lib()));
-    // files are imported relative to the script
-    if let Some(name) = ast.source() {
-        callable.set_source(name);
+        Stmt::Share(_) => Some(statement.clone()),
+        _ => link::is_link_statement(statement).then(|| statement.clone()),
     }
-    callable
 }

@@ -20,12 +20,8 @@ impl Shape {
     fn of(expression: &Expr) -> Self {
         match expression {
             Expr::Map(members, _) => {
-                let members = members.0.iter();
-                Self::Map(
-                    members
-                        .map(|(key, value)| (key.name.clone(), Self::of(value)))
-                        .collect(),
-                )
+                let members = members.0.iter().map(|(key, value)| (key.name.clone(), Self::of(value)));
+                Self::Map(members.collect())
             }
             Expr::Array(elements, _) => {
                 let elements: Vec<Self> = elements.iter().map(Self::of).collect();

@@ -46,6 +46,7 @@ pub struct Comparison {
     pub result: bool,
 }
 
+/// A comparison with the place at which it is written.
 #[derive(Debug)]
 struct Note {
     source: Option<String>,
@@ -70,11 +71,12 @@ impl Operands {
     ///
     /// Those before a call of a function that has assertions of its own are missing.
     pub fn take(&self, call: &Call) -> Vec<Comparison> {
-        let (notes, places) = (std::mem::take(&mut *lock(&self.notes)), lock(&self.places));
-        let is_own = |note: &Note| {
+        let mut notes = std::mem::take(&mut *lock(&self.notes));
+        let places = lock(&self.places);
+        notes.retain(|note| {
             note.source.as_deref() == call.call_source() && places.contains(&(note.position, call.call_position()))
-        };
-        notes.into_iter().filter(is_own).map(|note| note.comparison).collect()
+        });
+        notes.into_iter().map(|note| note.comparison).collect()
     }
 
     fn note(&self, call: &Call, comparison: Comparison) {
@@ -127,7 +129,8 @@ pub(super) fn declare(engine: &mut Engine) {
 /// Adds the functions of the custom operators.
 pub(crate) fn register(module: &mut Module) {
     for token in &OPERATORS {
-        let (registration, operator) = (FuncRegistration::new(custom_name(token)), token.literal_syntax());
+        let registration = FuncRegistration::new(custom_name(token));
+        let operator = token.literal_syntax();
         add_function(
             module,
             registration,
@@ -136,24 +139,27 @@ pub(crate) fn register(module: &mut Module) {
                 let (Some(call), [left, right]) = (call, operands) else {
                     return Ok(Dynamic::UNIT);
                 };
-                let (left, right) = (left.flatten_clone(), right.flatten_clone());
-
-                let value = apply(&call, left.clone(), operator, right.clone())?;
-                if let (Ok(result), Ok(run)) = (value.as_bool(), Run::of(&call)) {
-                    let comparison = Comparison {
-                        left,
-                        operator,
-                        right,
-                        result,
-                    };
-                    run.extension::<Operands>().note(&call, comparison);
-                }
-                Ok(value)
+                apply_and_note(&call, left.flatten_clone(), operator, right.flatten_clone())
             },
         );
     }
 }
 
+fn apply_and_note(call: &Call, left: Dynamic, operator: &'static str, right: Dynamic) -> EngineResult<Dynamic> {
+    let value = apply(call, left.clone(), operator, right.clone())?;
+    if let (Ok(result), Ok(run)) = (value.as_bool(), Run::of(call)) {
+        let comparison = Comparison {
+            left,
+            operator,
+            right,
+            result,
+        };
+        run.extension::<Operands>().note(call, comparison);
+    }
+    Ok(value)
+}
+
+/// Evaluates a comparison as Rhai does.
 fn apply(call: &Call, mut left: Dynamic, operator: &str, mut right: Dynamic) -> EngineResult<Dynamic> {
     match operator {
         "in" => call.call_fn_raw(CONTAINS, true, false, &mut [&mut right, &mut left]),
@@ -182,7 +188,7 @@ fn operators_in_assertions(ast: &AST) -> Vec<(Position, Position)> {
     places
 }
 
-/// Another function of such a name gets the same arguments as ever.
+/// Goes by the name alone. That is harmless for another function of such a name, whose arguments stay the same.
 fn is_assertion(call: &FnCallExpr) -> bool {
     if call.is_qualified() {
         ["is_true", "is_false"].contains(&call.name.as_str())

@@ -54,6 +54,7 @@ impl Parser {
     }
 }
 
+/// Parses without the check for undeclared names.
 fn parse_leniently(mut engine: MutexGuard<'_, Engine>, text: &str) -> Result<AST, ParseError> {
     let parsed = engine.set_strict_variables(false).compile(text);
     engine.set_strict_variables(true);

@@ -7,7 +7,6 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
-pub use require::require;
 use rhai::{
     AST, Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared,
 };
@@ -19,14 +18,12 @@ use super::sources::Sources;
 use super::translation::{Translator, is_javascript};
 use super::{script_text, stdlib};
 use crate::link::Linker;
-use crate::lock;
-use crate::{ErrorName, FinalSymlink, NativeContext, NativeError, with_causes};
+use crate::{ErrorName, FinalSymlink, NativeContext, NativeError, lock, with_causes};
+
+pub use require::require;
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
-
-/// Prefix of the engine's names for closures.
-pub const CLOSURE_PREFIX: &str = "anon$";
 
 /// The places where modules are found, besides the standard library and the folder of the importing script.
 #[derive(Default)]
@@ -110,7 +107,9 @@ impl Resolver {
     pub(super) fn new(search: ModuleSearch, context: Arc<NativeContext>, repl_input: ReplInput) -> Self {
         let linker = Arc::default();
         let parser = Parser::new(engine::for_parsing(&context, &linker, repl_input));
-        search.namespaces.iter().for_each(|name| parser.declare_module(name));
+        for name in &search.namespaces {
+            parser.declare_module(name);
+        }
 
         Self {
             linker,
@@ -131,8 +130,10 @@ impl Resolver {
 
     /// Returns the namespace of built-in functions that an import of `path` gives, if any.
     fn built_in_module(&self, path: &str) -> Option<Shared<Module>> {
-        let is_assert = stdlib::is_assert(path);
-        is_assert.then(|| self.context.extension::<AssertModule>().0.get().cloned())?
+        if !stdlib::is_assert(path) {
+            return None;
+        }
+        self.context.extension::<AssertModule>().0.get().cloned()
     }
 
     /// Starts a run. The script counts as being loaded, so that importing it is a cycle.
@@ -196,6 +197,7 @@ impl Resolver {
         checked
     }
 
+    /// Finds a module: in the standard library, among those of the host, beside the importer, in the module folders.
     fn locate(&self, importer: Option<&str>, path: &str) -> Result<ModuleSource, NativeError> {
         // both `stdlib/wait` and `wait` refer to the standard library
         let name = path.strip_prefix("stdlib/").unwrap_or(path);
@@ -208,15 +210,14 @@ impl Resolver {
                 text,
             ));
         }
-        if let Some((name, text)) = self
-            .search
-            .host_modules
-            .get_key_value(path.strip_suffix(".rhai").unwrap_or(path))
-        {
+
+        let host_name = path.strip_suffix(".rhai").unwrap_or(path);
+        if let Some((name, text)) = self.search.host_modules.get_key_value(host_name) {
             return Ok(ModuleSource::text(format!("<{name}>"), text));
         }
 
         let files = self.file_names(importer, path);
+        // a name in angle brackets is no file: its imports are relative to the working directory
         let beside = importer
             .filter(|importer| !importer.starts_with('<'))
             .and_then(|importer| Path::new(importer).parent())
@@ -243,21 +244,9 @@ impl Resolver {
                     .with_context("module", path.to_owned()),
             );
         }
-        let mut tried: Vec<String> = candidates
-            .iter()
-            .step_by(files.len())
-            .map(|path| format!("'{}'", path.display()))
-            .collect();
-        tried.dedup();
-        let message = format!(
-            "module '{path}' not found: it is not in the standard library ({}), and there is no file {}",
-            stdlib::public_module_names().join(", "),
-            tried.join(" or "),
-        );
-        Err(
-            NativeError::without_number("import.not_found", ErrorName::Error, message)
-                .with_context("module", path.to_owned()),
-        )
+
+        // the message has only the preferred file name of each folder
+        Err(not_found(path, candidates.iter().step_by(files.len())))
     }
 
     /// Returns the names that the file of a module may have. The language of the importer comes first, so that a tree
@@ -293,11 +282,11 @@ impl Resolver {
             return Ok(None);
         };
 
-        let check = |other: &Path| {
+        let check = |dependency: &Path| {
             if let Some(hook) = &self.search.on_import {
-                hook(file, other);
+                hook(file, dependency);
             }
-            self.check_readable(other, script)
+            self.check_readable(dependency, script)
         };
         let translated = translator.translate(file, &check)?;
         self.sources
@@ -311,13 +300,13 @@ impl Resolver {
             Some(folder) if folder != Path::new("") => folder,
             _ => Path::new("."),
         });
-        let real = file.canonicalize().unwrap_or_else(|_| file.to_owned());
-        let holds = |folder: &Path| folder.canonicalize().is_ok_and(|folder| real.starts_with(folder));
-        if beside
+        let mut folders = beside
             .into_iter()
-            .chain(self.search.folders.iter().map(PathBuf::as_path))
-            .any(holds)
-        {
+            .chain(self.search.folders.iter().map(PathBuf::as_path));
+
+        // real paths are compared, so that a link cannot lead out of a folder
+        let real = file.canonicalize().unwrap_or_else(|_| file.to_owned());
+        if folders.any(|folder| folder.canonicalize().is_ok_and(|folder| real.starts_with(folder))) {
             return Ok(());
         }
 
@@ -341,15 +330,17 @@ impl Resolver {
     /// Fails if `module` is being loaded already.
     fn check_not_loading(&self, module: &ModuleSource) -> Result<(), NativeError> {
         let loading = lock(&self.loading);
-        let Some(first) = loading.iter().position(|one| one.id == module.id) else {
+        let Some(first) = loading.iter().position(|source| source.id == module.id) else {
             return Ok(());
         };
-        let mut chain: Vec<&str> = loading[first..].iter().map(|one| one.name.as_str()).collect();
+
+        let mut chain: Vec<&str> = loading[first..].iter().map(|source| source.name.as_str()).collect();
         chain.push(&module.name);
         let message = format!("import cycle: {}", chain.join(" -> "));
         Err(NativeError::without_number("import.cycle", ErrorName::Error, message))
     }
 
+    /// Reads, parses and runs a module, and returns its exports.
     fn load(&self, engine: &Engine, module: &ModuleSource) -> Result<Shared<Module>, Box<EvalAltResult>> {
         let name = &module.name;
         let text = self
@@ -403,15 +394,26 @@ impl Resolver {
         let module = self
             .load(engine, &source)
             .map_err(|error| EvalAltResult::ErrorInModule(source.name.clone(), error, position))?;
-        lock(&self.loaded).insert(
-            source.id,
-            LoadedModule {
-                module: Arc::clone(&module),
-                version,
-            },
-        );
+        let loaded = LoadedModule {
+            module: Arc::clone(&module),
+            version,
+        };
+        lock(&self.loaded).insert(source.id, loaded);
         Ok(module)
     }
+}
+
+/// The error for a module that is in none of the files that were tried.
+fn not_found<'a>(path: &str, tried: impl Iterator<Item = &'a PathBuf>) -> NativeError {
+    let mut tried: Vec<String> = tried.map(|file| format!("'{}'", file.display())).collect();
+    tried.dedup();
+
+    let message = format!(
+        "module '{path}' not found: it is not in the standard library ({}), and there is no file {}",
+        stdlib::public_module_names().join(", "),
+        tried.join(" or "),
+    );
+    NativeError::without_number("import.not_found", ErrorName::Error, message).with_context("module", path.to_owned())
 }
 
 /// Parses a module of the standard library once for all hosts of the process.

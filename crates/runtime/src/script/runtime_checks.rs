@@ -8,23 +8,31 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use agencysh_client::deadline::{Deadline, Stop};
-use agencysh_client::lock;
+use agencysh_os::lock;
 use nix::time::{ClockId, clock_gettime};
 use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 
 use super::{ExitRequest, TimeoutTrace};
-use crate::{ErrorName, NativeError};
-use crate::{Limits, MAX_CALL_DEPTH};
+use crate::{ErrorName, Limits, MAX_CALL_DEPTH, NativeError};
 
 /// Processor time that a script has after its deadline to notice it and to clean up; then again after each error. Time
 /// in which it waits, or is not scheduled, does not count.
 const GRACE_PERIOD: Duration = Duration::from_millis(250);
+
+/// Processor time after which a script that has used no variable, and so cannot get the error, is terminated.
+const MAX_OVERRUN: Duration = GRACE_PERIOD.saturating_mul(4);
 
 /// Speed of a script in a simulation, which is about its real speed.
 const OPERATIONS_PER_MILLISECOND: u32 = 1 << 14;
 
 /// Milliseconds between two checks of deadline and memory.
 const TICK_MS: u64 = 4;
+
+/// The monotonic clock that is cheapest to read.
+#[cfg(target_os = "linux")]
+const TICK_CLOCK: ClockId = ClockId::CLOCK_MONOTONIC_COARSE;
+#[cfg(not(target_os = "linux"))]
+const TICK_CLOCK: ClockId = ClockId::CLOCK_MONOTONIC;
 
 /// A string may take the memory limit divided by this; it is checked when the script holds twice as much.
 const STRING_MEMORY_DIVISOR: u64 = 8;
@@ -159,7 +167,7 @@ impl RuntimeChecks {
 
     /// Reads a clock that ticks every few milliseconds.
     fn has_ticked(&self) -> bool {
-        let now = clock_gettime(ClockId::CLOCK_MONOTONIC_COARSE).map_or(0, |time| millis(time.into()));
+        let now = clock_gettime(TICK_CLOCK).map_or(0, |time| millis(time.into()));
         let has_ticked = now.abs_diff(self.tick.load(Ordering::Relaxed)) >= TICK_MS;
         if has_ticked {
             self.tick.store(now, Ordering::Relaxed);
@@ -172,6 +180,7 @@ impl RuntimeChecks {
     fn check_run(&self) -> Result<(), Stop> {
         self.deadline.check_run()?;
         self.check_memory();
+        // a simulation checks in `pass_virtual_time`, at points that a seed repeats
         if self.is_simulated() {
             Ok(())
         } else {
@@ -186,7 +195,7 @@ impl RuntimeChecks {
     /// Checks the script's own deadline. Fails if the script has ignored it without using a variable.
     fn check_deadline(&self) -> Result<(), Stop> {
         let Some(used) = self.used_grace() else { return Ok(()) };
-        if used > GRACE_PERIOD * 4 && self.is_due.load(Ordering::Relaxed) {
+        if used > MAX_OVERRUN && self.is_due.load(Ordering::Relaxed) {
             return Err(Stop::ScriptDeadline {
                 reason: self.deadline.reason(),
             });
@@ -197,7 +206,9 @@ impl RuntimeChecks {
         Ok(())
     }
 
-    /// Returns the processor time used in the grace period, which the first call after the deadline starts; `None` before the deadline.
+    /// Returns the processor time used in the grace period, which the first call after the deadline starts.
+    ///
+    /// `None` before the deadline.
     fn used_grace(&self) -> Option<Duration> {
         if self.deadline.script_overdue().is_none() {
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
@@ -220,6 +231,7 @@ impl RuntimeChecks {
         }
     }
 
+    /// The checks that were put off until the use of a variable, where an error can be caught.
     #[cold]
     fn check_variables(&self, context: &EvalContext) -> Result<(), Box<EvalAltResult>> {
         self.is_due.store(false, Ordering::Relaxed);
@@ -234,6 +246,7 @@ impl RuntimeChecks {
         }
 
         if self.used_grace().is_some_and(|used| used >= GRACE_PERIOD) {
+            // a script that catches the error gets a new grace period
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
             let stop = Stop::ScriptDeadline {
                 reason: self.deadline.reason(),
@@ -250,18 +263,22 @@ impl RuntimeChecks {
 
         // a string that doubles stops at the limit, not behind it
         let largest = self.memory_limit / STRING_MEMORY_DIVISOR;
-        let is_too_long = |value: &Dynamic| {
-            value
-                .read_lock::<ImmutableString>()
-                .is_some_and(|text| text.len() as u64 >= largest)
-        };
         if self.memory_limit > 0
-            && let Some((name, ..)) = context.scope().iter_raw().find(|(.., value)| is_too_long(value))
+            && let Some((name, ..)) = context
+                .scope()
+                .iter_raw()
+                .find(|(.., value)| is_long_string(value, largest))
         {
             return Err(out_of_memory(format!("'{name}' takes {} MiB or more", largest >> 20)));
         }
         Ok(())
     }
+}
+
+fn is_long_string(value: &Dynamic, min_bytes: u64) -> bool {
+    value
+        .read_lock::<ImmutableString>()
+        .is_some_and(|text| text.len() as u64 >= min_bytes)
 }
 
 fn out_of_memory(reason: String) -> Box<EvalAltResult> {

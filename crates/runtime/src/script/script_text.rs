@@ -24,10 +24,13 @@ pub enum ScriptFileError {
 }
 
 impl ScriptFileError {
+    /// The kind of [`Self::Missing`].
+    pub const MISSING_KIND: &'static str = "script.missing";
+
     /// Stable dotted kind.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::Missing { .. } => "script.missing",
+            Self::Missing { .. } => Self::MISSING_KIND,
             Self::Unreadable { .. } => "script.unreadable",
             Self::TooLong { .. } => "script.too_long",
             Self::NotUtf8 { .. } => "script.not_utf8",
@@ -71,14 +74,16 @@ pub fn read_from(source: impl Read, path: &Path) -> Result<String, ScriptFileErr
 }
 
 fn read_limited(source: impl Read, path: &Path) -> Result<Vec<u8>, ScriptFileError> {
-    let path = || path.to_owned();
+    // one byte more shows whether the limit is exceeded
     let mut bytes = Vec::new();
-    source
-        .take(MAX_SCRIPT_BYTES + 1)
-        .read_to_end(&mut bytes)
-        .map_err(|source| ScriptFileError::Unreadable { path: path(), source })?;
+    let read = source.take(MAX_SCRIPT_BYTES + 1).read_to_end(&mut bytes);
+    read.map_err(|source| ScriptFileError::Unreadable {
+        path: path.to_owned(),
+        source,
+    })?;
+
     if bytes.len() as u64 > MAX_SCRIPT_BYTES {
-        return Err(ScriptFileError::TooLong { path: path() });
+        return Err(ScriptFileError::TooLong { path: path.to_owned() });
     }
     Ok(bytes)
 }
@@ -97,8 +102,9 @@ pub fn strip_bom_and_shebang(text: String) -> String {
         Some(rest) => rest.to_owned(),
         None => text,
     };
-    match text.strip_prefix("#!") {
-        Some(_) => format!("//{text}"),
-        None => text,
+    if text.starts_with("#!") {
+        format!("//{text}")
+    } else {
+        text
     }
 }

@@ -32,13 +32,11 @@ struct Source {
 impl Sources {
     /// Stores a source text before it is compiled.
     pub(super) fn add_text(&self, name: &str, text: &str) {
-        lock(&self.texts).insert(
-            name.to_owned(),
-            Source {
-                text: text.into(),
-                ..Source::default()
-            },
-        );
+        let source = Source {
+            text: text.into(),
+            ..Source::default()
+        };
+        lock(&self.texts).insert(name.to_owned(), source);
     }
 
     /// Stores from which JavaScript the source called `name` was translated.
@@ -76,17 +74,19 @@ impl Sources {
     /// Returns the latest REPL input that defines `function`, if `name` is one: all inputs are one script.
     pub fn repl_input_defining(&self, name: &str, function: &str) -> Option<String> {
         let repl_inputs = lock(&self.repl_inputs);
-        if !repl_inputs.iter().any(|one| one == name) {
+        if !repl_inputs.iter().any(|input| input == name) {
             return None;
         }
 
         let texts = lock(&self.texts);
-        let defines = |one: &&String| {
-            texts
-                .get(*one)
-                .is_some_and(|source| source.functions.contains_key(function))
-        };
-        repl_inputs.iter().rev().find(defines).cloned()
+        let mut latest_first = repl_inputs.iter().rev();
+        latest_first
+            .find(|input| {
+                texts
+                    .get(*input)
+                    .is_some_and(|source| source.functions.contains_key(function))
+            })
+            .cloned()
     }
 
     /// Stores the functions and literals of the source called `name`.
@@ -103,7 +103,7 @@ impl Sources {
         }
     }
 
-    /// Returns the shape of the last argument of the call `namespace::function(…)` at a position, if it has map literals.
+    /// Returns the shape of the last argument of `namespace::function(…)` at a position, if it has map literals.
     pub fn last_argument(&self, name: &str, call: Position) -> Option<Arc<Shape>> {
         lock(&self.texts).get(name)?.literals.get(&call).cloned()
     }

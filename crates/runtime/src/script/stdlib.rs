@@ -2,7 +2,8 @@
 
 use include_dir::{Dir, include_dir};
 
-static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../stdlib");
+// a symbolic link to the folder at the top of the repository, so that `cargo package` copies it into this crate
+static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/stdlib");
 
 /// Prefix of embedded modules in error locations.
 pub const SOURCE_PREFIX: &str = "<stdlib>/";
@@ -79,9 +80,10 @@ pub fn command_names() -> Vec<&'static str> {
 
 /// Returns the source text of the command `name`.
 pub fn command_source(name: &str) -> Option<&'static str> {
-    command_names()
-        .contains(&name)
-        .then(|| module_source(&format!("{COMMANDS}{name}")))?
+    if !command_names().contains(&name) {
+        return None;
+    }
+    module_source(&format!("{COMMANDS}{name}"))
 }
 
 /// Returns the source name of the command `name` in error locations.
@@ -89,12 +91,15 @@ pub fn command_source_name(name: &str) -> String {
     format!("{SOURCE_PREFIX}{COMMANDS}{name}.rhai")
 }
 
+/// Adds the names of the modules in a folder, at any depth.
 fn collect(folder: &Dir<'_>, names: &mut Vec<String>) {
     let scripts = folder
         .files()
         .filter_map(|file| file.path().to_str()?.strip_suffix(".rhai"));
     names.extend(scripts.map(str::to_owned));
-    folder.dirs().for_each(|folder| collect(folder, names));
+    for inner in folder.dirs() {
+        collect(inner, names);
+    }
 }
 
 #[cfg(test)]

@@ -33,11 +33,11 @@ impl TranslatedScript {
     /// Returns the line of the JavaScript for a line of the script; both count from 1.
     pub fn source_line(&self, line: usize) -> usize {
         // an error at the end of the text may be behind its last line
-        let found = self
+        let source_line = self
             .source_lines
             .get(line.saturating_sub(1))
             .or(self.source_lines.last());
-        found.map_or(1, |line| (*line).max(1))
+        source_line.map_or(1, |line| (*line).max(1))
     }
 
     /// Returns the location of a line of the JavaScript in the file `name`. Columns are not known, so it is the

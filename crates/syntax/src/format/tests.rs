@@ -21,13 +21,14 @@ fn meaning(text: &str) -> Result<Vec<String>, String> {
     engine.compile(text).map_err(|error| error.to_string())?;
 
     let comments = tokenize(text);
-    let comments = comments.iter().filter(|one| one.kind == TokenKind::Comment);
+    let comments = comments.iter().filter(|token| token.kind == TokenKind::Comment);
+
     // the engine has one token for `()`
     let all = seen.lock().unwrap().join("\n").replace("LeftParen\nRightParen", "Unit");
     Ok(all
         .lines()
         .map(str::to_owned)
-        .chain(comments.map(|one| one.text(text).trim_end().to_owned()))
+        .chain(comments.map(|token| token.text(text).trim_end().to_owned()))
         .collect())
 }
 

@@ -146,7 +146,8 @@ impl Scanner {
             DeclarationKind::Function { .. } => Target::Function(name.clone()),
             _ => Target::Local(declaration),
         };
-        let kind_is_global = kind != DeclarationKind::Parameter;
+        let is_global = self.open.is_empty() && kind != DeclarationKind::Parameter;
+
         self.index.names.push(NameUse {
             range: range.clone(),
             target,
@@ -155,9 +156,10 @@ impl Scanner {
             name,
             kind,
             full_range: range.clone(),
+            // empty until `show`
             scope: usize::MAX..usize::MAX,
             range,
-            is_global: self.open.is_empty() && kind_is_global,
+            is_global,
             function: self.function,
             value: 0..0,
             comment: String::new(),
@@ -196,7 +198,7 @@ impl Scanner {
             let declared = &mut self.index.declarations[declaration];
             declared.scope.end = offset;
             if let Some(visible) = self.visible.get_mut(&declared.name) {
-                visible.retain(|one| *one != declaration);
+                visible.retain(|candidate| *candidate != declaration);
             }
         }
 
@@ -213,7 +215,7 @@ impl Scanner {
         while self
             .scopes
             .last()
-            .is_some_and(|one| one.end == ScopeEnd::Expression && one.depth >= depth)
+            .is_some_and(|scope| scope.end == ScopeEnd::Expression && scope.depth >= depth)
         {
             self.close_scope(offset);
         }
@@ -223,8 +225,8 @@ impl Scanner {
     fn end_statement(&mut self, depth: usize, at: usize) {
         let offset = self.range(at).start;
         self.end_expressions(depth, offset);
-        self.pending_blocks.retain(|one| one.depth < depth);
-        while let Some((_, declaration)) = self.pending.pop_if(|(of, _)| *of >= depth) {
+        self.pending_blocks.retain(|block| block.depth < depth);
+        while let Some((_, declaration)) = self.pending.pop_if(|(own_depth, _)| *own_depth >= depth) {
             self.index.declarations[declaration].value.end = at;
             self.index.declarations[declaration].full_range.end = self.range(at - 1).end;
             self.show(declaration, offset);
@@ -236,6 +238,8 @@ impl Scanner {
         while at < self.index.code.len() {
             at = self.step(at);
         }
+
+        // the last statements may be unfinished
         for (_, declaration) in std::mem::take(&mut self.pending) {
             let declared = &mut self.index.declarations[declaration];
             declared.full_range.end = self.index.text.trim_end().len();
@@ -260,6 +264,7 @@ impl Scanner {
             TokenKind::Word => return self.word(at),
             TokenKind::Open => self.open_bracket(at),
             TokenKind::Close => self.close(at),
+            // `Fn("name")` refers to a function
             TokenKind::String if at >= 2 && self.text(at - 1) == "(" && self.text(at - 2) == "Fn" => {
                 let name = self.text(at).trim_matches(['"', '`']).to_owned();
                 let range = token.start + 1..token.end - 1;
@@ -293,7 +298,7 @@ impl Scanner {
         }
 
         let offset = self.range(at).end;
-        let pending = self.pending_blocks.pop_if(|one| one.depth == depth);
+        let pending = self.pending_blocks.pop_if(|block| block.depth == depth);
         let pending = pending.unwrap_or(PendingBlock {
             depth,
             declarations: Vec::new(),
@@ -311,7 +316,7 @@ impl Scanner {
         if self
             .scopes
             .last()
-            .is_some_and(|one| one.end == ScopeEnd::Bracket && one.depth == depth)
+            .is_some_and(|scope| scope.end == ScopeEnd::Bracket && scope.depth == depth)
         {
             self.close_scope(self.range(at).end);
         }
@@ -373,6 +378,7 @@ impl Scanner {
         next
     }
 
+    /// Handles a keyword or a name, and returns the index of the next token.
     fn word(&mut self, at: usize) -> usize {
         let depth = self.open.len();
         let is_member = at > 0 && [".", "?."].contains(&self.text(at - 1));
@@ -399,6 +405,7 @@ impl Scanner {
                 let start = self.range(at).start;
                 let declared = &mut self.index.declarations[declaration];
                 declared.full_range.start = start;
+                // the value begins after the name and `=`; the end of the statement sets its end
                 declared.value = at + 3..at + 3;
                 self.pending.push((depth, declaration));
                 return at + 2;
@@ -419,6 +426,7 @@ impl Scanner {
         self.name(at, is_member)
     }
 
+    /// Handles `import "path" as alias`, unless the path is computed, and returns the index of the next token.
     fn import(&mut self, at: usize) -> usize {
         let is_string = self
             .index
@@ -446,34 +454,36 @@ impl Scanner {
         self.index.names.push(NameUse { range, target });
     }
 
-    /// Finds what a name refers to.
-    fn name(&mut self, at: usize, is_member: bool) -> usize {
-        let name = self.text(at).to_owned();
-        let is_called = self.text(at + 1) == "(";
-        if self.text(at + 1) == "::" && !is_member {
-            let module = match self
-                .local(&name)
-                .filter(|one| self.index.declarations[*one].is_import())
-            {
-                Some(import) => Target::Local(import),
-                None => Target::Namespace(name.clone()),
-            };
-            self.use_name(self.range(at), module);
-            if self.is_name(at + 2) {
-                let item = self.text(at + 2).to_owned();
-                let target = if name == "global" {
-                    self.constant(&item)
-                } else {
-                    Target::ModuleItem {
-                        module: name,
-                        name: item,
-                    }
-                };
-                self.use_name(self.range(at + 2), target);
-                return at + 3;
-            }
+    /// Handles `module::name`, and returns the index after it.
+    fn qualified_name(&mut self, at: usize) -> usize {
+        let module = self.text(at).to_owned();
+        let import = self
+            .local(&module)
+            .filter(|local| self.index.declarations[*local].is_import());
+        let target = import.map_or_else(|| Target::Namespace(module.clone()), Target::Local);
+        self.use_name(self.range(at), target);
+        if !self.is_name(at + 2) {
             return at + 2;
         }
+
+        let name = self.text(at + 2).to_owned();
+        let target = if module == "global" {
+            self.constant(&name)
+        } else {
+            Target::ModuleItem { module, name }
+        };
+        self.use_name(self.range(at + 2), target);
+        at + 3
+    }
+
+    /// Finds what a name refers to.
+    fn name(&mut self, at: usize, is_member: bool) -> usize {
+        if self.text(at + 1) == "::" && !is_member {
+            return self.qualified_name(at);
+        }
+
+        let name = self.text(at).to_owned();
+        let is_called = self.text(at + 1) == "(";
         let is_function = self.function_names.contains_key(&name);
         let is_key = self.text(at + 1) == ":"
             && self.open.last().is_some_and(|open| self.text(*open) == "#{")
@@ -497,19 +507,17 @@ impl Scanner {
     /// The innermost visible variable; functions see only their own, and imports.
     fn local(&self, name: &str) -> Option<usize> {
         let visible = self.visible.get(name)?;
-        visible.iter().rev().copied().find(|one| {
-            let declaration = &self.index.declarations[*one];
+        visible.iter().rev().copied().find(|candidate| {
+            let declaration = &self.index.declarations[*candidate];
             declaration.function == self.function || declaration.is_import()
         })
     }
 
     /// A constant of the file, which functions see as `global::NAME`.
     fn constant(&self, name: &str) -> Target {
-        let constant = self
-            .index
-            .declarations
-            .iter()
-            .position(|one| one.name == name && one.kind == DeclarationKind::Constant && one.function.is_none());
+        let constant = self.index.declarations.iter().position(|declaration| {
+            declaration.name == name && declaration.kind == DeclarationKind::Constant && declaration.function.is_none()
+        });
         constant.map_or_else(|| Target::Unknown(name.to_owned()), Target::Local)
     }
 }

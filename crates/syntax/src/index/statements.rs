@@ -51,6 +51,7 @@ impl ScriptIndex {
                 TokenKind::Close if open == ["{"] => break,
                 TokenKind::Close => drop(open.pop()),
                 TokenKind::Number | TokenKind::String if open == ["{"] => {
+                    // the sign of a negative number is a token of its own
                     let before = if self.token(at - 1) == "-" { at - 2 } else { at - 1 };
                     let is_case = matches!(self.token(before), "{" | "}" | "," | "|")
                         && matches!(self.token(at + 1), "=>" | "|" | "if");
@@ -62,6 +63,7 @@ impl ScriptIndex {
         cases
     }
 
+    /// Updates the `levels` of [`Self::statement_at`] for the token at an index.
     fn advance(&self, levels: &mut Vec<Option<usize>>, at: usize) {
         match self.code[at].kind {
             TokenKind::Open => levels.push((self.token(at) == "{").then_some(at + 1)),

@@ -13,15 +13,14 @@ pub fn report(run: &TestRun) -> String {
             } else {
                 "error"
             };
-            let name = file.name();
-            text.extend(
-                test.failures
-                    .iter()
-                    .map(|failure| line(command, &title, &name, failure)),
-            );
+            for failure in &test.failures {
+                text += &line(command, &title, &file.name(), failure);
+            }
         }
-        let failures = file.failures_outside_tests();
-        text.extend(failures.map(|failure| line("error", &file.display_name(), &file.name(), failure)));
+
+        for failure in file.failures_outside_tests() {
+            text += &line("error", &file.display_name(), &file.name(), failure);
+        }
     }
 
     text

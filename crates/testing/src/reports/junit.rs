@@ -1,6 +1,6 @@
 //! JUnit XML for CI systems.
 
-use agencysh_natives::with_causes;
+pub use quick_junit::SerializeError;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestRerun, TestSuite};
 
 use super::{RenderError, failure_text, test_text};
@@ -9,12 +9,12 @@ use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 /// The whole document.
 ///
 /// # Errors
-/// The message of the XML writer.
-pub fn report(run: &TestRun, render: RenderError) -> Result<String, String> {
+/// The XML writer fails.
+pub fn report(run: &TestRun, render: RenderError) -> Result<String, SerializeError> {
     let mut report = Report::new("agencysh");
     report.set_time(run.duration);
     report.add_test_suites(run.files.iter().map(|file| suite(file, render)));
-    report.to_string().map_err(|error| with_causes(&error))
+    report.to_string()
 }
 
 fn suite(file: &FileResult, render: RenderError) -> TestSuite {

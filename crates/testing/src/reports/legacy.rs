@@ -144,8 +144,9 @@ fn test_tree(test: &TestResult, render: RenderError) -> Value {
     if test.verdict == Verdict::Failed {
         tree["message"] = failures_text(&test.failures, render).into();
     }
-    let is_timeout = |failure: &Failure| matches!(&*failure.error.kind, "test.timeout" | "test.deadline");
-    if test.failures.iter().any(is_timeout) {
+
+    let mut kinds = test.failures.iter().map(|failure| failure.error.kind.as_str());
+    if kinds.any(|kind| matches!(kind, "test.timeout" | "test.deadline")) {
         tree["timeout"] = true.into();
     }
     tree
@@ -189,30 +190,35 @@ fn prefix(file: &FileResult) -> String {
 }
 
 fn xml_document(file: &FileResult, render: RenderError) -> String {
-    let own: Vec<String> = file
+    let file_failures: Vec<String> = file
         .failures_outside_tests()
-        .map(|one| failure_text(one, render))
+        .map(|failure| failure_text(failure, render))
         .collect();
 
     let failures = file.count(Verdict::Failed);
-    let tests = file.tests.len() + usize::from(!own.is_empty());
+    // the failures outside of tests count as one more test case
+    let tests = file.tests.len() + usize::from(!file_failures.is_empty());
     let mut text = format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite errors=\"{}\" failures=\"{failures}\" tests=\"{}\" name=\"{}\" time=\"{}\">\n",
-        usize::from(!own.is_empty()),
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
+         <testsuite errors=\"{}\" failures=\"{failures}\" tests=\"{}\" name=\"{}\" time=\"{}\">\n",
+        usize::from(!file_failures.is_empty()),
         tests.max(1),
         attribute(&xml_name(file)),
         file.duration.as_secs_f64(),
     );
 
     let prefix = prefix(file);
-    if !own.is_empty() {
+    if !file_failures.is_empty() {
         let title = format!("{prefix}whole testsuite {} failed", file.display_name());
-        text += &failed_case(&title, file.duration.as_secs_f64(), &own.join("\n"));
+        text += &failed_case(&title, file.duration.as_secs_f64(), &file_failures.join("\n"));
     } else if file.tests.is_empty() {
         let title = format!("{prefix}all_tests_in_{}", file.display_name());
         let _ = writeln!(text, "<testcase name=\"{}\"/>", attribute(&title));
     }
-    file.tests.iter().for_each(|test| text += &case(&prefix, test, render));
+
+    for test in &file.tests {
+        text += &case(&prefix, test, render);
+    }
     text + "</testsuite>\n"
 }
 
@@ -254,12 +260,13 @@ fn cdata(text: &str) -> String {
 
 /// Replaces characters that are invalid in XML.
 fn valid_chars(text: &str) -> String {
-    let valid = |letter: char| match letter {
-        '\t' | '\n' => letter,
-        '\0'..='\x1f' | '\u{fffe}' | '\u{ffff}' => '\u{fffd}',
-        _ => letter,
-    };
-    text.chars().map(valid).collect()
+    text.chars()
+        .map(|letter| match letter {
+            '\t' | '\n' => letter,
+            '\0'..='\x1f' | '\u{fffe}' | '\u{ffff}' => char::REPLACEMENT_CHARACTER,
+            _ => letter,
+        })
+        .collect()
 }
 
 #[cfg(test)]

@@ -1,4 +1,6 @@
 //! Reports for other programs, as text. The caller decides where they go.
+//!
+//! There is a file for each format: `junit`, `tap`, `jsonl`, `github`, and `legacy` for those of arangosh.
 
 pub mod github;
 pub mod jsonl;
@@ -30,7 +32,10 @@ fn failure_text(failure: &Failure, render: RenderError) -> String {
 }
 
 fn failures_text<'a>(failures: impl IntoIterator<Item = &'a Failure>, render: RenderError) -> String {
-    let texts: Vec<String> = failures.into_iter().map(|one| failure_text(one, render)).collect();
+    let texts: Vec<String> = failures
+        .into_iter()
+        .map(|failure| failure_text(failure, render))
+        .collect();
     texts.join("\n")
 }
 

@@ -62,6 +62,7 @@ class Context {
     return this.with({ scope: new Scope(this.scope, true), nesting: this.nesting - 1, result, jumps: [] });
   }
 
+  /** Draws rules from a table until one applies, and returns its node. */
   apply(rules, ...args) {
     for (;;) {
       const result = this.random.weighted(rules)(this, ...args);

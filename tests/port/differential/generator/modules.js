@@ -77,6 +77,7 @@ function exportObject(at, members) {
   return { type, statements: [node] };
 }
 
+/** Sometimes puts the statements into a function that is called at once. */
 function wrap(at, statements) {
   const body = block(statements);
   return at.apply([

@@ -14,7 +14,8 @@ const AWKWARD_NAMES = words(`
 /** No built-in prototype has these, in JavaScript or in the library `js`. */
 const PLAIN_MEMBERS = words('z y b a id size next zeta alpha tag is_empty default new fn type_of $ref _ print');
 const AWKWARD_MEMBERS = [
-  ...words('len call push keys map get set contains to_string remove debug this static private 10 9 0'), 'a b', 'x-y', '',
+  ...words('len call push keys map get set contains to_string remove debug this static private 10 9 0'),
+  'a b', 'x-y', '',
 ];
 const METHOD_NAMES = words('run step add print call push len get map filter contains to_string debug curry eval drain');
 const CLASS_NAMES = words('Shape Counter Node Queue Fn Base Item');

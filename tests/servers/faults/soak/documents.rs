@@ -16,9 +16,12 @@ pub const COLLECTION: &str = "c";
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
+const MAX_REPORTED_VIOLATIONS: usize = 5;
+
 /// By database and key: whether a document must exist. A key is absent while the outcome of its last write is unknown.
 pub type Expected = BTreeMap<(&'static str, String), bool>;
 
+/// Returns the body of the response, or null if there is no response.
 fn request(cluster: &Cluster, server: &str, method: &str, path: &str, body: Option<&Value>) -> Value {
     let response = cluster.request(server, method, path, body, REQUEST_TIMEOUT);
     response.map_or(Value::Null, |response| serde_json::from_slice(&response.body).unwrap())
@@ -27,11 +30,11 @@ fn request(cluster: &Cluster, server: &str, method: &str, path: &str, body: Opti
 /// Their writes are synced, so that no fault may lose one.
 pub fn create_collections(cluster: &Cluster, random: &mut StdRng) {
     for database in DATABASES {
-        let factor = random.random_range(if database == DATABASE { 2..=3 } else { 1..=3 });
-        let write_concern = if database == DATABASE {
-            2
+        let (factor, write_concern) = if database == DATABASE {
+            (random.random_range(2..=3), 2)
         } else {
-            random.random_range(1..=factor.min(2))
+            let factor: i32 = random.random_range(1..=3);
+            (factor, random.random_range(1..=factor.min(2)))
         };
         let properties = json!({
             "name": COLLECTION, "numberOfShards": 2, "waitForSync": true,
@@ -59,45 +62,62 @@ pub fn violations(cluster: &Cluster, expected: &Expected) -> Vec<String> {
     let tree = cluster.agency().unwrap().get("/arango").unwrap().unwrap();
 
     let mut violations = Vec::new();
-
     for database in DATABASES {
-        let own = expected.iter().filter(|((own, _), _)| *own == database);
-        let keys: Value = own.clone().map(|((_, key), _)| key.as_str()).collect();
-        let path = format!("/_db/{database}/_api/document/{COLLECTION}?onlyget=true");
-        let found = request(cluster, "coordinator1", "PUT", &path, Some(&keys));
-
-        for (position, ((_, key), exists)) in own.enumerate() {
-            let found = &found[position];
-            if if *exists {
-                found["_key"] != **key
-            } else {
-                found["errorNum"] != 1202
-            } {
-                violations.push(format!(
-                    "document {key} in {database} should exist: {exists}; found {found}"
-                ));
-            }
-        }
-
-        let (id, shards) = planned(&tree["Plan"]["Collections"], database).unwrap();
-        for (shard, _) in shards {
-            let path = format!("/_db/{database}/_api/collection/{shard}/checksum?withRevisions=true&withData=true");
-            let checksum =
-                |server: &Value| request(cluster, server.as_str().unwrap(), "GET", &path, None)["checksum"].take();
-
-            let servers = &tree["Current"]["Collections"][database][id][shard]["servers"];
-            let checksums: Vec<Value> = servers.as_array().unwrap().iter().map(checksum).collect();
-            if checksums
-                .iter()
-                .any(|checksum| checksum.is_null() || *checksum != checksums[0])
-            {
-                violations.push(format!(
-                    "{shard} in {database} has the checksums {checksums:?} on {servers}"
-                ));
-            }
-        }
+        violations.extend(wrong_documents(cluster, database, expected));
+        violations.extend(diverged_shards(cluster, database, &tree));
     }
 
-    violations.truncate(5);
+    violations.truncate(MAX_REPORTED_VIOLATIONS);
+    violations
+}
+
+/// Documents that are missing although they were inserted, or present although they were removed.
+fn wrong_documents(cluster: &Cluster, database: &str, expected: &Expected) -> Vec<String> {
+    let in_database = expected.iter().filter(|((name, _), _)| *name == database);
+    let keys: Value = in_database.clone().map(|((_, key), _)| key.as_str()).collect();
+    let path = format!("/_db/{database}/_api/document/{COLLECTION}?onlyget=true");
+    let documents = request(cluster, "coordinator1", "PUT", &path, Some(&keys));
+
+    let mut violations = Vec::new();
+    for (position, ((_, key), exists)) in in_database.enumerate() {
+        let document = &documents[position];
+        let is_as_expected = if *exists {
+            document["_key"] == **key
+        } else {
+            document["errorNum"] == 1202
+        };
+        if !is_as_expected {
+            violations.push(format!(
+                "document {key} in {database} should exist: {exists}; found {document}"
+            ));
+        }
+    }
+    violations
+}
+
+/// Shards whose servers are in sync according to Current, but have different checksums.
+fn diverged_shards(cluster: &Cluster, database: &str, tree: &Value) -> Vec<String> {
+    let (id, shards) = planned(&tree["Plan"]["Collections"], database).unwrap();
+
+    let mut violations = Vec::new();
+    for (shard, _) in shards {
+        let path = format!("/_db/{database}/_api/collection/{shard}/checksum?withRevisions=true&withData=true");
+        let servers = &tree["Current"]["Collections"][database][id][shard]["servers"];
+        let checksums: Vec<Value> = servers
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|server| request(cluster, server.as_str().unwrap(), "GET", &path, None)["checksum"].take())
+            .collect();
+
+        if checksums
+            .iter()
+            .any(|checksum| checksum.is_null() || *checksum != checksums[0])
+        {
+            violations.push(format!(
+                "{shard} in {database} has the checksums {checksums:?} on {servers}"
+            ));
+        }
+    }
     violations
 }

@@ -18,6 +18,8 @@ const RECOVERY_SECONDS: u32 = 120;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
+const MAX_REPORTED_LOSSES: usize = 3;
+
 /// Follows the agency's log. Terms and generations of replicated logs never decrease, and no term has two leaders.
 #[derive(Default)]
 pub struct LogObserver {
@@ -38,7 +40,8 @@ impl LogObserver {
 
     pub fn apply(&mut self, poll: PollResult) {
         if let Some(snapshot) = poll.snapshot {
-            (self.tree, self.index) = (Store::from_value(Node::from(snapshot)), Some(poll.commit_index));
+            self.tree = Store::from_value(Node::from(snapshot));
+            self.index = Some(poll.commit_index);
             self.check();
         }
 
@@ -51,38 +54,47 @@ impl LogObserver {
         }
     }
 
+    /// The value at `rest` below the entry of a log in `Plan` or `Current`.
+    fn log_value(&self, part: &str, id: u64, rest: &str) -> Option<Value> {
+        self.tree
+            .get(&format!("{}/{rest}", log_path(part, id)))
+            .map(Value::from)
+    }
+
+    fn log_number(&self, part: &str, id: u64, rest: &str) -> Option<u64> {
+        self.log_value(part, id, rest)?.as_u64()
+    }
+
     fn check(&mut self) {
         for log in LOGS {
-            let at = |part, rest| {
-                self.tree
-                    .get(&format!("{}/{rest}", log_path(part, log.id)))
-                    .map(Value::from)
-            };
-            let number = |part, rest| at(part, rest).and_then(|value| value.as_u64());
-            let Some(term) = number("Plan", "currentTerm/term") else {
-                continue;
-            };
-            let generation = number("Plan", "participantsConfig/generation").unwrap();
-
-            let before = self.latest.insert(log.id, (term, generation)).unwrap_or_default();
-            if term < before.0 || generation < before.1 {
-                self.violations.push(format!(
-                    "log {} went from {before:?} to {:?}",
-                    log.id,
-                    (term, generation)
-                ));
+            if let Some(term) = self.log_number("Plan", log.id, "currentTerm/term") {
+                self.check_progress(log.id, term);
+                self.check_leaders(log.id, term);
             }
+        }
+    }
 
-            let planned = Some(term).zip(at("Plan", "currentTerm/leader/serverId"));
-            let reported = number("Current", "leader/term").zip(at("Current", "leader/serverId"));
-            for (term, leader) in planned.into_iter().chain(reported) {
-                let first = self.leaders.entry((log.id, term)).or_insert_with(|| leader.clone());
-                if *first != leader {
-                    self.violations.push(format!(
-                        "log {} has the leaders {first} and {leader} in term {term}",
-                        log.id
-                    ));
-                }
+    fn check_progress(&mut self, id: u64, term: u64) {
+        let generation = self.log_number("Plan", id, "participantsConfig/generation").unwrap();
+        let after = (term, generation);
+
+        let before = self.latest.insert(id, after).unwrap_or_default();
+        if term < before.0 || generation < before.1 {
+            self.violations
+                .push(format!("log {id} went from {before:?} to {after:?}"));
+        }
+    }
+
+    fn check_leaders(&mut self, id: u64, planned_term: u64) {
+        let planned = Some(planned_term).zip(self.log_value("Plan", id, "currentTerm/leader/serverId"));
+        let reported_term = self.log_number("Current", id, "leader/term");
+        let reported = reported_term.zip(self.log_value("Current", id, "leader/serverId"));
+
+        for (term, leader) in planned.into_iter().chain(reported) {
+            let first = self.leaders.entry((id, term)).or_insert_with(|| leader.clone());
+            if *first != leader {
+                self.violations
+                    .push(format!("log {id} has the leaders {first} and {leader} in term {term}"));
             }
         }
     }
@@ -110,13 +122,13 @@ pub fn violations(cluster: &Cluster, states: &[Value], workload: &Workload, has_
 
     let (whole_log, events) = renumber(tree.pointer(APPLIED).and_then(Value::as_array), events);
     violations.extend(audit::violations(&whole_log, &events));
-    violations.extend(linearizability::violations(&audit::with_known_outcomes(
-        &whole_log, &events,
-    )));
-    if !events
+    let resolved = audit::with_known_outcomes(&whole_log, &events);
+    violations.extend(linearizability::violations(&resolved));
+
+    let has_acknowledged_write = events
         .iter()
-        .any(|event| event.id.is_some() && matches!(event.outcome, Outcome::Applied(_)))
-    {
+        .any(|event| event.id.is_some() && matches!(event.outcome, Outcome::Applied(_)));
+    if !has_acknowledged_write {
         violations.push("the agency has acknowledged no write".to_owned());
     }
 
@@ -127,28 +139,36 @@ pub fn violations(cluster: &Cluster, states: &[Value], workload: &Workload, has_
     let durable = acknowledged
         .iter()
         .filter(|entry| entry.log.wait_for_sync || !has_lost_data);
-    violations.extend(durable.filter_map(|entry| loss(cluster, entry)).take(3));
+    violations.extend(
+        durable
+            .filter_map(|entry| loss(cluster, entry))
+            .take(MAX_REPORTED_LOSSES),
+    );
     violations
 }
 
 /// Makes the list of applied writes a log without compaction, and gives the acknowledged events their indexes in that.
 fn renumber(applied: Option<&Vec<Value>>, mut events: Vec<Event>) -> ([Value; 1], Vec<Event>) {
     let numbered = || applied.into_iter().flatten().zip(1_u64..);
-    let entry = |(id, index): (&Value, u64)| json!({ "_key": index.to_string(), "term": 1, "clientId": id });
 
     for event in events.iter_mut().filter(|event| event.index.is_some()) {
         event.index = numbered()
             .find(|(id, _)| id.as_str() == event.id.as_deref())
             .map(|(_, index)| index);
     }
-    ([json!({ "log": numbered().map(entry).collect::<Value>() })], events)
+
+    let log: Value = numbered()
+        .map(|(id, index)| json!({ "_key": index.to_string(), "term": 1, "clientId": id }))
+        .collect();
+    ([json!({ "log": log })], events)
 }
 
+/// Describes the loss if an acknowledged entry cannot be read back.
 fn loss(cluster: &Cluster, Acknowledged { log, index, payload }: &Acknowledged) -> Option<String> {
     let path = format!("/_db/{DATABASE}/_api/log/{}/entry/{index}", log.id);
     let response = cluster.request("coordinator1", "GET", &path, None, REQUEST_TIMEOUT);
-    let found: Value = response.map_or(Value::Null, |response| serde_json::from_slice(&response.body).unwrap());
-    (found["result"]["payload"] != *payload).then(|| format!("entry {index} of log {} was {payload}: {found}", log.id))
+    let body: Value = response.map_or(Value::Null, |response| serde_json::from_slice(&response.body).unwrap());
+    (body["result"]["payload"] != *payload).then(|| format!("entry {index} of log {} was {payload}: {body}", log.id))
 }
 
 /// Returns what is still wrong after the time for a recovery.
@@ -162,26 +182,27 @@ pub fn wait_recovered(cluster: &Cluster) -> Option<String> {
     problem.map(|problem| format!("no recovery within {RECOVERY_SECONDS} s: {problem}"))
 }
 
+/// Returns the first sign that the cluster has not recovered yet.
 fn remaining_problem(tree: &Value) -> Option<String> {
     let at = |path: &str| tree.pointer(path).unwrap_or(&Value::Null);
 
-    if let Some((id, health)) = members(at("/arango/Supervision/Health")).find(|(_, health)| health["Status"] != "GOOD")
-    {
+    let mut servers = members(at("/arango/Supervision/Health"));
+    if let Some((id, health)) = servers.find(|(_, health)| health["Status"] != "GOOD") {
         return Some(format!("{id} is {health}"));
     }
-    if let Some((_, job)) = members(at("/arango/Target/ToDo"))
-        .chain(members(at("/arango/Target/Pending")))
-        .next()
-    {
+
+    let mut open_jobs = members(at("/arango/Target/ToDo")).chain(members(at("/arango/Target/Pending")));
+    if let Some((_, job)) = open_jobs.next() {
         return Some(format!("the job {job} has not ended"));
     }
 
-    let collections = |database| members(&at("/arango/Plan/Collections")[database]).map(move |entry| (database, entry));
-    for (database, (id, collection)) in DATABASES.into_iter().flat_map(collections) {
-        for (shard, planned) in members(&collection["shards"]) {
-            let current = at(&format!("/arango/Current/Collections/{database}/{id}/{shard}/servers"));
-            if current[0] != planned[0] || server_set(current) != server_set(planned) {
-                return Some(format!("{shard} is planned on {planned}, and is on {current}"));
+    for database in DATABASES {
+        for (id, collection) in members(&at("/arango/Plan/Collections")[database]) {
+            for (shard, planned) in members(&collection["shards"]) {
+                let current = at(&format!("/arango/Current/Collections/{database}/{id}/{shard}/servers"));
+                if current[0] != planned[0] || server_set(current) != server_set(planned) {
+                    return Some(format!("{shard} is planned on {planned}, and is on {current}"));
+                }
             }
         }
     }
@@ -201,7 +222,8 @@ fn server_set(list: &Value) -> BTreeSet<&str> {
 }
 
 fn has_converged(target: &Value, plan: &Value, current: &Value) -> bool {
-    let (term, participants) = (&plan["currentTerm"], &plan["participantsConfig"]["participants"]);
+    let term = &plan["currentTerm"];
+    let participants = &plan["participantsConfig"]["participants"];
     let is_operational = |id: &String| {
         let status = &current["localStatus"][id];
         status["term"] == term["term"] && status["state"] == "ServiceOperational"

@@ -40,16 +40,12 @@ const DEFAULT_ROUNDS: u64 = 5;
 /// Runs one seed. Returns the final state of the first agent, or the violations with the faults that led to them.
 fn run(seed: u64) -> Result<Value, String> {
     let mut random = seeds::rng(seed, 0);
+    let agents = if random.random_bool(0.25) { 5 } else { 3 };
     let options = LaunchOptions {
         seed: Some(seed),
         supervision_grace_period: Some(3.0),
         supervision_ok_threshold: Some(1.5),
-        ..LaunchOptions::new(
-            BackendKind::Simulated,
-            if random.random_bool(0.25) { 5 } else { 3 },
-            4,
-            1,
-        )
+        ..LaunchOptions::new(BackendKind::Simulated, agents, 4, 1)
     };
     let mut settings = EmulatorSettings::default();
     if random.random_bool(0.3) {
@@ -79,7 +75,9 @@ fn run(seed: u64) -> Result<Value, String> {
         &workload,
         nemesis.has_lost_data,
     ));
-    violations.extend(cluster.crashes().iter().map(|crash| format!("{crash}: {}", crash.log)));
+    let crashes = cluster.crashes().unwrap();
+    violations.extend(crashes.iter().map(|crash| format!("{crash}: {}", crash.log)));
+
     if !violations.is_empty() {
         return Err(format!(
             "{}\n\nfaults:\n{}",
@@ -103,24 +101,30 @@ fn nothing_acknowledged_is_lost_and_the_cluster_recovers() {
 fn a_seed_determines_every_entry_of_the_log() {
     for seed in seeds::fixed(1) {
         let (first, second) = (run(seed).unwrap(), run(seed).unwrap());
-        let entries = |state: &Value| state["log"].as_array().unwrap().clone();
-        for (first, second) in entries(&first).iter().zip(entries(&second)) {
-            assert_eq!(*first, second, "seed {seed}");
+        let [first_log, second_log] = [&first, &second].map(|state| state["log"].as_array().unwrap());
+
+        // entry by entry first, so that a failure shows the first difference
+        for (first_entry, second_entry) in first_log.iter().zip(second_log) {
+            assert_eq!(first_entry, second_entry, "seed {seed}");
         }
         assert!(first == second, "seed {seed}");
     }
 }
 
+/// The names of the first leader of an agency, and of its successor after it is killed.
+fn leader_and_successor(seed: u64) -> (String, String) {
+    let cluster = Cluster::simulated(3, 0, 0, seed).unwrap();
+    let agency = cluster.agency().unwrap();
+    let first = cluster.find(&agency.leader().unwrap().id).unwrap().name;
+
+    cluster.kill(&first).unwrap();
+    (first, cluster.find(&agency.leader().unwrap().id).unwrap().name)
+}
+
 #[test]
 fn other_seeds_give_other_leaders() {
-    let successor = |seed| {
-        let cluster = Cluster::simulated(3, 0, 0, seed).unwrap();
-        let agency = cluster.agency().unwrap();
-        let first = cluster.find(&agency.leader().unwrap().id).unwrap().name;
-        cluster.kill(&first).unwrap();
-        (first, cluster.find(&agency.leader().unwrap().id).unwrap().name)
-    };
+    let pairs: BTreeSet<_> = (0..40).map(leader_and_successor).collect();
 
     // all ordered pairs of three agents
-    assert_eq!((0..40).map(successor).collect::<BTreeSet<_>>().len(), 6);
+    assert_eq!(pairs.len(), 6);
 }

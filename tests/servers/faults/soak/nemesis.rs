@@ -14,7 +14,34 @@ use super::workload::{LOGS, log_path};
 /// Time for a change of a log or a shard; during a fault it may fail.
 const EDIT_TIMEOUT: Duration = Duration::from_millis(300);
 
+/// Time for reading the agency to choose a victim; during a fault it may not respond.
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(50);
+
 const FAILURE_POINTS: &str = "/_admin/debug/failat";
+
+/// Ends the term of a log in Plan (0), or changes leader (1), participants (2) or soft write concern of its target.
+fn edit_log_entry(entry: &mut Value, choice: u32, shuffled_servers: &[String]) {
+    match choice {
+        0 => {
+            let term = entry["currentTerm"]["term"].as_u64().unwrap();
+            entry["currentTerm"] = json!({ "term": term + 1 });
+        }
+        1 => {
+            let leader = shuffled_servers
+                .iter()
+                .find(|id| entry["participants"].get(id).is_some());
+            entry["leader"] = json!(leader);
+        }
+        2 => {
+            entry.as_object_mut().unwrap().remove("leader");
+            entry["participants"] = shuffled_servers[..3].iter().map(|id| (id.clone(), json!({}))).collect();
+        }
+        _ => {
+            let soft = &mut entry["config"]["softWriteConcern"];
+            *soft = json!(if *soft == 2 { 3 } else { 2 });
+        }
+    }
+}
 
 pub struct Nemesis<'a> {
     cluster: &'a Cluster,
@@ -35,6 +62,7 @@ impl<'a> Nemesis<'a> {
         }
     }
 
+    /// Injects or repairs one fault, and pauses.
     pub fn step(&mut self) {
         match self.random.random_range(0..26) {
             0..2 => self.take_down(&Action::Suspend),
@@ -53,7 +81,8 @@ impl<'a> Nemesis<'a> {
                 self.inject(Fault::Delay { server, delay });
             }
             8 => {
-                let (server, probability) = (self.victim().name, self.random.random_range(0.05..0.6));
+                let server = self.victim().name;
+                let probability = self.random.random_range(0.05..0.6);
                 self.inject(Fault::LoseResponses { server, probability });
             }
             9..12 => self.inject(Fault::Heal),
@@ -63,8 +92,8 @@ impl<'a> Nemesis<'a> {
             _ => self.hold_follower_back(),
         }
 
-        let longest = if self.random.random_bool(0.3) { 2500 } else { 400 };
-        let pause = Duration::from_millis(self.random.random_range(0..longest));
+        let max_pause_millis = if self.random.random_bool(0.3) { 2500 } else { 400 };
+        let pause = Duration::from_millis(self.random.random_range(0..max_pause_millis));
         self.cluster.deadline().sleep(pause).unwrap();
     }
 
@@ -84,7 +113,7 @@ impl<'a> Nemesis<'a> {
 
     /// Any server, but often the leader of the agency, of a log or of a shard.
     fn victim(&mut self) -> Server {
-        let agency = self.cluster.agency().unwrap().with_timeout(Duration::from_millis(50));
+        let agency = self.cluster.agency().unwrap().with_timeout(LOOKUP_TIMEOUT);
         let leader = match self.random.random_range(0..5) {
             0 => agency
                 .leader_and_term()
@@ -105,7 +134,7 @@ impl<'a> Nemesis<'a> {
 
     /// `{database, collection, shard, servers}`; `None` if the agency does not respond at once.
     fn any_shard(&mut self) -> Option<Value> {
-        let agency = self.cluster.agency().unwrap().with_timeout(Duration::from_millis(50));
+        let agency = self.cluster.agency().unwrap().with_timeout(LOOKUP_TIMEOUT);
         let collections = agency.get("Plan/Collections").ok()??;
         let database = *DATABASES.choose(&mut self.random)?;
 
@@ -118,25 +147,17 @@ impl<'a> Nemesis<'a> {
     fn move_shard(&mut self) {
         let Some(mut job) = self.any_shard() else { return };
         let dbservers = self.cluster.servers_with(Role::DbServer).unwrap();
-        job["fromServer"] = job["servers"]
-            .as_array()
-            .unwrap()
-            .choose(&mut self.random)
-            .unwrap()
-            .clone();
+        let replicas = job["servers"].as_array().unwrap();
+        let from = replicas.choose(&mut self.random).unwrap().clone();
+        job["fromServer"] = from;
         job["toServer"] = json!(dbservers.choose(&mut self.random).unwrap().id);
 
-        let response = self.cluster.request(
-            "coordinator1",
-            "POST",
-            "/_admin/cluster/moveShard",
-            Some(&job),
-            EDIT_TIMEOUT,
-        );
-        self.note(format!(
-            "move {job}: {:?}",
-            response.ok().map(|response| response.status)
-        ));
+        let path = "/_admin/cluster/moveShard";
+        let response = self
+            .cluster
+            .request("coordinator1", "POST", path, Some(&job), EDIT_TIMEOUT);
+        let status = response.ok().map(|response| response.status);
+        self.note(format!("move {job}: {status:?}"));
     }
 
     /// Makes a follower fall behind at the next insert, until it restarts. Otherwise it would catch up too soon to be
@@ -148,13 +169,8 @@ impl<'a> Nemesis<'a> {
         };
 
         for point in ["SynchronizeShard::disable", "LogicalCollection::insert"] {
-            let response = self.cluster.request(
-                follower,
-                "PUT",
-                &format!("{FAILURE_POINTS}/{point}"),
-                None,
-                EDIT_TIMEOUT,
-            );
+            let path = format!("{FAILURE_POINTS}/{point}");
+            let response = self.cluster.request(follower, "PUT", &path, None, EDIT_TIMEOUT);
             self.note(format!("{point} on {follower}: {}", response.is_ok()));
         }
     }
@@ -177,9 +193,9 @@ impl<'a> Nemesis<'a> {
         // a member starts only when it reaches a working agency
         if server.role != Role::Agent && server.state == State::Stopped {
             self.inject(Fault::Heal);
-            down.iter()
-                .filter(|other| other.role == Role::Agent)
-                .for_each(|agent| self.revive(agent));
+            for agent in down.iter().filter(|server| server.role == Role::Agent) {
+                self.revive(agent);
+            }
         }
         self.revive(server);
     }
@@ -195,7 +211,8 @@ impl<'a> Nemesis<'a> {
     fn partition(&mut self) {
         let count = self.random.random_range(1..4);
         let mut group: Vec<String> = (0..count).map(|_| self.victim().name).collect();
-        // it goes on sending entries to a leader that has lost its followers
+
+        // the coordinator goes on sending entries to a leader that has lost its followers
         if self.random.random_bool(0.4) {
             group.push("coordinator1".to_owned());
         }
@@ -214,26 +231,11 @@ impl<'a> Nemesis<'a> {
 
         let choice = self.random.random_range(0..4);
         let part = if choice == 0 { "Plan" } else { "Target" };
-        let edit = |entry: &mut Value| match choice {
-            0 => {
-                let term = entry["currentTerm"]["term"].as_u64().unwrap();
-                entry["currentTerm"] = json!({ "term": term + 1 });
-            }
-            1 => entry["leader"] = json!(ids.iter().find(|id| entry["participants"].get(id).is_some())),
-            2 => {
-                entry.as_object_mut().unwrap().remove("leader");
-                entry["participants"] = ids[..3].iter().map(|id| (id.clone(), json!({}))).collect();
-            }
-            _ => {
-                let soft = &mut entry["config"]["softWriteConcern"];
-                *soft = json!(if *soft == 2 { 3 } else { 2 });
-            }
-        };
 
         let agency = self.cluster.agency().unwrap().with_timeout(EDIT_TIMEOUT);
         let result = agency.update(&log_path(part, log.id), |old| {
             let mut entry = old.unwrap().clone();
-            edit(&mut entry);
+            edit_log_entry(&mut entry, choice, &ids);
             if let Some(version) = entry["version"].as_u64() {
                 entry["version"] = json!(version + 1);
             }

@@ -90,31 +90,17 @@ impl Workload {
         create_logs(cluster);
         documents::create_collections(cluster, &mut seeds::rng(seed, 1000));
 
-        let (workload, simulation) = (Arc::<Self>::default(), Simulation::of(cluster.deadline()).unwrap());
+        let workload = Arc::<Self>::default();
+        let simulation = Simulation::of(cluster.deadline()).unwrap();
         let agents = cluster.agent_urls().unwrap();
-        let connect = |timeout| {
-            let endpoints = agents.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
-            let options = ClientOptions {
-                endpoints,
-                timeout,
-                connect_timeout: timeout,
-                ..ClientOptions::default()
-            };
-            AsyncAgencyClient::new(options, simulation.transport()).unwrap()
-        };
         let mut count = 0;
         let mut client = || {
             count += 1;
-            workload.running.fetch_add(1, Ordering::Relaxed);
-            Client {
-                workload: Arc::clone(&workload),
-                number: count,
-                random: seeds::rng(seed, count),
-            }
+            Client::new(&workload, count, seed)
         };
 
         for timeout in WRITER_TIMEOUTS {
-            simulation.spawn(client().write_agency(connect(timeout)));
+            simulation.spawn(client().write_agency(connect(&agents, timeout, simulation.transport())));
         }
         for agent in &agents {
             simulation.spawn(client().read_agent(simulation.transport(), agent.clone()));
@@ -127,7 +113,9 @@ impl Workload {
         for database in DATABASES {
             simulation.spawn(client().write_documents(simulation.transport(), coordinator.clone(), database));
         }
-        simulation.spawn(observe(Arc::clone(&workload), connect(REQUEST_TIMEOUT)));
+
+        let observer = connect(&agents, REQUEST_TIMEOUT, simulation.transport());
+        simulation.spawn(observe(Arc::clone(&workload), observer));
         workload
     }
 
@@ -140,6 +128,17 @@ impl Workload {
     }
 }
 
+fn connect(agents: &[String], timeout: Duration, transport: Arc<dyn AsyncTransport>) -> AsyncAgencyClient {
+    let options = ClientOptions {
+        endpoints: agents.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
+        timeout,
+        connect_timeout: timeout,
+        ..ClientOptions::default()
+    };
+    AsyncAgencyClient::new(options, transport).unwrap()
+}
+
+/// Creates [`DATABASE`] with [`LOGS`], and waits until they have reached their targets.
 fn create_logs(cluster: &Cluster) {
     let agency = cluster.agency().unwrap();
     let database = json!({ "name": DATABASE, "id": "77", "replicationVersion": "2" });
@@ -180,6 +179,7 @@ async fn observe(workload: Arc<Workload>, agency: AsyncAgencyClient) {
     }
 }
 
+/// Counts as running until it is dropped.
 struct Client {
     workload: Arc<Workload>,
     number: u64,
@@ -193,6 +193,15 @@ impl Drop for Client {
 }
 
 impl Client {
+    fn new(workload: &Arc<Workload>, number: u64, seed: u64) -> Self {
+        workload.running.fetch_add(1, Ordering::Relaxed);
+        Self {
+            workload: Arc::clone(workload),
+            number,
+            random: seeds::rng(seed, number),
+        }
+    }
+
     /// Pauses; returns whether to go on.
     async fn pause(&mut self) -> bool {
         sleep(Duration::from_millis(self.random.random_range(0..300))).await;
@@ -200,7 +209,8 @@ impl Client {
     }
 
     async fn write_agency(mut self, agency: AsyncAgencyClient) {
-        let (mut unique, mut known) = (self.number * 1_000_000, Content::Missing);
+        let mut unique = self.number * 1_000_000;
+        let mut known = Content::Missing;
         while self.pause().await {
             unique += 1;
             let (key, operation) = match self.random.random_range(0..4) {
@@ -214,13 +224,13 @@ impl Client {
                 ),
                 _ => (KEYS[0], Operation::Increment),
             };
-            let mut transaction = Transaction::single(&key.path(), request(&operation));
+
+            let mut transaction = Transaction::new().operation(key.path(), request(&operation));
             if let Operation::Swap { old, .. } = &operation {
-                transaction = transaction.when(&key.path(), condition(old));
+                transaction = transaction.when(key.path(), condition(old));
             }
-            let id = Some(format!("client-{unique}"));
-            transaction.client_id.clone_from(&id);
-            transaction.operations[APPLIED] = json!({ "op": "push", "new": id });
+            let id = format!("client-{unique}");
+            transaction = transaction.push(APPLIED, &id).with_client_id(&id);
 
             let begin = self.workload.history.now();
             let (outcome, index) = match agency.write(&[transaction]).await.map(|result| result.outcome(0)) {
@@ -232,13 +242,13 @@ impl Client {
                 known = Content::Number(unique);
             }
 
-            let (client, end) = (self.number, self.workload.history.now());
+            let end = self.workload.history.now();
             self.workload.history.add(Event {
-                client,
+                client: self.number,
                 key,
                 operation,
                 outcome,
-                id,
+                id: Some(id),
                 index,
                 begin,
                 end,
@@ -266,20 +276,19 @@ impl Client {
         while self.pause().await {
             count += 1;
             let is_insert = self.random.random_bool(0.8);
-            let key = format!(
-                "k{}",
-                if is_insert {
-                    count
-                } else {
-                    self.random.random_range(0..count)
-                }
-            );
+            let number = if is_insert {
+                count
+            } else {
+                self.random.random_range(0..count)
+            };
+            let key = format!("k{number}");
             let (request, status) = if is_insert {
                 (Request::new("POST", &url).body(json!({ "_key": key }).to_string()), 201)
             } else {
                 (Request::new("DELETE", format!("{url}/{key}")), 200)
             };
 
+            // the outcome is unknown until there is a response
             self.workload.documents.lock().unwrap().remove(&(database, key.clone()));
             if body_of(network.send(request.timeout(REQUEST_TIMEOUT)).await, status).is_some() {
                 self.workload
@@ -296,10 +305,8 @@ impl Client {
         while self.pause().await {
             count += 1;
             let payload = json!({ "number": count });
-            let insert = Request::new(
-                "POST",
-                format!("{coordinator}/_db/{DATABASE}/_api/log/{}/insert", log.id),
-            );
+            let url = format!("{coordinator}/_db/{DATABASE}/_api/log/{}/insert", log.id);
+            let insert = Request::new("POST", url);
             let response = network
                 .send(insert.body(payload.to_string()).timeout(REQUEST_TIMEOUT))
                 .await;
@@ -316,6 +323,7 @@ impl Client {
     }
 }
 
+/// The body of a response with the expected status.
 fn body_of<E>(response: Result<agencysh::http::Response, E>, status: u16) -> Option<Value> {
     let response = response.ok().filter(|response| response.status == status)?;
     Some(serde_json::from_slice(&response.body).unwrap())

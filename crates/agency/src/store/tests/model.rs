@@ -297,28 +297,29 @@ fn holds(node: Option<&Json>, condition: &Json) -> bool {
     let Some(operators) = condition.as_object() else {
         return node.is_some_and(|node| equal(&visible(node), condition));
     };
-    operators.iter().all(|(operator, v)| {
+    operators.iter().all(|(operator, argument)| {
         let compared = node.map_or(json!({}), visible);
         let elements = node.and_then(Json::as_array);
-        let contains = elements.is_some_and(|all| all.iter().any(|e| same_element(e, v)));
+        let contains = elements.is_some_and(|all| all.iter().any(|e| same_element(e, argument)));
+
         match operator.as_str() {
-            "old" => equal(&compared, v),
-            "oldNot" => !equal(&compared, v),
-            "oldEmpty" => node.is_none() == (*v == json!(true)),
-            "isArray" => elements.is_some() == (*v == json!(true)),
+            "old" => equal(&compared, argument),
+            "oldNot" => !equal(&compared, argument),
+            "oldEmpty" => node.is_none() == (*argument == json!(true)),
+            "isArray" => elements.is_some() == (*argument == json!(true)),
             "in" => contains,
             "notin" => node.is_none() || elements.is_some() && !contains,
-            "intersectionEmpty" => match (v.as_array(), elements) {
+            "intersectionEmpty" => match (argument.as_array(), elements) {
                 (None, _) => false,
                 (Some(_), None) => true,
-                (Some(v), Some(all)) => all.iter().all(|e| v.iter().all(|v| !equal(e, v))),
+                (Some(values), Some(all)) => all.iter().all(|e| values.iter().all(|value| !equal(e, value))),
             },
-            "is-write-locked" => v.is_string() && node == Some(v),
-            "is-read-locked" => v.is_string() && elements.is_some_and(|all| all.contains(v)),
-            "can-write-lock" => node.is_none() || v.is_string() && compared == json!({}),
+            "is-write-locked" => argument.is_string() && node == Some(argument),
+            "is-read-locked" => argument.is_string() && elements.is_some_and(|all| all.contains(argument)),
+            "can-write-lock" => node.is_none() || argument.is_string() && compared == json!({}),
             "can-read-lock" => {
-                let joins = elements.is_some_and(|all| all.iter().all(|e| e.is_string() && e != v));
-                node.is_none() || v.is_string() && (compared == json!({}) || joins)
+                let joins = elements.is_some_and(|all| all.iter().all(|e| e.is_string() && e != argument));
+                node.is_none() || argument.is_string() && (compared == json!({}) || joins)
             }
             _ => false,
         }
@@ -339,7 +340,7 @@ pub(super) fn visible(node: &Json) -> Json {
     }
 }
 
-/// The first relation.
+/// Equality in preconditions.
 fn equal(a: &Json, b: &Json) -> bool {
     match (a, b) {
         (Json::Number(a), Json::Number(b)) => match (integer(a), integer(b)) {
@@ -358,7 +359,7 @@ fn equal(a: &Json, b: &Json) -> bool {
     }
 }
 
-/// The second relation.
+/// Equality of array elements.
 fn same_element(a: &Json, b: &Json) -> bool {
     match (a, b) {
         (Json::Number(a), Json::Number(b)) => match (integer(a), integer(b)) {
@@ -394,7 +395,7 @@ pub(super) fn read(tree: &Json, paths: &[String]) -> Json {
     for path in &ordered {
         let keys = keys(path);
         match node(tree, path) {
-            Some(found) => result = with(&result, &keys, &found),
+            Some(subtree) => result = with(&result, &keys, &subtree),
             None => {
                 for length in 1..keys.len() {
                     let prefix = keys[..length].join("/");

@@ -3,8 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::super::transaction::apply;
-use super::model;
-use super::{store, verdict};
+use super::{model, store, verdict};
 use crate::value::Value;
 
 fn near_values() -> Vec<Json> {

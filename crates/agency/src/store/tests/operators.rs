@@ -1,4 +1,4 @@
-//! W40–W56: operators.
+//! W40–W56: operators (agency-protocol.md).
 
 use serde_json::{Value as Json, json};
 

@@ -6,8 +6,7 @@ use proptest::sample::select;
 use serde_json::{Map, Value as Json, json};
 
 use super::super::transaction::{TransactionOutcome, apply};
-use super::model;
-use super::{store, verdict};
+use super::{model, store, verdict};
 use crate::value::Value;
 
 /// Few keys, so that paths collide; some are hidden, some sort before or after the slash.

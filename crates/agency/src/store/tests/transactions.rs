@@ -1,4 +1,4 @@
-//! W1–W11: the structure of transactions.
+//! W1–W11: the structure of transactions (agency-protocol.md).
 
 use serde_json::{Value as Json, json};
 

@@ -1,4 +1,4 @@
-//! W20–W31: effects on the tree.
+//! W20–W31: effects on the tree (agency-protocol.md).
 
 use std::sync::Arc;
 

@@ -3,6 +3,8 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use rustls::pki_types::SubjectPublicKeyInfoDer;
+use rustls::pki_types::pem::PemObject;
 use serde_json::json;
 
 use super::{JwtSecret, JwtSecretError, KeyError, TokenError, sign, verify};
@@ -63,10 +65,8 @@ fn a_public_key_is_never_a_shared_secret() {
     let claims = json!({"iss": "arangodb", "server_id": "mallory"});
     for pem in [EC_PUBLIC, RSA_PUBLIC] {
         let text = String::from_utf8(pem.to_vec()).unwrap();
-        let der = rustls_pemfile::read_one(&mut &pem[..]).unwrap();
-        let Some(rustls_pemfile::Item::SubjectPublicKeyInfo(der)) = der else {
-            panic!("{text}")
-        };
+        let der = SubjectPublicKeyInfoDer::from_pem_slice(pem).unwrap();
+
         for bytes in [pem, text.trim().as_bytes(), der.as_ref(), b""] {
             for algorithm in [Algorithm::HS256, Algorithm::HS384, Algorithm::HS512] {
                 let key = EncodingKey::from_secret(bytes);

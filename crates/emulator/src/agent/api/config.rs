@@ -1,5 +1,7 @@
 //! `/_api/agency/config`.
 
+use std::time::Duration;
+
 use agencysh_agency::{LogEntry, Value};
 use axum::http::Method;
 use serde_json::{Map, Value as Json, json};
@@ -16,50 +18,66 @@ pub(super) async fn config(agent: &Agent, mut request: ApiRequest) -> ApiResult 
         let body = request
             .parse_body()
             .await?
-            .map_err(ApiError::internal)?
+            .map_err(|error| ApiError::internal(error.to_string()))?
             .unwrap_or_default();
         if request.method == Method::PUT {
-            if body.as_object().is_some() {
-                let mut settings = lock(&agent.supervision);
-                *settings = with_changes(&settings, &body.into())?;
-            }
+            change_supervision(agent, body)?;
         } else {
-            let change = body.as_object().and_then(|pairs| pairs.iter().next());
-            let Some((id, Value::String(endpoint))) = change else {
-                let message = "expecting an object with the id and the endpoint of an agent";
-                return Err(ApiError::internal(message));
-            };
-            // a follower gets it from the log; only an agent itself announces its endpoint to all, by gossip
-            if !matches!(agent.role(), RaftRole::Follower { .. }) {
-                change_endpoint(agent, id, endpoint).await?;
-            }
+            post_endpoint(agent, &body).await?;
         }
     }
 
     Ok(response::ok(&describe(agent)))
 }
 
+/// Handles the body of `PUT`; anything but an object is ignored.
+fn change_supervision(agent: &Agent, body: Value) -> ApiResult<()> {
+    if body.as_object().is_some() {
+        let mut settings = lock(&agent.supervision);
+        *settings = with_changes(&settings, &body.into())?;
+    }
+    Ok(())
+}
+
+/// Handles the body of `POST`: `{ID: ENDPOINT}`.
+async fn post_endpoint(agent: &Agent, body: &Value) -> ApiResult<()> {
+    let change = body.as_object().and_then(|pairs| pairs.iter().next());
+    let Some((id, Value::String(endpoint))) = change else {
+        let message = "expecting an object with the id and the endpoint of an agent";
+        return Err(ApiError::internal(message));
+    };
+
+    // a follower gets it from the log; only an agent itself announces its endpoint to all, by gossip
+    if matches!(agent.role(), RaftRole::Follower { .. }) {
+        return Ok(());
+    }
+    change_endpoint(agent, id, endpoint).await
+}
+
 /// Applies known settings of the right type and ignores others.
 fn with_changes(old: &SupervisionConfig, changes: &Json) -> ApiResult<SupervisionConfig> {
-    let number = |key: &str, old: f64| changes[key].as_f64().unwrap_or(old);
-    let delay = |key: &str, old: u64| match changes[key].as_f64() {
-        Some(seconds) if seconds < 0.0 => Err(ApiError::internal(format!("{key} must not be negative"))),
-        // saturates
-        Some(seconds) => Ok(seconds as u64),
-        None => Ok(old),
-    };
     let adds_follower = changes["failedLeaderAddsFollower"].as_bool();
     Ok(SupervisionConfig {
-        ok_threshold: number("okThreshold", old.ok_threshold),
-        grace_period: number("gracePeriod", old.grace_period),
-        delay_add_follower: delay("delayAddFollower", old.delay_add_follower)?,
-        delay_failed_follower: delay("delayFailedFollower", old.delay_failed_follower)?,
+        ok_threshold: changes["okThreshold"].as_f64().unwrap_or(old.ok_threshold),
+        grace_period: changes["gracePeriod"].as_f64().unwrap_or(old.grace_period),
+        delay_add_follower: delay(changes, "delayAddFollower")?.unwrap_or(old.delay_add_follower),
+        delay_failed_follower: delay(changes, "delayFailedFollower")?.unwrap_or(old.delay_failed_follower),
         failed_leader_adds_follower: adds_follower.unwrap_or(old.failed_leader_adds_follower),
         ..old.clone()
     })
 }
 
-/// Changes the endpoint of an agent; unknown agents are ignored. The leader also logs it for agents that are not available.
+/// The setting `key` in whole seconds, if it is a number.
+fn delay(changes: &Json, key: &str) -> ApiResult<Option<u64>> {
+    match changes[key].as_f64() {
+        Some(seconds) if seconds < 0.0 => Err(ApiError::internal(format!("{key} must not be negative"))),
+        // the cast saturates
+        seconds => Ok(seconds.map(|seconds| seconds as u64)),
+    }
+}
+
+/// Changes the endpoint of an agent; unknown agents are ignored. The leader also logs it for agents that are not
+/// available.
 pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> ApiResult<()> {
     if agent.pool.member(node_id(id)).is_none() {
         return Ok(());
@@ -88,14 +106,13 @@ pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> 
             // setting a plain value cannot fail
             let _ = store.apply(operations);
         }
-        Ok((
-            vec![LogEntry {
-                request,
-                client_id: None,
-                epoch_millis: now_millis(),
-            }],
-            (),
-        ))
+
+        let entry = LogEntry {
+            request,
+            client_id: None,
+            epoch_millis: now_millis(),
+        };
+        Ok((vec![entry], ()))
     })?;
 
     agent.wait_for_commit(logged.depends_on_index, Some(term)).await?;
@@ -105,7 +122,7 @@ pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> 
 /// The response body of all methods.
 fn describe(agent: &Agent) -> Json {
     let role = agent.role();
-    let (commit_index, compacted, next) = agent.machine.read(|state| {
+    let (commit_index, last_compaction_at, next_compaction_after) = agent.machine.read(|state| {
         (
             state.commit_index(),
             state.last_compaction_at(),
@@ -117,8 +134,8 @@ fn describe(agent: &Agent) -> Json {
         "term": agent.term(),
         "leaderId": role.leader_id(&agent.config.id),
         "commitIndex": commit_index,
-        "lastCompactionAt": compacted,
-        "nextCompactionAfter": next,
+        "lastCompactionAt": last_compaction_at,
+        "nextCompactionAfter": next_compaction_after,
         "configuration": agent.current_config().to_json(agent.restarted, agent.pool.version()),
         "engine": "rocksdb",
         "version": ARANGODB_VERSION,
@@ -132,22 +149,25 @@ fn describe(agent: &Agent) -> Json {
 /// Seconds since the last response of each agent, and how much of the log it has.
 fn last_acked(agent: &Agent, commit_index: u64) -> Map<String, Json> {
     let leadership_age = agent.peers.leadership_age();
-    let seconds = |at: Option<Instant>| {
-        let age = at.map_or(leadership_age, |at| at.elapsed());
-        age.as_millis() as f64 / 1000.0
-    };
-    let acked = agent.config.pool.iter().map(|(id, _)| {
-        if *id == agent.config.id {
-            let own = json!({ "lastAckedTime": 0.0, "lastAckedIndex": commit_index });
-            return (id.clone(), own);
-        }
-        let contact = agent.peers.contact(node_id(id));
-        let acked = json!({
-            "lastAckedTime": seconds(contact.last_acknowledgement),
-            "lastAckedIndex": agent.machine.to_agency_index(contact.match_index),
-            "lastAppend": seconds(contact.last_append),
-        });
-        (id.clone(), acked)
-    });
-    acked.collect()
+    let mut acked = Map::new();
+    for (id, _) in &agent.config.pool {
+        let progress = if *id == agent.config.id {
+            json!({ "lastAckedTime": 0.0, "lastAckedIndex": commit_index })
+        } else {
+            let contact = agent.peers.contact(node_id(id));
+            json!({
+                "lastAckedTime": seconds_since(contact.last_acknowledgement, leadership_age),
+                "lastAckedIndex": agent.machine.to_agency_index(contact.match_index),
+                "lastAppend": seconds_since(contact.last_append, leadership_age),
+            })
+        };
+        acked.insert(id.clone(), progress);
+    }
+    acked
+}
+
+/// Seconds since a contact, to the millisecond; since the start of the leadership if there was none.
+fn seconds_since(contact: Option<Instant>, leadership_age: Duration) -> f64 {
+    let age = contact.map_or(leadership_age, |contact| contact.elapsed());
+    age.as_millis() as f64 / 1000.0
 }

@@ -58,17 +58,20 @@ pub(super) async fn append_entries(agent: &Agent, mut request: ApiRequest) -> Ap
     let Json::Array(entries) = parse_json(&mut request).await? else {
         return Err(ApiError::BadParameter);
     };
-    let sent = request.parameter("senderTimeStamp").and_then(|t| t.parse::<u64>().ok());
+
+    let sent_at = request
+        .parameter("senderTimeStamp")
+        .and_then(|text| text.parse::<u64>().ok());
     let mut body = if entries.is_empty() { json!({}) } else { identity(agent) };
     body["success"] = false.into();
     body["term"] = agent.term().into();
-    body["senderTimeStamp"] = sent.unwrap_or(0).into();
+    body["senderTimeStamp"] = sent_at.unwrap_or(0).into();
     Ok(response::ok(&body))
 }
 
 /// Members of the pool get its endpoints, and can announce a new one of their own; others are rejected, as the pool is
-/// complete from the start. The commit index tells an agent without data that it has lost it; one that is still starting for the
-/// first time gets none.
+/// complete from the start. The commit index tells an agent without data that it has lost it; an agent that is still
+/// starting for the first time gets none.
 pub(super) async fn gossip(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let message = serde_json::from_value(parse_json(&mut request).await?);
     let GossipMessage {
@@ -96,8 +99,9 @@ pub(super) async fn gossip(agent: &Agent, mut request: ApiRequest) -> ApiResult 
 
 /// Checks and ignores a foreign leader's configuration.
 pub(super) async fn inform(agent: &Agent, mut request: ApiRequest) -> ApiResult {
-    let message = parse_json(&mut request).await?;
     type TypeCheck = fn(&Json) -> bool;
+
+    let message = parse_json(&mut request).await?;
     let members: [(&str, TypeCheck); 7] = [
         ("id", Json::is_string),
         ("term", Json::is_number),

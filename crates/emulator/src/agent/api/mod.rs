@@ -14,7 +14,6 @@ use std::sync::{Arc, LazyLock};
 use axum::body::Body;
 use axum::http::Request;
 use axum::response::Response;
-pub(super) use peers::is_peer;
 use serde_json::json;
 
 use super::raft::network::{APPEND_ROUTE, LAST_LOG_ROUTE, PRIVATE_PREFIX, SNAPSHOT_ROUTE, VOTE_ROUTE};
@@ -26,9 +25,11 @@ use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::Metric;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, async_jobs, response, service, to_url};
 
+pub(super) use peers::is_peer;
+
 static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
-    let routes = server_info::routes().merge(server_routes());
-    routes
+    server_info::routes()
+        .merge(server_routes())
         .merge(agency_routes())
         .merge(peer_routes())
         .fallback(async |_, request| {
@@ -171,12 +172,16 @@ impl Server for Agent {
     fn metrics(&self) -> Vec<Metric> {
         let commit_index = self.machine.read(|state| state.commit_index()) as f64;
         vec![
-            ("arangodb_agency_term", "Term of the agent", self.term() as f64),
-            (
-                "arangodb_agency_local_commit_index",
-                "Commit index of the agent",
-                commit_index,
-            ),
+            Metric {
+                name: "arangodb_agency_term",
+                help: "Term of the agent",
+                value: self.term() as f64,
+            },
+            Metric {
+                name: "arangodb_agency_local_commit_index",
+                help: "Commit index of the agent",
+                value: commit_index,
+            },
         ]
     }
 }
@@ -201,6 +206,7 @@ fn shut_down(agent: &Agent) -> Response {
     response::ok(&json!("OK"))
 }
 
+/// The term of a leader. Other agents redirect the request for `path` to the leader, if they know it.
 fn term_or_redirect(role: &RaftRole, path: &str) -> ApiResult<u64> {
     match role {
         RaftRole::Leader { term } | RaftRole::Preparing { term } => Ok(*term),
@@ -235,6 +241,8 @@ async fn serving_term(agent: &Agent, request: &ApiRequest) -> ApiResult<u64> {
                 return Err(ApiError::NoLeader);
             }
         }
+
+        // no event reports the loss of the majority, hence the timer
         tokio::select! {
             biased;
             _ = role.changed() => {}

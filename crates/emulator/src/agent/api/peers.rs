@@ -50,7 +50,7 @@ pub(super) async fn install_snapshot(agent: &Agent, request: ApiRequest) -> ApiR
 }
 
 /// Returns whether a request comes from another agent of this agency.
-pub(in super::super) fn is_peer(agent: &Agent, head: &Parts) -> bool {
+pub(in crate::agent) fn is_peer(agent: &Agent, head: &Parts) -> bool {
     head.uri.path().starts_with(PRIVATE_PREFIX)
         && is_addressed_to(agent, &head.headers)
         && auth::authenticate(agent.config.authentication.as_ref(), None, head) == Ok(Access::Superuser)
@@ -59,7 +59,7 @@ pub(in super::super) fn is_peer(agent: &Agent, head: &Parts) -> bool {
 fn is_addressed_to(agent: &Agent, headers: &HeaderMap) -> bool {
     headers
         .get(&RAFT_ADDRESS)
-        .is_some_and(|a| a.as_bytes() == agent.raft_address.as_bytes())
+        .is_some_and(|address| address.as_bytes() == agent.raft_address.as_bytes())
 }
 
 /// Ports are reused, so a message may be meant for an agent that no longer exists.
@@ -78,7 +78,7 @@ async fn decode<T: DeserializeOwned + Send + 'static>(agent: &Agent, request: Ap
 }
 
 fn respond<T: Serialize, E: std::fmt::Display>(result: Result<T, E>) -> ApiResult {
-    let response = result.map_err(|e| ApiError::internal(e.to_string()))?;
-    let body = serde_json::to_vec(&response).map_err(|e| ApiError::internal(e.to_string()))?;
+    let response = result.map_err(|error| ApiError::internal(error.to_string()))?;
+    let body = serde_json::to_vec(&response).map_err(|error| ApiError::internal(error.to_string()))?;
     Ok(response::raw_json(body))
 }

@@ -14,6 +14,11 @@ use crate::agent::raft::{AgencySnapshot, CommittedEntry, CommittedState};
 use crate::lock;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
+/// Default of the parameter `timeout` of a poll.
+const DEFAULT_POLL_SECONDS: f64 = 60.0;
+/// Maximum of that parameter. Disconnected clients are not detected, so a poll must not wait forever.
+const MAX_POLL_SECONDS: f64 = 600.0;
+
 /// `GET state`: the committed tree, the retained log and the oldest snapshot.
 pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
     let needs_leader = request.parameter("redirectToLeader").as_deref() == Some("true");
@@ -24,7 +29,7 @@ pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
     let term = agent.term();
     let (index, tree, entries, snapshot) = agent.machine.read(|state| {
         let first = state.first_index();
-        let oldest = state.snapshots().find(|s| s.index >= first).cloned();
+        let oldest = state.snapshots().find(|snapshot| snapshot.index >= first).cloned();
         let entries: Vec<CommittedEntry> = state.entries_from(0).cloned().collect();
         (state.commit_index(), state.store().root().clone(), entries, oldest)
     });
@@ -42,6 +47,7 @@ pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
     Ok(response::value(StatusCode::OK, &body))
 }
 
+/// The document key of a log index, padded so that keys sort like indices.
 fn key(index: u64) -> Value {
     Value::String(format!("{index:020}").into())
 }
@@ -64,6 +70,7 @@ fn log_document(entry: &CommittedEntry) -> Value {
     ])
 }
 
+/// The UTC time without fractions of a second.
 fn timestamp(epoch_millis: i64) -> String {
     let time = format_utc_millis(epoch_millis).unwrap_or_default();
     let seconds = time.split('.').next().unwrap_or_default();
@@ -95,6 +102,7 @@ pub(super) fn stores(agent: &Agent) -> Response {
 
 /// `POST store`: the tree at a log index.
 pub(super) async fn store(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+    // without a valid index, the current tree
     let index = match request.parse_body().await? {
         Ok(Some(Value::Int(index))) => u64::try_from(index).unwrap_or(u64::MAX),
         Ok(_) => u64::MAX,
@@ -104,17 +112,14 @@ pub(super) async fn store(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     Ok(response::value(StatusCode::OK, &store.read(&["/"])))
 }
 
-/// Maximum of the parameter `timeout`, in seconds. Disconnected clients are not detected, so a poll must
-/// not wait forever.
-const MAX_TIMEOUT: f64 = 600.0;
-
 /// Responds with the entries from an index on; waits for the first one.
 pub(super) async fn poll(agent: &Agent, request: ApiRequest) -> ApiResult {
     let term = serving_term(agent, &request).await?;
-    let index: u64 = request.parameter("index").and_then(|i| i.parse().ok()).unwrap_or(0);
-    let timeout = request.parameter("timeout").and_then(|t| t.parse().ok());
-    let timeout: f64 = timeout.filter(|t: &f64| t.is_finite()).unwrap_or(60.0);
-    let timeout = Duration::from_secs_f64(timeout.clamp(0.0, MAX_TIMEOUT));
+    let index: u64 = request
+        .parameter("index")
+        .and_then(|text| text.parse().ok())
+        .unwrap_or(0);
+    let timeout = poll_timeout(&request);
 
     // registered before the first check, so that no commit is missed
     let guard = agent.polls.register(index);
@@ -125,6 +130,7 @@ pub(super) async fn poll(agent: &Agent, request: ApiRequest) -> ApiResult {
         let commit_index = progress.borrow_and_update().index;
         if index <= commit_index {
             let mut response = entries_from(agent, index);
+            // writers wait until this guard is dropped with the response
             response.extensions_mut().insert(guard);
             return Ok(response);
         }
@@ -145,6 +151,15 @@ pub(super) async fn poll(agent: &Agent, request: ApiRequest) -> ApiResult {
             () = agent.tasks.shutdown.cancelled() => return Err(ApiError::LeaderResigned),
         }
     }
+}
+
+fn poll_timeout(request: &ApiRequest) -> Duration {
+    let seconds = request
+        .parameter("timeout")
+        .and_then(|text| text.parse::<f64>().ok())
+        .filter(|seconds| seconds.is_finite())
+        .unwrap_or(DEFAULT_POLL_SECONDS);
+    Duration::from_secs_f64(seconds.clamp(0.0, MAX_POLL_SECONDS))
 }
 
 /// The log from `index` on, or the whole tree if the log does not reach back that far.

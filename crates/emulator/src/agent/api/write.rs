@@ -1,5 +1,6 @@
 //! `POST /_api/agency/write`, `transact`, `transient`, `read` and `inquire`: reads and writes of the tree.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_agency::store::transaction::has_reserved_path;
@@ -10,6 +11,11 @@ use super::{leader_term, serving_term};
 use crate::agent::{Agent, PATH_TOO_DEEP, TransactionResult, client_id, has_too_deep_path, now_millis};
 use crate::lock;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
+
+/// Number of items of `transact` after which the task yields to other requests.
+const ITEMS_PER_YIELD: usize = 250;
+/// Time between two checks whether a write request in progress has been logged.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Response mode of a write whose entries are in the log.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,7 +31,11 @@ pub(super) enum WaitMode {
 impl WaitMode {
     /// Reads the header `x-arangodb-agency-mode`.
     pub(super) fn from_request(request: &ApiRequest) -> Self {
-        match request.headers.get("x-arangodb-agency-mode").map(|v| v.as_bytes()) {
+        match request
+            .headers
+            .get("x-arangodb-agency-mode")
+            .map(|value| value.as_bytes())
+        {
             None | Some(b"waitForCommitted") => Self::Committed,
             Some(b"noWait") => Self::NoWait,
             Some(_) => Self::Sequenced,
@@ -34,8 +44,9 @@ impl WaitMode {
 }
 
 /// Parses the body of `write`, `transact` and `transient`: a non-empty array.
-pub(super) async fn parse_transactions(request: &mut ApiRequest) -> ApiResult<std::sync::Arc<Vec<Value>>> {
-    match request.parse_body().await?.map_err(ApiError::agency_bad_request)? {
+pub(super) async fn parse_transactions(request: &mut ApiRequest) -> ApiResult<Arc<Vec<Value>>> {
+    let body = request.parse_body().await?;
+    match body.map_err(|error| ApiError::agency_bad_request(error.to_string()))? {
         Some(Value::Array(elements)) if elements.is_empty() => Err(ApiError::agency_bad_request("Empty request")),
         Some(Value::Array(elements)) => Ok(elements),
         _ => Err(ApiError::agency_bad_request(
@@ -54,6 +65,7 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let mut results = Vec::with_capacity(transactions.len());
     let mut depends_on_index = 0;
     for chunk in transactions.chunks(agent.config.transactions_per_batch()) {
+        // a large request must not hold up the others
         if !results.is_empty() {
             tokio::task::yield_now().await;
         }
@@ -61,6 +73,7 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
         results.extend(evaluated.results);
         depends_on_index = evaluated.depends_on_index;
     }
+    // all entries are logged, so an inquiry finds their client ids
     drop(in_progress);
 
     let mode = WaitMode::from_request(&request);
@@ -83,16 +96,11 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     };
 
     let indices: Vec<Value> = results.iter().map(|result| result.index().into()).collect();
-    Ok(response::value(
-        status,
-        &response::object([("results", indices.into())]),
-    ))
+    let body = response::object([("results", indices.into())]);
+    Ok(response::value(status, &body))
 }
 
-/// Number of items after which the task yields to other requests.
-const ITEMS_PER_YIELD: usize = 250;
-
-/// One element of the request.
+/// An element of the body of `transact` or `transient`.
 enum Item<'a> {
     /// The paths.
     Read(&'a [Value]),
@@ -143,7 +151,7 @@ impl WriteItem<'_> {
             let preconditions = preconditions.ok_or_else(|| ApiError::agency_bad_request("Expecting Object slice"))?;
             let failed = store
                 .check(preconditions)
-                .map_err(|e| ApiError::agency_bad_request(e.to_string()))?;
+                .map_err(|error| ApiError::agency_bad_request(error.to_string()))?;
             if !failed.is_empty() {
                 let paths: Vec<&str> = failed.iter().map(String::as_str).collect();
                 return Ok(Some(store.read(&paths)));
@@ -166,15 +174,17 @@ impl WriteItem<'_> {
     }
 }
 
+fn writes_reserved_path(element: &Value) -> bool {
+    matches!(Item::parse(element), Ok(Item::Write(write)) if has_reserved_path(write.operations))
+}
+
 /// Runs reads and writes on the speculative tree. A request with writes waits for the commit of
 /// everything that its results depend on.
 pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let elements = parse_transactions(&mut request).await?;
     let in_progress = agent.writes_in_progress.register(&elements);
     let term = serving_term(agent, &request).await?;
-    let is_forbidden =
-        |element| matches!(Item::parse(element), Ok(Item::Write(write)) if has_reserved_path(write.operations));
-    if elements.iter().any(is_forbidden) {
+    if elements.iter().any(writes_reserved_path) {
         return Err(ApiError::forbidden("forbidden"));
     }
 
@@ -200,11 +210,15 @@ pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResul
                     let entry = failure.is_none().then(|| write.log_entry());
                     Ok((entry.into_iter().collect(), failure))
                 })?;
-                if evaluated.results.is_some() {
-                    status = StatusCode::PRECONDITION_FAILED;
-                }
+
                 let index = evaluated.depends_on_index;
-                (evaluated.results.unwrap_or_else(|| index.into()), index)
+                match evaluated.results {
+                    Some(failure) => {
+                        status = StatusCode::PRECONDITION_FAILED;
+                        (failure, index)
+                    }
+                    None => (index.into(), index),
+                }
             }
         };
 
@@ -242,7 +256,8 @@ pub(super) async fn transient(agent: &Agent, mut request: ApiRequest) -> ApiResu
 
 /// Responds with one committed tree per query.
 pub(super) async fn read(agent: &Agent, mut request: ApiRequest) -> ApiResult {
-    let body = request.parse_body().await?.map_err(ApiError::agency_bad_request)?;
+    let body = request.parse_body().await?;
+    let body = body.map_err(|error| ApiError::agency_bad_request(error.to_string()))?;
     serving_term(agent, &request).await?;
 
     let Some(Value::Array(queries)) = body else {
@@ -250,8 +265,8 @@ pub(super) async fn read(agent: &Agent, mut request: ApiRequest) -> ApiResult {
             "Expecting array of arrays as body for reads",
         ));
     };
-    if let [only] = queries.as_slice()
-        && only.as_array().is_none()
+    if let [query] = queries.as_slice()
+        && query.as_array().is_none()
     {
         return Err(ApiError::NotAQuery);
     }
@@ -268,9 +283,6 @@ fn run_query(store: &Store, paths: &[Value]) -> ApiResult<Value> {
     let paths = paths.ok_or_else(|| ApiError::agency_bad_request("Expecting type String"))?;
     Ok(store.read(&paths))
 }
-
-/// Time between two checks whether a write request in progress has been logged.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Responds with the log index of each client id, 0 for unknown ones.
 pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult {

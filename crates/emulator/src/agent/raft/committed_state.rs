@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use super::RaftCommand;
 
+/// Snapshots are retained for this many times as long as log entries.
+const SNAPSHOT_RETENTION_FACTOR: u64 = 3;
+
 /// One committed entry of the agency's log.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct CommittedEntry {
@@ -109,8 +112,11 @@ impl CommittedState {
         }
 
         self.next_compaction_after = self.last_compaction_at() + rule.step;
-        let client_id = |e: &CommittedEntry| Some((e.entry.client_id.clone()?, e.index));
-        self.client_ids = self.log.iter().filter_map(client_id).collect();
+        self.client_ids = self
+            .log
+            .iter()
+            .filter_map(|committed| Some((committed.entry.client_id.clone()?, committed.index)))
+            .collect();
         self
     }
 
@@ -182,6 +188,7 @@ impl CommittedState {
     fn append(&mut self, committed: CommittedEntry) {
         let CommittedEntry { index, entry, .. } = &committed;
         if let Value::Object(operations) = &entry.request {
+            // taken out, so that this reference does not force a copy of the tree
             let mut store = Store::from_value(std::mem::replace(&mut self.tree, Value::Null));
             // The leader applied the same operations to the same tree before it accepted them. If they
             // fail here, they fail on every agent.
@@ -209,6 +216,7 @@ impl CommittedState {
         self.next_compaction_after = index + self.rule.step;
 
         let first_retained_index = index.saturating_sub(self.rule.keep);
+        // the last entry stays, as the commit index is read from it
         while self.log.len() > 1 && self.first_index() < first_retained_index {
             if let Some(dropped) = self.log.pop_front()
                 && let Some(id) = &dropped.entry.client_id
@@ -217,8 +225,9 @@ impl CommittedState {
                 self.client_ids.remove(id);
             }
         }
-        let oldest = index.saturating_sub(self.rule.keep.saturating_mul(3));
-        self.snapshots.retain(|s| s.index >= oldest);
+
+        let oldest = index.saturating_sub(self.rule.keep.saturating_mul(SNAPSHOT_RETENTION_FACTOR));
+        self.snapshots.retain(|snapshot| snapshot.index >= oldest);
     }
 
     /// The committed tree.
@@ -228,7 +237,7 @@ impl CommittedState {
 
     /// Index of the last committed entry.
     pub fn commit_index(&self) -> u64 {
-        self.log.back().map_or(0, |e| e.index)
+        self.log.back().map_or(0, |entry| entry.index)
     }
 
     /// Index of the first retained entry.
@@ -238,12 +247,12 @@ impl CommittedState {
 
     /// Index of the first available entry, which may count as dropped.
     pub fn first_index(&self) -> u64 {
-        self.log.front().map_or(0, |e| e.index)
+        self.log.front().map_or(0, |entry| entry.index)
     }
 
     /// Index of the newest snapshot, or 0.
     pub fn last_compaction_at(&self) -> u64 {
-        self.snapshots.back().map_or(0, |s| s.index)
+        self.snapshots.back().map_or(0, |snapshot| snapshot.index)
     }
 
     /// Commit index that causes the next snapshot.
@@ -265,8 +274,8 @@ impl CommittedState {
     pub fn term_at(&self, index: u64) -> Option<u64> {
         self.entries_from(index)
             .next()
-            .filter(|e| e.index == index)
-            .map(|e| e.term)
+            .filter(|entry| entry.index == index)
+            .map(|entry| entry.term)
     }
 
     /// Available entries from `index` on.
@@ -288,12 +297,14 @@ impl CommittedState {
         };
         for entry in self.entries_from(base + 1).take_while(|entry| entry.index <= index) {
             if let Value::Object(operations) = &entry.entry.request {
+                // ignored as in `append`
                 let _ = store.apply(operations);
             }
         }
         store
     }
 
+    /// A copy with another log and other snapshots, without the fields that are not serialized.
     fn with_log(&self, log: VecDeque<CommittedEntry>, snapshots: VecDeque<AgencySnapshot>) -> Self {
         Self {
             tree: self.tree.clone(),
@@ -358,8 +369,10 @@ impl AgencyLogPosition {
 
         let first = self.index + 1;
         self.index += entries.len() as u64;
-        let entries = entries.iter().cloned().zip(first..);
         entries
+            .iter()
+            .cloned()
+            .zip(first..)
             .map(|(entry, index)| CommittedEntry {
                 index,
                 term: self.term,

@@ -5,7 +5,8 @@ use super::{Raft, StateMachine};
 /// Runs until openraft ends.
 pub async fn run(raft: Raft, machine: StateMachine) {
     let mut metrics = raft.data_metrics();
-    let (mut requested, mut purged) = (None, None);
+    let mut requested = None;
+    let mut purged = None;
     loop {
         let snapshot = metrics.borrow_and_update().snapshot;
         let due = machine.snapshot_due(snapshot);

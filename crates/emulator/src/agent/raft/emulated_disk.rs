@@ -96,12 +96,17 @@ impl AgentDisk {
                     continue;
                 }
                 WriteJob::Snapshot(_) => continue,
-                WriteJob::Close(closed) => return closed.send(()).unwrap_or_default(),
+                WriteJob::Close(closed) => {
+                    // the caller may have stopped waiting
+                    let _ = closed.send(());
+                    return;
+                }
             };
             done(Ok(()));
         }
     }
 
+    /// Makes a change after the latency of the disk.
     async fn write(&self, change: impl FnOnce(&mut Contents)) {
         environment::latency().await;
         self.0.send_modify(change);

@@ -41,7 +41,7 @@ impl RaftLogState {
         let (own_id, outboxes) = self.outboxes.as_ref()?;
         let vote = self
             .vote
-            .filter(|v| v.committed && v.leader_id.voted_for == Some(*own_id))?;
+            .filter(|vote| vote.committed && vote.leader_id.voted_for == Some(*own_id))?;
         let message = AppendRequest {
             vote,
             prev_log_id: self.log.last(),
@@ -67,7 +67,7 @@ impl RaftLog {
         // A restarted leader needs a new election, as it does not know what it has sent. The lease of
         // another leader continues from now on, as the time of its last message is unknown, too.
         let vote = vote.map(|vote| match vote.leader_id.voted_for {
-            Some(other) if other != own_id => vote,
+            Some(candidate) if candidate != own_id => vote,
             _ => Vote::new(vote.leader_id.term, own_id),
         });
 
@@ -109,7 +109,7 @@ impl RaftLog {
             Ok(()) => result.await.unwrap_or_else(|_| Err(log_closed())),
             Err(_) => Err(log_closed()),
         };
-        result.map_err(|e| StorageIOError::new(subject, ErrorVerb::Write, AnyError::new(&e)).into())
+        result.map_err(|error| StorageIOError::new(subject, ErrorVerb::Write, AnyError::new(&error)).into())
     }
 
     /// Called when a snapshot with the log up to `index` is on disk.
@@ -125,6 +125,7 @@ impl RaftLog {
         if let Some(writer) = &self.writer {
             let (done, closed) = oneshot::channel();
             if writer.send(WriteJob::Close(done)).is_ok() {
+                // an error also means that the writer has ended
                 let _ = closed.await;
             }
         }
@@ -132,7 +133,7 @@ impl RaftLog {
 
     /// Index of the last purged entry.
     pub(super) fn last_purged_index(&self) -> Option<u64> {
-        self.lock().log.purged.map(|l| l.index)
+        self.lock().log.purged.map(|purged| purged.index)
     }
 
     /// Position of the last entry, purged or not.
@@ -143,15 +144,15 @@ impl RaftLog {
     /// The commands in a range of entries.
     pub(super) fn commands_in(&self, range: impl RangeBounds<u64>) -> Vec<RaftCommand> {
         let state = self.lock();
-        let commands = state
+        state
             .log
             .entries
             .range(range)
             .filter_map(|(_, entry)| match &entry.payload {
                 EntryPayload::Normal(command) => Some(command.clone()),
                 _ => None,
-            });
-        commands.collect()
+            })
+            .collect()
     }
 }
 
@@ -164,7 +165,13 @@ impl RaftLogReader<TypeConfig> for RaftLog {
         &mut self,
         range: RB,
     ) -> StorageResult<Vec<Entry>> {
-        Ok(self.lock().log.entries.range(range).map(|(_, e)| e.clone()).collect())
+        Ok(self
+            .lock()
+            .log
+            .entries
+            .range(range)
+            .map(|(_, entry)| entry.clone())
+            .collect())
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> StorageResult<Vec<Entry>> {
@@ -176,6 +183,7 @@ impl RaftLogReader<TypeConfig> for RaftLog {
                 EntryPayload::Normal(RaftCommand::Write { entries, .. }) => entries.len().max(1),
                 _ => 1,
             };
+            // at least one entry, however large
             if !taken.is_empty() && agency_entries > MAX_AGENCY_ENTRIES_PER_MESSAGE {
                 break;
             }
@@ -218,6 +226,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
     async fn save_committed(&mut self, committed: Option<LogId>) -> StorageResult {
         self.lock().log.committed = committed;
         if let (Some(writer), Some(committed)) = (&self.writer, committed) {
+            // fails only if the log is closed
             let _ = writer.send(WriteJob::Committed(committed));
         }
         Ok(())
@@ -237,11 +246,12 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
 
         let request = {
             let mut state = self.lock();
+            // built first, as it refers to the entry before the new ones
             let request = state.append_request(&entries);
             state
                 .log
                 .entries
-                .extend(entries.iter().map(|e| (e.log_id.index, e.clone())));
+                .extend(entries.iter().map(|entry| (entry.log_id.index, entry.clone())));
             request
         };
 

@@ -1,4 +1,13 @@
 //! Replication between agents: openraft with our storage and network.
+//!
+//! Begin with `types`, which says what is replicated.
+//!
+//! * `proposer`: hands accepted transactions to openraft
+//! * `log_store`, `state_machine`, `network`, `runtime`: our implementations of openraft's traits
+//! * `committed_state`, `compaction`: what the state machine holds, and when it is compacted
+//! * `storage`: opens log and state machine in memory, on `disk` or on an `emulated_disk`. Both write through the disk,
+//!   and the disk restores both, so they refer to each other.
+//! * `peer_contacts`, `trace`: responses of the other agents; log lines about Raft
 
 pub mod committed_state;
 pub mod compaction;

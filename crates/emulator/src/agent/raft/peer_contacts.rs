@@ -85,7 +85,10 @@ impl PeerContacts {
 
     /// Number of other agents that responded to a message of the last `period`.
     pub fn count_responding_within(&self, period: Duration) -> usize {
-        let is_recent = |c: &&PeerContact| c.last_response.is_some_and(|at| at.elapsed() <= period);
-        lock(&self.leadership).contacts.values().filter(is_recent).count()
+        lock(&self.leadership)
+            .contacts
+            .values()
+            .filter(|contact| contact.last_response.is_some_and(|at| at.elapsed() <= period))
+            .count()
     }
 }

@@ -10,19 +10,20 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::super::Pool;
 use super::disk::{SnapshotDescription, SnapshotFiles};
 use super::emulated_disk::AgentDisk;
 use super::{
     AgencyLogPosition, CommittedState, CompactionRule, Entry, LogId, RaftCommand, RaftLog, RaftTrace, Snapshot,
     SnapshotMeta, StorageResult, StoredMembership, TypeConfig,
 };
-use crate::environment;
-use crate::lock;
+use crate::agent::Pool;
 use crate::tasks::run_blocking;
+use crate::{environment, lock};
 
-/// Number of log index pairs for [`StateMachine::agency_index`].
+/// Number of log index pairs for [`StateMachine::to_agency_index`].
 const MAX_INDEX_PAIRS: usize = 4096;
+/// openraft takes at most this many snapshots within as many entries as the compaction retains.
+const SNAPSHOTS_PER_RETAINED_LOG: u64 = 5;
 
 /// The committed state of an agent, which openraft changes and the API reads. Clones share it.
 #[derive(Clone, Debug)]
@@ -46,6 +47,7 @@ struct PoolUpdates {
     after: u64,
 }
 
+/// The place where snapshots are stored.
 #[derive(Debug)]
 pub(super) enum SnapshotTarget {
     Files(SnapshotFiles),
@@ -97,14 +99,11 @@ impl StateMachine {
             Some((description, snapshot)) => AppliedState::restored(description, snapshot, rule, log),
             None => AppliedState::new(CommittedState::new(rule)),
         };
-        Self::with_state(
-            state,
-            rule,
-            Some(SnapshotStore {
-                target,
-                log: log.clone(),
-            }),
-        )
+        let snapshots = SnapshotStore {
+            target,
+            log: log.clone(),
+        };
+        Self::with_state(state, rule, Some(snapshots))
     }
 
     fn with_state(state: AppliedState, rule: CompactionRule, snapshots: Option<SnapshotStore>) -> Self {
@@ -134,18 +133,15 @@ impl StateMachine {
         let _ = self.0.pool_updates.set(PoolUpdates { pool, after });
     }
 
+    /// Passes the endpoints that a committed command has written to the pool.
     fn apply_pool_change(&self, raft_index: u64, command: &RaftCommand, state: &CommittedState) {
         let RaftCommand::Write { entries, .. } = command else {
             return;
         };
-        let sets_agency = |operations: &Value| {
-            operations
-                .as_object()
-                .is_some_and(|operations| operations.get(".agency").is_some())
-        };
+
         if let Some(updates) = self.0.pool_updates.get()
             && raft_index > updates.after
-            && entries.iter().any(|entry| sets_agency(&entry.request))
+            && entries.iter().any(|entry| sets_configuration(&entry.request))
             && let Some(configuration) = state.store().get(".agency")
         {
             updates.pool.update_endpoints(&configuration.into());
@@ -162,21 +158,31 @@ impl StateMachine {
     /// are retained anyway.
     pub fn snapshot_due(&self, snapshot: Option<LogId>) -> Option<LogId> {
         let state = lock(&self.0.state);
-        let newest = state.checkpoints.back().filter(|c| Some(c.raft) > snapshot)?;
-        let before = state.checkpoints.iter().rev().find(|c| Some(c.raft) <= snapshot);
-        let entries = newest.agency.index - before.map_or(0, |c| c.agency.index);
+        let newest = state
+            .checkpoints
+            .back()
+            .filter(|checkpoint| Some(checkpoint.raft) > snapshot)?;
+        let before = state
+            .checkpoints
+            .iter()
+            .rev()
+            .find(|checkpoint| Some(checkpoint.raft) <= snapshot);
+        let entries = newest.agency.index - before.map_or(0, |checkpoint| checkpoint.agency.index);
         let rule = self.0.rule;
-        (entries >= rule.step.max(rule.keep / 5)).then_some(newest.raft)
+        (entries >= rule.step.max(rule.keep / SNAPSHOTS_PER_RETAINED_LOG)).then_some(newest.raft)
     }
 
     /// Index in openraft's log up to which compaction has dropped all entries, given the newest snapshot.
     pub fn purgeable_index(&self, snapshot: Option<LogId>) -> Option<u64> {
         let checkpoints = &mut lock(&self.0.state).checkpoints;
-        let newest = checkpoints.iter().rev().find(|c| Some(c.raft) <= snapshot)?;
+        let newest = checkpoints
+            .iter()
+            .rev()
+            .find(|checkpoint| Some(checkpoint.raft) <= snapshot)?;
         let first_retained_index = newest.agency.index.saturating_sub(self.0.rule.keep);
         let dropped = checkpoints
             .iter()
-            .rposition(|c| c.agency.index < first_retained_index)?;
+            .rposition(|checkpoint| checkpoint.agency.index < first_retained_index)?;
         checkpoints.drain(..dropped);
         checkpoints.front().map(|dropped| dropped.raft.index)
     }
@@ -200,7 +206,7 @@ impl StateMachine {
     /// Client ids in the uncommitted part of `log`, with the highest index that each will get.
     pub fn uncommitted_client_ids(&self, log: &RaftLog) -> HashMap<Arc<str>, u64> {
         let state = lock(&self.0.state);
-        let first = state.last_applied.map_or(0, |l| l.index).saturating_add(1);
+        let first = state.last_applied.map_or(0, |last| last.index).saturating_add(1);
         state.committed.pending_client_ids(&log.commands_in(first..))
     }
 
@@ -212,13 +218,21 @@ impl StateMachine {
     /// The agency log index of an agent that has openraft's log up to `raft_index`.
     pub fn to_agency_index(&self, raft_index: u64) -> u64 {
         let state = lock(&self.0.state);
-        if state.last_applied.is_some_and(|l| raft_index >= l.index) {
+        if state.last_applied.is_some_and(|last| raft_index >= last.index) {
             return state.committed.commit_index();
         }
-        let after = state.indices.partition_point(|(r, _)| *r <= raft_index);
+
+        let after = state.indices.partition_point(|(index, _)| *index <= raft_index);
         let last = after.checked_sub(1).and_then(|position| state.indices.get(position));
         last.map_or(0, |(_, agency)| *agency)
     }
+}
+
+/// Returns whether operations write the agency's own configuration.
+fn sets_configuration(operations: &Value) -> bool {
+    operations
+        .as_object()
+        .is_some_and(|operations| operations.get(".agency").is_some())
 }
 
 impl AppliedState {
@@ -233,6 +247,7 @@ impl AppliedState {
         }
     }
 
+    /// The state at a stored snapshot.
     fn restored(
         description: SnapshotDescription,
         snapshot: CommittedState,
@@ -246,8 +261,8 @@ impl AppliedState {
         let first = match log.last_purged_index() {
             None => Some((0, AgencyLogPosition::default())),
             Some(purged) => {
-                let checkpoint = checkpoints.iter().find(|c| c.raft.index >= purged);
-                checkpoint.map(|c| (c.raft.index + 1, c.agency))
+                let checkpoint = checkpoints.iter().find(|checkpoint| checkpoint.raft.index >= purged);
+                checkpoint.map(|checkpoint| (checkpoint.raft.index + 1, checkpoint.agency))
             }
         };
 
@@ -278,7 +293,10 @@ impl AppliedState {
         let index = self.committed.last_compaction_at();
         if index == 0
             || index != self.committed.commit_index()
-            || self.checkpoints.back().is_some_and(|c| c.agency.index >= index)
+            || self
+                .checkpoints
+                .back()
+                .is_some_and(|newest| newest.agency.index >= index)
         {
             return;
         }
@@ -293,19 +311,20 @@ impl AppliedState {
     /// was no compaction since the last snapshot.
     fn prepare_snapshot(&self) -> (SnapshotDescription, CommittedState) {
         let last = self.snapshot.as_ref().and_then(|(meta, _)| meta.last_log_id);
-        let compacted = self.checkpoints.back().filter(|c| Some(c.raft) > last).copied();
-        let compacted = compacted.and_then(|c| Some((c, self.committed.at_last_compaction()?)));
-        let (last_log_id, state) = match compacted {
-            Some((checkpoint, state)) => (Some(checkpoint.raft), state),
-            None => (self.last_applied, self.committed.without_older_snapshots()),
+        let checkpoint = self.checkpoints.back().filter(|newest| Some(newest.raft) > last);
+        let (last_log_id, state) = if let Some(checkpoint) = checkpoint
+            && let Some(state) = self.committed.at_last_compaction()
+        {
+            (Some(checkpoint.raft), state)
+        } else {
+            (self.last_applied, self.committed.without_older_snapshots())
         };
-        let snapshot_id = environment::uuid().to_string();
-        // the set of agents never changes
-        let last_membership = self.membership.clone();
+
         let meta = SnapshotMeta {
             last_log_id,
-            last_membership,
-            snapshot_id,
+            // the set of agents never changes
+            last_membership: self.membership.clone(),
+            snapshot_id: environment::uuid().to_string(),
         };
         let checkpoints = self.checkpoints.iter().copied().collect();
         (SnapshotDescription { meta, checkpoints }, state)
@@ -323,14 +342,16 @@ impl SnapshotStore {
             }
         };
 
-        let (signature, last) = (description.meta.signature(), description.meta.last_log_id);
+        let signature = description.meta.signature();
+        let last = description.meta.last_log_id;
         let task = run_blocking(move || files.write(&description, &state));
         let result = match task.await {
-            Ok(result) => result.map_err(|e| AnyError::new(&e)),
+            Ok(result) => result.map_err(|error| AnyError::new(&error)),
             Err(error) => Err(AnyError::new(&error)),
         };
-        result.map_err(|e| StorageIOError::write_snapshot(Some(signature), e))?;
-        self.log.record_durable_snapshot(last.map_or(0, |l| l.index));
+        result.map_err(|error| StorageIOError::write_snapshot(Some(signature), error))?;
+
+        self.log.record_durable_snapshot(last.map_or(0, |last| last.index));
         Ok(())
     }
 }
@@ -424,8 +445,10 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
     async fn build_snapshot(&mut self) -> StorageResult<Snapshot> {
         let (description, snapshot) = lock(&self.0.state).prepare_snapshot();
-        let (meta, snapshot) = (description.meta.clone(), Arc::new(snapshot));
+        let snapshot = Arc::new(snapshot);
+        let meta = description.meta.clone();
         if let Some(snapshots) = &self.0.snapshots {
+            // a restart restores the earlier entries from the raft log
             snapshots
                 .write(description, Arc::new(snapshot.without_earlier_entries()))
                 .await?;
@@ -437,7 +460,7 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
         if state
             .snapshot
             .as_ref()
-            .is_none_or(|(of, _)| of.last_log_id <= meta.last_log_id)
+            .is_none_or(|(current, _)| current.last_log_id <= meta.last_log_id)
         {
             state.snapshot = Some((meta.clone(), snapshot.clone()));
         }

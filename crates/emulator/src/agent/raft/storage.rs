@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use super::disk::{self, DataDirectoryError};
-use super::{CompactionRule, RaftLog, StateMachine};
+use super::{CompactionRule, RaftLog, StateMachine, disk};
 use crate::environment::EmulatedDisk;
+use crate::wal::DataDirectoryError;
 
 /// The place where a server keeps its data.
 #[derive(Clone, Debug, Default)]
@@ -36,14 +36,11 @@ impl Storage {
     /// The directory is in use, damaged or belongs to another agent.
     pub fn open(&self, id: &str, rule: CompactionRule, sync: bool) -> Result<OpenedStorage, DataDirectoryError> {
         match self {
-            Self::Memory => {
-                let (log, machine) = (RaftLog::default(), StateMachine::new(rule));
-                Ok(OpenedStorage {
-                    log,
-                    machine,
-                    restarted: false,
-                })
-            }
+            Self::Memory => Ok(OpenedStorage {
+                log: RaftLog::default(),
+                machine: StateMachine::new(rule),
+                restarted: false,
+            }),
             Self::Emulated(disk) => Ok(disk.agent.open(id, rule)),
             Self::Disk(directory) => disk::open(directory, id, rule, sync),
         }

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_client::server_log::{ServerLog, ServerLogLine};
+use agencysh_logging::server_log::{ServerLog, ServerLogLine};
 use openraft::EntryPayload;
 use openraft::raft::{AppendEntriesResponse, VoteRequest, VoteResponse};
 
@@ -35,9 +35,11 @@ impl HostLogs {
     /// newest of all if the agent's own level asks for the line.
     fn receiver(&self, level: LogLevel, is_agent_enabled: bool) -> Option<Arc<ServerLog>> {
         let logs = lock(&self.0);
-        let newest_first = || logs.iter().rev().filter_map(Weak::upgrade);
-        let enabled = newest_first().find(|log| log.is_enabled(level));
-        enabled.or_else(|| newest_first().find(|_| is_agent_enabled))
+        let mut newest_first = logs.iter().rev().filter_map(Weak::upgrade);
+        match newest_first.clone().find(|log| log.is_enabled(level)) {
+            None if is_agent_enabled => newest_first.next(),
+            enabled => enabled,
+        }
     }
 }
 
@@ -56,14 +58,7 @@ struct RaftTraceInner {
 impl RaftTrace {
     pub(crate) fn new(config: &AgentConfig) -> Self {
         let ids = config.pool.iter().map(|(id, _)| id).chain([&config.id]);
-        let names = ids.map(|id| {
-            let name = config.names.get(id).cloned();
-            (
-                node_id(id),
-                name.unwrap_or_else(|| id.chars().take(SHORT_ID_CHARS).collect()),
-            )
-        });
-
+        let names = ids.map(|id| (node_id(id), display_name(config, id)));
         Self(Arc::new(RaftTraceInner {
             own_id: node_id(&config.id),
             names: names.collect(),
@@ -144,7 +139,8 @@ impl RaftTrace {
     }
 
     fn denial_reason(&self, request: &VoteRequest<NodeId>, response: &VoteResponse<NodeId>) -> String {
-        let (own, term) = (response.vote.leader_id, request.vote.leader_id.term);
+        let own = response.vote.leader_id;
+        let term = request.vote.leader_id.term;
         if own.term > term {
             return format!("it is in term {} already", own.term);
         }
@@ -247,6 +243,14 @@ impl RaftTrace {
 
     pub(crate) fn snapshot_installed(&self, last: Option<LogId>) {
         self.write(LogLevel::Debug, || format!("installs {}", snapshot(last)));
+    }
+}
+
+/// The configured name of an agent, or the beginning of its id.
+fn display_name(config: &AgentConfig, id: &str) -> String {
+    match config.names.get(id) {
+        Some(name) => name.clone(),
+        None => id.chars().take(SHORT_ID_CHARS).collect(),
     }
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use agencysh_agency::LogEntry;
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 
 use super::CommittedState;
 
@@ -68,7 +69,6 @@ pub type StorageResult<T = ()> = Result<T, openraft::StorageError<NodeId>>;
 
 /// Derives an agent's openraft id from its agency id, so that all agents use the same one.
 pub fn node_id(agent_id: &str) -> NodeId {
-    use sha2::{Digest, Sha256};
     let digest = Sha256::digest(agent_id.as_bytes());
     let mut head = [0; 8];
     head.copy_from_slice(&digest[..8]);

@@ -1,19 +1,21 @@
-//! Bootstrap of a new cluster: the system collections of `_system`, and the keys that announce them (§1.1).
+//! Bootstrap of a new cluster: the system collections of `_system`, and the keys that announce them
+//! (cluster-model.md §1.1).
 //!
-//! It consists of two transactions: one plans all collections, the other marks the bootstrap as done once Current has
-//! them. Every coordinator attempts both, and preconditions let one succeed. No coordinator owns the work, so the
-//! collections are not marked with `isBuilding`, and a crash leaves nothing to clean up or to take over.
+//! It consists of two transactions: the first plans all collections, the second marks the bootstrap as done once
+//! Current has them. Every coordinator attempts both, and preconditions let only one of them succeed. No coordinator
+//! owns the work, so the collections are not marked with `isBuilding`, and a crash leaves nothing to clean up or to
+//! take over.
 
 use std::time::Duration;
 
 use agencysh_model::collection::system_collection_names;
-use agencysh_model::{ServerId, Transaction, Tree, paths};
+use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, STATUS_SERVING, ServerId, Transaction, Tree, paths};
 use rand::seq::SliceRandom;
 use tokio::time::Instant;
 
 use super::Coordinator;
 use super::collections::{
-    FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, creation_result, find_collection,
+    Creation, FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, creation_state, find_collection,
     is_name_taken,
 };
 use super::lookup::{SYSTEM_DATABASE, available_db_servers, database};
@@ -21,19 +23,16 @@ use crate::environment;
 use crate::web::ApiResult;
 use crate::web::server_info::version_number;
 
-const BOOTSTRAP: &str = "/arango/Bootstrap";
-const SYSTEM_COLLECTIONS_CREATED: &str = "/arango/SystemCollectionsCreated";
-const UPGRADE_VERSION: &str = "/arango/ClusterUpgradeVersion";
-
 /// The paths that [`is_bootstrapped`] and [`system_collections_leader`] read.
-pub const BOOTSTRAP_PATHS: [&str; 2] = [BOOTSTRAP, "/arango/Plan/Collections/_system"];
+pub const BOOTSTRAP_PATHS: [&str; 2] = [paths::BOOTSTRAP, paths::PLAN_SYSTEM_COLLECTIONS];
 
 /// Without a configured replication factor: time after which the first DB-server is taken to be the only one.
 const SECOND_DB_SERVER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns whether a coordinator has finished the bootstrap.
 pub fn is_bootstrapped(tree: &Tree) -> bool {
-    tree.string(BOOTSTRAP).is_some_and(|state| state.ends_with(": done"))
+    tree.string(paths::BOOTSTRAP)
+        .is_some_and(|state| state.ends_with(BOOTSTRAP_DONE_SUFFIX))
 }
 
 /// The DB-server that has to report the system collections of `_system`, once they are planned.
@@ -56,6 +55,7 @@ impl Coordinator {
             first_server_seen: None,
         };
         loop {
+            // the index is read before the tree, so that a change between the two ends the wait below
             let index = self.view().index();
             let tree = self.view().tree();
             if is_bootstrapped(&tree) {
@@ -80,16 +80,16 @@ impl Coordinator {
             };
             self.plan_system_database(tree, servers)
                 .await?
-                .set(BOOTSTRAP, &*self.id)
+                .set(paths::BOOTSTRAP, &*self.id)
         } else if are_reported(tree) {
-            finish(tree, &self.id, version).set(SYSTEM_COLLECTIONS_CREATED, true)
+            finish(tree, &self.id, version).set(paths::SYSTEM_COLLECTIONS_CREATED, true)
         } else {
             return Ok(());
         };
 
         let transaction = transaction
             .when_unchanged(paths::PLAN_VERSION, tree.get(paths::PLAN_VERSION))
-            .when_unchanged(BOOTSTRAP, tree.get(BOOTSTRAP));
+            .when_unchanged(paths::BOOTSTRAP, tree.get(paths::BOOTSTRAP));
         self.write(transaction).await.map(drop)
     }
 
@@ -99,7 +99,7 @@ impl Coordinator {
         let mut servers = available_db_servers(tree);
         if !servers.is_empty() {
             let heartbeats = self.backend.heartbeats().await?;
-            servers.retain(|id| heartbeats[&**id]["status"] == "SERVING");
+            servers.retain(|id| heartbeats[&**id]["status"] == STATUS_SERVING);
         }
         Ok(servers)
     }
@@ -145,16 +145,16 @@ fn are_reported(tree: &Tree) -> bool {
 
     let ids: Vec<&str> = collections.iter().map(|collection| &*collection.id).collect();
     // a `_graphs` that a client is still creating is not among them
-    system_collections_leader(tree).is_some() && creation_result(tree, SYSTEM_DATABASE, &ids, true) == Some(Ok(()))
+    system_collections_leader(tree).is_some() && matches!(creation_state(tree, SYSTEM_DATABASE, &ids), Creation::InSync)
 }
 
 /// Marks the bootstrap as done, and records the version without its patch level.
 fn finish(tree: &Tree, id: &str, version: &str) -> Transaction {
-    let done = Transaction::new().set(BOOTSTRAP, format!("{id}: done"));
+    let done = Transaction::new().set(paths::BOOTSTRAP, format!("{id}{BOOTSTRAP_DONE_SUFFIX}"));
     let number = version_number(version) / 100 * 100;
-    match tree.number(UPGRADE_VERSION) {
+    match tree.number(paths::UPGRADE_VERSION) {
         Some(newer) if newer >= number => done,
-        _ => done.set(UPGRADE_VERSION, number),
+        _ => done.set(paths::UPGRADE_VERSION, number),
     }
 }
 

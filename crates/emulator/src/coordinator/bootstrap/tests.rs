@@ -1,5 +1,6 @@
 //! The bootstrap, one step at a time.
 
+use agencysh_model::paths::{BOOTSTRAP, SYSTEM_COLLECTIONS_CREATED, UPGRADE_VERSION};
 use serde_json::{Value as Json, json};
 
 use super::*;
@@ -120,9 +121,9 @@ fn ds1_a_single_db_server_suffices_after_a_timeout_unless_the_factor_is_configur
 
 #[tokio::test(start_paused = true)]
 async fn c1_1_the_bootstrap_continues_from_any_value_and_keeps_a_newer_version() {
-    for left in [json!("CRDN-gone"), json!(7), json!({}), json!(null)] {
+    for leftover in [json!("CRDN-gone"), json!(7), json!({}), json!(null)] {
         let cluster = cluster(&["PRMR-a"], &["PRMR-a"]);
-        cluster.set(BOOTSTRAP, left.clone());
+        cluster.set(BOOTSTRAP, leftover.clone());
         cluster.set(UPGRADE_VERSION, json!(40000));
 
         let coordinator = cluster.coordinator("CRDN-1");
@@ -130,8 +131,8 @@ async fn c1_1_the_bootstrap_continues_from_any_value_and_keeps_a_newer_version()
             .simulating(db_servers, coordinator.bootstrap(Some(1), VERSION))
             .await;
 
-        assert_eq!(cluster.json(BOOTSTRAP), "CRDN-1: done", "{left}");
-        assert_eq!(cluster.json(UPGRADE_VERSION), 40000, "{left}");
+        assert_eq!(cluster.json(BOOTSTRAP), "CRDN-1: done", "{leftover}");
+        assert_eq!(cluster.json(UPGRADE_VERSION), 40000, "{leftover}");
     }
 }
 

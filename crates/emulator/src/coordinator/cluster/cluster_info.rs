@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use agencysh_agency::Value;
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::{Tree, paths};
 use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::collections::{find_collection, properties};
 use crate::coordinator::documents::Sharding;
-use crate::coordinator::http_json::{bad_request, not_found, object, read_json, request_timeout};
+use crate::coordinator::http_json::{bad_request, object, read_json, request_timeout};
 use crate::coordinator::lookup::{child_at, complete_database, short_names};
-use crate::web::{ApiRequest, ApiResult, Routes, response};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 
 /// Delay between two requests for the commit index.
 const FLUSH_RETRY_DELAY: Duration = Duration::from_millis(100);
@@ -24,8 +24,11 @@ const OMITTED_PROPERTIES: [&str; 4] = [
     "globallyUniqueId",
 ];
 
+fn path(endpoint: &str) -> String {
+    format!("/_api/cluster/cluster-info/{endpoint}")
+}
+
 pub(super) fn routes() -> Routes<Coordinator> {
-    let path = |rest: &str| format!("/_api/cluster/cluster-info/{rest}");
     Routes::<Coordinator>::new()
         .put(&path("flush"), async |this, _| this.flush().await)
         .get(&path("get_collection_info/{database}/{name}"), async |this, request| {
@@ -109,7 +112,7 @@ fn planned_collection(tree: &Tree, request: &ApiRequest) -> ApiResult {
     let mut body = properties(tree, &collection);
     body.retain(|name, _| !OMITTED_PROPERTIES.contains(&name.as_str()));
 
-    let (mut shards, mut shorts) = (Map::new(), Map::new());
+    let (mut shards, mut shard_short_names) = (Map::new(), Map::new());
     for shard in collection.shards() {
         // as in the Plan, with the mark of a leader that should resign
         let planned = collection
@@ -117,10 +120,10 @@ fn planned_collection(tree: &Tree, request: &ApiRequest) -> ApiResult {
             .get("shards")
             .and_then(|shards| shards.get(&shard.name));
         shards.insert(shard.name.clone(), planned.map(Json::from).unwrap_or_default());
-        shorts.insert(shard.name, json!(short_names(tree, &shard.servers)));
+        shard_short_names.insert(shard.name, json!(short_names(tree, &shard.servers)));
     }
 
-    body.extend(object(json!({ "shards": shards, "shardShorts": shorts })));
+    body.extend(object(json!({ "shards": shards, "shardShorts": shard_short_names })));
     plain(body.into())
 }
 
@@ -137,7 +140,7 @@ fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
 
     let collection = find_collection(tree, database, name)?;
     let report = tree
-        .node("Current/Collections")
+        .node(paths::CURRENT_COLLECTIONS)
         .child(database)
         .child(&*collection.id)
         .child(shard);
@@ -176,7 +179,8 @@ fn responsible_servers(tree: &Tree, body: &Json) -> ApiResult {
         }
 
         let leader = tree.find_shard(name).and_then(|shard| shard.leader());
-        leaders.insert(name.to_owned(), json!(leader.ok_or_else(|| not_found(1203, message))?));
+        let leader = leader.ok_or_else(|| ApiError::new(ErrorCode::ArangoDataSourceNotFound, message))?;
+        leaders.insert(name.to_owned(), json!(leader));
     }
 
     plain(leaders.into())
@@ -209,7 +213,7 @@ fn analyzers_revision(tree: &Tree, database: &str) -> ApiResult {
     }
 
     // a database without an entry has never had an analyzer
-    let entry = child_at(tree, "/arango/Plan/Analyzers", database).map(Json::from);
+    let entry = child_at(tree, paths::PLAN_ANALYZERS, database).map(Json::from);
     plain(entry.unwrap_or_else(|| json!({ "revision": 0, "buildingRevision": 0 })))
 }
 

@@ -1,8 +1,8 @@
-//! Jobs for the supervision: creation, status, cancellation (§7, §8.2).
+//! Jobs for the supervision: creation, status, cancellation (cluster-model.md §7, §8.2).
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Transaction, Tree, child_str, paths};
+use agencysh_model::{JobKind, JobState, Transaction, Tree, paths};
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 
@@ -13,15 +13,15 @@ use crate::coordinator::lookup::{child_at, db_server_id, server_id};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
-/// The keys below Target that hold jobs, in the order of the search.
-const JOB_STATES: [&str; 4] = ["Pending", "Failed", "Finished", "ToDo"];
+/// The states of jobs, in the order of the search.
+const JOB_STATES: [JobState; 4] = [JobState::Pending, JobState::Failed, JobState::Finished, JobState::ToDo];
 
 impl Coordinator {
     /// `POST cleanOutServer`.
     pub(super) async fn clean_out_server(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let server = server_id(&self.view().tree(), body.required_string("server")?);
-        self.create_job(json!({ "type": "cleanOutServer", "server": &*server }))
+        self.create_job(json!({ "type": JobKind::CleanOutServer, "server": &*server }))
             .await
     }
 
@@ -30,7 +30,7 @@ impl Coordinator {
         let body = JsonBody::read(request).await?;
         let server = server_id(&self.view().tree(), body.required_string("server")?);
         let undo = body.bool("undoMoves")?.unwrap_or(true);
-        let job = json!({ "type": "resignLeadership", "server": &*server, "undoMoves": undo });
+        let job = json!({ "type": JobKind::ResignLeadership, "server": &*server, "undoMoves": undo });
         self.create_job(job).await
     }
 
@@ -43,7 +43,7 @@ impl Coordinator {
             job["jobId"] = json!(id.to_string());
             job["creator"] = json!(&*self.id);
             job["timeCreated"] = json!(timestamp(environment::system_now()));
-            let path = paths::job("ToDo", id.to_string());
+            let path = paths::job(JobState::ToDo, id.to_string());
             transaction = transaction.set(&*path, job).when_missing(path);
         }
 
@@ -67,7 +67,9 @@ impl Coordinator {
         let (state, job) = find_job(&tree, &id)?;
 
         let mut body = object(job.into());
-        body.extend(object(json!({ "error": false, "job": id, "status": state })));
+        body.extend(object(
+            json!({ "error": false, "job": id, "status": state.to_string() }),
+        ));
         Ok(response::ok(&body.into()))
     }
 
@@ -78,14 +80,15 @@ impl Coordinator {
 
         let tree = self.view().tree();
         let (state, job) = find_job(&tree, id)?;
-        if !matches!(child_str(job, "type"), Some("moveShard" | "cleanOutServer")) {
+        if !JobKind::of(job).is_some_and(JobKind::is_cancellable) {
             return Err(bad_request("only moveShard and cleanOutServer jobs can be cancelled"));
         }
-        if !matches!(state, "ToDo" | "Pending") {
+        if !JobState::OPEN.contains(&state) {
             return Err(bad_request(format!("job {id} has ended: it is in {state}")));
         }
 
         let path = paths::job(state, id);
+        // the supervision may have moved the job on, and the write must not recreate it in its old state
         let transaction = Transaction::new().set(format!("{path}/abort"), true).when_exists(path);
         if !self.write(transaction).await? {
             return Err(precondition_failed(format!("job {id} is no longer in {state}")));
@@ -105,12 +108,14 @@ impl Coordinator {
         let tree = self.view().tree();
         let from = db_server_id(&tree, body.required_string("fromServer")?)?;
         let to = db_server_id(&tree, body.required_string("toServer")?)?;
-        let (remains, undo) = (body.bool("remainsFollower")?, body.bool("tryUndo")?);
+        let remains_follower = body.bool("remainsFollower")?;
+        let try_undo = body.bool("tryUndo")?;
+
         let collection = find_collection(&tree, database, name)?;
         let shards = collection.entry.get("shards");
         let servers = shards.and_then(|shards| shards.get(shard)).and_then(Value::as_array);
         let Some(servers) = servers else {
-            return Err(not_found(404, format!("collection '{name}' has no shard '{shard}'")));
+            return Err(not_found(format!("collection '{name}' has no shard '{shard}'")));
         };
 
         if collection.distribute_shards_like(&tree).is_some() {
@@ -120,24 +125,26 @@ impl Coordinator {
 
         let is_leader = servers.first().and_then(Value::as_str) == Some(&*from);
         self.create_job(json!({
-            "type": "moveShard",
+            "type": JobKind::MoveShard,
             "database": database,
             "collection": collection.id,
             "shard": shard,
             "fromServer": &*from,
             "toServer": &*to,
             "isLeader": is_leader,
-            "remainsFollower": remains.unwrap_or(is_leader),
-            "tryUndo": undo.unwrap_or(false),
+            "remainsFollower": remains_follower.unwrap_or(is_leader),
+            "tryUndo": try_undo.unwrap_or(false),
         }))
         .await
     }
 }
 
-fn find_job<'a>(tree: &'a Tree, id: &str) -> ApiResult<(&'static str, &'a Value)> {
-    let job = |state| Some((state, child_at(tree, &format!("/arango/Target/{state}"), id)?));
-    let job = JOB_STATES.into_iter().find_map(job);
-    job.ok_or_else(|| not_found(404, format!("job '{id}' not found")))
+/// Returns the state and the entry of a job.
+fn find_job<'a>(tree: &'a Tree, id: &str) -> ApiResult<(JobState, &'a Value)> {
+    JOB_STATES
+        .into_iter()
+        .find_map(|state| Some((state, child_at(tree, &paths::jobs(state), id)?)))
+        .ok_or_else(|| not_found(format!("job '{id}' not found")))
 }
 
 #[cfg(test)]
@@ -158,8 +165,9 @@ mod tests {
             if let Some(undo) = undo {
                 body["undoMoves"] = json!(undo);
             }
-            let order = "POST /_admin/cluster/resignLeadership";
-            let (status, response) = coordinator.send(order, Some(body)).await;
+
+            let request = "POST /_admin/cluster/resignLeadership";
+            let (status, response) = coordinator.send(request, Some(body)).await;
             let id = response["id"].as_str().unwrap();
             assert_eq!(
                 (status, &response),
@@ -179,11 +187,9 @@ mod tests {
 
             let query = format!("GET /_admin/cluster/queryAgencyJob?id={id}");
             for state in ["ToDo", "Pending", "Finished", "Failed"] {
-                cluster.set(
-                    "/arango/Target",
-                    json!({ state: { id: { "type": "resignLeadership",
-                    "server": "PRMR-a" } } }),
-                );
+                let job = json!({"type": "resignLeadership", "server": "PRMR-a"});
+                cluster.set("/arango/Target", json!({ state: { id: job } }));
+
                 let (status, body) = coordinator.send(&query, None).await;
                 let expected = json!({"type": "resignLeadership", "server": "PRMR-a",
                     "error": false, "job": id, "status": state});
@@ -200,8 +206,8 @@ mod tests {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         for (name, server) in [("DBServer0002", "PRMR-b"), ("PRMR-gone", "PRMR-gone")] {
-            let order = "POST /_admin/cluster/cleanOutServer";
-            let (status, response) = coordinator.send(order, Some(json!({ "server": name }))).await;
+            let request = "POST /_admin/cluster/cleanOutServer";
+            let (status, response) = coordinator.send(request, Some(json!({ "server": name }))).await;
             let id = response["id"].as_str().unwrap();
             let job = cluster.json(&format!("/arango/Target/ToDo/{id}"));
             assert_eq!(status, 202);

@@ -1,4 +1,4 @@
-//! Maintenance modes: of the supervision, which then does nothing, and of one DB-server (§3.5).
+//! Maintenance modes: of the supervision, which then does nothing, and of one DB-server (cluster-model.md §3.5).
 
 use std::time::Duration;
 
@@ -15,8 +15,7 @@ use crate::web::{ApiRequest, ApiResult};
 
 const DEFAULT_MAINTENANCE_SECONDS: u64 = 3600;
 /// Ten years.
-const MAX_SECONDS: u64 = 10 * 365 * 24 * 3600;
-const SUPERVISION_MODE: &str = "/arango/Supervision/State/Mode";
+const MAX_MAINTENANCE_SECONDS: u64 = 10 * 365 * 24 * 3600;
 
 /// Reads `"on"`, `"off"` or a duration in seconds; 0 stands for `"off"`.
 fn maintenance_seconds(body: &Json) -> Option<u64> {
@@ -26,7 +25,7 @@ fn maintenance_seconds(body: &Json) -> Option<u64> {
         Some(number) => number.parse().ok()?,
         None => as_unsigned(body)?,
     };
-    (1..=MAX_SECONDS).contains(&seconds).then_some(seconds)
+    (1..=MAX_MAINTENANCE_SECONDS).contains(&seconds).then_some(seconds)
 }
 
 fn timestamp_in(seconds: u64) -> String {
@@ -36,7 +35,7 @@ fn timestamp_in(seconds: u64) -> String {
 impl Coordinator {
     /// `GET maintenance`.
     pub(super) fn supervision_mode(&self) -> ApiResult {
-        http_json::result(self.view().tree().string(SUPERVISION_MODE).unwrap_or("Normal"))
+        http_json::result(self.view().tree().string(paths::SUPERVISION_MODE).unwrap_or("Normal"))
     }
 
     /// `PUT maintenance`.
@@ -51,21 +50,19 @@ impl Coordinator {
             }
             Some(seconds) => {
                 let until = timestamp_in(seconds);
-                let operation = json!({ "op": "set", "new": until, "ttl": seconds });
                 let warning = format!("supervision suspended until {until}: no failover");
-                (
-                    Transaction::new().operation(MAINTENANCE, operation),
-                    "Maintenance",
-                    warning,
-                )
+                // the agency removes the key after `ttl`, which ends the maintenance
+                let operation = json!({ "op": "set", "new": until, "ttl": seconds });
+                let transaction = Transaction::new().operation(MAINTENANCE, operation);
+                (transaction, "Maintenance", warning)
             }
         };
 
         self.write(transaction).await?;
 
         let message = "timeout: the supervision has not changed its mode";
-        let has_mode = |tree: &Tree| tree.string(SUPERVISION_MODE) == Some(mode);
-        self.wait_until(message, has_mode).await?;
+        self.wait_until(message, |tree| tree.string(paths::SUPERVISION_MODE) == Some(mode))
+            .await?;
         ok(json!({ "warning": warning }))
     }
 
@@ -85,38 +82,37 @@ impl Coordinator {
         let begins = match body.required_string("mode")? {
             "maintenance" => true,
             "normal" => false,
-            other => return Err(bad_request(format!("invalid mode '{other}'"))),
+            mode => return Err(bad_request(format!("invalid mode '{mode}'"))),
         };
 
         let seconds = body.number("timeout")?.unwrap_or(DEFAULT_MAINTENANCE_SECONDS);
-        if !(1..=MAX_SECONDS).contains(&seconds) {
+        if !(1..=MAX_MAINTENANCE_SECONDS).contains(&seconds) {
             return Err(bad_request("'timeout' must be a number of seconds"));
         }
 
         let server = db_server_id(&self.view().tree(), name)?;
-        let path = format!("/arango/Target/MaintenanceDBServers/{server}");
+        let path = paths::target_server_maintenance(&server);
         let transaction = if begins {
             let entry = json!({ "Mode": "maintenance", "Until": timestamp_in(seconds) });
             Transaction::new().set(path, entry)
         } else {
             Transaction::new().delete(path)
         };
-        if !self
-            .write(transaction.when_equal(paths::health_status(&server), "GOOD"))
-            .await?
-        {
+
+        let transaction = transaction.when_equal(paths::health_status(&server), "GOOD");
+        if !self.write(transaction).await? {
             return Err(precondition_failed(format!("the status of '{name}' is not GOOD")));
         }
 
         let message = "timeout: the supervision has not changed the server's mode";
-        let has_mode = |tree: &Tree| current_maintenance(tree, &server).is_some() == begins;
-        self.wait_until(message, has_mode).await?;
+        self.wait_until(message, |tree| current_maintenance(tree, &server).is_some() == begins)
+            .await?;
         ok(json!({}))
     }
 }
 
 fn current_maintenance<'a>(tree: &'a Tree, server: &str) -> Option<&'a Value> {
-    child_at(tree, "/arango/Current/MaintenanceDBServers", server)
+    child_at(tree, paths::CURRENT_SERVER_MAINTENANCE, server)
 }
 
 #[cfg(test)]
@@ -131,7 +127,8 @@ mod tests {
     /// Changes the mode of the supervision.
     fn supervision(tree: &Tree) -> Option<Transaction> {
         let mode = if tree.has(MAINTENANCE) { "Maintenance" } else { "Normal" };
-        (tree.string(SUPERVISION_MODE) != Some(mode)).then(|| Transaction::new().set(SUPERVISION_MODE, mode))
+        (tree.string(paths::SUPERVISION_MODE) != Some(mode))
+            .then(|| Transaction::new().set(paths::SUPERVISION_MODE, mode))
     }
 
     #[tokio::test(start_paused = true)]
@@ -194,10 +191,8 @@ mod tests {
 
     /// Copies maintenance entries from Target to Current.
     fn copy_entries(tree: &Tree) -> Option<Transaction> {
-        let (target, current) = (
-            "/arango/Target/MaintenanceDBServers/PRMR-a",
-            "/arango/Current/MaintenanceDBServers/PRMR-a",
-        );
+        let target = "/arango/Target/MaintenanceDBServers/PRMR-a";
+        let current = "/arango/Current/MaintenanceDBServers/PRMR-a";
         match (tree.get(target), tree.get(current)) {
             (Some(target), None) => Some(Transaction::new().set(current, target)),
             (None, Some(_)) => Some(Transaction::new().delete(current)),
@@ -209,10 +204,8 @@ mod tests {
     async fn c3_5_a_server_is_in_maintenance_once_it_is_in_current() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
-        let (get, put) = (
-            "GET /_admin/cluster/maintenance/DBServer0001",
-            "PUT /_admin/cluster/maintenance/PRMR-a",
-        );
+        let get = "GET /_admin/cluster/maintenance/DBServer0001";
+        let put = "PUT /_admin/cluster/maintenance/PRMR-a";
         let done = json!({"error": false, "code": 200});
         assert_eq!(coordinator.send(get, None).await, (200, done.clone()));
 

@@ -1,4 +1,4 @@
-//! Cluster administration: `/_admin/cluster` and `/_api/cluster` (§8).
+//! Cluster administration: `/_admin/cluster` and `/_api/cluster` (cluster-model.md §8).
 //!
 //! * `cluster_info`: Plan and Current of collections, for scripts
 //! * `jobs`: jobs for the supervision
@@ -68,16 +68,16 @@ pub(super) fn routes() -> Routes<Coordinator> {
             this.allocate_ids(&request).await
         })
         .get("/_admin/cluster/nodeVersion", async |this, request| {
-            this.ask_server(&request, "ServerID", "/_api/version").await
+            this.forward_to_server(&request, "ServerID", "/_api/version").await
         })
         .get("/_admin/cluster/nodeEngine", async |this, request| {
-            this.ask_server(&request, "ServerID", "/_api/engine").await
+            this.forward_to_server(&request, "ServerID", "/_api/engine").await
         })
         .get("/_admin/cluster/nodeStatistics", async |this, request| {
-            this.ask_server(&request, "ServerID", STATISTICS).await
+            this.forward_to_server(&request, "ServerID", STATISTICS).await
         })
         .get("/_admin/cluster/statistics", async |this, request| {
-            this.ask_server(&request, "DBserver", STATISTICS).await
+            this.forward_to_server(&request, "DBserver", STATISTICS).await
         })
         .get("/_admin/cluster/shardDistribution", async |this, request| {
             this.shard_distribution(&request)
@@ -103,14 +103,15 @@ pub(super) fn routes() -> Routes<Coordinator> {
 }
 
 impl Coordinator {
-    /// Responds with what the server that `parameter` names responds at `target`.
-    async fn ask_server(&self, request: &ApiRequest, parameter: &str, target: &str) -> ApiResult {
+    /// Forwards a `GET` of `target` to the server that the query parameter `parameter` names.
+    async fn forward_to_server(&self, request: &ApiRequest, parameter: &str, target: &str) -> ApiResult {
         let name = request.parameter(parameter);
         let name = name.ok_or_else(|| bad_request(format!("'{parameter}' is missing")))?;
 
         let tree = self.view().tree();
         let endpoint = tree.endpoint(&server_id(&tree, &name));
-        let endpoint = endpoint.ok_or_else(|| not_found(404, format!("server '{name}' not found")))?;
+        let endpoint = endpoint.ok_or_else(|| not_found(format!("server '{name}' not found")))?;
+
         let timeout = self.timing.probe_timeout;
         let response = self.backend.send(endpoint, &Method::GET, target, None, timeout).await;
         let (status, body) = response.map_err(|error| unavailable(&error))?;

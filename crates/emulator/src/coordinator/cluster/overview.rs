@@ -1,38 +1,30 @@
-//! Health of all servers, endpoints of the coordinators, agency dump, unique ids for clients, target numbers of servers.
+//! Health of all servers, coordinator endpoints, agency dump, unique ids for clients, target numbers of servers.
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Transaction, Tree, child_str};
+use agencysh_model::{Transaction, Tree, child_str, paths};
 use serde_json::{Map, Value as Json, json};
 
 use super::remove_server::is_responsible;
 use super::shards;
-use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, bad_request, ok};
 use crate::coordinator::ids::ID_BLOCK_SIZE;
 use crate::coordinator::lookup::{child_at, server_id};
+use crate::coordinator::{Coordinator, Probe};
 use crate::environment;
 use crate::member::MemberRole;
 use crate::web::{ApiRequest, ApiResult, response};
 
-const NUMBER_OF_DB_SERVERS: &str = "/arango/Target/NumberOfDBServers";
-const NUMBER_OF_COORDINATORS: &str = "/arango/Target/NumberOfCoordinators";
-const CLEANED_SERVERS: &str = "/arango/Target/CleanedServers";
+/// The endpoints of the agents, by id.
+const AGENT_POOL: &str = "/.agency/pool";
 
 impl Coordinator {
     /// `GET endpoints`.
     pub(super) fn endpoints(&self) -> ApiResult {
         let tree = self.view().tree();
-        let ids = tree.children("/arango/Current/Coordinators").map(|(id, _)| id);
-        let endpoints = ids.filter_map(|id| {
-            let registered = child_at(&tree, "/arango/Current/ServersRegistered", id)?;
-            let internal = child_str(registered, "endpoint")?;
-            Some(match child_str(registered, "advertisedEndpoint") {
-                None | Some("") => json!({ "endpoint": internal }),
-                advertised => json!({ "endpoint": advertised, "internal": internal }),
-            })
-        });
-        ok(json!({ "endpoints": endpoints.collect::<Vec<Json>>() }))
+        let ids = tree.children(paths::CURRENT_COORDINATORS).map(|(id, _)| id);
+        let endpoints: Vec<Json> = ids.filter_map(|id| endpoint_entry(&tree, id)).collect();
+        ok(json!({ "endpoints": endpoints }))
     }
 
     /// `GET agency-dump`: the state of the leading agent.
@@ -42,26 +34,27 @@ impl Coordinator {
 
     /// `GET /_admin/deployment/id`.
     pub(in crate::coordinator) fn deployment_id(&self) -> ApiResult {
-        Ok(response::ok(
-            &json!({ "id": self.view().tree().string("/arango/Cluster") }),
-        ))
+        let tree = self.view().tree();
+        Ok(response::ok(&json!({ "id": tree.string(paths::CLUSTER_ID) })))
     }
 
     /// `GET /_admin/support-info`: the servers of the cluster and their machines.
     pub(in crate::coordinator) fn support_info(&self) -> ApiResult {
         let tree = self.view().tree();
-        let count = |path: &str| tree.children(path).count();
-        let servers = tree.children("/arango/Current/ServersRegistered");
-        let servers = servers.filter(|(_, server)| server.as_object().is_some());
-        let servers = servers.map(|(id, server)| (id.to_owned(), Json::from(server)));
+        let servers: Map<String, Json> = tree
+            .children(paths::REGISTERED_SERVERS)
+            .filter(|(_, server)| server.as_object().is_some())
+            .map(|(id, server)| (id.to_owned(), Json::from(server)))
+            .collect();
+
         Ok(response::ok(&json!({
             "date": timestamp(environment::system_now()),
             "deployment": {
                 "type": "cluster",
-                "servers": servers.collect::<Map<String, Json>>(),
-                "agents": count("/.agency/pool"),
-                "coordinators": count("/arango/Plan/Coordinators"),
-                "dbServers": count("/arango/Plan/DBServers"),
+                "servers": servers,
+                "agents": tree.children(AGENT_POOL).count(),
+                "coordinators": tree.children(paths::PLAN_COORDINATORS).count(),
+                "dbServers": tree.children(paths::PLAN_DB_SERVERS).count(),
                 "shards": shards::statistics(&tree, None),
             },
         })))
@@ -85,11 +78,10 @@ impl Coordinator {
     /// `GET numberOfServers`.
     pub(super) fn number_of_servers(&self) -> ApiResult {
         let tree = self.view().tree();
-        let get = |path| tree.get(path).map(Json::from);
         ok(json!({
-            "numberOfDBServers": get(NUMBER_OF_DB_SERVERS),
-            "numberOfCoordinators": get(NUMBER_OF_COORDINATORS),
-            "cleanedServers": get(CLEANED_SERVERS).unwrap_or_else(|| json!([])),
+            "numberOfDBServers": tree.get(paths::NUMBER_OF_DB_SERVERS).map(Json::from),
+            "numberOfCoordinators": tree.get(paths::NUMBER_OF_COORDINATORS).map(Json::from),
+            "cleanedServers": tree.get(paths::CLEANED_SERVERS).map_or_else(|| json!([]), Json::from),
         }))
     }
 
@@ -98,8 +90,8 @@ impl Coordinator {
         let body = JsonBody::read(request).await?;
         let mut transaction = Transaction::new();
         for (name, path) in [
-            ("numberOfDBServers", NUMBER_OF_DB_SERVERS),
-            ("numberOfCoordinators", NUMBER_OF_COORDINATORS),
+            ("numberOfDBServers", paths::NUMBER_OF_DB_SERVERS),
+            ("numberOfCoordinators", paths::NUMBER_OF_COORDINATORS),
         ] {
             if body.has_field(name) {
                 transaction = transaction.set(path, body.number(name)?);
@@ -111,44 +103,63 @@ impl Coordinator {
             let servers = servers.ok_or_else(|| bad_request("'cleanedServers' must be an array"))?;
             let tree = self.view().tree();
             let ids: Vec<_> = servers.into_iter().map(|name| server_id(&tree, name)).collect();
-            transaction = transaction.set(CLEANED_SERVERS, ids);
+            transaction = transaction.set(paths::CLEANED_SERVERS, ids);
         }
 
         self.write(transaction).await?;
         ok(json!({}))
     }
-}
 
-/// Id, endpoint and configuration of an agent; the configuration is `null` if it does not respond.
-type AgentDetails = (String, String, Json);
-
-impl Coordinator {
     /// `GET health`.
     pub(super) async fn health(&self) -> ApiResult {
-        let agents = self.agent_configs().await;
+        let agents = self.probe_agents().await;
         let tree = self.view().tree();
         let mut health = member_health(&tree);
         health.extend(agent_health(&agents));
-        let id = tree.string("/arango/Cluster").unwrap_or_default();
+
+        let id = tree.string(paths::CLUSTER_ID).unwrap_or_default();
         ok(json!({ "ClusterId": id, "Health": health }))
     }
 
-    async fn agent_configs(&self) -> Vec<AgentDetails> {
+    async fn probe_agents(&self) -> Vec<ProbedAgent> {
         let tree = self.view().tree();
-        let pool = tree.children("/.agency/pool");
-        let pool = pool.filter_map(|(id, at)| Some((id.to_owned(), at.as_str()?.to_owned())));
+        let pool = tree
+            .children(AGENT_POOL)
+            .filter_map(|(id, endpoint)| Some((id.to_owned(), endpoint.as_str()?.to_owned())));
         let responses = self.probe_all(pool.collect(), "/_api/agency/config").await;
-        let configs = responses.into_iter().map(|(id, endpoint, response)| match response {
-            Ok((status, body)) if status.is_success() => (id, endpoint, Json::from(body)),
-            _ => (id, endpoint, Json::Null),
-        });
-        configs.collect()
+
+        let mut agents = Vec::new();
+        for Probe { id, endpoint, response } in responses {
+            let config = match response {
+                Ok((status, body)) if status.is_success() => Json::from(body),
+                _ => Json::Null,
+            };
+            agents.push(ProbedAgent { id, endpoint, config });
+        }
+        agents
     }
+}
+
+struct ProbedAgent {
+    id: String,
+    endpoint: String,
+    /// `null` if the agent does not respond.
+    config: Json,
+}
+
+/// The entry of a coordinator in `GET endpoints`; `None` if it is not registered.
+fn endpoint_entry(tree: &Tree, id: &str) -> Option<Json> {
+    let registered = child_at(tree, paths::REGISTERED_SERVERS, id)?;
+    let internal = child_str(registered, "endpoint")?;
+    Some(match child_str(registered, "advertisedEndpoint") {
+        None | Some("") => json!({ "endpoint": internal }),
+        Some(advertised) => json!({ "endpoint": advertised, "internal": internal }),
+    })
 }
 
 /// The entries of DB-servers and coordinators, from the supervision's health records.
 fn member_health(tree: &Tree) -> Map<String, Json> {
-    let records = tree.children("/arango/Supervision/Health");
+    let records = tree.children(paths::HEALTH);
     let entries = records.filter_map(|(id, record)| {
         let Json::Object(mut entry) = Json::from(record) else {
             return None;
@@ -165,11 +176,12 @@ fn can_be_deleted(tree: &Tree, id: &str, role: MemberRole, record: &Value) -> bo
     child_str(record, "Status") == Some("FAILED") && (role == MemberRole::Coordinator || !is_responsible(tree, id))
 }
 
-fn agent_health(agents: &[AgentDetails]) -> impl Iterator<Item = (String, Json)> {
-    let leader = agents.iter().find(|(id, _, config)| config["leaderId"] == **id);
-    // Only the leader knows when the others acknowledged last.
-    let last_acked = leader.map_or(&Json::Null, |(_, _, config)| &config["lastAcked"]);
-    agents.iter().map(move |(id, endpoint, config)| {
+fn agent_health(agents: &[ProbedAgent]) -> impl Iterator<Item = (String, Json)> {
+    let leader = agents.iter().find(|agent| agent.config["leaderId"] == *agent.id);
+    // only the leader knows when the others acknowledged last
+    let last_acked = leader.map_or(&Json::Null, |leader| &leader.config["lastAcked"]);
+
+    agents.iter().map(move |ProbedAgent { id, endpoint, config }| {
         let property = |name| config.get(name).cloned().unwrap_or_else(|| json!(""));
         let mut entry = json!({
             "Role": "Agent",
@@ -180,7 +192,8 @@ fn agent_health(agents: &[AgentDetails]) -> impl Iterator<Item = (String, Json)>
             "Leader": property("leaderId"),
             "Status": if config.is_null() { "BAD" } else { "GOOD" },
         });
-        if leader.is_some_and(|(leader, ..)| leader == id) {
+
+        if leader.is_some_and(|leader| leader.id == *id) {
             entry["Leading"] = json!(true);
         }
         if let Some(seconds) = last_acked[id].get("lastAckedTime") {
@@ -241,11 +254,14 @@ mod tests {
             let bound = |name: &str| body[name].as_str().unwrap().parse::<u64>().unwrap();
             (bound("smallest"), bound("largest"))
         };
-        let one = range("").await;
-        assert_eq!(one.0, one.1);
+
+        let single = range("").await;
+        assert_eq!(single.0, single.1);
+
         let many = range("?number=1000000").await;
         assert_eq!(many.1 - many.0, 999_999);
-        assert!(many.0 > one.1);
+        assert!(many.0 > single.1);
+
         let high = range("?minimum=5000000000&number=3").await;
         assert_eq!(high, (5_000_000_000, 5_000_000_002));
         assert!(range("").await.0 > high.1);
@@ -268,10 +284,8 @@ mod tests {
     async fn c8_2_the_number_of_servers_is_shown_and_set() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
-        let (path, get) = (
-            "PUT /_admin/cluster/numberOfServers",
-            "GET /_admin/cluster/numberOfServers",
-        );
+        let path = "PUT /_admin/cluster/numberOfServers";
+        let get = "GET /_admin/cluster/numberOfServers";
         let shown = |db: Json, coordinators: Json, cleaned: Json| {
             json!({"error": false, "code": 200, "numberOfDBServers": db,
                 "numberOfCoordinators": coordinators, "cleanedServers": cleaned})
@@ -313,7 +327,7 @@ mod tests {
         }
 
         assert_eq!(coordinator.status(path, None).await, 400);
-        assert_eq!(cluster.json(NUMBER_OF_DB_SERVERS), Json::Null);
+        assert_eq!(cluster.json(paths::NUMBER_OF_DB_SERVERS), Json::Null);
     }
 }
 

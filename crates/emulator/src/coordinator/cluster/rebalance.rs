@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use agencysh_model::{ServerId, Tree, child_str};
+use agencysh_model::{Job, JobKind, JobState, ServerId, Tree, paths};
 use axum::http::{Method, StatusCode};
+use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use crate::coordinator::Coordinator;
@@ -29,14 +30,13 @@ struct RebalanceOptions {
 impl RebalanceOptions {
     fn parse(body: &JsonBody) -> ApiResult<Self> {
         check_version(body)?;
-        let flag = |name, default| body.bool(name).map(|given| given.unwrap_or(default));
         let excluded = body.strings("databasesExcluded")?.unwrap_or_default();
         Ok(Self {
             max_moves: body.number("maximumNumberOfMoves")?.unwrap_or(DEFAULT_MAX_MOVES),
-            leader_changes: flag("leaderChanges", true)?,
-            move_leaders: flag("moveLeaders", false)?,
-            move_followers: flag("moveFollowers", false)?,
-            exclude_system: flag("excludeSystemCollections", false)?,
+            leader_changes: body.bool("leaderChanges")?.unwrap_or(true),
+            move_leaders: body.bool("moveLeaders")?.unwrap_or(false),
+            move_followers: body.bool("moveFollowers")?.unwrap_or(false),
+            exclude_system: body.bool("excludeSystemCollections")?.unwrap_or(false),
             excluded_databases: excluded.into_iter().map(str::to_owned).collect(),
         })
     }
@@ -61,29 +61,152 @@ struct BalancedShard {
     /// Number of shards that move together.
     weight: u64,
     is_system: bool,
+    /// A shard moves at most once in a plan.
     is_moved: bool,
 }
 
 impl BalancedShard {
-    /// Its leader, or all its servers.
-    fn replicas(&self, only_leader: bool) -> &[ServerId] {
-        &self.servers[..if only_leader {
-            self.servers.len().min(1)
-        } else {
-            self.servers.len()
-        }]
+    fn is_movable(&self, options: &RebalanceOptions) -> bool {
+        let is_excluded = options.excluded_databases.contains(&self.database);
+        !(self.is_moved || is_excluded || (options.exclude_system && self.is_system))
+    }
+
+    /// Returns whether the options allow the replica on `from` to move to `to`.
+    fn may_move(&self, from: &ServerId, to: &ServerId, options: &RebalanceOptions) -> bool {
+        let is_leader = self.servers.first() == Some(from);
+        match (is_leader, self.servers.contains(to)) {
+            (true, true) => options.leader_changes && self.in_sync.contains(to) && to != from,
+            (true, false) => options.move_leaders,
+            (false, false) => options.move_followers,
+            (false, true) => false,
+        }
+    }
+
+    fn apply(&mut self, step: &Move) {
+        self.is_moved = true;
+
+        // the only move to a server that has the shard is a change of the leader
+        if let Some(follower) = self.servers.iter().position(|id| *id == step.to) {
+            self.servers.swap(0, follower);
+            return;
+        }
+
+        for server in &mut self.servers {
+            if *server == step.from {
+                server.clone_from(&step.to);
+            }
+        }
     }
 }
 
-#[derive(Clone, Debug, PartialEq)]
+/// An element of `moves`, in requests and responses.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 struct Move {
     from: ServerId,
     to: ServerId,
+    shard: String,
+    collection: String,
+    database: String,
     is_leader: bool,
 }
 
-/// Weight and number of the shards on each server.
-type Load<'a> = BTreeMap<&'a str, (u64, u64)>;
+impl Move {
+    fn parse(step: &Json) -> ApiResult<Self> {
+        let is_leader = match step["isLeader"] {
+            Json::Bool(is_leader) => is_leader,
+            Json::Null => false,
+            _ => return Err(bad_request("'isLeader' of a move must be a boolean")),
+        };
+
+        Ok(Self {
+            database: move_attribute(step, "database")?,
+            collection: move_attribute(step, "collection")?,
+            shard: move_attribute(step, "shard")?,
+            from: move_attribute(step, "from")?.into(),
+            to: move_attribute(step, "to")?.into(),
+            is_leader,
+        })
+    }
+
+    fn to_job(&self) -> Json {
+        json!({
+            "type": JobKind::MoveShard,
+            "database": self.database,
+            "collection": self.collection,
+            "shard": self.shard,
+            "fromServer": self.from,
+            "toServer": self.to,
+            "isLeader": self.is_leader,
+            "remainsFollower": self.is_leader,
+            "tryUndo": false,
+        })
+    }
+}
+
+fn move_attribute(step: &Json, name: &str) -> ApiResult<String> {
+    match &step[name] {
+        Json::String(text) => Ok(text.clone()),
+        Json::Number(number) => Ok(number.to_string()),
+        _ => Err(bad_request(format!("a move has no '{name}'"))),
+    }
+}
+
+/// A move that improves the balance.
+#[derive(Clone, Debug)]
+struct Candidate {
+    step: Move,
+    /// Position in [`Distribution::shards`].
+    shard_index: usize,
+    gain: u64,
+}
+
+/// The shards that are counted for one server.
+#[derive(Clone, Copy, Debug, Default)]
+struct ServerLoad {
+    weight: u64,
+    shards: u64,
+}
+
+/// The load of each available server.
+#[derive(Clone, Debug)]
+struct Load<'a>(BTreeMap<&'a str, ServerLoad>);
+
+impl Load<'_> {
+    /// `None` for a server that is not available.
+    fn weight(&self, server: &str) -> Option<u64> {
+        self.0.get(server).map(|load| load.weight)
+    }
+
+    fn statistics(&self) -> LoadStatistics {
+        let weights: Vec<u64> = self.0.values().map(|load| load.weight).collect();
+        let shards: Vec<u64> = self.0.values().map(|load| load.shards).collect();
+        let total_weight: u64 = weights.iter().sum();
+        let mean = total_weight as f64 / weights.len().max(1) as f64;
+
+        LoadStatistics {
+            imbalance: weights.iter().map(|weight| (*weight as f64 - mean).powi(2)).sum(),
+            target_weights: vec![mean; weights.len()],
+            total_shards: shards.iter().sum(),
+            weights,
+            total_weight,
+            shards,
+        }
+    }
+}
+
+/// The figures of a [`Load`]; each list has an element for each server.
+#[derive(Clone, Debug)]
+struct LoadStatistics {
+    weights: Vec<u64>,
+    /// The mean weight.
+    target_weights: Vec<f64>,
+    total_weight: u64,
+    shards: Vec<u64>,
+    total_shards: u64,
+    /// Sum of the squared differences from the mean weight.
+    imbalance: f64,
+}
 
 /// All shards, and the servers that may have them.
 #[derive(Clone, Debug)]
@@ -95,17 +218,18 @@ struct Distribution {
 impl Distribution {
     fn read(tree: &Tree) -> Self {
         let mut shards = Vec::new();
-        for (database, _) in tree.children("/arango/Plan/Databases") {
-            let mut collections = all_collections(tree, database);
+        for (database, _) in tree.children(paths::PLAN_DATABASES) {
+            // collections with `distributeShardsLike` cannot move alone; they add to the weight of their prototype
+            let mut prototypes = Vec::new();
             let mut dependents: BTreeMap<String, u64> = BTreeMap::new();
-            collections.retain(|collection| match collection.distribute_shards_like(tree) {
-                Some(like) => {
-                    *dependents.entry(like).or_default() += 1;
-                    false
+            for collection in all_collections(tree, database) {
+                match collection.distribute_shards_like(tree) {
+                    Some(prototype) => *dependents.entry(prototype).or_default() += 1,
+                    None => prototypes.push(collection),
                 }
-                None => true,
-            });
-            for collection in &collections {
+            }
+
+            for collection in &prototypes {
                 shards.extend(collection.shards().into_iter().map(|shard| BalancedShard {
                     database: database.to_owned(),
                     collection: collection.id.clone(),
@@ -125,105 +249,116 @@ impl Distribution {
         }
     }
 
-    fn load(&self, only_leaders: bool) -> Load<'_> {
-        let mut load: Load<'_> = self.servers.iter().map(|id| (&**id, (0, 0))).collect();
+    fn leader_load(&self) -> Load<'_> {
+        self.load(|shard| shard.servers.get(..1).unwrap_or_default())
+    }
+
+    fn replica_load(&self) -> Load<'_> {
+        self.load(|shard| &shard.servers)
+    }
+
+    /// Counts each shard for the servers that `counted` returns for it.
+    fn load(&self, counted: impl Fn(&BalancedShard) -> &[ServerId]) -> Load<'_> {
+        let mut loads: BTreeMap<_, _> = self.servers.iter().map(|id| (&**id, ServerLoad::default())).collect();
         for shard in &self.shards {
-            for server in shard.replicas(only_leaders) {
-                if let Some((weight, count)) = load.get_mut(&**server) {
-                    *weight += shard.weight;
-                    *count += 1;
+            for server in counted(shard) {
+                if let Some(load) = loads.get_mut(&**server) {
+                    load.weight += shard.weight;
+                    load.shards += 1;
                 }
             }
         }
-        load
+        Load(loads)
     }
 
-    /// The sum of the squared differences from the mean, with the numbers that it is made of.
+    /// The imbalance of the leaders and that of all replicas.
     fn imbalance(&self) -> Json {
-        let describe = |only_leaders: bool, [used, target, total]: [&str; 3]| {
-            let (weights, counts): (Vec<u64>, Vec<u64>) = self.load(only_leaders).into_values().unzip();
-            let sum: u64 = weights.iter().sum();
-            let mean = sum as f64 / weights.len().max(1) as f64;
-            let squares = weights.iter().map(|weight| (*weight as f64 - mean).powi(2));
-            json!({
-                used: weights,
-                target: vec![mean; weights.len()],
-                total: sum,
-                "numberShards": counts,
-                "totalShards": counts.iter().sum::<u64>(),
-                "imbalance": squares.sum::<f64>(),
-            })
-        };
-        let duplicates = self.servers.iter().map(|server| {
-            let mut by_collection: BTreeMap<&str, u64> = BTreeMap::new();
-            for shard in self.shards.iter().filter(|shard| shard.servers.first() == Some(server)) {
-                *by_collection.entry(&shard.collection).or_default() += 1;
-            }
-            by_collection.values().map(|number| number * number).sum::<u64>()
-        });
-        let mut leader = describe(true, ["weightUsed", "targetWeight", "totalWeight"]);
-        leader["leaderDupl"] = json!(duplicates.collect::<Vec<_>>());
-        let mut shards = describe(false, ["sizeUsed", "targetSize", "totalUsed"]);
-        let system = self.shards.iter().filter(|shard| shard.is_system).count();
-        shards["totalShardsFromSystemCollections"] = json!(system);
-        json!({ "leader": leader, "shards": shards })
+        let leaders = self.leader_load().statistics();
+        let duplicates: Vec<u64> = self.servers.iter().map(|id| self.leader_duplicates(id)).collect();
+        let replicas = self.replica_load().statistics();
+        let system_shards = self.shards.iter().filter(|shard| shard.is_system).count();
+
+        json!({
+            "leader": {
+                "weightUsed": leaders.weights,
+                "targetWeight": leaders.target_weights,
+                "totalWeight": leaders.total_weight,
+                "numberShards": leaders.shards,
+                "totalShards": leaders.total_shards,
+                "imbalance": leaders.imbalance,
+                "leaderDupl": duplicates,
+            },
+            "shards": {
+                "sizeUsed": replicas.weights,
+                "targetSize": replicas.target_weights,
+                "totalUsed": replicas.total_weight,
+                "numberShards": replicas.shards,
+                "totalShards": replicas.total_shards,
+                "imbalance": replicas.imbalance,
+                "totalShardsFromSystemCollections": system_shards,
+            },
+        })
     }
 
-    /// The possible move that improves the balance most, with the position of its shard.
-    fn best_move(&self, options: &RebalanceOptions) -> Option<(usize, Move)> {
-        let (leaders, replicas) = (self.load(true), self.load(false));
-        let mut best: Option<(u64, usize, Move)> = None;
-        for (position, shard) in self.shards.iter().enumerate() {
-            let is_excluded = options.excluded_databases.contains(&shard.database);
-            if shard.is_moved || is_excluded || (options.exclude_system && shard.is_system) {
-                continue;
-            }
+    /// Sum over all collections of the squared number of shards that the server leads.
+    fn leader_duplicates(&self, server: &ServerId) -> u64 {
+        let mut by_collection: BTreeMap<&str, u64> = BTreeMap::new();
+        for shard in self.shards.iter().filter(|shard| shard.servers.first() == Some(server)) {
+            *by_collection.entry(&shard.collection).or_default() += 1;
+        }
+        by_collection.values().map(|number| number * number).sum()
+    }
+
+    /// The allowed move that improves the balance most; the first of several equally good ones.
+    fn best_move(&self, options: &RebalanceOptions) -> Option<Candidate> {
+        let (leaders, replicas) = (self.leader_load(), self.replica_load());
+        let shards = self.shards.iter().enumerate();
+
+        let mut best: Option<Candidate> = None;
+        for (shard_index, shard) in shards.filter(|(_, shard)| shard.is_movable(options)) {
             for (index, from) in shard.servers.iter().enumerate() {
                 let is_leader = index == 0;
                 let load = if is_leader { &leaders } else { &replicas };
-                let Some((source, _)) = load.get(&**from) else { continue };
-                for to in &self.servers {
-                    let is_allowed = match (is_leader, shard.servers.contains(to)) {
-                        (true, true) => options.leader_changes && shard.in_sync.contains(to) && to != from,
-                        (true, false) => options.move_leaders,
-                        (false, false) => options.move_followers,
-                        (false, true) => false,
+
+                for to in self.servers.iter().filter(|to| shard.may_move(from, to, options)) {
+                    let (Some(source), Some(destination)) = (load.weight(from), load.weight(to)) else {
+                        continue;
                     };
-                    let gain = source.saturating_sub(load[&**to].0 + shard.weight);
-                    if is_allowed && gain > best.as_ref().map_or(0, |best| best.0) {
-                        let found = Move {
-                            from: from.clone(),
-                            to: to.clone(),
-                            is_leader,
-                        };
-                        best = Some((gain, position, found));
+
+                    // a move only helps if the destination ends up with less load than the source has
+                    let gain = source.saturating_sub(destination + shard.weight);
+                    if gain <= best.as_ref().map_or(0, |best| best.gain) {
+                        continue;
                     }
+
+                    let step = Move {
+                        from: from.clone(),
+                        to: to.clone(),
+                        shard: shard.name.clone(),
+                        collection: shard.collection.clone(),
+                        database: shard.database.clone(),
+                        is_leader,
+                    };
+                    best = Some(Candidate {
+                        step,
+                        shard_index,
+                        gain,
+                    });
                 }
             }
         }
-        best.map(|(_, position, found)| (position, found))
+
+        best
     }
 
     /// Computes moves and applies them to this distribution.
-    fn balance(&mut self, options: &RebalanceOptions) -> Vec<Json> {
+    fn balance(&mut self, options: &RebalanceOptions) -> Vec<Move> {
         let mut moves = Vec::new();
         while (moves.len() as u64) < options.max_moves
-            && let Some((position, Move { from, to, is_leader })) = self.best_move(options)
+            && let Some(best) = self.best_move(options)
         {
-            let shard = &mut self.shards[position];
-            shard.is_moved = true;
-            match shard.servers.iter().position(|id| *id == to) {
-                Some(follower) => shard.servers.swap(0, follower),
-                None => shard
-                    .servers
-                    .iter_mut()
-                    .filter(|id| **id == from)
-                    .for_each(|id| id.clone_from(&to)),
-            }
-            moves.push(json!({
-                "from": from, "to": to, "shard": shard.name, "collection": shard.collection,
-                "database": shard.database, "isLeader": is_leader,
-            }));
+            self.shards[best.shard_index].apply(&best.step);
+            moves.push(best.step);
         }
 
         moves
@@ -234,15 +369,10 @@ impl Coordinator {
     /// `GET rebalance`.
     pub(super) fn show_imbalance(&self) -> ApiResult {
         let tree = self.view().tree();
-        let count = |state: &str| {
-            let jobs = tree.children(state);
-            jobs.filter(|(_, job)| child_str(job, "type") == Some("moveShard"))
-                .count()
-        };
         http_json::ok(json!({
             "result": Distribution::read(&tree).imbalance(),
-            "pendingMoveShards": count("/arango/Target/Pending"),
-            "todoMoveShards": count("/arango/Target/ToDo"),
+            "pendingMoveShards": count_move_jobs(&tree, JobState::Pending),
+            "todoMoveShards": count_move_jobs(&tree, JobState::ToDo),
         }))
     }
 
@@ -267,7 +397,10 @@ impl Coordinator {
         check_version(&body)?;
         let moves = body.get("moves").and_then(Json::as_array);
         let moves = moves.ok_or_else(|| bad_request("'moves' must be an array"))?;
-        self.create_move_jobs(moves).await?;
+        let moves = moves.iter().map(Move::parse).collect::<ApiResult<Vec<_>>>()?;
+
+        self.create_move_jobs(&moves).await?;
+
         let status = if moves.is_empty() {
             StatusCode::OK
         } else {
@@ -276,23 +409,16 @@ impl Coordinator {
         Ok(success(status, json!({})))
     }
 
-    async fn create_move_jobs(&self, moves: &[Json]) -> ApiResult<()> {
-        let jobs = moves.iter().map(|one| {
-            let text = |name: &str| match &one[name] {
-                Json::String(text) => Ok(text.clone()),
-                Json::Number(number) => Ok(number.to_string()),
-                _ => Err(bad_request(format!("a move has no '{name}'"))),
-            };
-            let is_leader = one["isLeader"].as_bool().unwrap_or(false);
-            Ok(json!({
-                "type": "moveShard", "database": text("database")?,
-                "collection": text("collection")?, "shard": text("shard")?,
-                "fromServer": text("from")?, "toServer": text("to")?, "isLeader": is_leader,
-                "remainsFollower": is_leader, "tryUndo": false,
-            }))
-        });
-        self.create_jobs(jobs.collect::<ApiResult<_>>()?).await.map(drop)
+    async fn create_move_jobs(&self, moves: &[Move]) -> ApiResult<()> {
+        let jobs = moves.iter().map(Move::to_job).collect();
+        self.create_jobs(jobs).await.map(drop)
     }
+}
+
+fn count_move_jobs(tree: &Tree, state: JobState) -> usize {
+    Job::all(tree, state)
+        .filter(|job| job.kind() == Some(JobKind::MoveShard))
+        .count()
 }
 
 #[cfg(test)]
@@ -300,41 +426,109 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
-    #[tokio::test(start_paused = true)]
-    async fn moves_balance_the_leaders_and_become_jobs() {
-        let cluster = TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1"]);
-        let coordinator = cluster.coordinator("CRDN-1");
+    #[test]
+    fn is_leader_of_a_move_is_an_optional_boolean() {
+        let mut step = json!({"database": "d", "collection": "7", "shard": "s1", "from": "PRMR-a", "to": "PRMR-b"});
+        assert!(Move::parse(&step).is_ok_and(|step| !step.is_leader));
+
+        step["isLeader"] = json!("true");
+        assert!(Move::parse(&step).is_err());
+    }
+
+    const PATH: &str = "/_admin/cluster/rebalance";
+
+    /// Four shards that `PRMR-a` leads and `PRMR-b` follows in sync.
+    fn unbalanced(db_servers: &[&str]) -> TestCluster {
+        let cluster = TestCluster::with_servers(db_servers, &["CRDN-1"]);
         cluster.add_database("d", "1");
 
         let servers = json!(["PRMR-a", "PRMR-b"]);
         let shards = json!({"s1": servers, "s2": servers, "s3": servers, "s4": servers});
         cluster.set("/arango/Plan/Collections/d/7", json!({"name": "c", "shards": shards}));
         for shard in ["s1", "s2", "s3", "s4"] {
-            cluster.set(
-                &format!("/arango/Current/Collections/d/7/{shard}"),
-                json!({"servers": servers}),
-            );
+            let path = format!("/arango/Current/Collections/d/7/{shard}");
+            cluster.set(&path, json!({"servers": servers}));
         }
-        let path = "/_admin/cluster/rebalance";
-        let (_, shown) = coordinator.send(&format!("GET {path}"), None).await;
-        let leader = &shown["result"]["leader"];
-        assert_eq!(
-            (&leader["weightUsed"], &leader["leaderDupl"]),
-            (&json!([4, 0]), &json!([16, 0]))
-        );
-        let options = json!({"version": 1});
-        let (status, plan) = coordinator.send(&format!("POST {path}"), Some(options.clone())).await;
-        let moves = plan["result"]["moves"].as_array().unwrap();
-        assert_eq!((status, moves.len()), (200, 2), "{plan}");
-        assert_eq!(plan["result"]["imbalanceAfter"]["leader"]["weightUsed"], json!([2, 2]));
-        assert!(cluster.tree().children("/arango/Target/ToDo").next().is_none());
-        let body = json!({"version": 1, "moves": moves});
-        assert_eq!(
-            coordinator.status(&format!("POST {path}/execute"), Some(body)).await,
-            202
-        );
-        assert_eq!(coordinator.status(&format!("PUT {path}"), Some(options)).await, 200);
-        assert_eq!(cluster.tree().children("/arango/Target/ToDo").count(), 4);
-        assert_eq!(coordinator.status(&format!("POST {path}"), Some(json!({}))).await, 400);
+        cluster
+    }
+
+    async fn compute(cluster: &TestCluster, method: &str, options: Json) -> Json {
+        let coordinator = cluster.coordinator("CRDN-1");
+        let (status, body) = coordinator.send(&format!("{method} {PATH}"), Some(options)).await;
+        assert_eq!(status, 200, "{body}");
+        body["result"].clone()
+    }
+
+    fn move_of_s1(from: &str, to: &str, is_leader: bool) -> Json {
+        json!({"from": from, "to": to, "shard": "s1", "collection": "7", "database": "d", "isLeader": is_leader})
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_imbalance_shows_the_load_of_each_server() {
+        let cluster = unbalanced(&["PRMR-a", "PRMR-b"]);
+
+        let (_, shown) = cluster.coordinator("CRDN-1").send(&format!("GET {PATH}"), None).await;
+
+        assert_eq!(shown["result"]["leader"]["weightUsed"], json!([4, 0]));
+        assert_eq!(shown["result"]["leader"]["leaderDupl"], json!([16, 0]));
+        assert_eq!(shown["result"]["shards"]["sizeUsed"], json!([4, 4]));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn post_balances_the_leaders_without_creating_jobs() {
+        let cluster = unbalanced(&["PRMR-a", "PRMR-b"]);
+
+        let plan = compute(&cluster, "POST", json!({"version": 1})).await;
+
+        assert_eq!(plan["moves"].as_array().unwrap().len(), 2);
+        assert_eq!(plan["moves"][0], move_of_s1("PRMR-a", "PRMR-b", true));
+        assert_eq!(plan["imbalanceAfter"]["leader"]["weightUsed"], json!([2, 2]));
+        assert_eq!(count_move_jobs(&cluster.tree(), JobState::ToDo), 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn put_creates_a_job_for_each_move() {
+        let cluster = unbalanced(&["PRMR-a", "PRMR-b"]);
+
+        compute(&cluster, "PUT", json!({"version": 1})).await;
+
+        assert_eq!(count_move_jobs(&cluster.tree(), JobState::ToDo), 2);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn computed_moves_can_be_executed() {
+        let cluster = unbalanced(&["PRMR-a", "PRMR-b"]);
+        let coordinator = cluster.coordinator("CRDN-1");
+        let plan = compute(&cluster, "POST", json!({"version": 1})).await;
+
+        let body = json!({"version": 1, "moves": plan["moves"]});
+        let status = coordinator.status(&format!("POST {PATH}/execute"), Some(body)).await;
+
+        assert_eq!(status, 202);
+        assert_eq!(count_move_jobs(&cluster.tree(), JobState::ToDo), 2);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn replicas_move_to_an_empty_server_only_on_request() {
+        let cluster = unbalanced(&["PRMR-a", "PRMR-b", "PRMR-c"]);
+
+        for (move_leaders, move_followers, expected) in [
+            (false, false, Json::Null),
+            (true, false, move_of_s1("PRMR-a", "PRMR-c", true)),
+            (false, true, move_of_s1("PRMR-b", "PRMR-c", false)),
+        ] {
+            let options = json!({"version": 1, "leaderChanges": false,
+                "moveLeaders": move_leaders, "moveFollowers": move_followers});
+            let plan = compute(&cluster, "POST", options).await;
+            assert_eq!(plan["moves"][0], expected, "{plan}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_version_is_required() {
+        let cluster = unbalanced(&["PRMR-a", "PRMR-b"]);
+        let coordinator = cluster.coordinator("CRDN-1");
+
+        assert_eq!(coordinator.status(&format!("POST {PATH}"), Some(json!({}))).await, 400);
     }
 }

@@ -1,4 +1,4 @@
-//! Removes a failed server from the cluster: `/_admin/cluster/removeServer` (§8.1).
+//! Removes a failed server from the cluster: `/_admin/cluster/removeServer` (cluster-model.md §8.1).
 
 use agencysh_agency::{Object, Value};
 use agencysh_model::timestamp::timestamp;
@@ -27,8 +27,8 @@ impl Coordinator {
             }
 
             let tree = self.view().tree();
-            if child_at(&tree, "/arango/Supervision/Health", &server).is_none() {
-                return Err(not_found(404, format!("server '{name}' not found")));
+            if child_at(&tree, paths::HEALTH, &server).is_none() {
+                return Err(not_found(format!("server '{name}' not found")));
             }
             if let Some(removal) = removal(&tree, &server)
                 && self.write(removal).await?
@@ -45,15 +45,17 @@ impl Coordinator {
 /// Removes a server if it has failed and the Plan has not changed. Returns `None` if the server is
 /// still responsible for data, or without a Plan.
 fn removal(tree: &Tree, server: &str) -> Option<Transaction> {
-    let plan_version = tree
-        .get(paths::PLAN_VERSION)
-        .filter(|_| !is_responsible(tree, server))?;
-    let removed = format!("/arango/Target/RemovedServers/{server}");
+    if is_responsible(tree, server) {
+        return None;
+    }
+
+    // with another Plan version, the server may have been given a shard or a log
+    let plan_version = tree.get(paths::PLAN_VERSION)?;
     let transaction = Transaction::new()
         .delete_server(server)
-        .set(removed, timestamp(environment::system_now()))
+        .set(paths::removed_server(server), timestamp(environment::system_now()))
         .when_equal(paths::health_status(server), "FAILED")
-        .when_missing(format!("/arango/Supervision/DBServers/{server}"))
+        .when_missing(paths::server_lock(server))
         .when_equal(paths::PLAN_VERSION, plan_version);
     Some(transaction)
 }
@@ -71,17 +73,19 @@ fn values(object: &Value) -> impl Iterator<Item = &Value> {
         .map(|(_, value)| value)
 }
 
+/// The collections below `path` of all databases without replicated logs.
+fn replication1_collections<'a>(tree: &'a Tree, path: &'a str) -> impl Iterator<Item = &'a Value> {
+    tree.children(path)
+        .filter(|(database, _)| !tree.uses_replication2(database))
+        .flat_map(|(_, collections)| values(collections))
+}
+
 /// Returns whether the server has a shard, in Plan or Current, of a database without replicated logs.
 fn has_shard(tree: &Tree, server: &str) -> bool {
-    let collections = |path| {
-        let databases = tree.children(path);
-        let databases = databases.filter(move |(database, _)| !tree.uses_replication2(database));
-        databases.flat_map(|(_, collections)| values(collections))
-    };
-    let planned = collections("/arango/Plan/Collections")
+    let planned = replication1_collections(tree, paths::PLAN_COLLECTIONS)
         .filter_map(|collection| collection.get("shards"))
         .flat_map(values);
-    let current = collections("/arango/Current/Collections")
+    let current = replication1_collections(tree, paths::CURRENT_COLLECTIONS)
         .flat_map(values)
         .filter_map(|shard| shard.get("servers"));
 
@@ -93,18 +97,24 @@ fn has_shard(tree: &Tree, server: &str) -> bool {
 /// Returns whether the server is the leader of a log, in Plan or Current, or may be elected.
 fn leads_log(tree: &Tree, server: &str) -> bool {
     let logs = |path| tree.children(path).flat_map(|(_, logs)| values(logs));
-    let is_server = |leader: &Value| child_str(leader, "serverId") == Some(server);
-    let is_planned = |log: &Value| {
-        log.get("currentTerm").is_some_and(|term| match term.get("leader") {
-            Some(leader) => is_server(leader),
-            None => {
-                let config = log.get("participantsConfig").and_then(|c| c.get("participants"));
-                config.is_some_and(|participants| participants.get(server).is_some())
-            }
-        })
+    let mut current_leaders = logs(paths::CURRENT_LOGS).filter_map(|log| log.get("leader"));
+
+    logs(paths::PLAN_LOGS).any(|log| is_leader_or_candidate(log, server))
+        || current_leaders.any(|leader| child_str(leader, "serverId") == Some(server))
+}
+
+fn is_leader_or_candidate(planned_log: &Value, server: &str) -> bool {
+    let Some(term) = planned_log.get("currentTerm") else {
+        return false;
     };
-    logs("/arango/Plan/ReplicatedLogs").any(is_planned)
-        || logs("/arango/Current/ReplicatedLogs").any(|log| log.get("leader").is_some_and(is_server))
+    if let Some(leader) = term.get("leader") {
+        return child_str(leader, "serverId") == Some(server);
+    }
+
+    // in a term without a leader, any participant may win the election
+    let config = planned_log.get("participantsConfig");
+    let participants = config.and_then(|config| config.get("participants"));
+    participants.is_some_and(|participants| participants.get(server).is_some())
 }
 
 #[cfg(test)]

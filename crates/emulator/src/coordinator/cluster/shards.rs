@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_model::{ServerId, Tree};
+use agencysh_model::{ServerId, Tree, paths};
 use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::Coordinator;
@@ -11,16 +11,17 @@ use crate::coordinator::http_json::{self, JsonBody};
 use crate::coordinator::lookup::{db_server_id, short_names};
 use crate::web::{ApiRequest, ApiResult};
 
+fn leader_and_followers(tree: &Tree, servers: &[ServerId]) -> Json {
+    let names = short_names(tree, servers);
+    json!({ "leader": names.first(), "followers": names.get(1..).unwrap_or_default() })
+}
+
 fn distribution(tree: &Tree, collection: &PlannedCollection) -> Json {
     let (mut plan, mut current) = (Map::new(), Map::new());
-    let describe = |servers: &[ServerId]| {
-        let names = short_names(tree, servers);
-        json!({ "leader": names.first(), "followers": names.get(1..).unwrap_or_default() })
-    };
     for shard in collection.shards() {
         let in_sync = collection.in_sync_servers(tree, &shard.name);
-        plan.insert(shard.name.clone(), describe(&shard.servers));
-        current.insert(shard.name, describe(&in_sync));
+        plan.insert(shard.name.clone(), leader_and_followers(tree, &shard.servers));
+        current.insert(shard.name, leader_and_followers(tree, &in_sync));
     }
     json!({ "Plan": plan, "Current": current })
 }
@@ -30,7 +31,7 @@ impl Coordinator {
     pub(super) fn shard_distribution(&self, request: &ApiRequest) -> ApiResult {
         let tree = self.view().tree();
         let collections = all_collections(&tree, &request.database).into_iter();
-        let results = collections.map(|found| (found.name.clone(), distribution(&tree, &found)));
+        let results = collections.map(|collection| (collection.name.clone(), distribution(&tree, &collection)));
         http_json::ok(json!({ "results": results.collect::<Map<String, Json>>() }))
     }
 
@@ -46,12 +47,11 @@ impl Coordinator {
     /// `GET shardStatistics`: numbers of shards and leaders, for one server, for `all` of them, or in total.
     pub(super) fn shard_statistics(&self, request: &ApiRequest) -> ApiResult {
         let tree = self.view().tree();
-        let servers = || tree.children("/arango/Plan/DBServers").map(|(id, _)| id.to_owned());
         let result = match request.parameter("DBserver").as_deref() {
             None | Some("") => statistics(&tree, None),
             Some("all") => {
-                let all = servers().map(|id| (id.clone(), statistics(&tree, Some(&id))));
-                Json::Object(all.collect())
+                let ids = tree.children(paths::PLAN_DB_SERVERS).map(|(id, _)| id);
+                Json::Object(ids.map(|id| (id.to_owned(), statistics(&tree, Some(id)))).collect())
             }
             Some(server) => statistics(&tree, Some(&db_server_id(&tree, server)?)),
         };
@@ -61,25 +61,30 @@ impl Coordinator {
 
 /// Counts the shards of all databases, or those of one server.
 pub(super) fn statistics(tree: &Tree, server: Option<&str>) -> Json {
-    let (mut databases, mut collections, mut servers) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let is_counted = |id: &ServerId| server.is_none_or(|server| *server == **id);
+    let mut databases = BTreeSet::new();
+    let mut collections = BTreeSet::new();
+    let mut servers = BTreeSet::new();
     let (mut shards, mut leaders, mut real_leaders, mut followers) = (0, 0, 0, 0);
-    for (database, _) in tree.children("/arango/Plan/Databases") {
+
+    for (database, _) in tree.children(paths::PLAN_DATABASES) {
         for collection in all_collections(tree, database) {
             let is_independent = collection.distribute_shards_like(tree).is_none();
             for shard in collection.shards() {
-                let is_counted = |id: &&ServerId| server.is_none_or(|server| *server == ***id);
-                if !shard.servers.iter().any(|id| is_counted(&id)) {
+                if !shard.servers.iter().any(is_counted) {
                     continue;
                 }
 
                 databases.insert(database);
                 collections.insert(collection.id.clone());
+                servers.extend(shard.servers.iter().filter(|id| is_counted(id)).cloned());
+
                 shards += 1;
-                let leads = u64::from(shard.servers.first().as_ref().is_some_and(is_counted));
-                leaders += leads;
-                real_leaders += if is_independent { leads } else { 0 };
-                followers += shard.servers.iter().skip(1).filter(is_counted).count();
-                servers.extend(shard.servers.iter().filter(is_counted).cloned());
+                followers += shard.servers.iter().skip(1).filter(|id| is_counted(id)).count();
+                if shard.servers.first().is_some_and(is_counted) {
+                    leaders += 1;
+                    real_leaders += u64::from(is_independent);
+                }
             }
         }
     }

@@ -1,19 +1,20 @@
 //! Validated body of `POST /_api/collection`, and the collections that it creates.
 
-use agencysh_agency::{Object, Value};
-use axum::http::StatusCode;
+use agencysh_agency::{ErrorCode, Object, Value};
 use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::http_json::{JsonBody, as_unsigned, bad_request, object};
-use crate::coordinator::lookup::is_valid_name;
+use crate::coordinator::lookup::{is_system_name, is_valid_name};
 use crate::member::CreationPolicy;
 use crate::web::{ApiError, ApiResult};
 
 const MAX_SATELLITE_WRITE_CONCERN: u64 = 10;
+const MAX_NAME_BYTES: usize = 256;
+const MAX_SHARD_KEYS: usize = 8;
 /// `type` of document collections.
 const DOCUMENT_COLLECTION: u64 = 2;
 /// `type` of edge collections.
-const EDGE_COLLECTION: u64 = 3;
+pub(crate) const EDGE_COLLECTION: u64 = 3;
 
 /// Number of replicas of each shard; 0 for satellite collections, which have one on each DB-server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,11 +86,20 @@ impl DatabaseDefaults {
         let get = |key: &str| database.and_then(|database| database.get(key));
         let factor = get("replicationFactor").map(Json::from);
         let factor = factor.and_then(|value| ReplicationFactor::from_json(&value).ok());
-        let number = |value: &Value| Json::from(value).as_u64();
+        let write_concern = get("writeConcern").and_then(|value| Json::from(value).as_u64());
+
         Self {
             replication_factor: factor.unwrap_or(ReplicationFactor(policy.default_replication_factor)),
-            write_concern: get("writeConcern").and_then(number).unwrap_or(policy.write_concern),
+            write_concern: write_concern.unwrap_or(policy.write_concern),
             one_shard: policy.force_one_shard || get("sharding").and_then(Value::as_str) == Some("single"),
+        }
+    }
+
+    /// The write concern of a collection that has this replication factor and requests none.
+    fn write_concern_for(self, factor: ReplicationFactor) -> u64 {
+        match factor {
+            ReplicationFactor::SATELLITE => 1,
+            ReplicationFactor(number) => self.write_concern.min(number),
         }
     }
 }
@@ -125,9 +135,9 @@ impl CreateCollection {
         }
 
         let is_system = body.bool("isSystem")?.unwrap_or(false);
-        if !is_valid_name(name, 256, is_system) {
+        if !is_valid_name(name, MAX_NAME_BYTES) || (is_system_name(name) && !is_system) {
             let message = format!("illegal name: '{name}'");
-            return Err(ApiError::numbered(StatusCode::BAD_REQUEST, 1208, message));
+            return Err(ApiError::new(ErrorCode::ArangoIllegalName, message));
         }
 
         let factor = body
@@ -135,10 +145,7 @@ impl CreateCollection {
             .map(ReplicationFactor::from_json)
             .transpose()?;
         let factor = factor.unwrap_or(defaults.replication_factor);
-        let write_concern = write_concern(body)?.unwrap_or(match factor {
-            ReplicationFactor::SATELLITE => 1,
-            ReplicationFactor(number) => defaults.write_concern.min(number),
-        });
+        let write_concern = write_concern(body)?.unwrap_or(defaults.write_concern_for(factor));
         factor.check_write_concern(write_concern)?;
 
         let number_of_shards = number_of_shards(body, policy)?;
@@ -149,6 +156,8 @@ impl CreateCollection {
 
         let like = body.string("distributeShardsLike")?.filter(|like| !like.is_empty());
         let is_smart = body.bool("isSmart")?.unwrap_or(false);
+
+        // a satellite collection is on every DB-server, so none can be avoided
         let mut avoid_servers = body.strings("avoidServers")?.unwrap_or_default();
         if factor == ReplicationFactor::SATELLITE {
             avoid_servers.clear();
@@ -165,35 +174,60 @@ impl CreateCollection {
             enforce_replication_factor: true,
             wait_for_sync_replication: policy.wait_for_sync_replication,
             is_virtual: is_smart && collection_type == EDGE_COLLECTION,
-            properties: properties(body, collection_type, is_system, is_smart)?,
+            properties: properties(body, collection_type)?,
+        })
+    }
+
+    /// A system collection: one shard, with the replication of its database.
+    pub(super) fn system(name: &str, defaults: DatabaseDefaults) -> ApiResult<Self> {
+        let write_concern = defaults.write_concern_for(defaults.replication_factor);
+        defaults.replication_factor.check_write_concern(write_concern)?;
+
+        let mut properties = default_properties(DOCUMENT_COLLECTION);
+        properties.insert("isSystem".to_owned(), json!(true));
+
+        Ok(Self {
+            name: name.to_owned(),
+            number_of_shards: 1,
+            replication_factor: defaults.replication_factor,
+            write_concern,
+            wait_for_sync: false,
+            distribute_shards_like: None,
+            avoid_servers: Vec::new(),
+            enforce_replication_factor: false,
+            wait_for_sync_replication: true,
+            is_virtual: false,
+            properties,
         })
     }
 
     /// The collections to create, with ids from `first_id` on. The first one has shards, the last
     /// one has the requested name.
     pub(super) fn collections(&self, first_id: u64) -> Vec<NewCollection> {
-        let collection = |offset: u64, name: String, more: Json| {
-            let id = (first_id + offset).to_string();
-            let mut entry = object(json!({ "id": id, "name": name }));
-            entry.extend(self.properties.clone());
-            entry.extend(object(more));
-            NewCollection { id, name, entry }
-        };
         if !self.is_virtual {
-            return vec![collection(0, self.name.clone(), json!({}))];
+            return vec![self.collection(first_id, self.name.clone(), json!({}))];
         }
-        let hidden = |offset: u64, prefix: &str| {
-            let more = json!({ "isSystem": true, "isSmartChild": true });
-            collection(offset, format!("_{prefix}_{}", self.name), more)
-        };
-        let shadows: Vec<String> = (first_id..first_id + 3).map(|id| id.to_string()).collect();
+
+        let mut collections = Vec::new();
+        for (id, prefix) in (first_id..).zip(["local", "from", "to"]) {
+            let hidden = json!({ "isSystem": true, "isSmartChild": true });
+            collections.push(self.collection(id, format!("_{prefix}_{}", self.name), hidden));
+        }
+
+        let shadows: Vec<&str> = collections.iter().map(|hidden| &*hidden.id).collect();
         let visible = json!({ "shadowCollections": shadows, "numberOfShards": 0 });
-        vec![
-            hidden(0, "local"),
-            hidden(1, "from"),
-            hidden(2, "to"),
-            collection(3, self.name.clone(), visible),
-        ]
+        let id = first_id + collections.len() as u64;
+        collections.push(self.collection(id, self.name.clone(), visible));
+        collections
+    }
+
+    /// A collection with the requested properties, except where `overrides` has others.
+    fn collection(&self, id: u64, name: String, overrides: Json) -> NewCollection {
+        let id = id.to_string();
+        let mut entry = object(json!({ "id": id, "name": name }));
+        entry.extend(self.properties.clone());
+        entry.extend(object(overrides));
+        NewCollection { id, name, entry }
     }
 }
 
@@ -221,7 +255,7 @@ fn number_of_shards(body: &JsonBody, policy: &CreationPolicy) -> ApiResult<u64> 
         number if number <= limit => Ok(number),
         _ => {
             let detail = format!("'numberOfShards' must be at most {limit}");
-            Err(ApiError::standard_with_detail(StatusCode::BAD_REQUEST, 1450, &detail))
+            Err(ApiError::with_detail(ErrorCode::ClusterTooManyShards, &detail))
         }
     }
 }
@@ -248,13 +282,14 @@ pub(super) fn parse_property(name: &str, value: &Json) -> ApiResult<Json> {
 
     match (name, value) {
         ("computedValues", Json::Array(values)) => values.iter().map(computed_value).collect(),
-        ("keyOptions", Json::Object(given)) => Ok(with_defaults(
-            given,
-            json!({ "type": "traditional", "allowUserKeys": true }),
-        )),
+        ("keyOptions", Json::Object(given)) => Ok(with_defaults(given, default_key_options())),
         ("schema", Json::Object(given)) if !given.is_empty() => Ok(with_defaults(given, json!({ "level": "strict" }))),
         _ => Ok(value.clone()),
     }
+}
+
+fn default_key_options() -> Json {
+    json!({ "type": "traditional", "allowUserKeys": true })
 }
 
 /// Validates an element of `computedValues`, and adds its defaults.
@@ -279,6 +314,7 @@ fn computed_value(value: &Json) -> ApiResult<Json> {
     Ok(with_defaults(&given.0, defaults))
 }
 
+/// Fills in the attributes that are missing or `null`.
 fn with_defaults(given: &Map<String, Json>, defaults: Json) -> Json {
     let mut all = given.clone();
     for (name, default) in object(defaults) {
@@ -289,24 +325,36 @@ fn with_defaults(given: &Map<String, Json>, defaults: Json) -> Json {
     all.into()
 }
 
-/// All properties that the collection group does not have, with defaults.
-fn properties(body: &JsonBody, collection_type: u64, is_system: bool, is_smart: bool) -> ApiResult<Map<String, Json>> {
-    let index = |id: &str, kind: &str, name: &str, field: &str, unique: bool| {
-        json!({"id": id, "type": kind, "name": name, "fields": [field], "unique": unique,
-            "sparse": false})
-    };
-    let mut indexes = vec![index("0", "primary", "primary", "_key", true)];
+fn builtin_index(id: &str, kind: &str, name: &str, field: &str) -> Json {
+    json!({ "id": id, "type": kind, "name": name, "fields": [field], "unique": kind == "primary", "sparse": false })
+}
+
+/// Defaults of all properties that the collection group does not have.
+fn default_properties(collection_type: u64) -> Map<String, Json> {
+    let mut indexes = vec![builtin_index("0", "primary", "primary", "_key")];
     if collection_type == EDGE_COLLECTION {
-        indexes.push(index("1", "edge", "edge_from", "_from", false));
-        indexes.push(index("2", "edge", "edge_to", "_to", false));
+        indexes.push(builtin_index("1", "edge", "edge_from", "_from"));
+        indexes.push(builtin_index("2", "edge", "edge_to", "_to"));
     }
-    let mut properties = object(json!({
-        "type": collection_type, "isSystem": is_system, "isSmart": is_smart,
-        "isDisjoint": body.bool("isDisjoint")?.unwrap_or(false),
+
+    object(json!({
+        "type": collection_type, "isSystem": false, "isSmart": false, "isDisjoint": false,
         "cacheEnabled": false, "schema": null, "computedValues": null, "indexes": indexes,
         "shardKeys": ["_key"], "shardingStrategy": "hash",
-        "keyOptions": {"type": "traditional", "allowUserKeys": true},
-    }));
+        "keyOptions": default_key_options(),
+    }))
+}
+
+/// The default properties, with those of the request in their place.
+fn properties(body: &JsonBody, collection_type: u64) -> ApiResult<Map<String, Json>> {
+    let mut properties = default_properties(collection_type);
+
+    for name in ["isSystem", "isSmart", "isDisjoint"] {
+        if let Some(value) = body.bool(name)? {
+            properties.insert(name.to_owned(), json!(value));
+        }
+    }
+
     for name in ["cacheEnabled", "schema", "computedValues", "keyOptions"] {
         if let Some(value) = body.get(name) {
             properties.insert(name.to_owned(), parse_property(name, value)?);
@@ -314,8 +362,9 @@ fn properties(body: &JsonBody, collection_type: u64, is_system: bool, is_smart: 
     }
 
     if let Some(keys) = body.strings("shardKeys")? {
-        if keys.is_empty() || keys.len() > 8 || keys.iter().any(|key| key.is_empty()) {
-            return Err(bad_request("'shardKeys' must be 1 to 8 names of attributes"));
+        if keys.is_empty() || keys.len() > MAX_SHARD_KEYS || keys.iter().any(|key| key.is_empty()) {
+            let message = format!("'shardKeys' must be 1 to {MAX_SHARD_KEYS} names of attributes");
+            return Err(bad_request(message));
         }
         properties.insert("shardKeys".to_owned(), json!(keys));
     }

@@ -1,14 +1,14 @@
 //! Finds collections in the Plan, lists them and shows their properties: `GET /_api/collection`.
 
-use agencysh_agency::{Object, Value, from_value};
+use agencysh_agency::{ErrorCode, Object, Value, from_value};
 use agencysh_model::{ServerId, Shard, Tree, child_str, paths};
 use serde_json::{Map, Value as Json, json};
 
 use super::replication2::Group;
 use crate::coordinator::Coordinator;
-use crate::coordinator::http_json::{self, not_found, object, ok};
+use crate::coordinator::http_json::{self, object, ok};
 use crate::coordinator::lookup::{child_at, combined_result};
-use crate::web::{ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult};
 
 /// A collection of the Plan.
 #[derive(Clone, Debug)]
@@ -53,17 +53,17 @@ impl PlannedCollection {
 
     /// Its shards in the order of their numbers.
     pub(crate) fn shards(&self) -> Vec<PlannedShard> {
-        let shards = self.entry.get("shards").and_then(Value::as_object);
-        let shards = shards
+        let entries = self.entry.get("shards").and_then(Value::as_object);
+        let mut shards: Vec<PlannedShard> = entries
             .into_iter()
             .flat_map(Object::iter)
             .map(|(name, servers)| PlannedShard {
                 name: name.to_string(),
                 servers: server_ids(servers),
-            });
-        let mut shards: Vec<PlannedShard> = shards.collect();
-        let number = |shard: &PlannedShard| shard.name.trim_start_matches('s').parse::<u64>();
-        shards.sort_by_key(|shard| number(shard).unwrap_or(u64::MAX));
+            })
+            .collect();
+
+        shards.sort_by_key(|shard| shard.name.trim_start_matches('s').parse().unwrap_or(u64::MAX));
         shards
     }
 
@@ -106,7 +106,7 @@ pub(crate) fn server_ids(servers: &Value) -> Vec<ServerId> {
 
 /// The entries of all collections of a database, by id.
 fn entries<'a>(tree: &'a Tree, database: &str) -> impl Iterator<Item = (&'a str, &'a Value)> {
-    let planned = child_at(tree, "/arango/Plan/Collections", database).and_then(Value::as_object);
+    let planned = child_at(tree, paths::PLAN_COLLECTIONS, database).and_then(Value::as_object);
     planned
         .into_iter()
         .flat_map(Object::iter)
@@ -124,47 +124,64 @@ pub(crate) fn all_collections(tree: &Tree, database: &str) -> Vec<PlannedCollect
 /// The collection with this name, or else with this id.
 pub(crate) fn find_collection(tree: &Tree, database: &str, name: &str) -> ApiResult<PlannedCollection> {
     let mut collections = all_collections(tree, database);
-    let index = collections.iter().position(|collection| collection.name == name);
-    match index.or_else(|| collections.iter().position(|collection| collection.id == name)) {
+    let by_name = collections.iter().position(|collection| collection.name == name);
+    let index = by_name.or_else(|| collections.iter().position(|collection| collection.id == name));
+    match index {
         Some(index) => Ok(collections.swap_remove(index)),
-        None => Err(not_found(1203, format!("collection or view not found: {name}"))),
+        None => Err(ApiError::new(
+            ErrorCode::ArangoDataSourceNotFound,
+            format!("collection or view not found: {name}"),
+        )),
     }
 }
 
 /// Returns whether a name is in use, also by a collection that is being created.
 pub(crate) fn is_name_taken(tree: &Tree, database: &str, name: &str) -> bool {
-    let reserved = child_at(tree, "/arango/Target/CollectionNames", database);
-    (tree.uses_replication2(database) && reserved.is_some_and(|names| names.get(name).is_some()))
-        || entries(tree, database).any(|(_, entry)| child_str(entry, "name") == Some(name))
+    let reserved_names = child_at(tree, paths::TARGET_NAMES, database);
+    let is_reserved = tree.uses_replication2(database) && reserved_names.is_some_and(|names| names.get(name).is_some());
+    is_reserved || entries(tree, database).any(|(_, entry)| child_str(entry, "name") == Some(name))
 }
 
-/// The result of the creation of collections, given by id: `None` until Current has all their shards, otherwise the
-/// message of the first error. With `with_followers`, it also waits until the planned servers are in sync.
-pub(crate) fn creation_result(
-    tree: &Tree,
-    database: &str,
-    ids: &[&str],
-    with_followers: bool,
-) -> Option<Result<(), String>> {
+/// How far the creation of collections has come.
+#[derive(Debug)]
+pub(crate) enum Creation {
+    /// Current lacks some of their shards.
+    Pending,
+    /// Current has all shards, but not all planned followers are in sync.
+    Reported,
+    InSync,
+    Failed(ApiError),
+}
+
+/// The state of the creation of collections, given by id. Of several errors it has the first.
+pub(crate) fn creation_state(tree: &Tree, database: &str, ids: &[&str]) -> Creation {
     let mut shards = Vec::new();
     for id in ids {
         let Some(collection) = tree.collection(database, id) else {
-            return Some(Err("the collection was dropped during its creation".to_owned()));
+            return Creation::Failed(ApiError::internal("the collection was dropped during its creation"));
         };
         shards.extend(collection.shards());
     }
 
-    // a failed server is up to the supervision, which may have none to replace it with
-    let is_in_sync = |shard: &Shard<'_>| {
-        let in_sync = shard.in_sync();
-        shard
-            .planned()
-            .iter()
-            .all(|id| in_sync.contains(id) || tree.server(id).is_failed())
-    };
-    let result = combined_result(shards.iter().map(|shard| shard.current().value()))?;
-    (result.is_err() || !with_followers || shards.iter().all(is_in_sync)).then_some(result)
+    match combined_result(shards.iter().map(|shard| shard.current().value())) {
+        None => Creation::Pending,
+        Some(Err(error)) => Creation::Failed(error),
+        Some(Ok(())) if shards.iter().all(|shard| is_in_sync(tree, shard)) => Creation::InSync,
+        Some(Ok(())) => Creation::Reported,
+    }
 }
+
+fn is_in_sync(tree: &Tree, shard: &Shard<'_>) -> bool {
+    let in_sync = shard.in_sync();
+    // a failed server is up to the supervision, which may have none to replace it with
+    shard
+        .planned()
+        .iter()
+        .all(|id| in_sync.contains(id) || tree.server(id).is_failed())
+}
+
+/// `status` of a loaded collection.
+const STATUS_LOADED: u64 = 3;
 
 /// Properties that are copied from the Plan.
 const PLAN_PROPERTIES: [&str; 14] = [
@@ -227,13 +244,14 @@ fn summary(collection: &PlannedCollection) -> Json {
     json!({
         "id": collection.id,
         "name": collection.name,
-        "status": 3,
+        "status": STATUS_LOADED,
         "type": collection.entry.get("type").map_or(json!(2), Json::from),
         "isSystem": collection.is_system(),
         "globallyUniqueId": format!("c{}/", collection.id),
     })
 }
 
+/// The body of `GET /_api/collection/<name>/properties`.
 pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<String, Json> {
     let mut properties = object(summary(collection));
     properties.insert("statusString".to_owned(), json!("loaded"));
@@ -255,12 +273,13 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
     }
 
     // a collection with hidden collections has `numberOfShards: 0` in its own entry
-    let number_of_shards = own("numberOfShards");
-    let in_group = || attributes("immutable")?.get("numberOfShards");
-    insert("numberOfShards", number_of_shards.or_else(in_group));
+    let number_of_shards = own("numberOfShards").or_else(|| attributes("immutable")?.get("numberOfShards"));
+    insert("numberOfShards", number_of_shards);
+
     if properties.get("replicationFactor") == Some(&json!(0)) {
         properties.insert("replicationFactor".to_owned(), json!("satellite"));
     }
+    // `minReplicationFactor` is the old name of `writeConcern`
     if let Some(write_concern) = properties.get("writeConcern").cloned() {
         properties.insert("minReplicationFactor".to_owned(), write_concern);
     }
@@ -269,8 +288,8 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
         let collections = all_collections(tree, &collection.database);
         let name = collections
             .into_iter()
-            .find(|other| other.id == like)
-            .map(|other| other.name);
+            .find(|prototype| prototype.id == like)
+            .map(|prototype| prototype.name);
         properties.insert("distributeShardsLike".to_owned(), json!(name.unwrap_or(like)));
     }
 
@@ -304,7 +323,7 @@ mod tests {
     #[test]
     fn collections_are_found_by_name_first_and_then_by_id() {
         let tree = tree();
-        let id = |name: &str| find_collection(&tree, "d", name).map(|found| found.id).ok();
+        let id = |name: &str| find_collection(&tree, "d", name).map(|collection| collection.id).ok();
         for (name, expected) in [
             ("a", Some("1")),
             ("1", Some("6")),
@@ -375,7 +394,7 @@ mod show_tests {
             let result = body["result"].as_array().unwrap().clone();
             result
                 .iter()
-                .map(|c| c["name"].as_str().unwrap().to_owned())
+                .map(|collection| collection["name"].as_str().unwrap().to_owned())
                 .collect::<Vec<_>>()
         };
         assert_eq!(names("GET /_db/d/_api/collection").await, ["_s", "c"]);

@@ -1,6 +1,6 @@
 //! Indexes of collections: `/_api/index`. The emulator lists them, as it has no documents to index.
 
-use agencysh_agency::Value;
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::{Transaction, Tree, paths};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
@@ -55,10 +55,10 @@ fn parse(body: &JsonBody) -> ApiResult<Json> {
 }
 
 /// Returns whether two indexes are the same apart from id and name.
-fn is_same(one: &Json, other: &Json) -> bool {
+fn is_same(left: &Json, right: &Json) -> bool {
     ["type", "fields", "unique", "sparse"]
         .iter()
-        .all(|name| one[name] == other[name])
+        .all(|name| left[name] == right[name])
 }
 
 /// The endpoints below `/_api/index`.
@@ -71,19 +71,13 @@ pub(super) fn routes() -> Routes<Coordinator> {
             this.create_index(&request, &collection_parameter(&request)?).await
         })
         .get("/_api/index/{collection}/{id}", async |this, request| {
-            this.show_index(
-                &request,
-                request.path_parameter("collection"),
-                request.path_parameter("id"),
-            )
+            let collection = request.path_parameter("collection");
+            this.show_index(&request, collection, request.path_parameter("id"))
         })
         .delete("/_api/index/{collection}/{id}", async |this, request| {
-            this.drop_index(
-                &request,
-                request.path_parameter("collection"),
-                request.path_parameter("id"),
-            )
-            .await
+            let collection = request.path_parameter("collection");
+            this.drop_index(&request, collection, request.path_parameter("id"))
+                .await
         })
 }
 
@@ -96,20 +90,22 @@ fn collection_parameter(request: &ApiRequest) -> ApiResult<String> {
 impl Coordinator {
     fn list_indexes(&self, request: &ApiRequest, name: &str) -> ApiResult {
         let collection = find_collection(&self.view().tree(), &request.database, name)?;
-        let indexes = indexes(&collection).into_iter().map(|index| {
+
+        let mut by_id = Map::new();
+        for index in indexes(&collection) {
             let index = to_response(&collection, &index);
-            (index["id"].as_str().unwrap_or_default().to_owned(), index)
-        });
-        let by_id: Map<String, Json> = indexes.collect();
+            by_id.insert(index["id"].as_str().unwrap_or_default().to_owned(), index);
+        }
+
         let indexes: Vec<&Json> = by_id.values().collect();
         ok(json!({ "indexes": indexes, "identifiers": by_id }))
     }
 
     fn show_index(&self, request: &ApiRequest, name: &str, id: &str) -> ApiResult {
         let collection = find_collection(&self.view().tree(), &request.database, name)?;
-        let found = indexes(&collection).into_iter().find(|index| has_id_or_name(index, id));
-        let found = found.ok_or_else(|| ApiError::standard(StatusCode::NOT_FOUND, 1212))?;
-        ok(to_response(&collection, &found))
+        let index = indexes(&collection).into_iter().find(|index| has_id_or_name(index, id));
+        let index = index.ok_or_else(|| ApiError::from(ErrorCode::ArangoIndexNotFound))?;
+        ok(to_response(&collection, &index))
     }
 
     async fn create_index(&self, request: &ApiRequest, name: &str) -> ApiResult {
@@ -126,7 +122,7 @@ impl Coordinator {
                     return Ok(known.clone());
                 }
                 if indexes.iter().any(|index| index["name"] == new["name"]) {
-                    return Err(ApiError::standard(StatusCode::CONFLICT, 1207));
+                    return Err(ErrorCode::ArangoDuplicateName.into());
                 }
                 indexes.push(new.clone());
                 Ok(new.clone())
@@ -144,9 +140,9 @@ impl Coordinator {
         let (collection, index) = self
             .change_indexes(request, name, |indexes| {
                 let position = indexes.iter().position(|index| has_id_or_name(index, id));
-                let position = position.ok_or_else(|| ApiError::standard(StatusCode::NOT_FOUND, 1212))?;
+                let position = position.ok_or_else(|| ApiError::from(ErrorCode::ArangoIndexNotFound))?;
                 if matches!(indexes[position]["type"].as_str(), Some("primary" | "edge")) {
-                    return Err(ApiError::standard(StatusCode::FORBIDDEN, 11));
+                    return Err(ErrorCode::Forbidden.into());
                 }
                 Ok(indexes.remove(position))
             })
@@ -154,7 +150,7 @@ impl Coordinator {
         ok(json!({ "id": to_response(&collection, &index)["id"] }))
     }
 
-    /// Changes the list of indexes and returns the result of `change`.
+    /// Changes the list of indexes and waits until the Plan has or lacks the index that `change` returns.
     async fn change_indexes(
         &self,
         request: &ApiRequest,
@@ -162,33 +158,51 @@ impl Coordinator {
         change: impl Fn(&mut Vec<Json>) -> ApiResult<Json>,
     ) -> ApiResult<(PlannedCollection, Json)> {
         let database = &*request.database;
-        let prepare = |tree: &Tree| {
-            let collection = find_collection(tree, database, name)?;
-            let old = indexes(&collection);
-            let mut new = old.clone();
-            let index = change(&mut new)?;
-            let transaction = match collection.group(tree) {
-                _ if new == old => Transaction::new(),
-                Some(group) => group.update(&[], &[("indexes", json!(new))], &[&collection.id]).0,
-                None => {
-                    let path = paths::plan_collection(database, &collection.id);
-                    let transaction = Transaction::new().set(format!("{path}/indexes"), &new);
-                    transaction
-                        .increment(paths::PLAN_VERSION)
-                        .when_equal(format!("{path}/indexes"), old)
-                }
-            };
-            Ok((transaction, (collection, index, new.len())))
-        };
-        let (collection, index, count) = self.read_and_write(prepare).await?;
+        let (collection, index, should_exist) = self
+            .read_and_write(|tree| {
+                let collection = find_collection(tree, database, name)?;
+                let old = indexes(&collection);
+                let mut new = old.clone();
+                let index = change(&mut new)?;
+                let should_exist = contains_index(&new, &index);
+
+                let transaction = replace_indexes(tree, &collection, old, &new);
+                Ok((transaction, (collection, index, should_exist)))
+            })
+            .await?;
+
         let message = format!("timeout: the indexes of '{name}' have not changed");
-        let has_changed = |tree: &Tree| {
+        self.wait_until(message, |tree| {
             let planned = find_collection(tree, database, &collection.id);
-            planned.is_ok_and(|planned| indexes(&planned).len() == count)
-        };
-        self.wait_until(message, has_changed).await?;
+            planned.is_ok_and(|planned| contains_index(&indexes(&planned), &index) == should_exist)
+        })
+        .await?;
         Ok((collection, index))
     }
+}
+
+/// Writes to Target with replication version 2, otherwise to the Plan.
+fn replace_indexes(tree: &Tree, collection: &PlannedCollection, old: Vec<Json>, new: &[Json]) -> Transaction {
+    if old == new {
+        return Transaction::new();
+    }
+    if let Some(group) = collection.group(tree) {
+        let (transaction, _) = group.update(&[], &[("indexes", json!(new))], &[&collection.id]);
+        return transaction;
+    }
+
+    let path = format!(
+        "{}/indexes",
+        paths::plan_collection(&collection.database, &collection.id)
+    );
+    Transaction::new()
+        .set(&*path, new)
+        .increment(paths::PLAN_VERSION)
+        .when_equal(path, old)
+}
+
+fn contains_index(indexes: &[Json], index: &Json) -> bool {
+    indexes.iter().any(|known| known["id"] == index["id"])
 }
 
 fn has_id_or_name(index: &Json, name: &str) -> bool {
@@ -197,11 +211,13 @@ fn has_id_or_name(index: &Json, name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
     #[tokio::test(start_paused = true)]
-    async fn indexes_are_created_listed_and_dropped() {
+    async fn ds20_indexes_are_created_listed_and_dropped() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("d", "1");
@@ -210,10 +226,9 @@ mod tests {
             "/arango/Plan/Collections/d/7",
             json!({"name": "c", "indexes": [primary]}),
         );
-        let (create, list) = (
-            "POST /_db/d/_api/index?collection=c",
-            "GET /_db/d/_api/index?collection=c",
-        );
+        let create = "POST /_db/d/_api/index?collection=c";
+        let list = "GET /_db/d/_api/index?collection=c";
+
         let index = json!({"type": "persistent", "fields": ["x"], "name": "by_x", "unique": true});
         let (status, created) = coordinator.send(create, Some(index.clone())).await;
         assert_eq!(
@@ -250,6 +265,35 @@ mod tests {
         ] {
             let (code, response) = coordinator.send(request, Some(body)).await;
             assert_eq!((code, &response["errorNum"]), (status, &json!(number)), "{request}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn requests_wait_for_their_own_index_while_others_are_created() {
+        let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
+        let coordinator = cluster.coordinator("CRDN-1");
+        cluster.add_database("d", "1");
+        cluster.set("/arango/Plan/Collections/d/7", json!({"name": "c", "indexes": []}));
+        // reserves ids, which needs a current tree
+        coordinator.unique_id().await.unwrap();
+
+        let index = json!({"type": "persistent", "fields": ["x"], "name": "by_x"});
+        for (request, body, expected) in [
+            ("POST /_db/d/_api/index?collection=c", Some(index), 201),
+            ("DELETE /_db/d/_api/index/c/by_x", None, 200),
+        ] {
+            // the coordinator sees its own change only together with another
+            cluster.freeze();
+            let create_another = async {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                let path = "/arango/Plan/Collections/d/7/indexes";
+                let mut indexes = cluster.json(path);
+                indexes.as_array_mut().unwrap().push(json!({ "id": request }));
+                cluster.set(path, indexes);
+                cluster.thaw();
+            };
+            let (status, ()) = tokio::join!(coordinator.status(request, body), create_another);
+            assert_eq!(status, expected, "{request}");
         }
     }
 }

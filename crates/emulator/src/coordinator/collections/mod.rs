@@ -1,4 +1,4 @@
-//! Collections: `/_api/collection` (§6).
+//! Collections: `/_api/collection` (cluster-model.md §6).
 //!
 //! * `create`: creates collections, including the system collections of databases
 //! * `create_request`: body of `POST /_api/collection`
@@ -17,9 +17,9 @@ mod replication2;
 mod update;
 
 pub(super) use create::system::{FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR};
-pub(super) use create_request::ReplicationFactor;
+pub(super) use create_request::{EDGE_COLLECTION, ReplicationFactor};
 pub(super) use find::{
-    PlannedCollection, PlannedShard, all_collections, creation_result, find_collection, is_name_taken, properties,
+    Creation, PlannedCollection, all_collections, creation_state, find_collection, is_name_taken, properties,
     server_ids,
 };
 
@@ -51,6 +51,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
             this.show_shards(&request, request.path_parameter("name"))
         })
         .any("/_api/collection/{name}/{*rest}", async |this, request| {
+            // an unknown collection is reported first
             find_collection(&this.view().tree(), &request.database, request.path_parameter("name"))?;
             Err(documents_not_supported(&request.path.text))
         })

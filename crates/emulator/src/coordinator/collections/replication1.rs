@@ -36,7 +36,9 @@ pub(super) fn plan_entries(
 ) -> Vec<PlanEntry> {
     let mut numbers = first_shard..;
     let like = like.or_else(|| Some(&collections.first()?.id));
-    let entry = |collection: &NewCollection| {
+
+    let mut entries = Vec::new();
+    for collection in collections {
         let servers = if collection.has_shards() { shard_servers } else { &[] };
         let shards = servers.iter().zip(&mut numbers);
         let shards: Map<String, Json> = shards
@@ -61,9 +63,9 @@ pub(super) fn plan_entries(
         if let Some(like) = like.filter(|like| *like != collection.id) {
             entry.insert("distributeShardsLike".to_owned(), json!(like));
         }
-        (collection.id.clone(), entry)
-    };
-    collections.iter().map(entry).collect()
+        entries.push((collection.id.clone(), entry));
+    }
+    entries
 }
 
 /// Adds entries to the Plan, marked as being created, unless the Plan has changed.

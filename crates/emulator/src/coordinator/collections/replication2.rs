@@ -103,10 +103,9 @@ impl Group<'_> {
             let member = format!("{}/collections/{}", self.path(), collection.id);
             transaction = transaction.set(member, json!({}));
         }
-        (
-            add_collections(transaction, self.database, self.id, collections),
-            version,
-        )
+
+        let transaction = add_collections(transaction, self.database, self.id, collections);
+        (transaction, version)
     }
 
     /// Removes collections from the group, and their entries in Target.

@@ -1,7 +1,7 @@
 //! Changes and drops collections: `PUT /_api/collection/<name>/properties`, `DELETE /_api/collection/<name>`.
 
+use agencysh_agency::ErrorCode;
 use agencysh_model::{Transaction, Tree, paths};
-use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 
 use super::create_request::{ReplicationFactor, parse_property, write_concern};
@@ -56,12 +56,13 @@ impl UpdateProperties {
         }
 
         let current = properties(tree, collection);
-        let factor = current.get("replicationFactor");
-        let factor = factor.and_then(|value| ReplicationFactor::from_json(value).ok());
-        let factor = factor.unwrap_or(ReplicationFactor(1));
+        let factor = current
+            .get("replicationFactor")
+            .and_then(|value| ReplicationFactor::from_json(value).ok())
+            .unwrap_or(ReplicationFactor(1));
         let requested = self.replication_factor.unwrap_or(factor);
-        let satellite = ReplicationFactor::SATELLITE;
-        if (requested == satellite) != (factor == satellite) {
+
+        if (requested == ReplicationFactor::SATELLITE) != (factor == ReplicationFactor::SATELLITE) {
             return Err(bad_request(
                 "'replicationFactor' cannot change from or to \"satellite\"",
             ));
@@ -73,6 +74,20 @@ impl UpdateProperties {
 
         let write_concern = current.get("writeConcern").and_then(Json::as_u64).unwrap_or(1);
         requested.check_write_concern(self.write_concern.unwrap_or(write_concern))
+    }
+
+    /// The changed attributes of the collection group, with replication version 2.
+    fn group_attributes(&self) -> Vec<(&'static str, Json)> {
+        let mut attributes = vec![
+            (
+                "replicationFactor",
+                json!(self.replication_factor.map(|factor| factor.0)),
+            ),
+            ("writeConcern", json!(self.write_concern)),
+            ("waitForSync", json!(self.wait_for_sync)),
+        ];
+        attributes.retain(|(_, value)| !value.is_null());
+        attributes
     }
 
     /// Changes collections with replication version 1, and all that are distributed like them.
@@ -110,32 +125,30 @@ impl Coordinator {
     pub(super) async fn update_properties(&self, request: &ApiRequest, name: &str) -> ApiResult {
         let update = UpdateProperties::parse(&JsonBody::read(request).await?)?;
         let database = &*request.database;
-        let prepare = |tree: &Tree| {
-            let collection = find_collection(tree, database, name)?;
-            update.check(tree, &collection, &self.policy)?;
-            let mut ids = collection.shadow_collections();
-            ids.push(&collection.id);
-            let (transaction, group) = match collection.group(tree) {
-                Some(group) => {
-                    let factor = update.replication_factor.map(|factor| factor.0);
-                    let mut attributes = vec![
-                        ("replicationFactor", json!(factor)),
-                        ("writeConcern", json!(update.write_concern)),
-                        ("waitForSync", json!(update.wait_for_sync)),
-                    ];
-                    attributes.retain(|(_, value)| !value.is_null());
-                    let (transaction, version) = group.update(&attributes, &update.own_properties, &ids);
-                    (transaction, Some((group.id, version)))
-                }
-                None => (update.update_plan(tree, database, &ids), None),
-            };
-            Ok((transaction, (collection.id.clone(), group)))
-        };
-        let (id, group) = self.read_and_write(prepare).await?;
+
+        let (id, group) = self
+            .read_and_write(|tree| {
+                let collection = find_collection(tree, database, name)?;
+                update.check(tree, &collection, &self.policy)?;
+
+                let mut ids = collection.shadow_collections();
+                ids.push(&collection.id);
+                let Some(group) = collection.group(tree) else {
+                    return Ok((update.update_plan(tree, database, &ids), (collection.id.clone(), None)));
+                };
+
+                let (transaction, version) = group.update(&update.group_attributes(), &update.own_properties, &ids);
+                Ok((transaction, (collection.id.clone(), Some((group.id, version)))))
+            })
+            .await?;
+
+        // a change of the Target reaches the Plan only through the supervision
         if let Some((group, version)) = group {
             let message = format!("timeout: the supervision has not changed '{name}'");
-            let is_done = |tree: &Tree| replication2::has_reached_version(tree, database, group, version);
-            self.wait_until(message, is_done).await?;
+            self.wait_until(message, |tree| {
+                replication2::has_reached_version(tree, database, group, version)
+            })
+            .await?;
         }
 
         let tree = self.view().tree();
@@ -145,30 +158,25 @@ impl Coordinator {
     /// `DELETE /_api/collection/<name>`.
     pub(super) async fn drop_collection(&self, request: &ApiRequest, name: &str) -> ApiResult {
         let database = &*request.database;
-        let prepare = |tree: &Tree| {
-            let collection = find_collection(tree, database, name)?;
-            if collection.is_system() && !request.flag("isSystem", false) {
-                return Err(ApiError::forbidden(format!("'{name}' is a system collection")));
-            }
-            let shadows = collection.shadow_collections().into_iter();
-            let shadows = shadows.filter_map(|id| find_collection(tree, database, id).ok());
-            let dropped: Vec<_> = shadows.chain([collection.clone()]).collect();
-            check_unused(tree, database, &dropped)?;
-            let removal = match collection.group(tree) {
-                Some(group) => group.remove(&dropped),
-                // scripts may create collections without a group
-                None => {
-                    let version = tree.get(paths::PLAN_VERSION).ok_or(ApiError::LeadershipLost)?;
-                    let ids = dropped.iter().map(|dropped| &dropped.id);
-                    replication1::remove_from_plan(database, ids).when_equal(paths::PLAN_VERSION, version)
+        let (id, dropped) = self
+            .read_and_write(|tree| {
+                let collection = find_collection(tree, database, name)?;
+                if collection.is_system() && !request.flag("isSystem", false) {
+                    return Err(ApiError::forbidden(format!("'{name}' is a system collection")));
                 }
-            };
-            Ok((removal, (collection.id, dropped)))
-        };
-        let (id, dropped) = self.read_and_write(prepare).await?;
+
+                let (transaction, dropped) = removal(tree, &collection)?;
+                Ok((transaction, (collection.id, dropped)))
+            })
+            .await?;
+
         let message = format!("timeout: '{name}' is still in the Plan");
-        let is_gone = |tree: &Tree| dropped.iter().all(|one| tree.collection(database, &one.id).is_none());
-        self.wait_until(message, is_gone).await?;
+        self.wait_until(message, |tree| {
+            dropped
+                .iter()
+                .all(|collection| tree.collection(database, &collection.id).is_none())
+        })
+        .await?;
 
         self.remove_reports(database, &dropped).await?;
         ok(json!({ "id": id }))
@@ -176,31 +184,59 @@ impl Coordinator {
 
     /// Returns when Current has no shard of dropped collections.
     async fn remove_reports(&self, database: &str, dropped: &[PlannedCollection]) -> ApiResult<()> {
-        let reports = || dropped.iter().map(|one| paths::current_collection(database, &one.id));
-        let are_gone = |tree: &Tree| reports().all(|path| tree.children(&path).next().is_none());
-        if self
-            .wait_for(DROP_REPORT_TIMEOUT, |tree| are_gone(tree).then_some(()))
-            .await
-            .is_some()
-        {
+        let reports: Vec<String> = dropped
+            .iter()
+            .map(|collection| paths::current_collection(database, &collection.id))
+            .collect();
+
+        let removed_by_servers = self.wait_for(DROP_REPORT_TIMEOUT, |tree| {
+            let are_gone = reports.iter().all(|path| tree.children(path).next().is_none());
+            are_gone.then_some(())
+        });
+        if removed_by_servers.await.is_some() {
             return Ok(());
         }
 
-        let removal = reports().fold(Transaction::new(), Transaction::delete);
+        let removal = reports.into_iter().fold(Transaction::new(), Transaction::delete);
         self.write(removal.increment(paths::CURRENT_VERSION)).await.map(drop)
     }
+}
+
+/// The transaction that drops a collection with its hidden collections, and all that it drops.
+fn removal(tree: &Tree, collection: &PlannedCollection) -> ApiResult<(Transaction, Vec<PlannedCollection>)> {
+    let database = &*collection.database;
+    let shadows = collection.shadow_collections().into_iter();
+    let shadows = shadows.filter_map(|id| find_collection(tree, database, id).ok());
+    let dropped: Vec<_> = shadows.chain([collection.clone()]).collect();
+    check_unused(tree, database, &dropped)?;
+
+    let transaction = match collection.group(tree) {
+        Some(group) => group.remove(&dropped),
+        // also with replication version 2: scripts may create collections without a group
+        None => {
+            let version = tree.get(paths::PLAN_VERSION).ok_or(ApiError::LeadershipLost)?;
+            let ids = dropped.iter().map(|dropped| &dropped.id);
+            replication1::remove_from_plan(database, ids).when_equal(paths::PLAN_VERSION, version)
+        }
+    };
+    Ok((transaction, dropped))
 }
 
 /// Fails if other collections are distributed like the dropped ones.
 fn check_unused(tree: &Tree, database: &str, dropped: &[PlannedCollection]) -> ApiResult<()> {
     let is_dropped = |id: &str| dropped.iter().any(|dropped| dropped.id == id);
-    let depends = |other: &PlannedCollection| {
-        !is_dropped(&other.id) && other.distribute_shards_like(tree).is_some_and(|id| is_dropped(&id))
-    };
-    match all_collections(tree, database).into_iter().find(depends) {
-        None => Ok(()),
-        Some(other) => Err(ApiError::standard_with_detail(StatusCode::FORBIDDEN, 1485, &other.name)),
+
+    for collection in all_collections(tree, database) {
+        if !is_dropped(&collection.id)
+            && collection
+                .distribute_shards_like(tree)
+                .is_some_and(|id| is_dropped(&id))
+        {
+            let code = ErrorCode::ClusterMustNotDropCollOtherDistributeshardslike;
+            return Err(ApiError::with_detail(code, &collection.name));
+        }
     }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -238,14 +274,17 @@ mod tests {
 
         let mutable = json!({"replicationFactor": 3, "waitForSync": true, "writeConcern": 2});
         assert_eq!(group["attributes"]["mutable"], mutable);
-        let other = send(
+
+        let dependent = send(
             "PUT /_db/d/_api/collection/b/properties",
             json!({"replicationFactor": 2}),
         )
         .await;
-        assert_eq!(other.0, 400);
-        let other = send("PUT /_db/d/_api/collection/b/properties", json!({"cacheEnabled": true})).await;
-        assert_eq!((other.0, &other.1["replicationFactor"]), (200, &json!(3)));
+        assert_eq!(dependent.0, 400);
+
+        let dependent = send("PUT /_db/d/_api/collection/b/properties", json!({"cacheEnabled": true})).await;
+        assert_eq!((dependent.0, &dependent.1["replicationFactor"]), (200, &json!(3)));
+
         let (_, response) = send(CHANGE, json!({"schema": null})).await;
         assert_eq!(response["schema"], Json::Null);
 
@@ -276,23 +315,24 @@ mod tests {
         for (name, value) in body.as_object().unwrap() {
             assert_eq!(response[name], *value, "{name}");
         }
-        let other = coordinator
+
+        let dependent = coordinator
             .send("GET /_db/d/_api/collection/b/properties", None)
             .await
             .1;
         assert_eq!(
-            (&other["replicationFactor"], &other["waitForSync"]),
+            (&dependent["replicationFactor"], &dependent["waitForSync"]),
             (&json!(2), &json!(false))
         );
     }
 
     #[tokio::test(start_paused = true)]
     async fn c6_invalid_changes_have_no_effect() {
-        for (version, play) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
+        for (version, simulator) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
             let cluster = cluster(version);
             let coordinator = cluster.coordinator("CRDN-1");
             let create = coordinator.send(CREATE, Some(json!({"name": "a"})));
-            cluster.simulating(play, create).await;
+            cluster.simulating(simulator, create).await;
             let before = cluster.json("/arango");
 
             for body in [

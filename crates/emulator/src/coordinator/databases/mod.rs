@@ -1,6 +1,6 @@
-//! Databases: `/_api/database` (§6.1).
+//! Databases: `/_api/database` (cluster-model.md §6.1).
 
-use agencysh_agency::Object;
+use agencysh_agency::{ErrorCode, Object};
 use agencysh_model::{Transaction, Tree, paths};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
@@ -9,9 +9,11 @@ use super::lookup::{SYSTEM_DATABASE, available_db_servers, check_server_count, c
 use super::{Coordinator, DROP_REPORT_TIMEOUT};
 use crate::coordinator::collections::ReplicationFactor;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, result, success};
-use crate::coordinator::lookup::{child_at, combined_result, is_valid_name, running_db_servers};
+use crate::coordinator::lookup::{child_at, combined_result, is_system_name, is_valid_name, running_db_servers};
 use crate::member::CreationPolicy;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
+
+const MAX_NAME_BYTES: usize = 128;
 
 /// The endpoints below `/_api/database`.
 pub(super) fn routes() -> Routes<Coordinator> {
@@ -44,7 +46,7 @@ fn require_system_database(request: &ApiRequest) -> ApiResult<()> {
     }
 
     let message = "operation only allowed in system database";
-    Err(ApiError::numbered(StatusCode::FORBIDDEN, 1230, message))
+    Err(ApiError::new(ErrorCode::ArangoUseSystemDatabase, message))
 }
 
 impl Coordinator {
@@ -82,12 +84,13 @@ impl Coordinator {
             return Err(ApiError::DatabaseNotFound);
         }
 
+        // a timeout is no error: the remaining reports are removed below
         self.wait_for(DROP_REPORT_TIMEOUT, |tree| is_gone(tree, name).then_some(()))
             .await;
 
         // Servers that are not running have not removed their reports. Those of a new database with this name stay.
         let removal = CURRENT_KEYS.iter().fold(Transaction::new(), |removal, key| {
-            removal.delete(format!("/arango/Current/{key}/{name}"))
+            removal.delete(format!("{}/{key}/{name}", paths::CURRENT))
         });
         self.write(removal.increment(paths::CURRENT_VERSION).when_missing(plan))
             .await?;
@@ -111,7 +114,7 @@ impl Coordinator {
             .when_missing(paths::analyzers(name));
         if !self.write(begin).await? {
             let message = format!("duplicate name: database '{name}' exists");
-            return Err(ApiError::numbered(StatusCode::CONFLICT, 1207, message));
+            return Err(ApiError::new(ErrorCode::ArangoDuplicateName, message));
         }
 
         if let Err(error) = self.complete_creation(name, &entry, &building).await {
@@ -131,9 +134,9 @@ impl Coordinator {
         }
 
         let limit = self.policy.max_databases;
-        if tree.children("/arango/Plan/Databases").count() as u64 >= limit {
+        if tree.children(paths::PLAN_DATABASES).count() as u64 >= limit {
             let detail = format!("--database.max-databases is {limit}");
-            return Err(ApiError::standard_with_detail(StatusCode::BAD_REQUEST, 32, &detail));
+            return Err(ApiError::with_detail(ErrorCode::ResourceLimit, &detail));
         }
 
         // "satellite" needs one server
@@ -149,13 +152,14 @@ impl Coordinator {
         entry: &Map<String, Json>,
         building: &Map<String, Json>,
     ) -> ApiResult<()> {
-        let result = |tree: &Tree| {
-            let reports = child_at(tree, "/arango/Current/Databases", name);
+        let message = format!("timeout: not all DB-servers have created '{name}'");
+        self.wait_for_result(message, |tree| {
+            let reports = child_at(tree, paths::CURRENT_DATABASES, name);
             let servers = running_db_servers(tree);
             combined_result(servers.iter().map(|server| reports?.get(server)))
-        };
-        let message = format!("timeout: not all DB-servers have created '{name}'");
-        self.wait_for_result(message, result).await?;
+        })
+        .await?;
+
         self.create_system_collections(name).await?;
 
         let path = paths::plan_database(name);
@@ -175,11 +179,10 @@ impl Coordinator {
     /// Removes an unfinished database and everything that was requested for it. If this fails, the
     /// supervision removes the database after this coordinator's end.
     async fn cancel_creation(&self, name: &str, building: Json) {
-        let removal = Transaction::new().delete_database(name);
-        match self
-            .write(removal.when_equal(paths::plan_database(name), building))
-            .await
-        {
+        let removal = Transaction::new()
+            .delete_database(name)
+            .when_equal(paths::plan_database(name), building);
+        match self.write(removal).await {
             Ok(done) => tracing::info!(name, done, "removed an unfinished database"),
             Err(error) => tracing::error!(%error, name, "cannot remove an unfinished database"),
         }
@@ -187,12 +190,15 @@ impl Coordinator {
 
     /// Removes databases that earlier incarnations of this coordinator have not finished.
     pub(crate) async fn remove_unfinished_databases(&self) {
+        // the reboot id is needed to tell earlier incarnations from this one
         let tree = self.wait_for(std::time::Duration::MAX, |tree| {
-            (self.backend.reboot_id() > 0 && tree.has("/arango/Plan")).then(|| tree.clone())
+            (self.backend.reboot_id() > 0 && tree.has(paths::PLAN)).then(|| tree.clone())
         });
         let Some(tree) = tree.await else { return };
-        let databases = tree.children("/arango/Plan/Databases");
-        let databases: Vec<(&str, Json)> = databases.map(|(name, at)| (name, at.into())).collect();
+
+        let databases = tree.children(paths::PLAN_DATABASES);
+        let databases: Vec<(&str, Json)> = databases.map(|(name, entry)| (name, entry.into())).collect();
+
         for (name, entry) in databases {
             let is_own = entry["isBuilding"] == true && entry["coordinator"] == *self.id;
             let reboot_id = entry["coordinatorRebootId"].as_u64();
@@ -205,7 +211,7 @@ impl Coordinator {
 
 /// The names of all databases that are not being created.
 fn names(tree: &Tree) -> Json {
-    let names = tree.children("/arango/Plan/Databases").map(|(name, _)| name);
+    let names = tree.children(paths::PLAN_DATABASES).map(|(name, _)| name);
     names
         .filter(|name| complete_database(tree, name).is_some())
         .map(Json::from)
@@ -215,9 +221,9 @@ fn names(tree: &Tree) -> Json {
 /// Validates the body of `POST /_api/database`. Returns the entry for the Plan.
 fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy) -> ApiResult<Map<String, Json>> {
     let name = body.string("name")?.unwrap_or_default();
-    if !is_valid_name(name, 128, false) {
+    if !is_valid_name(name, MAX_NAME_BYTES) || is_system_name(name) {
         let message = format!("database name invalid: '{name}'");
-        return Err(ApiError::numbered(StatusCode::BAD_REQUEST, 1229, message));
+        return Err(ApiError::new(ErrorCode::ArangoDatabaseNameInvalid, message));
     }
     if let Some(users) = body.get("users")
         && !users.as_array().is_some_and(|users| users.iter().all(Json::is_object))
@@ -230,7 +236,7 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy) -> ApiResult<Ma
         None | Some("" | "flexible") if policy.force_one_shard => "single",
         None | Some("" | "flexible") => "",
         Some("single") => "single",
-        Some(other) => return Err(bad_request(format!("invalid sharding '{other}'"))),
+        Some(sharding) => return Err(bad_request(format!("invalid sharding '{sharding}'"))),
     };
 
     let factor = options.get("replicationFactor").map(ReplicationFactor::from_json);
@@ -265,7 +271,7 @@ const CURRENT_KEYS: [&str; 4] = ["Databases", "Collections", "CollectionGroups",
 
 /// Returns whether no running DB-server has the database.
 fn is_gone(tree: &Tree, name: &str) -> bool {
-    let Some(reports) = child_at(tree, "/arango/Current/Databases", name) else {
+    let Some(reports) = child_at(tree, paths::CURRENT_DATABASES, name) else {
         return true;
     };
     reports.as_object().is_none_or(Object::is_empty)
@@ -405,7 +411,7 @@ mod create_tests {
             .as_object()
             .unwrap()
             .values()
-            .map(|c| json!(c["shards"].as_object().unwrap().values().collect::<Vec<_>>()).to_string())
+            .map(|collection| json!(collection["shards"].as_object().unwrap().values().collect::<Vec<_>>()).to_string())
             .collect();
         assert_eq!((collections.as_object().unwrap().len(), shard_servers.len()), (8, 1));
 
@@ -502,11 +508,11 @@ mod create_tests {
         }
 
         cluster.coordinator("CRDN-1").remove_unfinished_databases().await;
-        for (name, there) in [("own", false), ("now", true), ("other", true), ("done", true)] {
-            assert_eq!(cluster.has(&format!("/arango/Plan/Databases/{name}")), there, "{name}");
+        for (name, exists) in [("own", false), ("now", true), ("other", true), ("done", true)] {
+            assert_eq!(cluster.has(&format!("/arango/Plan/Databases/{name}")), exists, "{name}");
             assert_eq!(
                 cluster.has(&format!("/arango/Target/CollectionNames/{name}")),
-                there,
+                exists,
                 "{name}"
             );
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agencysh_agency::Value;
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_aql::{OverwriteMode, WriteKind};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
@@ -62,27 +62,25 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
 
 impl Coordinator {
     /// The collection that the path names, or for an insert the parameter `collection`.
-    async fn addressed(&self, request: &ApiRequest, access: Access) -> ApiResult<PlannedCollection> {
+    async fn addressed_collection(&self, request: &ApiRequest, access: Access) -> ApiResult<PlannedCollection> {
         let name = match request.path_parameter("name") {
             "" => request.parameter("collection"),
             name => Some(name.to_owned()),
         };
-        let name = name.ok_or_else(|| ApiError::standard(StatusCode::BAD_REQUEST, 1204))?;
+        let name = name.ok_or_else(|| ApiError::from(ErrorCode::ArangoCollectionParameterMissing))?;
         self.collection_for_documents(request, &name, access).await
     }
 
     /// `GET /_api/document/<name>/<key>`.
     async fn read_single(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed(request, Access::Read).await?;
+        let collection = self.addressed_collection(request, Access::Read).await?;
         let selector = with_key_and_revision(request, Value::Null);
-        let outcome = only(self.read_documents(&collection, &[selector], true).await?);
+        let outcome = single_outcome(self.read_documents(&collection, &[selector], true).await?);
 
-        let is_unchanged = |document: &Value| {
-            let known = revision_header(request, header::IF_NONE_MATCH);
-            known.is_some() && known == document.get("_rev").and_then(Value::as_str)
-        };
         Ok(match outcome {
-            Ok(document) if is_unchanged(&document) => with_etag(response::empty(StatusCode::NOT_MODIFIED), &document),
+            Ok(document) if is_unchanged(request, &document) => {
+                with_etag(response::empty(StatusCode::NOT_MODIFIED), &document)
+            }
             Ok(document) => with_etag(response::value(StatusCode::OK, &document), &document),
             Err(error) => error_response(&error),
         })
@@ -90,18 +88,18 @@ impl Coordinator {
 
     /// `PUT /_api/document/<name>?onlyget=true`.
     async fn read_list(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed(request, Access::Read).await?;
+        let collection = self.addressed_collection(request, Access::Read).await?;
         let body = body(request).await?;
         let selectors = body.as_array().ok_or(DocumentError::NotAnObject)?;
 
         let check_revisions = !request.flag("ignoreRevs", true);
         let outcomes = self.read_documents(&collection, selectors, check_revisions).await?;
-        Ok(list_response(StatusCode::OK, outcomes, false))
+        Ok(list_response(StatusCode::OK, outcomes))
     }
 
     /// `PUT`, `PATCH` or `DELETE /_api/document/<name>/<key>`.
     async fn write_single(&self, request: &ApiRequest, kind: WriteKind) -> ApiResult {
-        let collection = self.addressed(request, Access::Write).await?;
+        let collection = self.addressed_collection(request, Access::Write).await?;
         let body = if kind == WriteKind::Remove {
             Value::Null
         } else {
@@ -113,34 +111,32 @@ impl Coordinator {
 
         let mut options = write_options(request)?;
         options.check_revisions |= revision_header(request, header::IF_MATCH).is_some();
-        self.write_one(
-            request,
-            &collection,
-            kind,
-            with_key_and_revision(request, body),
-            options,
-        )
-        .await
+        let element = with_key_and_revision(request, body);
+        self.write_element(request, &collection, kind, element, options).await
     }
 
     /// A write whose body is a list, or one new document.
     async fn write_body(&self, request: &ApiRequest, kind: WriteKind) -> ApiResult {
-        let collection = self.addressed(request, Access::Write).await?;
-        let (body, options) = (body(request).await?, write_options(request)?);
+        let collection = self.addressed_collection(request, Access::Write).await?;
+        let body = body(request).await?;
+        let options = write_options(request)?;
 
         let Some(elements) = body.as_array() else {
             if kind != WriteKind::Insert {
                 return Err(DocumentError::NotAnObject.into());
             }
-            return self.write_one(request, &collection, kind, body, options).await;
+            return self.write_element(request, &collection, kind, body, options).await;
         };
 
         let outcomes = self.write_documents(&collection, kind, elements, options).await?;
         let status = self.write_status(&collection, kind, options);
-        Ok(list_response(status, outcomes, request.flag("silent", false)))
+        if request.flag("silent", false) {
+            return Ok(silent_response(status, outcomes));
+        }
+        Ok(list_response(status, outcomes))
     }
 
-    async fn write_one(
+    async fn write_element(
         &self,
         request: &ApiRequest,
         collection: &PlannedCollection,
@@ -149,13 +145,13 @@ impl Coordinator {
         options: WriteOptions,
     ) -> ApiResult {
         let status = self.write_status(collection, kind, options);
-        Ok(
-            match only(self.write_documents(collection, kind, &[element], options).await?) {
-                Ok(_) if request.flag("silent", false) => response::json(status, &json!({})),
-                Ok(written) => with_etag(response::value(status, &written), &written),
-                Err(error) => error_response(&error),
-            },
-        )
+        let outcomes = self.write_documents(collection, kind, &[element], options).await?;
+
+        Ok(match single_outcome(outcomes) {
+            Ok(_) if request.flag("silent", false) => response::json(status, &json!({})),
+            Ok(written) => with_etag(response::value(status, &written), &written),
+            Err(error) => error_response(&error),
+        })
     }
 
     fn write_status(&self, collection: &PlannedCollection, kind: WriteKind, options: WriteOptions) -> StatusCode {
@@ -168,9 +164,11 @@ impl Coordinator {
 
     /// `GET /_api/collection/<name>/count`.
     async fn count(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed(request, Access::Read).await?;
+        let collection = self.addressed_collection(request, Access::Read).await?;
         let counts = self.ask_all_shards(&collection, || Operation::Count).await?;
-        let counts = counts.into_iter().map(|outcomes| only(outcomes).map(Json::from));
+        let counts = counts
+            .into_iter()
+            .map(|outcomes| single_outcome(outcomes).map(Json::from));
         let counts = counts.collect::<Result<Vec<_>, _>>()?;
 
         let count = if request.flag("details", false) {
@@ -191,23 +189,23 @@ impl Coordinator {
 
     /// `PUT /_api/collection/<name>/truncate`.
     async fn truncate(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed(request, Access::Write).await?;
+        let collection = self.addressed_collection(request, Access::Write).await?;
         let wait_for_sync = request.flag("waitForSync", false) || self.always_syncs(&collection);
         let write_id = self.unique_id().await?;
 
-        let truncate = || Operation::Truncate {
+        let operation = || Operation::Truncate {
             write_id,
             wait_for_sync,
         };
-        for outcomes in self.ask_all_shards(&collection, truncate).await? {
-            only(outcomes)?;
+        for outcomes in self.ask_all_shards(&collection, operation).await? {
+            single_outcome(outcomes)?;
         }
         self.show_collection(request, &collection.name)
     }
 
     /// `PUT /_api/collection/<name>/responsibleShard`.
     async fn show_responsible_shard(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed(request, Access::Read).await?;
+        let collection = self.addressed_collection(request, Access::Read).await?;
         let document = body(request).await?;
         if document.as_object().is_none() {
             return Err(bad_request("the body must be an object"));
@@ -215,7 +213,7 @@ impl Coordinator {
 
         let sharding = Sharding::of(&collection)?;
         if !sharding.has_all_keys(&document) {
-            return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1468));
+            return Err(ErrorCode::ClusterNotAllShardingAttributesGiven.into());
         }
 
         ok(json!({ "shardId": sharding.shard_of(&document) }))
@@ -223,8 +221,8 @@ impl Coordinator {
 }
 
 async fn body(request: &ApiRequest) -> ApiResult<Value> {
-    let missing = || ApiError::numbered(StatusCode::BAD_REQUEST, 600, "the body is missing");
-    request.value().await?.ok_or_else(missing)
+    let body = request.value().await?;
+    body.ok_or_else(|| ApiError::new(ErrorCode::HttpCorruptedJson, "the body is missing"))
 }
 
 fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
@@ -262,6 +260,12 @@ fn revision_header(request: &ApiRequest, name: HeaderName) -> Option<&str> {
     Some(request.headers.get(name)?.to_str().ok()?.trim().trim_matches('"'))
 }
 
+/// Returns whether `If-None-Match` names the revision of the document.
+fn is_unchanged(request: &ApiRequest, document: &Value) -> bool {
+    let known = revision_header(request, header::IF_NONE_MATCH);
+    known.is_some() && known == document.get("_rev").and_then(Value::as_str)
+}
+
 /// Makes a body an element of a list: adds the key of the path, and the revision of `If-Match`.
 fn with_key_and_revision(request: &ApiRequest, mut body: Value) -> Value {
     let element = body.ensure_object();
@@ -273,7 +277,7 @@ fn with_key_and_revision(request: &ApiRequest, mut body: Value) -> Value {
 }
 
 /// The outcome of a request with one element.
-fn only(mut outcomes: Vec<Outcome>) -> Outcome {
+fn single_outcome(mut outcomes: Vec<Outcome>) -> Outcome {
     outcomes.pop().unwrap_or(Err(DocumentError::NotFound))
 }
 
@@ -288,7 +292,8 @@ fn with_etag(mut response: Response, document: &Value) -> Response {
 
 /// Unlike an [`ApiError`], this has the stored revision after a conflict.
 fn error_response(error: &DocumentError) -> Response {
-    let (status, mut body) = (error.status_and_number().0, error.to_value());
+    let (status, _) = error.status_and_code();
+    let mut body = error.to_value();
     body.ensure_object()
         .insert("code".into(), u64::from(status.as_u16()).into());
 
@@ -300,24 +305,30 @@ fn error_response(error: &DocumentError) -> Response {
     with_etag(response::value(status, &body), &body)
 }
 
-/// An array with an element for each outcome; if `is_silent`, for the errors only.
-fn list_response(status: StatusCode, outcomes: Vec<Outcome>, is_silent: bool) -> Response {
+/// An array of the errors; an empty object if there are none.
+fn silent_response(status: StatusCode, mut outcomes: Vec<Outcome>) -> Response {
+    outcomes.retain(Outcome::is_err);
+    if outcomes.is_empty() {
+        return response::json(status, &json!({}));
+    }
+    list_response(status, outcomes)
+}
+
+/// An array with an element for each outcome.
+fn list_response(status: StatusCode, outcomes: Vec<Outcome>) -> Response {
     let mut error_counts: BTreeMap<u32, usize> = BTreeMap::new();
     let mut elements = Vec::new();
     for outcome in outcomes {
         match outcome {
-            Ok(_) if is_silent => {}
             Ok(element) => elements.push(element),
             Err(error) => {
-                *error_counts.entry(error.status_and_number().1).or_default() += 1;
+                let (_, code) = error.status_and_code();
+                *error_counts.entry(code.number()).or_default() += 1;
                 elements.push(error.to_value());
             }
         }
     }
 
-    if is_silent && elements.is_empty() {
-        return response::json(status, &json!({}));
-    }
     let mut response = response::value(status, &elements.into());
     if !error_counts.is_empty()
         && let Ok(counts) = HeaderValue::try_from(json!(error_counts).to_string())

@@ -10,18 +10,18 @@ mod sharding;
 
 use std::sync::Arc;
 
-use agencysh_agency::Value;
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_aql::WriteKind;
-pub(super) use api::routes;
-use axum::http::StatusCode;
-pub(super) use sharding::Sharding;
 
 use super::Coordinator;
-use super::collections::{PlannedCollection, find_collection, properties};
+use super::collections::{EDGE_COLLECTION, PlannedCollection, find_collection, properties};
 use crate::documents::{
     DocumentError, Item, MAX_DEPTH, Operation, Outcome, Write, WriteOptions, is_deeper, is_valid_key,
 };
 use crate::web::{ApiError, ApiRequest, ApiResult};
+
+pub(super) use api::routes;
+pub(super) use sharding::Sharding;
 
 /// The access to a collection that a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub(super) enum Access {
 /// Status 501 for a feature of ArangoDB whose absence would give a wrong result.
 pub(super) fn not_emulated(feature: &str) -> ApiError {
     let message = format!("not implemented: the emulator has no {feature}");
-    ApiError::numbered(StatusCode::NOT_IMPLEMENTED, 9, message)
+    ApiError::new(ErrorCode::NotImplemented, message)
 }
 
 /// Fails for a request that belongs to a stream transaction.
@@ -42,6 +42,15 @@ pub(super) fn reject_transaction(request: &ApiRequest) -> ApiResult<()> {
         return Err(not_emulated("stream transactions"));
     }
     Ok(())
+}
+
+/// What is known about the shard keys of the documents in a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ShardKeys {
+    /// New documents have all of them.
+    Complete,
+    /// A selector or an update may have only `_key`.
+    Partial,
 }
 
 impl Coordinator {
@@ -62,16 +71,11 @@ impl Coordinator {
         let collection = find()?;
         self.authorize_documents(request, &collection.name, access)?;
 
-        let has = |property| match collection.entry.get(property) {
-            None | Some(Value::Null | Value::Bool(false)) => false,
-            Some(Value::Array(elements)) => !elements.is_empty(),
-            Some(Value::Object(members)) => !members.is_empty(),
-            Some(_) => true,
-        };
+        let has = |property| is_enabled(&collection, property);
         match access {
             _ if has("isSmart") || has("smartJoinAttribute") => Err(not_emulated("documents in smart collections")),
             Access::Read => Ok(collection),
-            Access::Write if self.view().tree().is_read_only() => Err(ApiError::standard(StatusCode::FORBIDDEN, 1004)),
+            Access::Write if self.view().tree().is_read_only() => Err(ErrorCode::ArangoReadOnly.into()),
             Access::Write if has("schema") => Err(not_emulated("schema validation")),
             Access::Write if has("computedValues") => Err(not_emulated("computed values")),
             Access::Write => Ok(collection),
@@ -93,8 +97,8 @@ impl Coordinator {
     ) -> ApiResult<Vec<Outcome>> {
         let items = selectors
             .iter()
-            .map(|selector| selected(collection, selector, check_revisions));
-        self.distribute(collection, items.collect(), false, Operation::Read)
+            .map(|selector| selected_item(collection, selector, check_revisions));
+        self.distribute(collection, items.collect(), ShardKeys::Partial, Operation::Read)
             .await
     }
 
@@ -117,34 +121,38 @@ impl Coordinator {
         };
         let id = self.unique_ids(1 + keys).await?;
 
-        let item = |(element, key): (&Value, u64)| match kind {
-            WriteKind::Remove => selected(collection, element, options.check_revisions),
-            _ if element.as_object().is_none() => Err(DocumentError::NotAnObject),
-            _ if is_deeper(element, MAX_DEPTH) => Err(DocumentError::TooDeep),
-            WriteKind::Insert => inserted(collection, &sharding, element, key),
-            WriteKind::Replace | WriteKind::Update => {
-                let item = selected(collection, element, options.check_revisions)?;
-                Ok(Item {
-                    body: element.clone(),
-                    ..item
-                })
-            }
-        };
-        let items = elements.iter().zip(id + 1..).map(item).collect();
+        let items = elements
+            .iter()
+            .zip(id + 1..)
+            .map(|(element, key)| match kind {
+                WriteKind::Remove => selected_item(collection, element, options.check_revisions),
+                _ if element.as_object().is_none() => Err(DocumentError::NotAnObject),
+                _ if is_deeper(element, MAX_DEPTH) => Err(DocumentError::TooDeep),
+                WriteKind::Insert => inserted_item(collection, &sharding, element, key),
+                WriteKind::Replace | WriteKind::Update => {
+                    let mut item = selected_item(collection, element, options.check_revisions)?;
+                    item.body = element.clone();
+                    Ok(item)
+                }
+            })
+            .collect();
 
-        let write = |items| {
+        let shard_keys = match kind {
+            WriteKind::Insert => ShardKeys::Complete,
+            _ => ShardKeys::Partial,
+        };
+        self.distribute(collection, items, shard_keys, |items| {
             Operation::Write(Write {
                 id,
                 collection: collection.name.as_str().into(),
-                has_edges: collection.entry.get("type") == Some(&Value::Int(3)),
+                has_edges: collection.entry.get("type") == Some(&Value::Int(EDGE_COLLECTION as i64)),
                 shard_keys: sharding.keys.clone(),
                 kind,
                 options,
                 items,
             })
-        };
-        self.distribute(collection, items, kind == WriteKind::Insert, write)
-            .await
+        })
+        .await
     }
 
     /// Returns whether a collection has the property `waitForSync`.
@@ -152,13 +160,12 @@ impl Coordinator {
         properties(&self.view().tree(), collection).get("waitForSync") == Some(&true.into())
     }
 
-    /// Sends each valid item to its shard, and returns the outcomes in the order of the items. `are_new` says that they
-    /// have all their shard keys.
+    /// Sends each valid item to its shard, and returns the outcomes in the order of the items.
     async fn distribute(
         &self,
         collection: &PlannedCollection,
         items: Vec<Result<Item, DocumentError>>,
-        are_new: bool,
+        shard_keys: ShardKeys,
         operation: impl Fn(Vec<Item>) -> Operation,
     ) -> ApiResult<Vec<Outcome>> {
         let sharding = Sharding::of(collection)?;
@@ -175,7 +182,7 @@ impl Coordinator {
             };
 
             // with other shard keys, a key says nothing about the shard
-            let shards = if are_new || sharding.is_by_key() {
+            let shards = if shard_keys == ShardKeys::Complete || sharding.is_by_key() {
                 let shard = sharding.position(Some(&item.key), &item.body);
                 shard..shard + 1
             } else {
@@ -187,17 +194,18 @@ impl Coordinator {
             }
         }
 
-        let parts = sharding
-            .shards
-            .into_iter()
-            .zip(parts)
-            .filter(|(_, (_, items))| !items.is_empty());
-        let (positions, requests): (Vec<_>, Vec<_>) = parts
-            .map(|(shard, (positions, items))| (positions, (shard, operation(items))))
-            .unzip();
+        let mut positions = Vec::new();
+        let mut requests = Vec::new();
+        for (shard, (item_positions, items)) in sharding.shards.into_iter().zip(parts) {
+            if !items.is_empty() {
+                positions.extend(item_positions);
+                requests.push((shard, operation(items)));
+            }
+        }
         let responses = self.ask_shards(requests).await?;
 
-        for (position, outcome) in positions.into_iter().flatten().zip(responses.into_iter().flatten()) {
+        // an item that went to all shards is missing on all but one of them
+        for (position, outcome) in positions.into_iter().zip(responses.into_iter().flatten()) {
             if outcome != Err(DocumentError::NotFound) {
                 outcomes[position] = outcome;
             }
@@ -217,12 +225,26 @@ impl Coordinator {
     }
 }
 
+/// Returns whether a property of a collection has a value that is neither `false` nor empty.
+fn is_enabled(collection: &PlannedCollection, property: &str) -> bool {
+    match collection.entry.get(property) {
+        None | Some(Value::Null | Value::Bool(false)) => false,
+        Some(Value::Array(elements)) => !elements.is_empty(),
+        Some(Value::Object(members)) => !members.is_empty(),
+        Some(_) => true,
+    }
+}
+
 /// The item for a key, an id, or an object with one of them.
-fn selected(collection: &PlannedCollection, selector: &Value, check_revision: bool) -> Result<Item, DocumentError> {
+fn selected_item(
+    collection: &PlannedCollection,
+    selector: &Value,
+    check_revision: bool,
+) -> Result<Item, DocumentError> {
     let name = selector.get("_key").or_else(|| selector.get("_id")).unwrap_or(selector);
     let name = name.as_str().ok_or(DocumentError::InvalidSelector)?;
     let key = match name.split_once('/') {
-        Some((own, key)) if own == collection.name => key,
+        Some((prefix, key)) if prefix == collection.name => key,
         Some(_) => return Err(DocumentError::OtherCollection),
         None => name,
     };
@@ -236,7 +258,7 @@ fn selected(collection: &PlannedCollection, selector: &Value, check_revision: bo
 }
 
 /// The item for a new document, which gets `generated` as its key unless it has one.
-fn inserted(
+fn inserted_item(
     collection: &PlannedCollection,
     sharding: &Sharding,
     document: &Value,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_agency::from_value;
+use agencysh_agency::{ErrorCode, from_value};
 use axum::http::{Method, StatusCode};
 use http_body_util::LengthLimitError;
 use tokio::task::JoinSet;
@@ -23,21 +23,19 @@ impl Coordinator {
     /// Sends requests at the same time. Returns their outcomes in the same order, or the first error.
     pub(super) async fn ask_shards(&self, requests: Vec<(ShardName, Operation)>) -> ApiResult<Vec<Vec<Outcome>>> {
         let mut responses = vec![Vec::new(); requests.len()];
-        let mut asking = JoinSet::new();
+        let mut tasks = JoinSet::new();
         for (position, (shard, operation)) in requests.into_iter().enumerate() {
             let (backend, timeout) = (Arc::clone(&self.backend), self.timing.forward_timeout);
-            environment::spawn_in(&mut asking, async move {
+            environment::spawn_in(&mut tasks, async move {
                 let request = ShardRequest { shard, operation };
-                let response = tokio::time::timeout(timeout, ask_leader(&*backend, &request, timeout));
-                (
-                    position,
-                    response.await.unwrap_or_else(|_| Err(no_leader(&request.shard))),
-                )
+                let response = tokio::time::timeout(timeout, ask_leader(&*backend, &request, timeout)).await;
+                (position, response.unwrap_or_else(|_| Err(no_leader(&request.shard))))
             });
         }
 
-        while let Some(response) = asking.join_next().await {
+        while let Some(response) = tasks.join_next().await {
             let (position, response) = response.map_err(|_| ApiError::ShuttingDown)?;
+            // `ask_leader` retries all refusals except the one for the write concern
             responses[position] = response?.map_err(|_| self.write_concern_error())?;
         }
         Ok(responses)
@@ -47,15 +45,15 @@ impl Coordinator {
     fn write_concern_error(&self) -> ApiError {
         let detail = "fewer servers of a shard are in sync than its write concern";
         match self.failed_write_concern_status {
-            503 => ApiError::standard_with_detail(StatusCode::SERVICE_UNAVAILABLE, 1429, detail),
-            _ => ApiError::standard_with_detail(StatusCode::FORBIDDEN, 1004, detail),
+            503 => ApiError::with_detail(ErrorCode::ReplicationWriteConcernNotFulfilled, detail),
+            _ => ApiError::with_detail(ErrorCode::ArangoReadOnly, detail),
         }
     }
 }
 
 fn no_leader(shard: &ShardName) -> ApiError {
     let detail = format!("no leader of shard {} has responded", shard.shard);
-    ApiError::standard_with_detail(StatusCode::SERVICE_UNAVAILABLE, 1478, &detail)
+    ApiError::with_detail(ErrorCode::ClusterBackendUnavailable, &detail)
 }
 
 /// Sends a request until a leader of its shard has executed it, or has refused it for its write concern.
@@ -64,19 +62,22 @@ async fn ask_leader(
     request: &ShardRequest,
     timeout: Duration,
 ) -> ApiResult<ShardResponse> {
-    let (view, shard, body) = (backend.view(), &request.shard, to_value(request));
+    let view = backend.view();
+    let shard = &request.shard;
+    let body = to_value(request);
     let mut delay = FIRST_RETRY_DELAY;
 
     loop {
         let (index, tree) = (view.index(), view.tree());
         if !tree.has(&shard.planned_collection()) {
-            return Err(ApiError::standard(StatusCode::NOT_FOUND, 1203));
+            return Err(ErrorCode::ArangoDataSourceNotFound.into());
         }
 
         if let Some(leader) = shard.leader(&tree)
             && let Some(endpoint) = tree.endpoint(leader)
         {
             let target = format!("{REQUEST_PATH}?to={leader}&index={index}");
+            // a suspended leader never responds, so the request is given up as soon as the shard has another one
             let response = tokio::select! {
                 biased;
                 response = backend.send(endpoint, &Method::POST, &target, Some(&body), timeout) => response,

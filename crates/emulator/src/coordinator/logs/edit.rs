@@ -27,7 +27,7 @@ impl Coordinator {
 
         let path = paths::target_log(&request.database, id);
         let transaction = Transaction::new()
-            .set(&*path, target(&body, id, &servers, leader)?)
+            .set(&*path, log_target(&body, id, &servers, leader)?)
             .increment(paths::TARGET_VERSION)
             .when_missing(&*path)
             .when_exists(paths::plan_database(&request.database));
@@ -38,8 +38,8 @@ impl Coordinator {
         if wait_for_ready {
             let message = format!("timeout: replicated log {id} is not ready");
             let current = paths::current_log(&request.database, id);
-            let is_ready = |tree: &Tree| tree.target_version(&current) >= Some(1);
-            self.wait_until(message, is_ready).await?;
+            self.wait_until(message, |tree| tree.target_version(&current) >= Some(1))
+                .await?;
         }
 
         http_json::result(json!({ "id": id, "servers": servers }))
@@ -140,16 +140,24 @@ fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Optio
     let given = (!servers.is_empty()).then_some(servers.len() as u64);
     let requested = body.number("numberOfServers")?.or(given);
     let leader = body.string("leader")?.map(|name| server_key(tree, name)).transpose()?;
-    servers.extend(leader.clone().filter(|leader| !servers.contains(leader)));
+    if let Some(leader) = &leader
+        && !servers.contains(leader)
+    {
+        servers.push(leader.clone());
+    }
+
     let others = tree
-        .children("/arango/Current/DBServers")
+        .children(paths::CURRENT_DB_SERVERS)
         .map(|(id, _)| ServerId::from(id));
     let mut others: Vec<ServerId> = others.filter(|id| !servers.contains(id)).collect();
     others.shuffle(&mut environment::rng());
-    let max = (servers.len() + others.len()) as u64;
-    let number = requested.unwrap_or(DEFAULT_NUMBER_OF_SERVERS.min(max));
-    if number > max {
-        return Err(bad_request(format!("{number} servers requested, {max} available")));
+
+    let available = (servers.len() + others.len()) as u64;
+    let number = requested.unwrap_or(DEFAULT_NUMBER_OF_SERVERS.min(available));
+    if number > available {
+        return Err(bad_request(format!(
+            "{number} servers requested, {available} available"
+        )));
     }
 
     others.truncate((number as usize).saturating_sub(servers.len()));
@@ -160,14 +168,15 @@ fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Optio
     Ok((servers, leader))
 }
 
-fn target(body: &JsonBody, id: u64, servers: &[ServerId], leader: Option<ServerId>) -> ApiResult<LogTarget> {
+/// The Target entry of a new log.
+fn log_target(body: &JsonBody, id: u64, servers: &[ServerId], leader: Option<ServerId>) -> ApiResult<LogTarget> {
     let config = body.object("config")?.unwrap_or_default();
     let number = servers.len() as u64;
     let write_concern = config.number("writeConcern")?;
     let soft_write_concern = config.number("softWriteConcern")?.unwrap_or(number);
 
     let spec = body.get("spec").cloned();
-    let spec = Value::from(spec.unwrap_or_else(|| json!({"type": "black-hole", "parameters": {}})));
+    let spec = Value::from(spec.unwrap_or_else(|| json!({"type": LogImplementation::BLACK_HOLE, "parameters": {}})));
     let implementation: LogImplementation =
         from_value(&spec).map_err(|error| bad_request(format!("invalid 'spec': {error}")))?;
 
@@ -211,10 +220,11 @@ mod tests {
         target
     }
 
+    /// Returns the status, the Target of the log afterwards, and by how much the three versions have grown.
     async fn edited(cluster: &TestCluster, request: &str) -> (u16, Json, [u64; 3]) {
         let before = cluster.versions();
         let (status, body) = cluster.coordinator("CRDN-1").send(request, None).await;
-        let grown = [0, 1, 2].map(|at| cluster.versions()[at] - before[at]);
+        let grown = [0, 1, 2].map(|index| cluster.versions()[index] - before[index]);
         if status == 200 {
             assert_eq!(body, json!({"error": false, "code": 200, "result": {}}), "{request}");
         }
@@ -366,7 +376,6 @@ mod tests {
 
 #[cfg(test)]
 mod create_tests {
-    use agencysh_model::Participants;
     use serde_json::Value as Json;
 
     use super::super::testing::cluster;
@@ -491,10 +500,9 @@ mod create_tests {
             let id = response["result"]["id"].as_u64().unwrap();
             let tree = cluster.tree();
             let target: LogTarget = tree.read(&paths::target_log("d", id)).unwrap().unwrap();
-            let keys =
-                |participants: &Participants| -> Vec<String> { participants.keys().map(|id| id.to_string()).collect() };
             if let Some(participants) = participants {
-                assert_eq!(keys(&target.participants), participants, "{body}");
+                let ids: Vec<&str> = target.participants.keys().map(|id| &**id).collect();
+                assert_eq!(ids, participants, "{body}");
             }
 
             assert_eq!(Some(config[1]), target.config.soft_write_concern, "{body}");

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use agencysh_agency::{Value, from_value};
+use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_model::log::MAX_INSERT_BYTES;
-use agencysh_model::{LogName, LogPlan, Tree};
+use agencysh_model::{LogName, LogPlan};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::Value as Json;
@@ -16,10 +16,12 @@ use crate::web::{ApiError, ApiRequest, ApiResult, response};
 /// Returns whether a response says that the server is not, or not yet, the leader.
 fn is_not_leader(plan: &LogPlan, call: &str, status: StatusCode, body: &Value) -> bool {
     match status {
-        StatusCode::NOT_FOUND => body.get("errorNum").is_some_and(|number| Json::from(number) == 1418),
+        StatusCode::NOT_FOUND => body
+            .get("errorNum")
+            .is_some_and(|number| Json::from(number) == ErrorCode::ReplicationReplicatedLogNotFound.number()),
         // Otherwise the log's implementation does not accept entries of clients.
         StatusCode::FORBIDDEN => {
-            plan.properties.implementation.kind == "black-hole"
+            plan.properties.implementation.accepts_client_entries()
                 || !matches!(call, "insert" | "multi-insert" | "release")
         }
         _ => false,
@@ -36,13 +38,16 @@ impl Coordinator {
         }
 
         let body = request.value().await?;
-        // Inserts arrive here with a possibly stale Plan.
+
+        // inserts arrive here without a catch-up, so the Plan may be stale
         let stale = planned_log(&self.view().tree(), log).ok().cloned();
         if stale.is_some()
             && let Some(response) = self.send_to_leader(request, log, call, body.as_ref()).await?
         {
             return Ok(response);
         }
+
+        // a second attempt makes sense only if the Plan of the log has changed
         self.catch_up().await;
         if Some(planned_log(&self.view().tree(), log)?) == stale.as_ref() {
             return Err(no_leader());
@@ -63,7 +68,10 @@ impl Coordinator {
         body: Option<&Value>,
     ) -> ApiResult<Option<Response>> {
         let tree = self.view().tree();
-        let plan: LogPlan = from_value(planned_log(&tree, log)?).map_err(|_| no_leader())?;
+        let plan: LogPlan = from_value(planned_log(&tree, log)?).map_err(|error| {
+            tracing::warn!(%error, %log, "the Plan of a log is malformed");
+            no_leader()
+        })?;
         let Some(leader) = plan.leader().and_then(|leader| tree.endpoint(&leader.server_id)) else {
             return Ok(None);
         };
@@ -96,11 +104,11 @@ impl Coordinator {
     /// Waits until a term has ended, and then until the old leader should have reported that. A
     /// suspended server never does.
     async fn term_ended(&self, log: &LogName, term: Option<u64>) {
-        let has_ended = |tree: &Tree| {
+        let ended = self.wait_for(Duration::MAX, |tree| {
             let plan = planned_log(tree, log).ok().and_then(|plan| from_value(plan).ok());
             (plan.as_ref().and_then(LogPlan::term) != term).then_some(())
-        };
-        if self.wait_for(Duration::MAX, has_ended).await.is_some() {
+        });
+        if ended.await.is_some() {
             tokio::time::sleep(self.timing.probe_timeout).await;
         }
     }
@@ -108,10 +116,14 @@ impl Coordinator {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_agency::ErrorCode;
     use serde_json::json;
 
     use super::super::testing::{cluster, plan};
     use crate::coordinator::tests::TestCluster;
+
+    const LOG_NOT_FOUND: u32 = ErrorCode::ReplicationReplicatedLogNotFound.number();
+    const LEADER_RESIGNED: u32 = ErrorCode::ReplicationReplicatedLogLeaderResigned.number();
 
     fn cluster_with_log(leader: Option<&str>) -> TestCluster {
         let cluster = cluster();
@@ -156,19 +168,24 @@ mod tests {
         let head = "GET /_db/d/_api/log/4/head";
         let number = async |cluster: &TestCluster| {
             let (status, body) = cluster.coordinator("CRDN-1").send(head, None).await;
-            (status, body["errorNum"].as_u64().unwrap_or_default())
+            (status, serde_json::from_value::<u32>(body["errorNum"].clone()).unwrap())
         };
-        assert_eq!(number(&cluster()).await, (404, 1418));
-        assert_eq!(number(&cluster_with_log(None)).await, (503, 1422));
-        assert_eq!(number(&cluster_with_log(Some("PRMR-gone"))).await, (503, 1422));
-        assert_eq!(number(&cluster_with_log(Some("PRMR-a"))).await, (503, 1422));
+        assert_eq!(number(&cluster()).await, (404, LOG_NOT_FOUND));
+        assert_eq!(number(&cluster_with_log(None)).await, (503, LEADER_RESIGNED));
+        assert_eq!(
+            number(&cluster_with_log(Some("PRMR-gone"))).await,
+            (503, LEADER_RESIGNED)
+        );
+        assert_eq!(number(&cluster_with_log(Some("PRMR-a"))).await, (503, LEADER_RESIGNED));
+
         let garbage = cluster();
         garbage.set("/arango/Plan/ReplicatedLogs/d/4", json!({"id": "x"}));
-        assert_eq!(number(&garbage).await, (503, 1422));
+        assert_eq!(number(&garbage).await, (503, LEADER_RESIGNED));
+
         for (response, expected) in [
-            ((404, 1418), (503, 1422)),
-            ((403, 403), (503, 1422)),
-            ((503, 1422), (503, 1422)),
+            ((404, LOG_NOT_FOUND), (503, LEADER_RESIGNED)),
+            ((403, 403), (503, LEADER_RESIGNED)),
+            ((503, LEADER_RESIGNED), (503, LEADER_RESIGNED)),
             ((400, 10), (400, 10)),
             ((404, 404), (404, 404)),
         ] {
@@ -235,7 +252,7 @@ mod tests {
         };
 
         let ((status, body), ()) = tokio::join!(polling, failover);
-        assert_eq!((status, &body["errorNum"]), (503, &json!(1422)));
+        assert_eq!((status, &body["errorNum"]), (503, &json!(LEADER_RESIGNED)));
     }
 
     #[tokio::test(start_paused = true)]

@@ -1,4 +1,4 @@
-//! Replicated logs: `/_api/log` (§4.11, §4.12).
+//! Replicated logs: `/_api/log` (cluster-model.md §4.11, §4.12).
 //!
 //! * `edit`: creates and deletes logs, changes leader and participants
 //! * `forward`: forwards requests to the leader of a log
@@ -8,14 +8,14 @@ mod edit;
 mod forward;
 mod status;
 
-use agencysh_agency::{Value, from_value};
-use agencysh_model::{LogName, LogPlan, ServerId, Tree, is_valid_key};
-use axum::http::StatusCode;
+use agencysh_agency::{ErrorCode, Value, from_value};
+use agencysh_model::{LogName, LogPlan, ServerId, Tree, is_valid_key, paths};
 use serde_json::Value as Json;
 
+use self::status::PlanSource;
 use super::http_json::{self, bad_request};
 use super::lookup::server_id;
-use super::{Coordinator, not_found, unknown_path};
+use super::{Coordinator, unknown_path};
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
 
 /// Calls below `/_api/log/<id>` that are forwarded to the leader, besides `entry/<index>`.
@@ -35,14 +35,19 @@ const LEADER_CALLS: [&str; 9] = [
 pub(super) fn routes() -> Routes<Coordinator> {
     Routes::<Coordinator>::new()
         .get("/_api/log/{log}", async |this, request| {
-            http_json::result(this.global_status(&log_name(&request)?, false).await?)
+            let log = log_name(&request)?;
+            http_json::result(this.global_status(&log, PlanSource::RemoteAgency).await?)
         })
         .delete("/_api/log/{log}", async |this, request| {
             this.delete_log(&log_name(&request)?).await
         })
         .get("/_api/log/{log}/global-status", async |this, request| {
-            let is_cached = request.flag("useLocalCache", false);
-            http_json::result(this.global_status(&log_name(&request)?, is_cached).await?)
+            let source = if request.flag("useLocalCache", false) {
+                PlanSource::LocalCache
+            } else {
+                PlanSource::RemoteAgency
+            };
+            http_json::result(this.global_status(&log_name(&request)?, source).await?)
         })
         .post("/_api/log/{log}/leader/{server}", async |this, request| {
             this.set_leader(&log_name(&request)?, request.path_parameter("server"))
@@ -69,7 +74,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
                 call if LEADER_CALLS.contains(&call) => this.forward(&request, &log, call).await,
                 "local-status" => {
                     let message = "only DB-servers have a local status";
-                    Err(ApiError::numbered(StatusCode::NOT_IMPLEMENTED, 9, message))
+                    Err(ApiError::new(ErrorCode::NotImplemented, message))
                 }
                 _ => Err(unknown_path(&request.path.text)),
             }
@@ -95,7 +100,7 @@ impl Coordinator {
     /// `GET /_api/log`: the participants of each log.
     fn list_logs(&self, request: &ApiRequest) -> ApiResult {
         let tree = self.view().tree();
-        let path = format!("/arango/Plan/ReplicatedLogs/{}", request.database);
+        let path = paths::plan_logs(&request.database);
         let servers = tree.children(&path).filter_map(|(id, plan)| {
             let plan: LogPlan = from_value(plan).ok()?;
             Some((id.to_owned(), participant_ids(&plan)))
@@ -127,7 +132,7 @@ fn server_key(tree: &Tree, name: &str) -> ApiResult<ServerId> {
 }
 
 fn no_leader() -> ApiError {
-    ApiError::standard(StatusCode::SERVICE_UNAVAILABLE, 1422)
+    ApiError::from(ErrorCode::ReplicationReplicatedLogLeaderResigned)
 }
 
 /// The path of a request to another server.
@@ -139,7 +144,12 @@ fn database_path(database: &str, path: &str) -> String {
 /// The entry of a log in the Plan.
 fn planned_log<'a>(tree: &'a Tree, log: &LogName) -> ApiResult<&'a Value> {
     let planned = tree.get(&log.plan());
-    planned.ok_or_else(|| not_found(1418, format!("replicated log {} not found", log.log)))
+    planned.ok_or_else(|| {
+        ApiError::new(
+            ErrorCode::ReplicationReplicatedLogNotFound,
+            format!("replicated log {} not found", log.log),
+        )
+    })
 }
 
 #[cfg(test)]

@@ -1,29 +1,31 @@
 //! Status of a replicated log on all participants, and of all logs of a collection.
 
-use agencysh_agency::from_value;
+use agencysh_agency::{ErrorCode, from_value};
 use agencysh_model::{LogName, LogPlan, Tree};
+use serde::Serialize;
 use serde_json::{Map, Value as Json, json};
 
 use super::{database_path, planned_log};
 use crate::coordinator::collections::{all_collections, find_collection};
-use crate::coordinator::{Coordinator, PeerResponse, http_json, not_found};
+use crate::coordinator::{Coordinator, PeerResponse, Probe, http_json};
 use crate::member::PeerError;
-use crate::web::{ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult};
 
-/// Error number for a server that does not respond in time.
-const TIMEOUT_ERROR_NUM: u64 = 1457;
-/// Error number for a server that cannot be reached, or sends an unexpected response.
-const UNREACHABLE_ERROR_NUM: u64 = 1465;
+/// The origin of the Plan that a status reports. It is only a label: the Plan always comes from the cache.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(super) enum PlanSource {
+    LocalCache,
+    RemoteAgency,
+}
 
 impl Coordinator {
     /// Returns the Plan of a log, the status of the supervision and that of each participant.
-    pub(super) async fn global_status(&self, log: &LogName, is_cached: bool) -> ApiResult<Json> {
+    pub(super) async fn global_status(&self, log: &LogName, source: PlanSource) -> ApiResult<Json> {
         let tree = self.view().tree();
         let planned = planned_log(&tree, log)?;
 
         // An invalid entry is part of the status, too.
         let plan: Option<LogPlan> = from_value(planned).ok();
-        let source = if is_cached { "LocalCache" } else { "RemoteAgency" };
         let mut status = json!({
             "specification": { "source": source, "plan": Json::from(planned) },
             "supervision": { "connection": { "errorCode": 0 } },
@@ -44,14 +46,14 @@ impl Coordinator {
             match tree.endpoint(id) {
                 Some(endpoint) => servers.push((id.to_string(), endpoint.to_owned())),
                 None => {
-                    let status = failure(UNREACHABLE_ERROR_NUM, "the server is not registered");
+                    let status = failure(ErrorCode::ClusterConnectionLost.into(), "the server is not registered");
                     participants.insert(id.to_string(), status);
                 }
             }
         }
 
         let target = database_path(&log.database, &format!("/_api/log/{}/local-status", log.log));
-        for (id, _, response) in self.probe_all(servers, &target).await {
+        for Probe { id, response, .. } in self.probe_all(servers, &target).await {
             participants.insert(id, participant_status(response));
         }
 
@@ -64,8 +66,11 @@ impl Coordinator {
         let tree = self.view().tree();
         let database = &*request.database;
         let collection = find_collection(&tree, database, name)?;
-        let group = collection.group_id();
-        let group = group.ok_or_else(|| not_found(1203, format!("'{name}' has no group")))?;
+        let Some(group) = collection.group_id() else {
+            let message = format!("'{name}' has no group");
+            return Err(ApiError::new(ErrorCode::ArangoDataSourceNotFound, message));
+        };
+
         let mut members = all_collections(&tree, database);
         members.retain(|member| member.group_id() == Some(group));
         members.sort_by(|a, b| a.name.cmp(&b.name));
@@ -79,12 +84,12 @@ impl Coordinator {
             };
 
             // Fails if the log was deleted meanwhile.
-            let Ok(status) = self.global_status(&log, false).await else {
+            let Ok(status) = self.global_status(&log, PlanSource::RemoteAgency).await else {
                 continue;
             };
 
             let shards = members.iter().flat_map(|member| tree.shard_logs(database, &member.id));
-            let shards = shards.filter(|(_, other)| other == id).map(|(shard, _)| shard);
+            let shards = shards.filter(|(_, shard_log)| shard_log == id).map(|(shard, _)| shard);
             let entry = json!({
                 "globalStatus": status,
                 "snapshots": snapshots(&tree, &log),
@@ -92,8 +97,10 @@ impl Coordinator {
             });
             logs.insert(id.to_string(), entry);
         }
-        let number = |shard: &str| shard.strip_prefix('s')?.parse::<u64>().ok();
-        let numbers = shard_logs.iter().filter_map(|(shard, _)| number(shard));
+
+        let numbers = shard_logs
+            .iter()
+            .filter_map(|(shard, _)| shard.strip_prefix('s')?.parse::<u64>().ok());
         http_json::result(json!({
             "groupId": group,
             "allCollectionsInGroup": members.iter().map(|member| &member.name).collect::<Vec<_>>(),
@@ -111,35 +118,32 @@ fn participant_status(response: PeerResponse) -> Json {
         }
         Ok((_, body)) => {
             let body = Json::from(body);
-            let number = body["errorNum"].as_u64().filter(|number| *number != 0);
+            let number = body["errorNum"].as_i64().filter(|number| *number > 0);
             let message = body["errorMessage"].as_str().unwrap_or_default();
-            failure(number.unwrap_or(UNREACHABLE_ERROR_NUM), message)
+            failure(number.unwrap_or(ErrorCode::ClusterConnectionLost.into()), message)
         }
         Err(error) => {
-            let is_timeout = matches!(error, PeerError::Timeout { .. });
-            let number = if is_timeout {
-                TIMEOUT_ERROR_NUM
-            } else {
-                UNREACHABLE_ERROR_NUM
+            let code = match error {
+                PeerError::Timeout { .. } => ErrorCode::ClusterTimeout,
+                _ => ErrorCode::ClusterConnectionLost,
             };
-            failure(number, &error.to_string())
+            failure(code.into(), &error.to_string())
         }
     }
 }
 
-fn failure(error_code: u64, message: &str) -> Json {
+fn failure(error_code: i64, message: &str) -> Json {
     json!({ "connection": { "errorCode": error_code, "errorMessage": message } })
 }
 
 /// Availability of the snapshot of each participant, as reported in Current.
 fn snapshots(tree: &Tree, log: &LogName) -> Map<String, Json> {
-    let available = tree
-        .children(&format!("{}/localStatus", log.current()))
+    tree.children(&format!("{}/localStatus", log.current()))
         .filter_map(|(id, status)| {
             let available = Json::from(status.get("snapshotAvailable")?);
             Some((id.to_owned(), json!({ "snapshotAvailable": available })))
-        });
-    available.collect()
+        })
+        .collect()
 }
 
 #[cfg(test)]
@@ -211,9 +215,11 @@ mod tests {
         let coordinator = cluster.coordinator("CRDN-1");
         let request = "GET /_db/d/_api/log/collection-status/c";
         assert_eq!(coordinator.status(request, None).await, 404);
-        let entry = |id: &str, name: &str, shards: [&str; 2]| json!({"id": id, "groupId": 9, "name": name, "type": 2, "shardsR2": shards});
-        cluster.set("/arango/Plan/Collections/d/10", entry("10", "c", ["s1", "s2"]));
-        cluster.set("/arango/Plan/Collections/d/11", entry("11", "e", ["s3", "s4"]));
+
+        for (id, name, shards) in [("10", "c", ["s1", "s2"]), ("11", "e", ["s3", "s4"])] {
+            let entry = json!({"id": id, "groupId": 9, "name": name, "type": 2, "shardsR2": shards});
+            cluster.set(&format!("/arango/Plan/Collections/d/{id}"), entry);
+        }
         cluster.set(
             "/arango/Plan/Collections/d/12",
             json!({"id": "12", "name": "other", "type": 2}),
@@ -226,8 +232,7 @@ mod tests {
         cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(Some("PRMR-a")));
         cluster.set(
             "/arango/Current/ReplicatedLogs/d/4/localStatus",
-            json!({
-            "PRMR-a": {"snapshotAvailable": true}, "PRMR-b": 3}),
+            json!({"PRMR-a": {"snapshotAvailable": true}, "PRMR-b": 3}),
         );
 
         let (status, body) = coordinator.send(request, None).await;
@@ -246,7 +251,8 @@ mod tests {
             json!({"PRMR-a": {"snapshotAvailable": true}})
         );
         assert_eq!(result["logs"]["4"]["globalStatus"]["leaderId"], "PRMR-a");
-        let other = "GET /_db/d/_api/log/collection-status/other";
-        assert_eq!(coordinator.status(other, None).await, 404);
+
+        let without_group = "GET /_db/d/_api/log/collection-status/other";
+        assert_eq!(coordinator.status(without_group, None).await, 404);
     }
 }

@@ -24,17 +24,14 @@ async fn cluster(environment: &Environment) -> (InProcessServer, AsyncAgencyClie
     let (agent, client) = test_agency(environment).await;
     let member = Arc::new(Member::for_test(MemberRole::Coordinator, client.clone()));
     let config = MemberConfig::new(MemberRole::Coordinator, "", Vec::new());
-    (
-        agent,
-        client,
-        Coordinator::new(member.id.clone(), member, &config, JwtSecret::random()),
-    )
+    let coordinator = Coordinator::new(member.id.clone(), member, &config, JwtSecret::random());
+    (agent, client, coordinator)
 }
 
 /// Sets a key below `/arango`, and returns the log index.
 async fn set(client: &AsyncAgencyClient, key: &str, value: Json) -> u64 {
     let transaction = Transaction::new().set(format!("/arango/{key}"), value);
-    match client.write(&[transaction.into()]).await.unwrap().outcome(0) {
+    match client.write(&[transaction]).await.unwrap().outcome(0) {
         Outcome::Applied { index } => index,
         outcome => panic!("{key}: {outcome:?}"),
     }
@@ -69,6 +66,8 @@ fn coordinator_futures_are_send_and_unknown_paths_are_not_handled() {
 
 #[test]
 fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
+    const IDS_PER_DRAW: u64 = 600_000;
+
     let simulation = Simulation::start(1).unwrap();
     let driver = Environment::simulated(Arc::clone(&simulation));
     let deadline = Deadline::in_environment(agencysh_client::Environment::simulated(simulation));
@@ -83,10 +82,9 @@ fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
         let mut drawing = JoinSet::new();
         for _ in 0..20 {
             let coordinator = Arc::clone(&coordinator);
-            environment::spawn_in(
-                &mut drawing,
-                async move { coordinator.unique_ids(600_000).await.unwrap() },
-            );
+            environment::spawn_in(&mut drawing, async move {
+                coordinator.unique_ids(IDS_PER_DRAW).await.unwrap()
+            });
         }
         (Endpoint::parse(&client.endpoints()[0]).unwrap(), drawing)
     };
@@ -98,17 +96,17 @@ fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
         ..ClientOptions::default()
     };
     let script = AgencyClient::new(options, deadline.clone()).unwrap();
-    let mut own = Vec::new();
+    let mut script_ids = Vec::new();
     for _ in 0..20 {
         script.increment("Sync/LatestID", 1).unwrap();
-        own.push(script.unique_id(1).unwrap());
+        script_ids.push(script.unique_id(1).unwrap());
     }
 
     let mut firsts = driver.run(drawing.join_all(), &deadline).unwrap();
     firsts.sort_unstable();
-    assert!(firsts.windows(2).all(|pair| pair[1] - pair[0] >= 600_000));
-    let is_free = |id: &u64| !firsts.iter().any(|first| (*first..first + 600_000).contains(id));
-    assert!(own.iter().all(is_free), "{own:?} {firsts:?}");
+    assert!(firsts.windows(2).all(|pair| pair[1] - pair[0] >= IDS_PER_DRAW));
+    let is_free = |id: &u64| !firsts.iter().any(|first| (*first..first + IDS_PER_DRAW).contains(id));
+    assert!(script_ids.iter().all(is_free), "{script_ids:?} {firsts:?}");
 }
 
 #[test]
@@ -127,8 +125,8 @@ fn s60_s61_and_s12_in_a_real_agency() {
         coordinator.view().wait_for_index(index).await;
 
         let ready = async {
-            let there = |tree: &Tree| tree.has("/arango/Target/ReplicatedLogs/d/4").then_some(());
-            coordinator.wait_for(Duration::from_secs(10), there).await.unwrap();
+            let is_visible = |tree: &Tree| tree.has("/arango/Target/ReplicatedLogs/d/4").then_some(());
+            coordinator.wait_for(Duration::from_secs(10), is_visible).await.unwrap();
             write("Current/ReplicatedLogs/d/4/supervision", json!({"targetVersion": 1})).await;
         };
         let creating = send("POST /_db/d/_api/log", Some(json!({"id": 4, "servers": ["PRMR-a"]})));
@@ -158,8 +156,9 @@ fn s60_s61_and_s12_in_a_real_agency() {
 fn c8_2_a_real_agency_reports_its_agents_and_its_state() {
     simulate(async |environment| {
         let (agent, _client, coordinator) = cluster(&environment).await;
-        let there = |tree: &Tree| tree.has("/.agency/pool").then_some(());
-        coordinator.wait_for(Duration::from_secs(10), there).await.unwrap();
+        let is_visible = |tree: &Tree| tree.has("/.agency/pool").then_some(());
+        coordinator.wait_for(Duration::from_secs(10), is_visible).await.unwrap();
+
         let (status, body) = coordinator.send("GET /_admin/cluster/health", None).await;
         let health = &body["Health"][agent.id()];
         assert_eq!(

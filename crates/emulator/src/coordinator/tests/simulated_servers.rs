@@ -19,25 +19,20 @@ fn object(tree: &Tree, path: &str) -> serde_json::Map<String, Json> {
 
 /// Copies collections from Target to Plan, reports the versions of groups, and then the shards.
 pub(crate) fn supervision(tree: &Tree) -> Option<Transaction> {
-    let databases: Vec<String> = tree
-        .children("/arango/Plan/Databases")
-        .map(|(name, _)| name.to_owned())
-        .collect();
-    databases
-        .iter()
-        .find_map(|database| supervise(tree, database))
+    tree.children("/arango/Plan/Databases")
+        .find_map(|(database, _)| supervise(tree, database))
+        .or_else(|| db_servers(tree))
         .or_else(|| db_servers(tree))
 }
 
 fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {
-    let (target, plan) = (
-        format!("/arango/Target/Collections/{database}"),
-        format!("/arango/Plan/Collections/{database}"),
-    );
+    let target = format!("/arango/Target/Collections/{database}");
+    let plan = format!("/arango/Plan/Collections/{database}");
+
     for (id, entry) in object(tree, &target) {
-        let mut planned = entry.clone();
-        let shards = entry.get("shadowCollections").is_none();
-        planned["shards"] = if shards {
+        let has_shards = entry.get("shadowCollections").is_none();
+        let mut planned = entry;
+        planned["shards"] = if has_shards {
             json!({ format!("s{id}"): ["PRMR-a"] })
         } else {
             json!({})
@@ -66,18 +61,14 @@ fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {
 
 /// Reports planned shards in Current, and removes others.
 pub(crate) fn db_servers(tree: &Tree) -> Option<Transaction> {
-    let databases: Vec<String> = tree
-        .children("/arango/Plan/Databases")
-        .map(|(name, _)| name.to_owned())
-        .collect();
-    databases.iter().find_map(|database| maintain(tree, database))
+    tree.children("/arango/Plan/Databases")
+        .find_map(|(database, _)| maintain(tree, database))
 }
 
 fn maintain(tree: &Tree, database: &str) -> Option<Transaction> {
-    let (plan, current) = (
-        format!("/arango/Plan/Collections/{database}"),
-        format!("/arango/Current/Collections/{database}"),
-    );
+    let plan = format!("/arango/Plan/Collections/{database}");
+    let current = format!("/arango/Current/Collections/{database}");
+
     for (id, entry) in object(tree, &plan) {
         for (shard, servers) in entry["shards"].as_object().into_iter().flatten() {
             let path = format!("{current}/{id}/{shard}");

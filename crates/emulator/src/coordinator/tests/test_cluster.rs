@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_agency::store::transaction;
+use agencysh_agency::store::transaction::{self, TransactionOutcome};
 use agencysh_agency::{Store, Value};
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{Transaction, Tree};
@@ -57,29 +57,32 @@ impl TestCluster {
     /// A cluster with registered servers, such as `PRMR-a`, all with status `GOOD`.
     pub(crate) fn with_servers(db_servers: &[&str], coordinators: &[&str]) -> Self {
         let cluster = Self::bootstrapped();
-        let lists = [
-            ("DBServers", "DBServer", db_servers),
-            ("Coordinators", "Coordinator", coordinators),
-        ];
-        for (list, short, ids) in lists {
-            for (position, id) in ids.iter().enumerate() {
-                let short = format!("{short}{:04}", position + 1);
-                let endpoint = format!("tcp://{id}:1");
-                let entry = json!({"TransactionID": position + 1, "ShortName": short});
-                let health = json!({
-                    "ShortName": short, "Endpoint": endpoint, "Status": "GOOD",
-                    "SyncStatus": "SERVING", "Version": "3.12.6", "Engine": "rocksdb",
-                });
-                cluster.set(&format!("/arango/Plan/{list}/{id}"), json!("none"));
-                cluster.set(&format!("/arango/Current/{list}/{id}"), json!("none"));
-                cluster.set(&format!("/arango/Target/MapUniqueToShortID/{id}"), entry);
-                cluster.set(&format!("/arango/Current/ServersKnown/{id}"), json!({"rebootId": 1}));
-                let registered = json!({"endpoint": endpoint, "advertisedEndpoint": ""});
-                cluster.set(&format!("/arango/Current/ServersRegistered/{id}"), registered);
-                cluster.set(&format!("/arango/Supervision/Health/{id}"), health);
-            }
+        for (index, id) in db_servers.iter().enumerate() {
+            cluster.register(id, "DBServer", index + 1);
+        }
+        for (index, id) in coordinators.iter().enumerate() {
+            cluster.register(id, "Coordinator", index + 1);
         }
         cluster
+    }
+
+    /// Registers a server whose short name consists of `role` and `number`.
+    fn register(&self, id: &str, role: &str, number: usize) {
+        let short_name = format!("{role}{number:04}");
+        let endpoint = format!("tcp://{id}:1");
+        let short_id = json!({"TransactionID": number, "ShortName": short_name});
+        let registered = json!({"endpoint": endpoint, "advertisedEndpoint": ""});
+        let health = json!({
+            "ShortName": short_name, "Endpoint": endpoint, "Status": "GOOD",
+            "SyncStatus": "SERVING", "Version": "3.12.6", "Engine": "rocksdb",
+        });
+
+        self.set(&format!("/arango/Plan/{role}s/{id}"), json!("none"));
+        self.set(&format!("/arango/Current/{role}s/{id}"), json!("none"));
+        self.set(&format!("/arango/Target/MapUniqueToShortID/{id}"), short_id);
+        self.set(&format!("/arango/Current/ServersKnown/{id}"), json!({"rebootId": 1}));
+        self.set(&format!("/arango/Current/ServersRegistered/{id}"), registered);
+        self.set(&format!("/arango/Supervision/Health/{id}"), health);
     }
 
     pub(crate) fn add_database(&self, name: &str, replication_version: &str) {
@@ -132,16 +135,15 @@ impl TestCluster {
 
     fn run(&self, transaction: &Transaction) -> Outcome {
         let mut agency = lock(&self.0.agency);
-        let outcome = transaction::apply(&mut agency.store, &transaction.to_value());
-        if !matches!(outcome, transaction::TransactionOutcome::Applied { .. }) {
-            return match outcome {
-                transaction::TransactionOutcome::PreconditionFailed { .. } => Outcome::PreconditionFailed,
-                _ => Outcome::OperationFailed,
-            };
-        }
-        self.publish(&agency);
-        Outcome::Applied {
-            index: self.0.view.index(),
+        match transaction::apply(&mut agency.store, &transaction.to_value()) {
+            TransactionOutcome::Applied { .. } => {
+                self.publish(&agency);
+                Outcome::Applied {
+                    index: self.0.view.index(),
+                }
+            }
+            TransactionOutcome::PreconditionFailed { .. } => Outcome::PreconditionFailed,
+            _ => Outcome::OperationFailed,
         }
     }
 
@@ -199,13 +201,13 @@ impl TestCluster {
 
     /// The versions of Target, Plan and Current.
     pub(crate) fn versions(&self) -> [u64; 3] {
-        let version = |key| self.tree().number(&format!("/arango/{key}/Version")).unwrap_or(0);
-        ["Target", "Plan", "Current"].map(version)
+        let tree = self.tree();
+        ["Target", "Plan", "Current"].map(|key| tree.number(&format!("/arango/{key}/Version")).unwrap_or(0))
     }
 
     /// Sets the handler of a server.
-    pub(crate) fn serve(&self, endpoint: &str, response: impl Fn(&str, &Json) -> (u16, Json) + Send + Sync + 'static) {
-        lock(&self.0.servers).insert(endpoint.to_owned(), Box::new(response));
+    pub(crate) fn serve(&self, endpoint: &str, handler: impl Fn(&str, &Json) -> (u16, Json) + Send + Sync + 'static) {
+        lock(&self.0.servers).insert(endpoint.to_owned(), Box::new(handler));
     }
 
     /// Makes a server never respond.
@@ -317,11 +319,8 @@ impl CoordinatorBackend for TestCluster {
 /// Parses `METHOD target`, such as `PUT /_db/d/_api/log?x=y`.
 pub(crate) fn parse_request(request: &str, body: Option<Json>) -> ApiRequest {
     let (method, target) = request.split_once(' ').unwrap();
-    ApiRequest::for_test(
-        method,
-        target,
-        body.map_or_else(Bytes::new, |body| body.to_string().into()),
-    )
+    let body = body.map_or_else(Bytes::new, |body| body.to_string().into());
+    ApiRequest::for_test(method, target, body)
 }
 
 impl Coordinator {

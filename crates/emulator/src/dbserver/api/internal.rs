@@ -22,12 +22,17 @@ pub(super) struct CompactRequest {
 
 pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResult {
     let body = request.value().await?.unwrap_or_default();
-    let invalid = |error: DeserializeError| ApiError::invalid_request(format!("invalid body: {error}"));
+
     match request.path_parameter("call") {
         "append" => {
-            let batch: AppendBatch = from_value(&body).map_err(invalid)?;
+            let batch: AppendBatch = from_value(&body).map_err(invalid_body)?;
             check_receiver(server, &batch.to)?;
-            let messages = batch.messages.into_iter().map(|m| (m.log, m.append)).collect();
+
+            let messages = batch
+                .messages
+                .into_iter()
+                .map(|message| (message.log, message.append))
+                .collect();
             let batch = BatchResponse {
                 responses: server.engine.append(messages).await?,
             };
@@ -36,7 +41,7 @@ pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResul
             Ok(response::raw_json(body))
         }
         "compact" => {
-            let CompactRequest { to, log } = from_value(&body).map_err(invalid)?;
+            let CompactRequest { to, log } = from_value(&body).map_err(invalid_body)?;
             check_receiver(server, &to)?;
             compact(server, log).await?;
             Ok(response::empty_with_content_type(StatusCode::OK))
@@ -47,6 +52,11 @@ pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResul
     }
 }
 
+fn invalid_body(error: DeserializeError) -> ApiError {
+    ApiError::invalid_request(format!("invalid body: {error}"))
+}
+
+/// Rejects a request that is meant for an earlier owner of this server's port.
 pub(super) fn check_receiver(server: &DbServer, to: &ServerId) -> ApiResult<()> {
     if *to == server.member.id {
         Ok(())

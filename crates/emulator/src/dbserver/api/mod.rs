@@ -1,4 +1,4 @@
-//! HTTP API of replicated logs, `/_api/log` (§4.12), and of shards.
+//! HTTP API of replicated logs, `/_api/log` (cluster-model.md §4.12), and of shards.
 //!
 //! * `internal`: requests of other DB-servers
 //! * `read`: status and entries
@@ -12,6 +12,7 @@ mod write;
 
 use std::sync::LazyLock;
 
+use agencysh_agency::ErrorCode;
 use agencysh_model::LogName;
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
@@ -109,10 +110,11 @@ fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
 /// Waits for a commit until the timeout.
 async fn committed(server: &DbServer, commit: CommitReceiver) -> ApiResult<CommitState> {
     match tokio::time::timeout(server.timing.commit_timeout, commit).await {
+        // the engine drops a waiter without a result only when it ends
         Ok(committed) => Ok(committed.unwrap_or(Err(ReplicatedLogError::ShuttingDown))?),
         Err(_) => {
             let message = "timeout: the entry is not committed";
-            Err(ApiError::numbered(StatusCode::REQUEST_TIMEOUT, 408, message))
+            Err(ApiError::new(ErrorCode::HttpRequestTimeout, message))
         }
     }
 }
@@ -127,8 +129,8 @@ impl From<ReplicatedLogError> for ApiError {
     fn from(error: ReplicatedLogError) -> Self {
         let message = error.to_string();
         match error {
-            ReplicatedLogError::NotFound => Self::numbered(StatusCode::NOT_FOUND, 1418, message),
-            ReplicatedLogError::NoLeader => Self::standard(StatusCode::SERVICE_UNAVAILABLE, 1422),
+            ReplicatedLogError::NotFound => Self::new(ErrorCode::ReplicationReplicatedLogNotFound, message),
+            ReplicatedLogError::NoLeader => Self::from(ErrorCode::ReplicationReplicatedLogLeaderResigned),
             ReplicatedLogError::NotLeader | ReplicatedLogError::NotWritable => Self::forbidden(message),
             ReplicatedLogError::ShuttingDown => Self::ShuttingDown,
         }

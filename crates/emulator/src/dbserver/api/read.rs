@@ -18,11 +18,16 @@ const DEFAULT_LIMIT: u64 = 10;
 /// Returns the local status of all logs of a database.
 pub(super) async fn all_statuses(server: &DbServer, request: &ApiRequest) -> ApiResult {
     let database = request.database.clone();
-    let all = server
+    let statuses = server
         .engine
-        .with_all_logs(database, |running| running.participant.status());
-    let all = all.await?.into_iter().map(|(log, status)| (log.to_string(), status));
-    result(StatusCode::OK, Json::Object(all.collect::<Map<_, _>>()))
+        .with_all_logs(database, |running| running.participant.status())
+        .await?;
+
+    let by_id: Map<String, Json> = statuses
+        .into_iter()
+        .map(|(log, status)| (log.to_string(), status))
+        .collect();
+    result(StatusCode::OK, Json::Object(by_id))
 }
 
 /// Returns the local status of a log.
@@ -31,6 +36,7 @@ pub(super) async fn status(server: &DbServer, log: LogName) -> ApiResult {
     result(StatusCode::OK, status.await?)
 }
 
+/// Responds with the entries that `select` picks.
 async fn entries(
     server: &DbServer,
     log: LogName,
@@ -46,7 +52,10 @@ async fn entries(
 pub(super) async fn head(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let limit = request.number("limit")?.unwrap_or(DEFAULT_LIMIT);
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
-    entries(server, log, move |state| state.from(0).take(limit).cloned().collect()).await
+    entries(server, log, move |state| {
+        state.entries_from(0).take(limit).cloned().collect()
+    })
+    .await
 }
 
 /// Returns the last entries.
@@ -54,7 +63,7 @@ pub(super) async fn tail(server: &DbServer, request: &ApiRequest, log: LogName) 
     let limit = request.number("limit")?.unwrap_or(DEFAULT_LIMIT);
     entries(server, log, move |state| {
         let end = state.last().index.saturating_add(1);
-        state.from(end.saturating_sub(limit)).cloned().collect()
+        state.entries_from(end.saturating_sub(limit)).cloned().collect()
     })
     .await
 }
@@ -68,7 +77,7 @@ pub(super) async fn slice(server: &DbServer, request: &ApiRequest, log: LogName)
 
     entries(server, log, move |state| {
         state
-            .from(start)
+            .entries_from(start)
             .take_while(|entry| entry.index < stop)
             .cloned()
             .collect()
@@ -87,7 +96,7 @@ pub(super) async fn poll(server: &DbServer, request: &ApiRequest, log: LogName) 
     let committed = committed(server, commit.await?).await?.commit_index;
 
     entries(server, log, move |state| {
-        let requested = state.from(first).take_while(|entry| entry.index < end);
+        let requested = state.entries_from(first).take_while(|entry| entry.index < end);
         requested
             .take_while(|entry| entry.index <= committed)
             .cloned()

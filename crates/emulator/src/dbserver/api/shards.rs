@@ -1,8 +1,8 @@
-//! Shards: requests of coordinators and of leaders, and what a test asks about this server's copy.
+//! Shards: requests of coordinators and of leaders, and size and checksum of this server's copy.
 
 use std::sync::Arc;
 
-use agencysh_agency::{Value, from_value};
+use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_model::{LogName, Tree, paths};
 use axum::http::StatusCode;
 use serde::de::DeserializeOwned;
@@ -15,7 +15,7 @@ use crate::documents::{Refusal, Replica, ShardName, ShardRequest, ShardResponse,
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
-async fn message<T: DeserializeOwned>(request: &ApiRequest) -> ApiResult<T> {
+async fn read_body<T: DeserializeOwned>(request: &ApiRequest) -> ApiResult<T> {
     let body = request.value().await?.unwrap_or_default();
     from_value(&body).map_err(|error| ApiError::invalid_request(format!("invalid body: {error}")))
 }
@@ -24,12 +24,10 @@ async fn message<T: DeserializeOwned>(request: &ApiRequest) -> ApiResult<T> {
 pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResult {
     check_receiver(server, &request.parameter("to").unwrap_or_default().into())?;
     let index = request.number("index")?.unwrap_or_default();
-    let request: ShardRequest = message(request).await?;
+    let request: ShardRequest = read_body(request).await?;
 
-    let response = match (
-        request.shard.log(&server.member.view.tree()),
-        server.shards.get(&request.shard),
-    ) {
+    let log = request.shard.log(&server.member.view.tree());
+    let response = match (log, server.shards.get(&request.shard)) {
         (Some(log), _) => execute_in_log(server, log, request).await,
         (None, Some(shard)) => {
             // a task of its own, which goes on if the connection closes
@@ -41,6 +39,7 @@ pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResul
     Ok(response::value(StatusCode::OK, &to_value(&response)))
 }
 
+/// Executes a request with replication version 2. After every failure, the coordinator looks for the leader again.
 async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) -> ShardResponse {
     let ShardRequest { shard, operation } = request;
     if operation
@@ -66,49 +65,51 @@ async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) 
 
 /// Returns whether enough participants of a log have not failed.
 fn has_write_concern(tree: &Tree, log: &LogName) -> bool {
-    let required = tree.number(&format!(
-        "{}/config/writeConcern",
-        paths::target_log(&log.database, log.log)
-    ));
+    let target = paths::target_log(&log.database, log.log);
+    let required = tree.number(&format!("{target}/config/writeConcern")).unwrap_or(1);
+
     let participants = tree.children(&format!("{}/participantsConfig/participants", log.plan()));
-    participants.filter(|(id, _)| !tree.server(id).is_failed()).count() as u64 >= required.unwrap_or(1)
+    let available = participants.filter(|(id, _)| !tree.server(id).is_failed()).count();
+    available as u64 >= required
 }
 
 /// A leader's message to a follower.
 pub(super) async fn follow(server: &DbServer, request: &ApiRequest) -> ApiResult {
-    let message: LeaderMessage = message(request).await?;
+    let message: LeaderMessage = read_body(request).await?;
     check_receiver(server, &message.to)?;
 
     // a new follower may not have seen its Plan yet
-    let (view, name) = (&server.member.view, message.shard.clone());
-    let knows_leader = |tree: &Tree| {
-        name.leader(tree) == Some(&message.leader) && tree.strings(&name.planned_servers()).any(|id| *id == *message.to)
-    };
-    if message.is_catch_up() || !knows_leader(&view.tree()) {
+    let view = &server.member.view;
+    if message.is_catch_up() || !is_planned(&view.tree(), &message) {
         view.catch_up(message.index).await;
     }
 
-    let accepted = match server.shards.get(&name) {
-        Some(shard) => environment::spawn(async move { shard.follow(message).await })
-            .await
-            .ok()
-            .flatten(),
-        None => None,
+    let accepted = match server.shards.get(&message.shard) {
+        Some(shard) => {
+            // a task of its own, which goes on if the connection closes
+            let following = environment::spawn(async move { shard.follow(message).await });
+            matches!(following.await, Ok(Some(())))
+        }
+        None => false,
     };
-    Ok(response::ok(&json!(accepted.is_some())))
+    Ok(response::ok(&json!(accepted)))
+}
+
+/// Returns whether the Plan has the sender of a message as the leader, and its receiver as a server of the shard.
+fn is_planned(tree: &Tree, message: &LeaderMessage) -> bool {
+    let shard = &message.shard;
+    shard.leader(tree) == Some(&message.leader) && tree.strings(&shard.planned_servers()).any(|id| *id == *message.to)
 }
 
 /// This server's copy of the shard that the path names, as leader or follower.
 async fn own_copy(server: &DbServer, request: &ApiRequest) -> ApiResult<Replica> {
-    let (tree, shard) = (
-        server.member.view.tree(),
-        Arc::<str>::from(request.path_parameter("shard")),
-    );
-    let not_found = || ApiError::standard_with_detail(StatusCode::NOT_FOUND, 1203, request.path_parameter("shard"));
+    let tree = server.member.view.tree();
+    let shard = Arc::<str>::from(request.path_parameter("shard"));
+    let not_found = || ApiError::with_detail(ErrorCode::ArangoDataSourceNotFound, request.path_parameter("shard"));
 
-    let mut collections = tree.children(&format!("/arango/Plan/Collections/{}", request.database));
-    let found = collections.find(|(_, entry)| entry.get("shards").is_some_and(|shards| shards.get(&shard).is_some()));
-    let (collection, _) = found.ok_or_else(not_found)?;
+    let mut collections = tree.children(&paths::plan_collections(&request.database));
+    let owner = collections.find(|(_, entry)| entry.get("shards").is_some_and(|shards| shards.get(&shard).is_some()));
+    let (collection, _) = owner.ok_or_else(not_found)?;
     let name = ShardName {
         database: request.database.as_str().into(),
         collection: collection.into(),
@@ -136,7 +137,8 @@ pub(super) async fn count(server: &DbServer, request: &ApiRequest) -> ApiResult 
 
 /// `GET /_api/collection/<shard>/checksum`: of the keys, and as requested of revisions and contents.
 pub(super) async fn checksum(server: &DbServer, request: &ApiRequest) -> ApiResult {
-    let (with_revisions, with_data) = (request.flag("withRevisions", false), request.flag("withData", false));
+    let with_revisions = request.flag("withRevisions", false);
+    let with_data = request.flag("withData", false);
     let mut checksum = crc32fast::Hasher::new();
 
     for (_, document) in own_copy(server, request).await?.documents.iter() {
@@ -154,7 +156,8 @@ pub(super) async fn checksum(server: &DbServer, request: &ApiRequest) -> ApiResu
         checksum.update(&text);
     }
 
-    let (name, checksum) = (request.path_parameter("shard"), checksum.finalize().to_string());
+    let name = request.path_parameter("shard");
+    let checksum = checksum.finalize().to_string();
     Ok(response::ok(
         &json!({ "error": false, "code": 200, "name": name, "checksum": checksum }),
     ))

@@ -15,11 +15,13 @@ use crate::dbserver::engine::ReplicatedLogError;
 use crate::dbserver::log::message::{EntryContent, MetaPayload};
 use crate::documents::{MAX_DEPTH, is_deeper};
 use crate::environment;
+use crate::web::peer_client::PeerError;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 
 const COMPACT_TIMEOUT: Duration = Duration::from_secs(5);
 
 async fn body(request: &ApiRequest) -> ApiResult<Option<Value>> {
+    // checked before parsing: values take many times the memory of their text
     if request.body()?.len() > MAX_INSERT_BYTES {
         return Err(ApiError::BodyTooLarge);
     }
@@ -36,7 +38,7 @@ pub(super) async fn insert(server: &DbServer, request: &ApiRequest, log: LogName
     let payload = body(request).await?;
     let payload = payload.ok_or_else(|| ApiError::invalid_request("the body is missing"))?;
     check_writable(server, &log).await?;
-    append(server, request, log, vec![EntryContent::Payload(payload)], one_index).await
+    append(server, request, log, vec![EntryContent::Payload(payload)], single_index).await
 }
 
 pub(super) async fn multi_insert(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
@@ -61,10 +63,10 @@ pub(super) async fn ping(server: &DbServer, request: &ApiRequest, log: LogName) 
         message: message.cloned(),
         time: timestamp(environment::system_now()),
     };
-    append(server, request, log, vec![EntryContent::Meta(ping)], one_index).await
+    append(server, request, log, vec![EntryContent::Meta(ping)], single_index).await
 }
 
-fn one_index(indices: &[u64]) -> (&'static str, Json) {
+fn single_index(indices: &[u64]) -> (&'static str, Json) {
     ("index", json!(indices.first()))
 }
 
@@ -133,34 +135,47 @@ pub(super) async fn compact(server: &DbServer, log: LogName) -> ApiResult {
     let results = requests.join_all().await.into_iter().chain([own]).map(|(id, outcome)| {
         let outcome = match outcome {
             Ok(()) => json!({ "result": "ok" }),
-            Err(message) => json!({ "result": "error", "errorMessage": message }),
+            Err(error) => json!({ "result": "error", "errorMessage": error.to_string() }),
         };
         (id.to_string(), outcome)
     });
     result(StatusCode::ACCEPTED, Json::Object(results.collect::<Map<_, _>>()))
 }
 
+/// Why a follower has not compacted its log.
+#[derive(Debug, thiserror::Error)]
+enum CompactionError {
+    #[error("the server is not registered")]
+    NotRegistered,
+    #[error(transparent)]
+    Request(#[from] PeerError),
+    /// With the message of the follower.
+    #[error("{0}")]
+    Refused(String),
+    #[error("the server responded with {0}")]
+    Status(StatusCode),
+}
+
 fn compact_follower(
     server: &DbServer,
     to: ServerId,
     log: LogName,
-) -> impl Future<Output = Result<(), String>> + Send + use<> {
+) -> impl Future<Output = Result<(), CompactionError>> + Send + use<> {
     let endpoint = server.member.view.tree().endpoint(&to).map(str::to_owned);
     let peers = server.member.peers.clone();
     let request = internal::CompactRequest { to, log };
 
     async move {
-        let endpoint = endpoint.ok_or("the server is not registered")?;
+        let endpoint = endpoint.ok_or(CompactionError::NotRegistered)?;
         let path = internal::COMPACT_PATH;
-        let response: Result<(_, Json), _> = peers
+        let (status, body): (_, Json) = peers
             .send_json(&endpoint, Method::POST, path, Some(&request), COMPACT_TIMEOUT)
-            .await;
-        match response {
-            Ok((StatusCode::OK, _)) => Ok(()),
-            Ok((status, body)) => Err(body["errorMessage"]
-                .as_str()
-                .map_or_else(|| format!("the server responded with {status}"), str::to_owned)),
-            Err(error) => Err(error.to_string()),
+            .await?;
+
+        match (status, body["errorMessage"].as_str()) {
+            (StatusCode::OK, _) => Ok(()),
+            (_, Some(message)) => Err(CompactionError::Refused(message.to_owned())),
+            (_, None) => Err(CompactionError::Status(status)),
         }
     }
 }

@@ -29,14 +29,14 @@ pub(super) struct LogShards {
 
 impl LogShards {
     /// A shard after the entry with this index.
+    /// Replays the log from its start if entries that were applied are gone or come after `index`.
     fn replica_at(&mut self, log: &PersistentState, index: u64, shard: &str) -> Replica {
         if self.applied.index > index || log.term_at(self.applied.index) != Some(self.applied.term) {
-            // the log has been truncated
             *self = Self::default();
         }
 
         for entry in log
-            .from(self.applied.index + 1)
+            .entries_from(self.applied.index + 1)
             .take_while(|entry| entry.index <= index)
         {
             if let EntryContent::Payload(payload) = &entry.content
@@ -68,11 +68,14 @@ impl RunningLog {
         self.participant.commit_state().ok_or(Refusal::NotLeader)?;
 
         let Some(write_id) = operation.write_id() else {
-            return Ok((operation.evaluate(&self.committed_replica(&shard)).0, None));
+            let (outcomes, _) = operation.evaluate(&self.committed_replica(&shard));
+            return Ok((outcomes, None));
         };
 
+        // unlike a read, a write has to see the uncommitted writes before it
         let last = self.participant.persisted.last().index;
         let replica = self.latest_shards.replica_at(&self.participant.persisted, last, &shard);
+        // a repeated write has its entry already, so it must not be refused
         if !has_write_concern && !replica.has_applied(write_id) {
             return Err(Refusal::WriteConcern);
         }

@@ -19,18 +19,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use agencysh_model::{LogName, ServerId, Tree};
-use peers::PeerQueue;
-pub(super) use peers::{AppendBatch, BatchResponse};
-pub(crate) use running_log::{CommitReceiver, ReplicatedLogError};
-use running_log::{LogResult, RunningLog};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use self::peers::PeerQueue;
+use self::running_log::{LogResult, RunningLog};
 use super::log::message::{AppendEntries, AppendResponse, AppendResult};
 use super::reports::ReportTracker;
 use super::store::{LogRecord, LogStore, StoreError};
 use crate::member::{Member, MemberTiming};
+
+pub(super) use peers::{AppendBatch, BatchResponse};
+pub(crate) use running_log::{CommitReceiver, ReplicatedLogError};
 
 /// Maximum number of commands that are executed before their changes are stored.
 const MAX_COMMANDS: usize = 1000;
@@ -94,11 +95,7 @@ impl LogEngine {
         loop {
             let mut commands = Vec::new();
             let mut tree_changed = false;
-            let next_check = self.logs.values().filter_map(|running| running.next_check).min();
-            let wake_up = match next_check {
-                _ if !self.dirty.is_empty() => Instant::now(),
-                next_check => next_check.unwrap_or(next_refresh).min(next_refresh),
-            };
+            let wake_up = self.next_wake_up(next_refresh);
             tokio::select! {
                 biased;
                 _ = self.commands.recv_many(&mut commands, MAX_COMMANDS) => {}
@@ -132,10 +129,19 @@ impl LogEngine {
             let due = self
                 .logs
                 .iter()
-                .filter(|(_, log)| log.next_check.is_some_and(|at| at <= now));
+                .filter(|(_, log)| log.next_check.is_some_and(|time| time <= now));
             self.dirty.extend(due.map(|(name, _)| name.clone()));
             self.store_and_publish(now).await?;
         }
+    }
+
+    /// The time at which there is work even without a command or a new tree.
+    fn next_wake_up(&self, next_refresh: Instant) -> Instant {
+        if !self.dirty.is_empty() {
+            return Instant::now();
+        }
+        let checks = self.logs.values().filter_map(|running| running.next_check);
+        checks.fold(next_refresh, Instant::min)
     }
 
     fn append(&mut self, name: &LogName, message: &AppendEntries) -> AppendResponse {
@@ -234,6 +240,7 @@ impl LogEngineHandle {
         let (reply, response) = oneshot::channel();
         let command: EngineCommand = Box::new(move |engine| {
             let result = run(engine);
+            // the caller may have stopped waiting
             engine.replies.push(Box::new(move || drop(reply.send(result))));
         });
         self.commands
@@ -244,13 +251,13 @@ impl LogEngineHandle {
 
     /// Handles requests of another server.
     pub(crate) async fn append(&self, messages: Vec<(LogName, AppendEntries)>) -> LogResult<Vec<AppendResponse>> {
-        let append = move |engine: &mut LogEngine| {
+        self.run(move |engine| {
             messages
                 .iter()
                 .map(|(name, message)| engine.append(name, message))
                 .collect()
-        };
-        self.run(append).await
+        })
+        .await
     }
 
     /// Runs a closure with a log.
@@ -284,7 +291,7 @@ impl LogEngineHandle {
 
 #[cfg(test)]
 mod tests {
-    use super::running_log::tests::led;
+    use super::running_log::tests::leading_log;
     use super::*;
     use crate::dbserver::log::message::{EntryContent, MetaPayload};
     use crate::environment;
@@ -298,7 +305,7 @@ mod tests {
             database: "d".into(),
             log: 4,
         };
-        engine.logs.insert(name.clone(), led());
+        engine.logs.insert(name.clone(), leading_log());
         (handle, engine, name)
     }
 
@@ -322,7 +329,7 @@ mod tests {
         let last = |running: &RunningLog| running.participant.persisted.last().index;
         let reading = {
             let (handle, log) = (handle.clone(), log.clone());
-            environment::spawn(async move { handle.with_log(log, move |r| Ok(last(r))).await.unwrap() })
+            environment::spawn(async move { handle.with_log(log, move |running| Ok(last(running))).await.unwrap() })
         };
         let all = environment::spawn(async move { handle.with_all_logs("d".to_owned(), last).await.unwrap() });
         for _ in 0..3 {

@@ -49,16 +49,23 @@ pub(super) struct PeerQueue {
     is_busy: bool,
 }
 
+/// Identifies a message of a batch, so that its log can be told of the response.
+struct SentAppend {
+    log: LogName,
+    term: u64,
+    sequence: u64,
+}
+
 impl LogEngine {
     /// Sends pending messages to all servers without a request in flight.
     pub(super) fn send_batches(&mut self, now: Instant) {
-        let ready = |peer: &PeerQueue| !peer.is_busy && !peer.pending_logs.is_empty();
-        let ready = self
+        let ready: Vec<ServerId> = self
             .peers
             .iter()
-            .filter(|(_, peer)| ready(peer))
-            .map(|(id, _)| id.clone());
-        for to in ready.collect::<Vec<ServerId>>() {
+            .filter(|(_, peer)| !peer.is_busy && !peer.pending_logs.is_empty())
+            .map(|(id, _)| id.clone())
+            .collect();
+        for to in ready {
             self.send_batch(to, now);
         }
     }
@@ -85,7 +92,11 @@ impl LogEngine {
             let running = self.logs.get_mut(&log);
             let message = running.and_then(|running| running.participant.next_append_entries(&to, now));
             if let Some(append) = message {
-                bytes += append.entries.iter().map(|e| e.approximate_bytes()).sum::<usize>();
+                bytes += append
+                    .entries
+                    .iter()
+                    .map(|entry| entry.approximate_bytes())
+                    .sum::<usize>();
                 batch.messages.push(BatchedAppend { log, append });
             }
         }
@@ -99,7 +110,11 @@ impl LogEngine {
         environment::spawn_in(&mut self.tasks, async move {
             let sent = batch.messages.iter();
             let sent = sent
-                .map(|m| (m.log.clone(), m.append.term, m.append.sequence))
+                .map(|message| SentAppend {
+                    log: message.log.clone(),
+                    term: message.append.term,
+                    sequence: message.append.sequence,
+                })
                 .collect();
             let response = peers
                 .send_json(&endpoint, Method::POST, APPEND_PATH, Some(&batch), REQUEST_TIMEOUT)
@@ -108,11 +123,10 @@ impl LogEngine {
         });
     }
 
-    /// Handles a response. `sent` has log, term and sequence of each message.
     fn handle_batch_response(
         &mut self,
         to: &ServerId,
-        sent: Vec<(LogName, u64, u64)>,
+        sent: Vec<SentAppend>,
         response: Result<(StatusCode, BatchResponse), PeerError>,
     ) {
         let now = Instant::now();
@@ -128,7 +142,8 @@ impl LogEngine {
                 vec![None; sent.len()]
             }
         };
-        for ((log, term, sequence), response) in sent.into_iter().zip(responses) {
+
+        for (SentAppend { log, term, sequence }, response) in sent.into_iter().zip(responses) {
             if let Some(running) = self.logs.get_mut(&log) {
                 match response {
                     Some(response) => running.participant.handle_response(to, response, now),

@@ -2,29 +2,28 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_agency::{Value, from_value};
+use agencysh_agency::{DeserializeError, Value, from_value};
+use agencysh_model::paths::PLAN_LOGS;
 use agencysh_model::tree::{changed_database_entries, changed_keys, reboot_ids};
-use agencysh_model::{LogName, LogPlan, ServerInstance};
+use agencysh_model::{LogName, LogPlan, ServerId, ServerInstance, Tree, paths};
 use tokio::time::Instant;
 
 use super::{LogEngine, ReplicatedLogError, RunningLog};
 use crate::dbserver::log::participant::{Participant, PlannedConfig};
 use crate::dbserver::store::LogRecord;
 
-const PLAN_LOGS: &str = "/arango/Plan/ReplicatedLogs";
-const CURRENT_LOGS: &str = "/arango/Current/ReplicatedLogs";
-
 impl LogEngine {
     /// Adopts the latest tree and handles its changes.
     pub(super) fn apply_tree_changes(&mut self, now: Instant) {
         let tree = self.member.view.tree();
+        // without a tree, every log would seem to be dropped; without a reboot id, none can start
         if self.member.view.index() == 0 || self.member.reboot_id() == 0 {
             return;
         }
 
         let known = reboot_ids(&tree);
-        if let Some(own) = known.get(&self.member.id) {
-            self.member.adopt_reboot_id(*own);
+        if let Some(own_reboot_id) = known.get(&self.member.id) {
+            self.member.adopt_reboot_id(*own_reboot_id);
         }
 
         let is_first = self.reboot_id == 0;
@@ -37,29 +36,9 @@ impl LogEngine {
         let rebooted: BTreeSet<_> = rebooted.collect();
         self.reboot_ids = known;
 
-        let mut affected: BTreeSet<LogName> = BTreeSet::new();
-        for (database, id) in changed_database_entries(&before, &self.tree, PLAN_LOGS) {
-            match LogName::parse(&database, &id) {
-                Some(log) => drop(affected.insert(log)),
-                None => tracing::error!(%database, %id, "invalid log id in the Plan"),
-            }
-        }
-        for database in changed_keys(&before, &self.tree, "/arango/Plan/Databases") {
-            if before.uses_replication2(&database) != self.tree.uses_replication2(&database) {
-                let planned = format!("{PLAN_LOGS}/{database}");
-                let planned = self.tree.children(&planned);
-                affected.extend(planned.filter_map(|(id, _)| LogName::parse(&database, id)));
-                let running = self.logs.keys().filter(|name| name.database == database);
-                affected.extend(running.cloned());
-            }
-        }
-        if is_restarted || !rebooted.is_empty() {
-            let running = self
-                .logs
-                .iter()
-                .filter(|(_, running)| is_restarted || running.participant.leads_any_of(&rebooted));
-            affected.extend(running.map(|(name, _)| name.clone()));
-        }
+        let mut affected = self.logs_with_changed_plan(&before);
+        affected.extend(self.logs_affected_by_reboots(is_restarted, &rebooted));
+        // stored logs that were dropped while this server was down have no Plan that could have changed
         if is_first {
             affected.extend(self.store.names());
         }
@@ -67,12 +46,48 @@ impl LogEngine {
         for name in affected {
             self.apply_plan(&name, now);
         }
-        let reported = changed_database_entries(&before, &self.tree, CURRENT_LOGS).into_iter();
+
+        let reported = changed_database_entries(&before, &self.tree, paths::CURRENT_LOGS).into_iter();
         self.dirty
             .extend(reported.filter_map(|(database, id)| LogName::parse(&database, &id)));
         self.reports.mark_changes(&before, &self.tree);
     }
 
+    /// The logs whose entry in the Plan, or the replication version of whose database, differs from `before`.
+    fn logs_with_changed_plan(&self, before: &Tree) -> BTreeSet<LogName> {
+        let mut changed = BTreeSet::new();
+        for (database, id) in changed_database_entries(before, &self.tree, PLAN_LOGS) {
+            match LogName::parse(&database, &id) {
+                Some(log) => drop(changed.insert(log)),
+                None => tracing::error!(%database, %id, "invalid log id in the Plan"),
+            }
+        }
+
+        for database in changed_keys(before, &self.tree, paths::PLAN_DATABASES) {
+            if before.uses_replication2(&database) != self.tree.uses_replication2(&database) {
+                let planned = self.tree.children(&format!("{PLAN_LOGS}/{database}"));
+                changed.extend(planned.filter_map(|(id, _)| LogName::parse(&database, id)));
+                let running = self.logs.keys().filter(|name| name.database == database);
+                changed.extend(running.cloned());
+            }
+        }
+        changed
+    }
+
+    /// All logs if this server has a new reboot id, otherwise those that it leads with a rebooted participant.
+    fn logs_affected_by_reboots(&self, is_restarted: bool, rebooted: &BTreeSet<ServerId>) -> Vec<LogName> {
+        if !is_restarted && rebooted.is_empty() {
+            return Vec::new();
+        }
+
+        self.logs
+            .iter()
+            .filter(|(_, running)| is_restarted || running.participant.leads_any_of(rebooted))
+            .map(|(name, _)| name.clone())
+            .collect()
+    }
+
+    /// Starts, restarts, configures or drops one log. An invalid Plan leaves it as it is.
     fn apply_plan(&mut self, name: &LogName, now: Instant) {
         let planned = name.plan();
         let planned = self.tree.get(&planned);
@@ -81,25 +96,26 @@ impl LogEngine {
             Ok(plan) => plan,
             Err(error) => {
                 if self.invalid_plans.insert(name.clone()) {
-                    tracing::error!(log = %name, error, "invalid log in the Plan");
+                    tracing::error!(log = %name, error = error.to_string(), "invalid log in the Plan");
                 }
                 return;
             }
         };
 
         self.invalid_plans.remove(name);
-        let is_participant = |plan: &LogPlan| plan.participants_config.participants.contains_key(&self.member.id);
-        let Some(plan) = plan.filter(is_participant) else {
+
+        let Some(plan) = plan.filter(|plan| plan.participants_config.participants.contains_key(&self.member.id)) else {
             return self.drop_log(name);
         };
         let Some(term) = &plan.current_term else {
             return self.drop_log(name);
         };
+
+        // a participant that is replaced below would take its unstored changes with it
         self.record_changes(name);
-        let config = &plan.participants_config;
-        let assignment = PlannedConfig {
+        let planned = PlannedConfig {
             term,
-            config,
+            config: &plan.participants_config,
             reboot_ids: &self.reboot_ids,
         };
         let me = ServerInstance {
@@ -120,18 +136,18 @@ impl LogEngine {
                 }
 
                 let persisted = persisted.unwrap_or_default();
-                let participant = Participant::start(me, assignment, persisted, 0, now);
-                let is_writable = plan.properties.implementation.kind == "black-hole";
+                let participant = Participant::start(me, planned, persisted, 0, now);
+                let is_writable = plan.properties.implementation.accepts_client_entries();
                 self.logs
                     .insert(name.clone(), RunningLog::new(participant, is_writable));
             }
-            Some(running) if running.participant.must_restart(&me, assignment) => {
+            Some(running) if running.participant.must_restart(&me, planned) => {
                 let old = &running.participant;
                 let (persisted, commit_index) = (old.persisted.clone(), old.commit_index);
-                let new = Participant::start(me, assignment, persisted, commit_index, now);
+                let new = Participant::start(me, planned, persisted, commit_index, now);
                 running.replace_participant(new);
             }
-            Some(running) => running.participant.configure(assignment, now),
+            Some(running) => running.participant.configure(planned, now),
         }
     }
 
@@ -150,10 +166,10 @@ impl LogEngine {
     }
 }
 
-fn parse_plan(name: &LogName, planned: &Value) -> Result<LogPlan, String> {
-    let plan: LogPlan = from_value(planned).map_err(|error| error.to_string())?;
+fn parse_plan(name: &LogName, planned: &Value) -> Result<LogPlan, DeserializeError> {
+    let plan: LogPlan = from_value(planned)?;
     if plan.id != name.log {
-        return Err(format!("its id is {}", plan.id));
+        return Err(serde::de::Error::custom(format!("its id is {}", plan.id)));
     }
     Ok(plan)
 }

@@ -105,12 +105,14 @@ impl RunningLog {
             .partition(|(index, _)| *index <= committed.commit_index);
         self.waiters = waiting;
         for (_, waiter) in ready {
+            // a client may disconnect at any time
             let _ = waiter.send(Ok(committed.clone()));
         }
     }
 
     pub(super) fn fail_waiters(&mut self, error: ReplicatedLogError) {
         for (_, waiter) in self.waiters.drain(..) {
+            // a client may disconnect at any time
             let _ = waiter.send(Err(error));
         }
     }
@@ -141,7 +143,7 @@ pub(super) mod tests {
     use crate::dbserver::log::persistent_state::PersistentState;
 
     /// A log with PRMR-a as its only participant.
-    pub(crate) fn led() -> RunningLog {
+    pub(crate) fn leading_log() -> RunningLog {
         let me = ServerInstance {
             server_id: "PRMR-a".into(),
             reboot_id: 1,
@@ -171,7 +173,7 @@ pub(super) mod tests {
 
     #[test]
     fn c4_12_an_abandoned_poll_uses_no_memory() {
-        let mut running = led();
+        let mut running = leading_log();
         let waiting = running.wait_for_commit(7).unwrap();
         for _ in 0..100 {
             drop(running.wait_for_commit(7).unwrap());

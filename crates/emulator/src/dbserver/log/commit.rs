@@ -97,13 +97,14 @@ impl CommitRule {
 
     /// The last entry that a quorum has, regardless of forced servers.
     fn quorum_index(&self) -> Option<u64> {
-        let mut indices: Vec<u64> = self.eligible().map(|(_, v)| v.acknowledged.index).collect();
+        let mut indices: Vec<u64> = self.eligible().map(|(_, voter)| voter.acknowledged.index).collect();
         indices.sort_unstable_by(|a, b| b.cmp(a));
         indices.get(self.required_count() - 1).copied()
     }
 
     /// The last entry that may be committed.
     pub(crate) fn committable_index(&self) -> Option<u64> {
+        // an entry that a quorum has still waits for all forced servers
         self.forced().try_fold(self.quorum_index()?, |index, (_, voter)| {
             let acknowledged = voter.acknowledged;
             (acknowledged.term == self.term).then(|| index.min(acknowledged.index))
@@ -160,7 +161,7 @@ impl CommitRule {
         }
 
         let candidates = self.voters.iter();
-        let candidates = candidates.filter_map(|(id, v)| Some((id.clone(), self.ineligible(v)?)));
+        let candidates = candidates.filter_map(|(id, voter)| Some((id.clone(), self.ineligible(voter)?)));
         CommitStatus::NonEligibleServerRequiredForQuorum {
             candidates: candidates.collect(),
         }

@@ -21,7 +21,7 @@ pub(super) struct FollowerState {
 impl Participant {
     /// Handles a request of a leader.
     pub(crate) fn append(&mut self, message: &AppendEntries) -> AppendResponse {
-        let is_leader = match &self.role {
+        let is_from_leader = match &self.role {
             ParticipantRole::Follower(follower) => follower.leader.as_ref() == Some(&message.leader),
             ParticipantRole::Leader(_) => false,
         };
@@ -29,14 +29,13 @@ impl Participant {
         // A participant that has not noticed its new reboot id yet will start again, and would
         // forget the entries.
         let is_current = message.incarnation <= self.me.reboot_id;
-        let result = if !is_leader || !is_current || message.term != self.term {
-            AppendResult::NotFollowing
-        } else {
-            match message.snapshot {
-                Some(snapshot) if snapshot.last.index >= MAX_SNAPSHOT_INDEX => AppendResult::NotFollowing,
-                Some(snapshot) => self.install_snapshot(snapshot),
-                None => self.append_entries(message),
-            }
+        let is_acceptable = is_from_leader && is_current && message.term == self.term;
+
+        let result = match message.snapshot {
+            _ if !is_acceptable => AppendResult::NotFollowing,
+            Some(snapshot) if snapshot.last.index >= MAX_SNAPSHOT_INDEX => AppendResult::NotFollowing,
+            Some(snapshot) => self.install_snapshot(snapshot),
+            None => self.append_entries(message),
         };
         if let AppendResult::Stored(up_to) = result {
             self.update_indices(message, up_to);
@@ -100,6 +99,8 @@ impl Participant {
                 }
             }
         }
+
+        // a log that is replicated from its first entry needs no snapshot
         if previous.index == 0 && !self.persisted.snapshot_available() {
             self.apply(LogChange::Snapshot(true));
         }

@@ -8,10 +8,12 @@ use agencysh_model::{ParticipantState, ParticipantsConfig, ServerId, ServerInsta
 use tokio::time::Instant;
 
 use super::commit::{CommitRule, CommitStatus, Voter};
-use super::message::{AppendEntries, AppendResponse, AppendResult, EntryContent, LogSnapshot, MetaPayload, Quorum};
+use super::message::{
+    AppendEntries, AppendResponse, AppendResult, EntryContent, LogSnapshot, MetaPayload, Quorum, ReplicatedLogEntry,
+};
 use super::participant::{Participant, ParticipantRole, PlannedConfig};
 use super::persistent_state::LogChange;
-use super::progress::{FollowerProgress, InFlight};
+use super::progress::{FollowerProgress, InFlight, PublishedIndices};
 
 const MAX_MESSAGE_ENTRIES: usize = 1000;
 /// Approximate; a larger entry is sent alone.
@@ -86,19 +88,17 @@ impl LeaderState {
                 Some(progress) => (progress.acknowledged, progress.snapshot_available),
                 None => (TermIndex::default(), false),
             };
-            (
-                id.clone(),
-                Voter {
-                    flags: *flags,
-                    acknowledged,
-                    snapshot_available,
-                },
-            )
+            let voter = Voter {
+                flags: *flags,
+                acknowledged,
+                snapshot_available,
+            };
+            (id.clone(), voter)
         });
-        let write_concern = config.config.effective_write_concern;
+
         CommitRule {
             term,
-            write_concern,
+            write_concern: config.config.effective_write_concern,
             voters: voters.collect(),
         }
     }
@@ -171,9 +171,9 @@ impl Participant {
             // Differs from the sequences of an earlier leader on this server in this term.
             sequence: self.persisted.last().index.wrapping_mul(1 << 20),
         }));
-        let leader = self.me.server_id.clone();
+
         let first = MetaPayload::FirstEntryOfTerm {
-            leader,
+            leader: self.me.server_id.clone(),
             participants: plan.config.clone(),
         };
         self.propose_configuration(configuration, first, now);
@@ -184,10 +184,11 @@ impl Participant {
         let Some(active) = self.leader().map(|leader| Arc::clone(&leader.active)) else {
             return;
         };
-        let newer = plan.config.generation > active.config.generation;
-        let config = if newer { plan.config } else { &active.config };
+
+        let is_newer = plan.config.generation > active.config.generation;
+        let config = if is_newer { plan.config } else { &active.config };
         let next = Configuration::new(&self.me, PlannedConfig { config, ..plan });
-        if !newer && next.reboot_ids == active.reboot_ids {
+        if !is_newer && next.reboot_ids == active.reboot_ids {
             return;
         }
 
@@ -271,11 +272,13 @@ impl Participant {
                 || progress.known_indices != self.published_indices())
     }
 
-    /// Commit index and released index for followers.
-    fn published_indices(&self) -> (u64, u64) {
+    fn published_indices(&self) -> PublishedIndices {
         match self.leader() {
-            Some(leader) if leader.is_established() => (self.commit_index, self.persisted.released_index()),
-            _ => (0, 0),
+            Some(leader) if leader.is_established() => PublishedIndices {
+                committed: self.commit_index,
+                released: self.persisted.released_index(),
+            },
+            _ => PublishedIndices::default(),
         }
     }
 
@@ -303,17 +306,12 @@ impl Participant {
                 }
             }
         };
-        let mut entries = Vec::new();
-        let mut bytes = 0;
-        if snapshot.is_none() {
-            for entry in self.persisted.from(next).take(MAX_MESSAGE_ENTRIES) {
-                bytes += entry.approximate_bytes();
-                if bytes > MAX_MESSAGE_BYTES && !entries.is_empty() {
-                    break;
-                }
-                entries.push(Arc::clone(entry));
-            }
-        }
+
+        let entries = match snapshot {
+            Some(_) => Vec::new(),
+            None => self.entries_for_message(next),
+        };
+
         let ParticipantRole::Leader(leader) = &mut self.role else {
             return None;
         };
@@ -332,11 +330,25 @@ impl Participant {
             sequence,
             previous,
             entries,
-            commit_index: indices.0,
-            released: indices.1,
+            commit_index: indices.committed,
+            released: indices.released,
             sync: leader.active.config.config.wait_for_sync,
             snapshot,
         })
+    }
+
+    /// As many entries from `first` on as fit into a message.
+    fn entries_for_message(&self, first: u64) -> Vec<Arc<ReplicatedLogEntry>> {
+        let mut entries = Vec::new();
+        let mut bytes = 0;
+        for entry in self.persisted.entries_from(first).take(MAX_MESSAGE_ENTRIES) {
+            bytes += entry.approximate_bytes();
+            if bytes > MAX_MESSAGE_BYTES && !entries.is_empty() {
+                break;
+            }
+            entries.push(Arc::clone(entry));
+        }
+        entries
     }
 
     /// Handles the response of a follower. Ignores responses to earlier requests: they may be from
@@ -349,10 +361,12 @@ impl Participant {
         let Some(progress) = leader.followers.get_mut(from) else {
             return;
         };
-        let matches_response = |sent: &InFlight| self.term == response.term && sent.sequence == response.sequence;
-        let Some(sent) = progress.in_flight.filter(matches_response) else {
+
+        let Some(sent) = progress.in_flight else { return };
+        if response.term != self.term || response.sequence != sent.sequence {
             return;
-        };
+        }
+
         match response.result {
             AppendResult::Stored(up_to) if up_to.index <= last => {
                 progress.finish_request();
@@ -368,7 +382,9 @@ impl Participant {
             }
             AppendResult::Conflict(agreed) => {
                 progress.finish_request();
+                // steps back by at least one entry, so that the search for the common prefix ends
                 progress.next = progress.next.saturating_sub(1).min(agreed.saturating_add(1)).max(1);
+                // the follower has lost entries that it had acknowledged
                 if agreed < progress.acknowledged.index {
                     progress.acknowledged = TermIndex::default();
                 }

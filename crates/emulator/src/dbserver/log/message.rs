@@ -7,6 +7,13 @@ use agencysh_agency::Value;
 use agencysh_model::{ParticipantsConfig, ServerId, TermIndex};
 use serde::{Deserialize, Serialize};
 
+/// Estimated size of an entry as JSON, without its payload.
+const ENTRY_OVERHEAD_BYTES: usize = 64;
+/// Estimated size of an entry that the log has written itself.
+const META_ENTRY_BYTES: usize = 1024;
+/// Estimated size of a number, a bool or `null`.
+const SCALAR_BYTES: usize = 8;
+
 /// Request of a leader to a follower.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -104,21 +111,19 @@ impl ReplicatedLogEntry {
     /// Approximate size as JSON.
     pub(crate) fn approximate_bytes(&self) -> usize {
         match &self.content {
-            EntryContent::Payload(value) => 64 + approximate_bytes(value),
-            EntryContent::Meta(_) => 1024,
+            EntryContent::Payload(value) => ENTRY_OVERHEAD_BYTES + approximate_bytes(value),
+            EntryContent::Meta(_) => META_ENTRY_BYTES,
         }
     }
 }
 
+/// Approximate size as JSON; the small numbers stand for quotes, brackets and separators.
 fn approximate_bytes(value: &Value) -> usize {
     match value {
         Value::String(text) => text.len() + 2,
         Value::Array(elements) => {
-            elements
-                .iter()
-                .map(|element| approximate_bytes(element) + 1)
-                .sum::<usize>()
-                + 2
+            let elements = elements.iter().map(|element| approximate_bytes(element) + 1);
+            elements.sum::<usize>() + 2
         }
         Value::Object(object) => {
             let members = object
@@ -126,7 +131,7 @@ fn approximate_bytes(value: &Value) -> usize {
                 .map(|(key, value)| key.len() + approximate_bytes(value) + 4);
             members.sum::<usize>() + 2
         }
-        _ => 8,
+        _ => SCALAR_BYTES,
     }
 }
 

@@ -12,6 +12,8 @@
 //! * `persistent_state`: entries and other state that survives restarts
 //! * `progress`: replication progress of a follower
 //! * `status`: the local status
+//!
+//! `leader` and `follower` continue the `impl` of the participant, each with the state of its role.
 
 pub(crate) mod commit;
 mod follower;

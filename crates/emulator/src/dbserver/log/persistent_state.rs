@@ -70,7 +70,7 @@ impl PersistentState {
     }
 
     /// The entries from an index on.
-    pub(crate) fn from(&self, index: u64) -> impl Iterator<Item = &Arc<ReplicatedLogEntry>> {
+    pub(crate) fn entries_from(&self, index: u64) -> impl Iterator<Item = &Arc<ReplicatedLogEntry>> {
         let start = self.position(index.max(self.base.index.saturating_add(1)));
         self.entries.iter().skip(start.unwrap_or(usize::MAX))
     }
@@ -174,11 +174,18 @@ pub(crate) mod tests {
             (persisted.term_at(4), persisted.term_at(3), persisted.term_at(9)),
             (Some(2), None, None)
         );
-        assert_eq!(persisted.from(0).map(|e| e.index).collect::<Vec<_>>(), [5, 6, 7, 8]);
-        assert_eq!(persisted.from(7).map(|e| e.index).collect::<Vec<_>>(), [7, 8]);
-        assert_eq!(persisted.from(9).count(), 0);
-        let mut again = PersistentState::default();
-        assert!(persisted.changes().iter().all(|change| again.apply(change)));
-        assert_eq!(again, persisted);
+        assert_eq!(
+            persisted.entries_from(0).map(|entry| entry.index).collect::<Vec<_>>(),
+            [5, 6, 7, 8]
+        );
+        assert_eq!(
+            persisted.entries_from(7).map(|entry| entry.index).collect::<Vec<_>>(),
+            [7, 8]
+        );
+        assert_eq!(persisted.entries_from(9).count(), 0);
+
+        let mut restored = PersistentState::default();
+        assert!(persisted.changes().iter().all(|change| restored.apply(change)));
+        assert_eq!(restored, persisted);
     }
 }

@@ -21,8 +21,8 @@ pub(super) struct FollowerProgress {
     pub(super) has_acknowledged: bool,
     pub(super) snapshot_available: bool,
     pub(super) commit_index: u64,
-    /// Commit index and released index that it has received.
-    pub(super) known_indices: (u64, u64),
+    /// What it has received.
+    pub(super) known_indices: PublishedIndices,
     /// The request without a response.
     pub(super) in_flight: Option<InFlight>,
     /// Time of the next request after a failure.
@@ -31,12 +31,18 @@ pub(super) struct FollowerProgress {
     failures: u32,
 }
 
+/// The indices that a leader sends to its followers with each request.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct PublishedIndices {
+    pub(super) committed: u64,
+    pub(super) released: u64,
+}
+
 /// A request without a response.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InFlight {
     pub(super) sequence: u64,
-    /// Commit index and released index that it contains.
-    pub(super) indices: (u64, u64),
+    pub(super) indices: PublishedIndices,
 }
 
 impl FollowerProgress {

@@ -40,30 +40,33 @@ impl Participant {
     }
 
     fn status_of_leader(&self, leader: &LeaderState) -> Json {
-        let describe = |last: TermIndex, commit_index: u64, has_snapshot: bool, state: &str| {
-            json!({
-                "spearhead": last,
-                "commitIndex": commit_index,
-                "snapshotAvailable": has_snapshot,
-                "state": { "state": state },
-            })
-        };
-        let own = describe(self.persisted.last(), self.commit_index, true, "up-to-date");
+        let own = replica_status(self.persisted.last(), self.commit_index, true, "up-to-date");
         let mut followers = Map::from_iter([(self.me.server_id.to_string(), own)]);
-        followers.extend(leader.followers.iter().map(|(id, it)| {
-            let has_snapshot = it.snapshot_available;
-            let status = describe(it.acknowledged, it.commit_index, has_snapshot, it.state());
-            (id.to_string(), status)
-        }));
-        let on_disk = leader.active.config.config.wait_for_sync;
+        for (id, progress) in &leader.followers {
+            let has_snapshot = progress.snapshot_available;
+            let status = replica_status(
+                progress.acknowledged,
+                progress.commit_index,
+                has_snapshot,
+                progress.state(),
+            );
+            followers.insert(id.to_string(), status);
+        }
+
+        // with `waitForSync`, everything that is committed is on disk
+        let sync_commit_index = if leader.active.config.config.wait_for_sync {
+            self.commit_index
+        } else {
+            self.commit_index.min(self.synced_index())
+        };
+
         let mut status = json!({
             "role": "leader",
             "leadershipEstablished": leader.is_established(),
             "follower": followers,
             "activeParticipantsConfig": leader.active.config,
             "lastCommitStatus": self.commit_status(),
-            "syncCommitIndex":
-                if on_disk { self.commit_index } else { self.commit_index.min(self.synced_index()) },
+            "syncCommitIndex": sync_commit_index,
         });
         if let Some(committed) = &leader.committed {
             status["committedParticipantsConfig"] = json!(committed.config);
@@ -99,12 +102,10 @@ impl Participant {
 
         // The spearhead alone is not reported. A wrong reboot id would block elections.
         let is_reported = reported.is_some_and(|reported| {
-            (
-                reported.term,
-                reported.state,
-                reported.snapshot_available,
-                reported.reboot_id,
-            ) == (local.term, local.state, local.snapshot_available, local.reboot_id)
+            reported.term == local.term
+                && reported.state == local.state
+                && reported.snapshot_available == local.snapshot_available
+                && reported.reboot_id == local.reboot_id
         });
         if !is_reported {
             report = report.set(format!("{path}/localStatus/{}", self.me.server_id), local);
@@ -142,10 +143,20 @@ impl Participant {
             server_id: self.me.server_id.clone(),
             term: self.term,
             leadership_established: leader.is_established(),
-            committed_participants_config: leader.committed.as_ref().map(|c| c.config.clone()),
+            committed_participants_config: leader.committed.as_ref().map(|committed| committed.config.clone()),
             commit_status: commit_status.map(|status| status.unwrap_or_default().into()),
         })
     }
+}
+
+/// An element of `follower` in the status of a leader.
+fn replica_status(last: TermIndex, commit_index: u64, has_snapshot: bool, state: &str) -> Json {
+    json!({
+        "spearhead": last,
+        "commitIndex": commit_index,
+        "snapshotAvailable": has_snapshot,
+        "state": { "state": state },
+    })
 }
 
 /// Reads a value below the log's entry in Current.

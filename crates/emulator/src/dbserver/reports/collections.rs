@@ -30,20 +30,23 @@ pub(super) fn reports(
         let Some((term, servers)) = in_sync(&name) else {
             continue;
         };
-        let mut report = Transaction::new().when_equal(format!("{}/currentTerm/term", name.plan()), term);
+
         let entry = shard_entry(tree, &planned, &servers, &servers);
         let path = format!("{}/{shard}", paths::current_collection(database, id));
         if tree.get(&path).map(Json::from).as_ref() == Some(&entry) {
             continue;
         }
-        report = report
+
+        // the report applies only while term and servers are those that it was made for
+        let report = Transaction::new()
+            .when_equal(format!("{}/currentTerm/term", name.plan()), term)
             .set(&*path, entry)
             .increment(CURRENT_VERSION)
             .when_exists(&*planned);
-        let planned = format!("{planned}/shards/{shard}");
-        report = match tree.get(&planned) {
-            Some(servers) => report.when_equal(planned, servers),
-            None => report.when_missing(planned),
+        let planned_servers = format!("{planned}/shards/{shard}");
+        let report = match tree.get(&planned_servers) {
+            Some(servers) => report.when_equal(planned_servers, servers),
+            None => report.when_missing(planned_servers),
         };
         reports.push((path, report));
     }
@@ -82,7 +85,7 @@ fn removal(tree: &Tree, database: &str, id: &str, me: &str) -> Option<(String, T
     let has_own_shard = tree.children(&path).any(|(_, shard)| {
         let servers = shard.as_object().and_then(|shard| shard.get("servers"));
         let mut servers = servers.and_then(Value::as_array).unwrap_or_default().iter();
-        servers.any(|server| server.as_str().is_some_and(|s| server_id(s) == me))
+        servers.any(|server| server.as_str().is_some_and(|name| server_id(name) == me))
     });
 
     let report = Transaction::new()

@@ -7,11 +7,11 @@ use serde_json::{Value as Json, json};
 
 /// A change below these paths may require a report.
 pub(super) const WATCHED_PATHS: [&str; 5] = [
-    "/arango/Plan/Databases",
-    "/arango/Current/Databases",
-    "/arango/Current/Collections",
-    "/arango/Current/ReplicatedLogs",
-    "/arango/Current/CollectionGroups",
+    paths::PLAN_DATABASES,
+    paths::CURRENT_DATABASES,
+    paths::CURRENT_COLLECTIONS,
+    paths::CURRENT_LOGS,
+    paths::CURRENT_GROUPS,
 ];
 
 /// Keys in Plan and Current with an entry for each database.
@@ -19,14 +19,17 @@ const DATABASE_KEYS: [&str; 3] = ["Collections", "ReplicatedLogs", "CollectionGr
 
 /// Returns the reports that are due, with their paths.
 pub(super) fn reports(tree: &Tree, me: &str) -> Vec<(String, Transaction)> {
-    let planned = tree.children("/arango/Plan/Databases").map(|(name, _)| name);
+    let planned = tree.children(paths::PLAN_DATABASES).map(|(name, _)| name);
     let mut reports: Vec<_> = planned.filter_map(|name| creation(tree, name, me)).collect();
-    let current = tree.children("/arango/Current/Databases").map(|(name, _)| name);
+    let current = tree.children(paths::CURRENT_DATABASES).map(|(name, _)| name);
     reports.extend(current.filter_map(|name| removal(tree, name, me)));
+
+    // entries that dropped databases have left in Current
     for key in DATABASE_KEYS {
-        for (name, _) in tree.children(&format!("/arango/Current/{key}")) {
-            if !tree.has(&paths::plan_database(name)) && !tree.has(&format!("/arango/Plan/{key}/{name}")) {
-                reports.push(delete(format!("/arango/Current/{key}/{name}"), name));
+        let [plan, current] = ["Plan", "Current"].map(|section| paths::in_section(section, key));
+        for (name, _) in tree.children(&current) {
+            if !tree.has(&paths::plan_database(name)) && !tree.has(&format!("{plan}/{name}")) {
+                reports.push(delete(format!("{current}/{name}"), name));
             }
         }
     }
@@ -34,10 +37,11 @@ pub(super) fn reports(tree: &Tree, me: &str) -> Vec<(String, Transaction)> {
     reports
 }
 
+/// Reports a planned database, unless Current has this report.
 fn creation(tree: &Tree, name: &str, me: &str) -> Option<(String, Transaction)> {
     let planned_id = format!("{}/id", paths::plan_database(name));
     let id = Json::from(tree.get(&planned_id)?);
-    let path = format!("/arango/Current/Databases/{name}/{me}");
+    let path = paths::database_report(name, me);
     let entry = json!({"error": false, "errorNum": 0, "errorMessage": "", "id": id, "name": name});
     if tree.get(&path).map(Json::from).as_ref() == Some(&entry) {
         return None;
@@ -52,7 +56,8 @@ fn removal(tree: &Tree, name: &str, me: &str) -> Option<(String, Transaction)> {
     if tree.has(&paths::plan_database(name)) {
         return None;
     }
-    let current = format!("/arango/Current/Databases/{name}");
+
+    let current = paths::current_database(name);
     let servers = tree.get(&current)?.as_object().cloned().unwrap_or_else(Object::new);
     let others = servers.keys().filter(|server| ***server != *me).count();
     let path = match (servers.get(me), others) {

@@ -13,7 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use agencysh_model::tree::{changed_database_entries, changed_keys};
-use agencysh_model::{LogName, ServerId, Transaction, Tree};
+use agencysh_model::{LogName, ServerId, Transaction, Tree, paths};
+
 pub(super) use collections::shard_entry;
 
 /// Database and id of a collection.
@@ -43,13 +44,15 @@ impl ReportTracker {
 
     /// Marks everything that differs between two trees for a check.
     pub(super) fn mark_changes(&mut self, before: &Tree, after: &Tree) {
-        let has_changed = |path: &&str| !changed_keys(before, after, path).is_empty();
-        self.databases |= databases::WATCHED_PATHS.iter().any(has_changed);
-        for path in ["/arango/Plan/Collections", "/arango/Current/Collections"] {
+        self.databases |= databases::WATCHED_PATHS
+            .iter()
+            .any(|path| !changed_keys(before, after, path).is_empty());
+
+        for path in [paths::PLAN_COLLECTIONS, paths::CURRENT_COLLECTIONS] {
             self.collections.extend(changed_database_entries(before, after, path));
         }
-        for (database, group) in changed_database_entries(before, after, "/arango/Plan/CollectionGroups") {
-            let members = format!("/arango/Plan/CollectionGroups/{database}/{group}/collections");
+        for (database, group) in changed_database_entries(before, after, paths::PLAN_GROUPS) {
+            let members = paths::plan_group_members(&database, &group);
             let members = after.children(&members).map(|(id, _)| (database.clone(), id.into()));
             self.collections.extend(members);
         }
@@ -91,6 +94,8 @@ impl ReportTracker {
             }
             reports.extend(collections::reports(tree, &database, &id, &self.me, &in_sync));
         }
+
+        // one write at a time for each path: see `report_completed`
         reports.retain(|(path, _)| self.in_progress.insert(path.clone()));
         reports
     }

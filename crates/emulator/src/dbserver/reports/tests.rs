@@ -50,7 +50,7 @@ impl Agency {
     }
 
     /// Applies the due reports of a server. Returns how many succeeded.
-    fn work(&mut self, me: &str, led: &[(u64, u64, &[&str])]) -> usize {
+    fn report(&mut self, me: &str, led: &[(u64, u64, &[&str])]) -> usize {
         let due = self.due(me, led);
         due.iter().filter(|transaction| self.run(transaction)).count()
     }
@@ -62,31 +62,33 @@ const CURRENT: &str = "/arango/Current";
 fn c6_1_databases_are_reported_and_removed() {
     let shop = json!({"id": "7", "name": "shop", "replicationVersion": "2", "isBuilding": true});
     let mut agency = Agency::new(json!({"Databases": {"shop": shop}}));
-    assert_eq!((agency.work("a", &[]), agency.work("a", &[])), (1, 0));
+    assert_eq!((agency.report("a", &[]), agency.report("a", &[])), (1, 0));
     assert_eq!(
         agency.json("/arango/Current/Databases/shop/a"),
         json!({"error": false, "errorNum": 0, "errorMessage": "", "id": "7", "name": "shop"})
     );
     assert_eq!(
-        (agency.work("b", &[]), agency.json("/arango/Current/Version")),
+        (agency.report("b", &[]), agency.json("/arango/Current/Version")),
         (1, json!(3))
     );
 
     for key in ["Collections", "ReplicatedLogs", "CollectionGroups"] {
         agency.set(&format!("{CURRENT}/{key}/shop/1"), json!({}));
     }
-    assert_eq!(agency.work("a", &[]), 0);
+    assert_eq!(agency.report("a", &[]), 0);
+
     agency.delete("/arango/Plan/Databases/shop");
-    assert!(agency.work("a", &[]) > 0);
+    assert!(agency.report("a", &[]) > 0);
     assert_eq!(
         agency.json("/arango/Current/Databases/shop").as_object().unwrap().len(),
         1
     );
-    assert!(agency.work("b", &[]) > 0);
+    assert!(agency.report("b", &[]) > 0);
+
     for key in ["Databases", "Collections", "ReplicatedLogs", "CollectionGroups"] {
         assert_eq!(agency.json(&format!("{CURRENT}/{key}")), json!({}), "{key}");
     }
-    assert_eq!(agency.work("a", &[]) + agency.work("b", &[]), 0);
+    assert_eq!(agency.report("a", &[]) + agency.report("b", &[]), 0);
 }
 
 #[test]
@@ -120,9 +122,9 @@ fn replicated() -> Agency {
 #[test]
 fn c6_5_the_leader_of_a_log_writes_the_shards_that_are_on_it() {
     let mut agency = replicated();
-    assert_eq!(agency.work("a", &[]), 1, "the database");
-    assert_eq!(agency.work("a", &[(21, 3, &["a", "b"])]), 1);
-    assert_eq!(agency.work("b", &[(22, 1, &["b"])]), 2);
+    assert_eq!(agency.report("a", &[]), 1, "the database");
+    assert_eq!(agency.report("a", &[(21, 3, &["a", "b"])]), 1);
+    assert_eq!(agency.report("b", &[(22, 1, &["b"])]), 2);
     assert_eq!(
         agency.json("/arango/Current/Collections/shop/2000"),
         json!({
@@ -134,18 +136,22 @@ fn c6_5_the_leader_of_a_log_writes_the_shards_that_are_on_it() {
                 "indexes": [{"id": "0", "type": "primary"}, {"id": "5"}]},
         })
     );
-    assert_eq!(agency.work("a", &[(21, 3, &["a", "b"])]), 0, "nothing is written twice");
-    assert_eq!(agency.work("a", &[(21, 3, &["a", "b", "c"])]), 1);
+    assert_eq!(
+        agency.report("a", &[(21, 3, &["a", "b"])]),
+        0,
+        "nothing is written twice"
+    );
+    assert_eq!(agency.report("a", &[(21, 3, &["a", "b", "c"])]), 1);
 }
 
 #[test]
 fn c6_5_a_shard_is_written_only_in_the_planned_term_and_with_the_shards_that_were_seen() {
     let mut agency = replicated();
-    agency.work("a", &[]);
-    assert_eq!(agency.work("a", &[(21, 2, &["a", "b"])]), 0);
+    agency.report("a", &[]);
+    assert_eq!(agency.report("a", &[(21, 2, &["a", "b"])]), 0);
+
     let shards = "/arango/Plan/Collections/shop/2000/shards";
-    for (shard, log) in [("s1", 21), ("s2", 22)] {
-        let term = if log == 21 { 3 } else { 1 };
+    for (shard, log, term) in [("s1", 21, 3), ("s2", 22, 1)] {
         let late = agency.due("a", &[(log, term, &["a", "b"])]);
         agency.set(&format!("{shards}/{shard}"), json!(["c", "a"]));
         assert!(late.iter().all(|transaction| !agency.run(transaction)), "{shard}");
@@ -159,7 +165,7 @@ fn c6_3_a_shard_of_a_collection_without_a_group_is_on_the_log_of_its_number() {
         "Collections": {"shop": {"2000": {"indexes": [], "shards": {"s21": ["a"], "x": []}}}},
         "ReplicatedLogs": {"shop": {"21": {"currentTerm": {"term": 1}}}},
     }));
-    assert_eq!(agency.work("a", &[(21, 1, &["a"])]), 2);
+    assert_eq!(agency.report("a", &[(21, 1, &["a"])]), 2);
     assert_eq!(
         agency.json("/arango/Current/Collections/shop/2000/s21/servers"),
         json!(["a"])
@@ -169,12 +175,13 @@ fn c6_3_a_shard_of_a_collection_without_a_group_is_on_the_log_of_its_number() {
 #[test]
 fn c6_5_a_dropped_collection_is_removed_from_current_by_its_servers() {
     let mut agency = replicated();
-    agency.work("a", &[(21, 3, &["a", "b"])]);
-    agency.work("z", &[]);
+    agency.report("a", &[(21, 3, &["a", "b"])]);
+    agency.report("z", &[]);
     agency.delete("/arango/Plan/Collections/shop/2000");
-    assert_eq!(agency.work("z", &[]), 0, "z had no shard");
+    assert_eq!(agency.report("z", &[]), 0, "z had no shard");
+
     let (first, second) = (agency.due("a", &[]), agency.due("a", &[]));
-    assert_eq!(agency.work("b", &[]), 2, "the database and the collection");
+    assert_eq!(agency.report("b", &[]), 2, "the database and the collection");
     assert_eq!(agency.json("/arango/Current/Collections/shop"), json!({}));
     assert!(first.iter().chain(&second).all(|late| !agency.run(late)));
 }

@@ -82,15 +82,23 @@ impl Shard {
                 Some(())
             }
             Step::Copy { part, .. } => {
-                let (_, staged) = following.staged.as_mut().filter(|(own, _)| *own == message.session)?;
+                let (_, staged) = following
+                    .staged
+                    .as_mut()
+                    .filter(|(session, _)| *session == message.session)?;
                 staged.documents.extend(part.documents);
                 Some(())
             }
             Step::Join(rest) => {
-                let (_, mut copy) = following.staged.take_if(|(own, _)| *own == message.session)?;
+                let (_, mut copy) = following.staged.take_if(|(session, _)| *session == message.session)?;
                 copy.documents.extend(rest.documents);
                 following.session = Some(message.session);
-                self.store(ReplicaChange::Replace(Arc::new(copy)), true).await.ok()
+
+                // the leader counts this follower as in sync from now on, so the copy has to survive a crash
+                let wait_for_sync = true;
+                self.store(ReplicaChange::Replace(Arc::new(copy)), wait_for_sync)
+                    .await
+                    .ok()
             }
             Step::Write {
                 change,

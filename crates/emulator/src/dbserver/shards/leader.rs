@@ -115,18 +115,16 @@ impl Shard {
         // Current has the last word: another server may have led unnoticed, or a repair has removed a follower
         let in_sync = self.listed(&tree, "servers");
         match role {
-            Role::Leader(own) if own.reported_at.is_none_or(|reported| reported > index) => {}
-            Role::Leader(own) if in_sync.first() == Some(self.me()) => {
-                own.followers.retain(|id, _| in_sync.contains(id));
+            Role::Leader(leadership) if leadership.reported_at.is_none_or(|reported| reported > index) => {}
+            Role::Leader(leadership) if in_sync.first() == Some(self.me()) => {
+                leadership.followers.retain(|id, _| in_sync.contains(id));
             }
             _ => {
-                let former_candidates = self.listed(&tree, "failoverCandidates");
-                let followers = BTreeMap::new();
                 *role = Role::Leader(Leadership {
                     since: index,
                     began_at: Instant::now(),
-                    followers,
-                    former_candidates,
+                    followers: BTreeMap::new(),
+                    former_candidates: self.listed(&tree, "failoverCandidates"),
                     reported_at: None,
                 });
             }
@@ -139,10 +137,11 @@ impl Shard {
     }
 
     fn check_write_concern(&self, leadership: &Leadership, operation: &Operation) -> Result<(), Refusal> {
-        let (tree, collection) = (self.tree(), self.name.planned_collection());
-        let property = |name| tree.number(&format!("{collection}/{name}"));
-        let required = property("writeConcern")
-            .or_else(|| property("minReplicationFactor"))
+        let tree = self.tree();
+        let collection = self.name.planned_collection();
+        let required = tree
+            .number(&format!("{collection}/writeConcern"))
+            .or_else(|| tree.number(&format!("{collection}/minReplicationFactor")))
             .unwrap_or(1);
         let in_sync = 1 + leadership.followers.len() as u64;
         if in_sync >= required {
@@ -178,15 +177,37 @@ impl Shard {
         operation: &Operation,
         change: Option<Change>,
     ) -> Result<(), Refusal> {
-        let (change, wait_for_sync) = (change.map(Arc::new), operation.waits_for_sync());
+        let change = change.map(Arc::new);
+        if let Some(change) = &change {
+            self.replicate(leadership, operation, change).await?;
+        }
 
+        // also without a change: it may be a repeated write, which only some of the former candidates have
+        leadership.former_candidates.clear();
+        self.report(leadership).await.ok_or(Refusal::NotLeader)?;
+
+        match change {
+            Some(change) => {
+                self.store(ReplicaChange::Apply(change), operation.waits_for_sync())
+                    .await
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Sends a change to all followers in sync, and drops those that do not confirm it.
+    async fn replicate(
+        self: &Arc<Self>,
+        leadership: &mut Leadership,
+        operation: &Operation,
+        change: &Arc<Change>,
+    ) -> Result<(), Refusal> {
         let mut confirmations = JoinSet::new();
-        for (change, (id, &follower)) in change.iter().cycle().zip(&leadership.followers) {
-            let failure_point = operation.failure_point().map(Arc::from);
+        for (id, &follower) in &leadership.followers {
             let step = Step::Write {
                 change: Arc::clone(change),
-                failure_point,
-                wait_for_sync,
+                failure_point: operation.failure_point().map(Arc::from),
+                wait_for_sync: operation.waits_for_sync(),
             };
             let (shard, id) = (Arc::clone(self), id.clone());
             environment::spawn_in(&mut confirmations, async move {
@@ -201,15 +222,7 @@ impl Shard {
                 self.wake();
             }
         }
-
-        // also without a change: it may be a repeated write, which only some of the former candidates have
-        leadership.former_candidates.clear();
-        self.report(leadership).await.ok_or(Refusal::NotLeader)?;
-
-        match change {
-            Some(change) => self.store(ReplicaChange::Apply(change), wait_for_sync).await,
-            None => Ok(()),
-        }
+        Ok(())
     }
 
     /// Sends a message; `None` unless the follower accepts it. A silent one is waited for until it is lost or no longer
@@ -217,12 +230,11 @@ impl Shard {
     async fn send(&self, id: &ServerId, follower: Follower, step: Step) -> Option<()> {
         let member = &self.context.member;
         let (index, tree) = (member.view.index(), self.tree());
-        let (to, shard, leader) = (id.clone(), self.name.clone(), self.me().clone());
         let message = LeaderMessage {
-            to,
-            shard,
+            to: id.clone(),
+            shard: self.name.clone(),
             index,
-            leader,
+            leader: self.me().clone(),
             session: follower.session,
             step,
         };
@@ -231,13 +243,14 @@ impl Shard {
         let response = member
             .peers
             .send_json(endpoint, Method::POST, MESSAGE_PATH, Some(&message), FOLLOWER_TIMEOUT);
-        let is_pointless = |tree: &Tree| {
+        let abandoned = member.view.wait_until(|tree| {
             let placement = self.placement(tree);
             follower.is_lost(tree, id) || !placement.has(id) || !placement.is_led_by(self.me())
-        };
+        });
+
         tokio::select! {
             biased;
-            () = member.view.wait_until(is_pointless) => None,
+            () = abandoned => None,
             response = response => matches!(response, Ok((StatusCode::OK, Json::Bool(true)))).then_some(()),
         }
     }
@@ -252,7 +265,8 @@ impl Shard {
                 return None;
             }
 
-            let (entry, path) = (self.entry(leadership, &placement, &tree), self.name.current());
+            let entry = self.entry(leadership, &placement, &tree);
+            let path = self.name.current();
             let is_certain = leadership.reported_at.is_some_and(|reported| reported <= index);
             if is_certain && tree.get(&path).map(Json::from).as_ref() == Some(&entry) {
                 return Some(());
@@ -264,6 +278,8 @@ impl Shard {
             let report = report
                 .when_equal(&*planned, tree.get(&planned))
                 .when_unchanged(&*path, tree.get(&path));
+
+            // the write may be applied even if its response is lost
             leadership.reported_at = None;
             if let Ok(AgencyOutcome::Applied { index }) = member.agency.write(report).await {
                 leadership.reported_at = Some(index);
@@ -283,6 +299,7 @@ impl Shard {
 
         let mut servers: Vec<String> = all.clone().filter(is_in_sync).map(ToString::to_string).collect();
         if placement.is_resigning {
+            // the prefix confirms that this leader has resigned
             servers[0].insert(0, '_');
         }
 
@@ -329,15 +346,8 @@ impl Shard {
 
         for (number, part) in copy_parts(&copied).into_iter().enumerate() {
             let duration = COPY_TIME_PER_DOCUMENT * part.documents.len() as u32;
-            self.send(
-                id,
-                follower,
-                Step::Copy {
-                    is_first: number == 0,
-                    part,
-                },
-            )
-            .await?;
+            let is_first = number == 0;
+            self.send(id, follower, Step::Copy { is_first, part }).await?;
             tokio::time::sleep(duration).await;
         }
 
@@ -355,7 +365,11 @@ impl Shard {
 
 /// Cuts the documents of a shard into messages. An empty shard has one, too.
 fn copy_parts(documents: &Object) -> Vec<Change> {
-    let (mut parts, mut part, mut text) = (Vec::new(), Change::default(), Vec::new());
+    let mut parts = Vec::new();
+    let mut part = Change::default();
+    // the JSON of `part`, only to measure it
+    let mut text = Vec::new();
+
     for (key, document) in documents.iter() {
         if part.documents.len() >= COPY_PART_DOCUMENTS || text.len() >= COPY_PART_BYTES {
             parts.push(std::mem::take(&mut part));

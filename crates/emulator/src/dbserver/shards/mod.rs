@@ -7,6 +7,8 @@
 //! * `follower`: the messages of a leader, and what a follower does with them
 //! * `leader`: writes, dropping followers, and copying the shard to them
 //! * `shard`: one shard on this server, and its task
+//!
+//! Begin with `shard`; `leader` and `follower` continue its `impl`, each with the state of its role.
 
 mod follower;
 mod leader;
@@ -17,30 +19,31 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_model::tree::changed_database_entries;
 use agencysh_model::{Tree, paths};
-pub(super) use follower::{LeaderMessage, MESSAGE_PATH};
-use shard::{Context, Placement, Shard};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use self::shard::{Context, Placement, Shard};
 use super::store::{ShardStore, StoreError};
 use crate::documents::ShardName;
 use crate::member::{Member, MemberTiming};
 use crate::{environment, lock};
 
+pub(super) use follower::{LeaderMessage, MESSAGE_PATH};
+
 /// A change below these paths may concern any shard.
-const SERVER_PATHS: [&str; 2] = ["/arango/Supervision/Health", "/arango/Current/ServersKnown"];
+const SERVER_PATHS: [&str; 2] = [paths::HEALTH, paths::KNOWN_SERVERS];
 
 /// All shards that are planned for this server, or of which it has a copy.
 pub(super) struct Shards {
     context: Arc<Context>,
     /// The errors of the store; taken by [`Self::run`].
     failures: Mutex<Option<mpsc::UnboundedReceiver<StoreError>>>,
-    known: Mutex<Known>,
+    known: Mutex<KnownShards>,
 }
 
 #[derive(Default)]
-struct Known {
+struct KnownShards {
     /// The agency's tree at the last update.
     tree: Tree,
     /// Each with its task, which ends when its collection has been dropped.
@@ -69,7 +72,7 @@ impl Shards {
         let Some(mut failures) = lock(&self.failures).take() else {
             return Ok(());
         };
-        let (view, interval) = (&self.context.member.view, self.context.timing.refresh_interval);
+        let view = &self.context.member.view;
         let mut changes = view.changes();
 
         // before the first poll, every collection would seem to be dropped
@@ -81,7 +84,7 @@ impl Shards {
                 biased;
                 Some(error) = failures.recv() => return Err(error),
                 () = tokio::time::sleep_until(next_refresh) => {
-                    next_refresh = Instant::now() + interval;
+                    next_refresh = Instant::now() + self.context.timing.refresh_interval;
                     self.refresh();
                 }
                 _ = changes.changed() => self.update(&mut lock(&self.known)),
@@ -97,11 +100,11 @@ impl Shards {
     }
 
     /// Starts the shards that are newly planned for this server, and wakes those that a change may concern.
-    fn update(&self, known: &mut Known) {
+    fn update(&self, known: &mut KnownShards) {
         let tree = self.context.member.view.tree();
         let before = std::mem::replace(&mut known.tree, tree.clone());
 
-        let changed = ["/arango/Plan/Collections", "/arango/Current/Collections"].into_iter();
+        let changed = [paths::PLAN_COLLECTIONS, paths::CURRENT_COLLECTIONS].into_iter();
         for (database, collection) in changed.flat_map(|path| changed_database_entries(&before, &tree, path)) {
             let name = |shard: &str| ShardName {
                 database: database.clone(),
@@ -115,6 +118,7 @@ impl Shards {
                 }
             }
 
+            // the shards of a collection are adjacent in the map, and the empty name sorts before all of them
             let own = known.shards.range(name("")..);
             let own = own.take_while(|(name, _)| name.database == database && name.collection == collection);
             own.for_each(|(_, (shard, _))| shard.wake());
@@ -130,6 +134,7 @@ impl Shards {
         let mut known = lock(&self.known);
         known.shards.retain(|_, (_, task)| task.try_join_next().is_none());
 
+        // compared with an empty tree, everything counts as changed
         known.tree = Tree::default();
         self.update(&mut known);
         for name in self.context.store.names() {
@@ -139,7 +144,7 @@ impl Shards {
     }
 
     /// Starts a shard unless it is known.
-    fn start(&self, known: &mut Known, name: ShardName) {
+    fn start(&self, known: &mut KnownShards, name: ShardName) {
         known.shards.entry(name.clone()).or_insert_with(|| {
             let shard = Arc::new(Shard::new(name, Arc::clone(&self.context)));
             let mut task = JoinSet::new();

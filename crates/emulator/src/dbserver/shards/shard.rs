@@ -115,11 +115,10 @@ impl Shard {
 
     /// The copy, unless this server neither has one nor should have one.
     pub(in crate::dbserver) fn copy(&self) -> Option<Replica> {
-        let is_planned = || self.placement(&self.tree()).has(self.me());
-        self.context
-            .store
-            .get(&self.name)
-            .or_else(|| is_planned().then(Replica::default))
+        self.context.store.get(&self.name).or_else(|| {
+            let is_planned = self.placement(&self.tree()).has(self.me());
+            is_planned.then(Replica::default)
+        })
     }
 
     /// Changes the copy. The caller holds the role.
@@ -129,6 +128,7 @@ impl Shard {
             change,
         };
         self.context.store.write(vec![record], sync).await.map_err(|error| {
+            // without a receiver, the server is ending anyway
             let _ = self.context.failures.send(error);
             Refusal::NotLeader
         })
@@ -141,7 +141,9 @@ impl Shard {
 
     /// Keeps the shard as planned, until its collection has been dropped.
     pub(super) async fn run(self: Arc<Self>) {
-        let (mut copies, mut catching_up) = (JoinSet::new(), BTreeSet::new());
+        let mut copies = JoinSet::new();
+        let mut catching_up = BTreeSet::new();
+
         loop {
             let exists = self.tree().has(&self.name.planned_collection());
             self.delete_unneeded_copy().await;
@@ -184,6 +186,7 @@ impl Shard {
 
         *role = Role::default();
         if self.context.store.get(&self.name).is_some() {
+            // `store` has passed an error on, which ends the server
             let _ = self.store(ReplicaChange::Delete, false).await;
         }
     }

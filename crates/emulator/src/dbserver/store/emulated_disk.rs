@@ -1,4 +1,7 @@
 //! A DB-server's part of an [`EmulatedDisk`](crate::environment::EmulatedDisk).
+//!
+//! It keeps records, not the bytes of a journal. Unlike an agent's part it has a cache, as writes without `waitForSync`
+//! are confirmed before they are durable.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};

@@ -1,4 +1,6 @@
 //! Stores the replicated logs or the shards of a server: in memory, on an emulated disk or in a journal.
+//!
+//! Begin with `contents`, which says what is stored.
 
 mod contents;
 mod emulated_disk;
@@ -10,16 +12,27 @@ mod tests;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use contents::{Contents, Stored};
-pub(crate) use contents::{LogRecord, ReplicaChange, ShardRecord};
-use emulated_disk::Disk;
-use journal::Journal;
-pub(crate) use journal::StoreError;
-
+use self::contents::{Contents, Stored};
+use self::emulated_disk::Disk;
+use self::journal::Journal;
 use super::log::persistent_state::PersistentState;
 use crate::documents::Replica;
 use crate::tasks::run_blocking;
+use crate::wal::DataDirectoryError;
 use crate::{environment, lock};
+
+pub(crate) use contents::{LogRecord, ReplicaChange, ShardRecord};
+
+/// Error of a store with a journal.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum StoreError {
+    /// The message names the file and suggests a fix.
+    #[error(transparent)]
+    Disk(#[from] DataDirectoryError),
+    /// The thread that writes has panicked.
+    #[error("cannot write the journal: the writer has stopped")]
+    WriterStopped,
+}
 
 /// Result of this module's functions, by default with [`StoreError`].
 type Result<T, E = StoreError> = std::result::Result<T, E>;

@@ -1,3 +1,5 @@
+//! The journal of replicated logs: restarts, damage and rewriting.
+
 use std::fs;
 
 use agencysh_model::LogName;
@@ -21,7 +23,15 @@ fn append(log: u64, indices: std::ops::RangeInclusive<u64>) -> LogRecord {
     }
 }
 
-async fn written(directory: &Path, records: Vec<LogRecord>) {
+fn removal(log: u64) -> LogRecord {
+    LogRecord {
+        log: name(log),
+        changes: None,
+    }
+}
+
+/// Opens the store, writes the records one by one, and closes it.
+async fn write_records(directory: &Path, records: Vec<LogRecord>) {
     let store = LogStore::on_disk(directory).unwrap();
     for record in records {
         store.write(vec![record], false).await.unwrap();
@@ -36,11 +46,9 @@ fn last(store: &LogStore, log: u64) -> Option<u64> {
 async fn written_records_are_restored_after_a_restart() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
-    written(path, vec![append(1, 1..=3), append(2, 1..=9), append(1, 4..=4)]).await;
-    let gone = LogRecord {
-        log: name(1),
-        changes: None,
-    };
+    write_records(path, vec![append(1, 1..=3), append(2, 1..=9), append(1, 4..=4)]).await;
+    assert_eq!(last(&LogStore::on_disk(path).unwrap(), 1), Some(4));
+
     let cut = vec![
         LogChange::Truncate(8),
         LogChange::Compact(5),
@@ -50,8 +58,7 @@ async fn written_records_are_restored_after_a_restart() {
         log: name(2),
         changes: Some(cut),
     };
-    assert_eq!(last(&LogStore::on_disk(path).unwrap(), 1), Some(4));
-    written(path, vec![gone, cut, append(3, 1..=1)]).await;
+    write_records(path, vec![removal(1), cut, append(3, 1..=1)]).await;
     let store = LogStore::on_disk(path).unwrap();
     assert_eq!(store.names(), [name(2), name(3)]);
 
@@ -72,7 +79,11 @@ async fn a_directory_is_locked_by_one_store() {
     let directory = tempfile::tempdir().unwrap();
     let store = LogStore::on_disk(directory.path()).unwrap();
     let error = LogStore::on_disk(directory.path()).unwrap_err();
-    assert!(matches!(error, StoreError::Lock(_)), "{error}");
+    assert!(
+        matches!(error, StoreError::Disk(DataDirectoryError::Lock(_))),
+        "{error}"
+    );
+
     drop(store);
     LogStore::on_disk(directory.path()).unwrap();
 }
@@ -80,10 +91,10 @@ async fn a_directory_is_locked_by_one_store() {
 #[tokio::test]
 async fn a_torn_record_at_the_end_is_truncated() {
     let directory = tempfile::tempdir().unwrap();
-    written(directory.path(), vec![append(1, 1..=2)]).await;
+    write_records(directory.path(), vec![append(1, 1..=2)]).await;
     let path = directory.path().join("replicated-logs.journal");
     let before = fs::read(&path).unwrap().len();
-    written(directory.path(), vec![append(1, 3..=3)]).await;
+    write_records(directory.path(), vec![append(1, 3..=3)]).await;
     let whole = fs::read(&path).unwrap();
 
     for end in before..whole.len() {
@@ -105,7 +116,7 @@ async fn a_torn_record_at_the_end_is_truncated() {
 #[tokio::test]
 async fn a_damaged_journal_is_rejected_with_a_suggested_fix() {
     let directory = tempfile::tempdir().unwrap();
-    written(directory.path(), vec![append(1, 1..=1), append(1, 2..=2)]).await;
+    write_records(directory.path(), vec![append(1, 1..=1), append(1, 2..=2)]).await;
     let path = directory.path().join("replicated-logs.journal");
     let whole = fs::read(&path).unwrap();
 
@@ -114,14 +125,14 @@ async fn a_damaged_journal_is_rejected_with_a_suggested_fix() {
         bad[bit / 8] ^= 1 << (bit % 8);
         fs::write(&path, &bad).unwrap();
         match LogStore::on_disk(directory.path()) {
-            Err(error @ StoreError::Damaged { .. }) => {
+            Err(error @ StoreError::Disk(DataDirectoryError::Damaged { .. })) => {
                 let text = error.to_string();
                 assert!(text.contains("replicated-logs.journal") && text.contains("restore"));
             }
-            // If a byte of the last record becomes zero, it looks incomplete.
+            // Only in the padding between frames, and nothing is lost.
             Ok(store) => {
-                assert_eq!(bad[bit / 8], 0, "bit {bit}");
-                assert_eq!(last(&store, 1), Some(1), "bit {bit}");
+                assert_eq!(whole[bit / 8], 0, "bit {bit}");
+                assert_eq!(last(&store, 1), Some(2), "bit {bit}");
             }
             Err(other) => panic!("bit {bit}: {other}"),
         }
@@ -137,11 +148,7 @@ async fn a_journal_with_mostly_obsolete_records_is_rewritten() {
 
     let mut longest = 0;
     for round in 0..40 {
-        let gone = LogRecord {
-            log: name(1),
-            changes: None,
-        };
-        store.write(vec![gone, append(1, 1..=3000)], false).await.unwrap();
+        store.write(vec![removal(1), append(1, 1..=3000)], false).await.unwrap();
         longest = longest.max(fs::metadata(&path).unwrap().len());
         assert!(longest < 6 << 20, "round {round}: {longest}");
     }

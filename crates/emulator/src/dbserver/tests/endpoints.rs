@@ -1,44 +1,24 @@
 //! HTTP API of replicated logs.
 
-use std::time::Duration;
-
 use axum::http::{Method, StatusCode};
 use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
-use super::{DbServerCluster, is_operational, plan};
+use super::{ABC, DbServerCluster, plan};
 use crate::environment::{Environment, simulate};
 use crate::member::MemberTiming;
 
-const ABC: [&str; 3] = ["PRMR-a", "PRMR-b", "PRMR-c"];
-
-impl DbServerCluster {
-    /// Waits until a server has dropped a log.
-    pub(super) async fn wait_until_dropped(&self, server: &str, id: u64) {
-        let end = Instant::now() + super::TEST_TIMEOUT;
-        loop {
-            let (status, body) = self.get(server, &format!("/_api/log/{id}/local-status")).await;
-            if status == StatusCode::NOT_FOUND {
-                assert_eq!(body["errorNum"], 1418);
-                return;
-            }
-            assert!(Instant::now() < end, "{server} keeps the log: {body}");
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-    }
-
-    async fn post(&self, server: &str, path: &str, body: Json) -> (StatusCode, Json) {
-        self.send(server, Method::POST, path, Some(&body)).await
-    }
+/// The indices of the entries in a response.
+fn indices(body: &Json) -> Vec<u64> {
+    let entries = body["result"].as_array().unwrap().iter();
+    entries.map(|entry| entry["logIndex"].as_u64().unwrap()).collect()
 }
 
 /// A cluster with log 1, of which PRMR-a is the leader.
 async fn with_log(environment: Environment) -> DbServerCluster {
     let cluster = DbServerCluster::start(environment, &ABC).await;
     cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-    cluster
-        .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
-        .await;
+    cluster.wait_until_operational(1, 1, 1, &ABC).await;
     cluster
 }
 
@@ -80,10 +60,6 @@ fn s57_s58_entries_are_added_and_read() {
             .await;
         assert_eq!((status, &body["result"]["index"]), (StatusCode::CREATED, &json!(6)));
 
-        let indices = |body: &Json| -> Vec<u64> {
-            let entries = body["result"].as_array().unwrap().iter();
-            entries.map(|entry| entry["logIndex"].as_u64().unwrap()).collect()
-        };
         for (query, expected) in [
             ("head?limit=2", vec![1, 2]),
             ("tail?limit=2", vec![5, 6]),
@@ -111,10 +87,8 @@ fn c4_12_a_poll_waits_for_a_commit() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         let polling = cluster.get("PRMR-a", "/_api/log/1/poll?first=2");
-        let inserting = async {
-            // Polling waits for this insert.
-            cluster.post("PRMR-a", "/_api/log/1/insert", json!("x")).await
-        };
+        let inserting = cluster.post("PRMR-a", "/_api/log/1/insert", json!("x"));
+
         let ((_, polled), (status, _)) = tokio::join!(polling, inserting);
         assert_eq!(
             (status, &polled["result"][0]["payload"]),
@@ -144,10 +118,8 @@ fn c4_12_a_poll_returns_the_requested_number_of_entries_from_its_first_index() {
             ("poll?first=3&limit=18446744073709551615", 3, 10),
         ] {
             let (status, body) = cluster.get("PRMR-a", &format!("/_api/log/1/{query}")).await;
-            let entries = body["result"].as_array().unwrap().iter();
-            let indices: Vec<u64> = entries.map(|entry| entry["logIndex"].as_u64().unwrap()).collect();
             assert_eq!(status, StatusCode::OK, "{query}");
-            assert_eq!(indices, (first..=last).collect::<Vec<u64>>(), "{query}");
+            assert_eq!(indices(&body), (first..=last).collect::<Vec<u64>>(), "{query}");
         }
     });
 }
@@ -177,7 +149,7 @@ fn c4_12_waiting_for_a_commit_times_out() {
 #[test]
 fn c4_12_released_entries_are_compacted_on_all_servers() {
     simulate(async |environment| {
-        let cluster = with_log(environment).await;
+        let mut cluster = with_log(environment).await;
         cluster
             .post("PRMR-a", "/_api/log/1/multi-insert", json!([1, 2, 3]))
             .await;
@@ -201,12 +173,9 @@ fn c4_12_released_entries_are_compacted_on_all_servers() {
 
         // A new participant needs the compacted entries.
         let four = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"];
-        let mut cluster = cluster;
         cluster.launch("PRMR-d").await;
         cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 2, &four)).await;
-        cluster
-            .wait_until("the newcomer", |t| is_operational(t, 1, 1, 2, &four))
-            .await;
+        cluster.wait_until_operational(1, 1, 2, &four).await;
         let (_, body) = cluster.get("PRMR-d", "/_api/log/1/local-status").await;
         assert_eq!(body["result"]["local"]["firstIndex"], 4);
         assert_eq!(body["result"]["snapshotAvailable"], true);
@@ -251,9 +220,10 @@ fn c5_2_local_status_of_leader_and_follower() {
         }
 
         let (_, all) = cluster.get("PRMR-b", "/_api/log").await;
-        let (_, one) = cluster.get("PRMR-b", "/_api/log/1/local-status").await;
-        assert_eq!(all["result"]["1"], one["result"]);
-        let follower = &one["result"];
+        let (_, single) = cluster.get("PRMR-b", "/_api/log/1/local-status").await;
+        assert_eq!(all["result"]["1"], single["result"]);
+
+        let follower = &single["result"];
         assert_eq!(
             (&follower["role"], &follower["snapshotAvailable"]),
             (&json!("follower"), &json!(true))
@@ -269,9 +239,8 @@ fn s39_with_wait_for_sync_all_is_on_disk() {
         let mut synced = plan(1, 1, Some(("PRMR-a", 1)), 2, &ABC);
         synced["participantsConfig"]["config"]["waitForSync"] = json!(true);
         cluster.plan(1, synced).await;
-        cluster
-            .wait_until("generation 2", |t| is_operational(t, 1, 1, 2, &ABC))
-            .await;
+        cluster.wait_until_operational(1, 1, 2, &ABC).await;
+
         cluster.post("PRMR-a", "/_api/log/1/insert", json!(1)).await;
         let (_, body) = cluster.get("PRMR-a", "/_api/log/1").await;
         let local = &body["result"]["local"];
@@ -322,9 +291,7 @@ fn s59_inserts_fail_without_a_leader() {
         cluster.resume("PRMR-b");
         cluster.resume("PRMR-c");
         cluster.plan(1, plan(1, 3, Some(("PRMR-a", 1)), 2, &ABC)).await;
-        cluster
-            .wait_until("leadership", |t| is_operational(t, 1, 3, 2, &ABC))
-            .await;
+        cluster.wait_until_operational(1, 3, 2, &ABC).await;
         let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/2").await;
         assert_eq!(body["result"]["payload"], "kept");
     });
@@ -334,12 +301,10 @@ fn s59_inserts_fail_without_a_leader() {
 fn c4_12_rejected_requests() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
-        let mut other = plan(2, 1, Some(("PRMR-a", 1)), 1, &ABC);
-        other["properties"]["implementation"]["type"] = json!("document");
-        cluster.plan(2, other).await;
-        cluster
-            .wait_until("leadership", |t| is_operational(t, 2, 1, 1, &ABC))
-            .await;
+        let mut document_log = plan(2, 1, Some(("PRMR-a", 1)), 1, &ABC);
+        document_log["properties"]["implementation"]["type"] = json!("document");
+        cluster.plan(2, document_log).await;
+        cluster.wait_until_operational(2, 1, 1, &ABC).await;
         let deep = (0..190).fold(json!(1), |inside, _| json!([inside]));
         let big = Json::String("x".repeat(9 << 20));
 

@@ -2,25 +2,36 @@
 
 use std::time::Duration;
 
-use agencysh_model::{Transaction, paths};
-use serde_json::json;
+use agencysh_model::{Transaction, Tree, paths};
+use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
-use super::{DATABASE, DbServerCluster, current, is_operational, plan};
+use super::{ABC, DATABASE, DbServerCluster, current, is_operational, plan};
 use crate::dbserver::LogStore;
 use crate::environment::simulate;
 use crate::member::MemberTiming;
 
-const ABC: [&str; 3] = ["PRMR-a", "PRMR-b", "PRMR-c"];
+/// Returns whether log 1 is operational, and reboot id 2 of `server` is reported and safe.
+fn is_safe_after_reboot(tree: &Tree, server: &str) -> bool {
+    let current = current(tree, 1);
+    current["safeRebootIds"][server] == 2
+        && current["localStatus"][server]["rebootId"] == 2
+        && is_operational(tree, 1, 1, 1, &ABC)
+}
+
+/// The Plan of a log of which PRMR-a is the leader.
+fn plan_with_write_concern(id: u64, term: u64, generation: u64, write_concern: u64) -> Json {
+    let mut plan = plan(id, term, Some(("PRMR-a", 1)), generation, &ABC);
+    plan["participantsConfig"]["config"]["effectiveWriteConcern"] = json!(write_concern);
+    plan
+}
 
 #[test]
 fn s10_a_log_that_only_the_plan_has_is_led_and_forgotten() {
     simulate(async |environment| {
         let cluster = DbServerCluster::start(environment, &ABC).await;
         cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
-        let tree = cluster
-            .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
-            .await;
+        let tree = cluster.wait_until_operational(1, 1, 1, &ABC).await;
         let current = current(&tree, 1);
         assert_eq!(current["leader"]["serverId"], "PRMR-b");
         assert_eq!(current["safeRebootIds"], json!({"PRMR-a": 1, "PRMR-b": 1, "PRMR-c": 1}));
@@ -34,11 +45,10 @@ fn s10_a_log_that_only_the_plan_has_is_led_and_forgotten() {
 
         // A new generation, then a term with another leader.
         cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 2, &ABC)).await;
-        cluster
-            .wait_until("generation 2", |t| is_operational(t, 1, 1, 2, &ABC))
-            .await;
+        cluster.wait_until_operational(1, 1, 2, &ABC).await;
         cluster.plan(1, plan(1, 5, Some(("PRMR-c", 1)), 2, &ABC)).await;
-        cluster.wait_until("term 5", |t| is_operational(t, 1, 5, 2, &ABC)).await;
+        cluster.wait_until_operational(1, 5, 2, &ABC).await;
+
         let path = paths::plan_log(DATABASE, "1");
         cluster
             .write(Transaction::new().delete(path).increment(paths::PLAN_VERSION))
@@ -65,9 +75,7 @@ fn s10_a_log_without_a_leader_stays_connecting_until_it_gets_one_in_another_term
         assert!(current(&cluster.tree().await, 1).get("leader").is_none());
 
         cluster.plan(1, plan(1, 2, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster
-            .wait_until("leadership", |t| is_operational(t, 1, 2, 1, &ABC))
-            .await;
+        cluster.wait_until_operational(1, 2, 1, &ABC).await;
     });
 }
 
@@ -76,18 +84,13 @@ fn s22_a_follower_that_restarts_becomes_safe_again() {
     simulate(async |environment| {
         let mut cluster = DbServerCluster::start(environment, &ABC).await;
         cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster
-            .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
-            .await;
+        cluster.wait_until_operational(1, 1, 1, &ABC).await;
+
         cluster.kill("PRMR-c").await;
         cluster.launch("PRMR-c").await;
-        let is_safe = |tree: &agencysh_model::Tree| {
-            let current = current(tree, 1);
-            current["safeRebootIds"]["PRMR-c"] == 2
-                && current["localStatus"]["PRMR-c"]["rebootId"] == 2
-                && is_operational(tree, 1, 1, 1, &ABC)
-        };
-        let tree = cluster.wait_until("safety", is_safe).await;
+        let tree = cluster
+            .wait_until("safety", |tree| is_safe_after_reboot(tree, "PRMR-c"))
+            .await;
         assert_eq!(
             current(&tree, 1)["leader"]["committedParticipantsConfig"]["generation"],
             1
@@ -97,12 +100,7 @@ fn s22_a_follower_that_restarts_becomes_safe_again() {
         let bump = Transaction::new().increment(paths::reboot_id("PRMR-b"));
         cluster.write(bump).await;
         cluster
-            .wait_until("the new number", |tree| {
-                let current = current(tree, 1);
-                current["safeRebootIds"]["PRMR-b"] == 2
-                    && current["localStatus"]["PRMR-b"]["rebootId"] == 2
-                    && is_operational(tree, 1, 1, 1, &ABC)
-            })
+            .wait_until("the new reboot id", |tree| is_safe_after_reboot(tree, "PRMR-b"))
             .await;
     });
 }
@@ -112,9 +110,8 @@ fn s24_a_suspended_server_sends_nothing_until_it_is_resumed() {
     simulate(async |environment| {
         let cluster = DbServerCluster::start(environment, &ABC).await;
         cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster
-            .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
-            .await;
+        cluster.wait_until_operational(1, 1, 1, &ABC).await;
+
         cluster.suspend("PRMR-c");
         let mut forced = plan(1, 1, Some(("PRMR-a", 1)), 2, &ABC);
         forced["participantsConfig"]["participants"]["PRMR-c"]["forced"] = json!(true);
@@ -150,12 +147,9 @@ fn a_restarted_server_reports_the_spearheads_of_its_stored_logs() {
 
         cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
         cluster.plan(2, plan(2, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
-        cluster
-            .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
-            .await;
-        cluster
-            .wait_until("leadership", |t| is_operational(t, 2, 1, 1, &ABC))
-            .await;
+        cluster.wait_until_operational(1, 1, 1, &ABC).await;
+        cluster.wait_until_operational(2, 1, 1, &ABC).await;
+
         for id in ABC {
             cluster.kill(id).await;
         }
@@ -197,6 +191,13 @@ fn invalid_values_in_the_tree_do_not_affect_other_logs() {
             "6": {"id": 6, "currentTerm": {"term": -1}}, "18446744073709551615":
                 plan(u64::MAX, u64::MAX, Some(("PRMR-a", 1)), u64::MAX, &ABC),
         });
+        let collections = json!({
+            DATABASE: {"1": 1, "2": {"shards": 1, "groupId": 3, "shardsR2": [1, "s2", {}]}},
+            "text": "x",
+        });
+        let groups = json!({DATABASE: {"3": {"shardSheaves": [{"replicatedLog": 6}, {"replicatedLog": "x"}, 1]}}});
+        let current_logs = json!({DATABASE: {"7": {"localStatus": 1, "leader": "x", "safeRebootIds": [1]}, "y": 1}});
+
         let write = Transaction::new()
             .set(format!("/arango/Plan/ReplicatedLogs/{DATABASE}"), logs)
             .set("/arango/Plan/ReplicatedLogs/other", json!([1]))
@@ -205,61 +206,38 @@ fn invalid_values_in_the_tree_do_not_affect_other_logs() {
                 json!({"id": {}, "replicationVersion": 2}),
             )
             .set("/arango/Plan/Databases/text", "x")
-            .set(
-                "/arango/Plan/Collections",
-                json!({DATABASE: {"1": 1, "2": {"shards": 1,
-            "groupId": 3, "shardsR2": [1, "s2", {}]}}, "text": "x"}),
-            )
-            .set(
-                "/arango/Plan/CollectionGroups",
-                json!({DATABASE: {"3": {"shardSheaves":
-            [{"replicatedLog": 6}, {"replicatedLog": "x"}, 1]}}}),
-            )
-            .set(
-                "/arango/Current/ReplicatedLogs",
-                json!({DATABASE: {"7": {"localStatus": 1,
-            "leader": "x", "safeRebootIds": [1]}, "y": 1}}),
-            )
+            .set("/arango/Plan/Collections", collections)
+            .set("/arango/Plan/CollectionGroups", groups)
+            .set("/arango/Current/ReplicatedLogs", current_logs)
             .set("/arango/Current/ServersKnown/PRMR-z", "x")
             .set("/arango/Current/Databases", json!({DATABASE: 1, "gone": "x"}));
         cluster.write(write).await;
 
         cluster.plan(7, plan(7, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster
-            .wait_until("leadership", |t| is_operational(t, 7, 1, 1, &ABC))
-            .await;
+        cluster.wait_until_operational(7, 1, 1, &ABC).await;
     });
 }
 
 #[test]
 fn c5_1_absurd_numbers_are_numbers_like_others() {
     simulate(async |environment| {
-        let cluster = DbServerCluster::start(environment, &ABC).await;
         const MAX: u64 = u64::MAX;
-        let with = |id, term, generation, write_concern: u64| {
-            let mut plan = plan(id, term, Some(("PRMR-a", 1)), generation, &ABC);
-            plan["participantsConfig"]["config"]["effectiveWriteConcern"] = json!(write_concern);
-            plan
-        };
-        cluster.plan(MAX, with(MAX, MAX, MAX, 3)).await;
-        cluster.plan(1, with(1, 0, 0, 0)).await;
-        cluster.plan(2, with(2, 1, 1, MAX)).await;
-        cluster
-            .wait_until("the largest", |t| is_operational(t, MAX, MAX, MAX, &ABC))
-            .await;
-        cluster
-            .wait_until("the smallest", |t| is_operational(t, 1, 0, 0, &ABC))
-            .await;
+
+        let cluster = DbServerCluster::start(environment, &ABC).await;
+        cluster.plan(MAX, plan_with_write_concern(MAX, MAX, MAX, 3)).await;
+        cluster.plan(1, plan_with_write_concern(1, 0, 0, 0)).await;
+        cluster.plan(2, plan_with_write_concern(2, 1, 1, MAX)).await;
+        cluster.wait_until_operational(MAX, MAX, MAX, &ABC).await;
+        cluster.wait_until_operational(1, 0, 0, &ABC).await;
+
         let reason = json!({"reason": "FewerParticipantsThanWriteConcern",
-        "effectiveWriteConcern": MAX, "numParticipants": 3});
-        let is_reported = |t: &agencysh_model::Tree| current(t, 2)["leader"]["commitStatus"] == reason;
+            "effectiveWriteConcern": MAX, "numParticipants": 3});
+        let is_reported = |tree: &Tree| current(tree, 2)["leader"]["commitStatus"] == reason;
         cluster.wait_until("the reason", is_reported).await;
 
         cluster.plan(3, plan(3, 1, Some(("PRMR-b", 1)), 1, &[])).await;
         cluster.plan(3, plan(3, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
-        cluster
-            .wait_until("another one", |t| is_operational(t, 3, 1, 1, &ABC))
-            .await;
+        cluster.wait_until_operational(3, 1, 1, &ABC).await;
 
         // No report is repeated: after the last one, the version stays for several refreshes.
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -280,18 +258,14 @@ fn an_unresponsive_server_does_not_delay_others() {
             cluster.plan(id, plan(id, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
         }
         for id in 1..=20 {
-            cluster
-                .wait_until("leadership", |t| is_operational(t, id, 1, 1, &ABC[..2]))
-                .await;
+            cluster.wait_until_operational(id, 1, 1, &ABC[..2]).await;
         }
         // only the latencies of messages, and no timeout
         assert!(begun.elapsed() < Duration::from_millis(500), "{:?}", begun.elapsed());
 
         cluster.resume("PRMR-c");
         for id in 1..=20 {
-            cluster
-                .wait_until("the third one", |t| is_operational(t, id, 1, 1, &ABC))
-                .await;
+            cluster.wait_until_operational(id, 1, 1, &ABC).await;
         }
     });
 }

@@ -29,6 +29,12 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(300);
 /// Has replication version 2.
 const DATABASE: &str = "shop";
 
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+const MAX_BODY_BYTES: usize = 64 << 20;
+
+const ABC: [&str; 3] = ["PRMR-a", "PRMR-b", "PRMR-c"];
+
 struct RunningServer {
     endpoint: String,
     node: Arc<Node>,
@@ -85,14 +91,14 @@ impl DbServerCluster {
             environment::spawn(member.view.clone().poll_changes(client));
 
             let server = DbServer::new(member, store, Default::default(), MemberTiming::default());
-            let site = ListenerConfig {
+            let config = ListenerConfig {
                 handler: listener::handler(&server, serve),
                 is_peer: Arc::new(|_| true),
                 limits: ServerLimits::default(),
                 statistics: Arc::default(),
                 certificate: None,
             };
-            environment::spawn(listener::run(listener, site, CancellationToken::new()));
+            environment::spawn(listener::run(listener, config, CancellationToken::new()));
             server.run().await.unwrap();
         });
         self.servers.insert(id.to_owned(), RunningServer { endpoint, node });
@@ -112,13 +118,11 @@ impl DbServerCluster {
     }
 
     async fn write(&self, transaction: Transaction) {
-        let outcome = self
-            .client
-            .write(&[transaction.clone().into()])
-            .await
-            .unwrap()
-            .outcome(0);
-        assert!(matches!(outcome, Outcome::Applied { .. }), "{transaction:?}");
+        let response = self.client.write(std::slice::from_ref(&transaction)).await.unwrap();
+        assert!(
+            matches!(response.outcome(0), Outcome::Applied { .. }),
+            "{transaction:?}"
+        );
     }
 
     async fn tree(&self) -> Tree {
@@ -135,7 +139,28 @@ impl DbServerCluster {
             }
             let current = tree.get("/arango/Current").map(Json::from).unwrap_or_default();
             assert!(Instant::now() < end, "{description} never came: {current:#}");
-            tokio::time::sleep(Duration::from_millis(10)).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Waits until [`is_operational`] holds.
+    async fn wait_until_operational(&self, id: u64, term: u64, generation: u64, servers: &[&str]) -> Tree {
+        let description = format!("generation {generation} of log {id} in term {term}");
+        self.wait_until(&description, |tree| is_operational(tree, id, term, generation, servers))
+            .await
+    }
+
+    /// Waits until a server has dropped a log.
+    async fn wait_until_dropped(&self, server: &str, id: u64) {
+        let end = Instant::now() + TEST_TIMEOUT;
+        loop {
+            let (status, body) = self.get(server, &format!("/_api/log/{id}/local-status")).await;
+            if status == StatusCode::NOT_FOUND {
+                assert_eq!(body["errorNum"], 1418);
+                return;
+            }
+            assert!(Instant::now() < end, "{server} keeps the log: {body}");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -157,6 +182,10 @@ impl DbServerCluster {
 
     async fn get(&self, server: &str, path: &str) -> (StatusCode, Json) {
         self.send(server, Method::GET, path, None).await
+    }
+
+    async fn post(&self, server: &str, path: &str, body: Json) -> (StatusCode, Json) {
+        self.send(server, Method::POST, path, Some(&body)).await
     }
 }
 
@@ -197,5 +226,5 @@ fn is_operational(tree: &Tree, id: u64, term: u64, generation: u64, servers: &[&
 
 /// Handles requests without authentication and async jobs.
 async fn serve(server: Arc<DbServer>, request: Request) -> Response {
-    service::respond(request, 64 << 20, |request| server.respond(request)).await
+    service::respond(request, MAX_BODY_BYTES, |request| server.respond(request)).await
 }

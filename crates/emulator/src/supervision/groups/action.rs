@@ -40,53 +40,69 @@ impl GroupAction {
         let target_group = paths::target_group(database, group.id);
         let plan_group = paths::plan_group(database, group.id);
         let current_group = paths::current_group(database, group.id);
-        let target_log = |log: u64| paths::target_log(database, log);
-        let plan = |collection: &str| paths::plan_collection(database, collection);
-        let transaction = Transaction::new()
+        let mut transaction = Transaction::new()
             .when_exists(target_group.as_str())
             .when_unchanged(format!("{target_group}/version"), group.version);
-        let changed_plan = match self {
+
+        match self {
             Self::RemoveGroup { logs } => {
-                let deleted = logs.iter().fold(transaction, |it, log| it.delete(target_log(*log)));
-                return deleted.delete(target_group).delete(plan_group).delete(current_group);
+                for log in logs {
+                    transaction = transaction.delete(paths::target_log(database, *log));
+                }
+                transaction
+                    .delete(target_group)
+                    .delete(plan_group)
+                    .delete(current_group)
             }
             Self::CreateGroup {
-                plan: group,
+                plan,
                 logs,
                 collections,
             } => {
-                let created = transaction.set(plan_group, group);
-                let created = logs.iter().fold(created, |it, log| it.set(target_log(log.id), log));
-                return collections.iter().fold(created, |it, (id, new)| it.set(plan(id), new));
+                transaction = transaction.set(plan_group, plan);
+                for log in logs {
+                    transaction = transaction.set(paths::target_log(database, log.id), log);
+                }
+                for (id, collection) in collections {
+                    transaction = transaction.set(paths::plan_collection(database, id), collection);
+                }
+                transaction
             }
             Self::ChangeLogs(changes) => {
-                return changes.iter().fold(transaction, |it, [before, after]| {
-                    it.change_log_target(database, before, after)
-                });
+                for [before, after] in changes {
+                    transaction = transaction.change_log_target(database, before, after);
+                }
+                transaction
             }
             Self::Converge { version } => {
                 let current = json!({ "supervision": { "targetVersion": version } });
-                return transaction.set(current_group, current);
+                transaction.set(current_group, current)
             }
-            Self::SetAttributes(attributes) => transaction.set(format!("{plan_group}/attributes/mutable"), attributes),
+            Self::SetAttributes(attributes) => transaction
+                .set(format!("{plan_group}/attributes/mutable"), attributes)
+                .increment(paths::PLAN_VERSION),
             Self::AddCollection { id, collection } => transaction
-                .set(plan(id), collection)
-                .set(format!("{plan_group}/collections/{id}"), json!({})),
+                .set(paths::plan_collection(database, id), collection)
+                .set(format!("{plan_group}/collections/{id}"), json!({}))
+                .increment(paths::PLAN_VERSION),
             Self::DropCollection { id, is_reported } => {
-                let dropped = transaction
-                    .delete(plan(id))
+                transaction = transaction
+                    .delete(paths::plan_collection(database, id))
                     .delete(format!("{plan_group}/collections/{id}"));
-                match is_reported {
-                    true => dropped
+                if *is_reported {
+                    transaction = transaction
                         .delete(paths::current_collection(database, id))
-                        .increment(paths::CURRENT_VERSION),
-                    false => dropped,
+                        .increment(paths::CURRENT_VERSION);
                 }
+                transaction.increment(paths::PLAN_VERSION)
             }
-            Self::ChangeCollections(changes) => changes.iter().fold(transaction, |it, (id, [before, after])| {
-                it.when_exists(plan(id)).update(&plan(id), before, after)
-            }),
-        };
-        changed_plan.increment(paths::PLAN_VERSION)
+            Self::ChangeCollections(changes) => {
+                for (id, [before, after]) in changes {
+                    let path = paths::plan_collection(database, id);
+                    transaction = transaction.when_exists(&*path).update(&path, before, after);
+                }
+                transaction.increment(paths::PLAN_VERSION)
+            }
+        }
     }
 }

@@ -7,13 +7,14 @@ use std::sync::Arc;
 use agencysh_agency::Value;
 use agencysh_model::collection::{CollectionEntry, ShardId, Shards, distribute, has_index, index_id, is_true};
 use agencysh_model::{
-    GroupPlan, LogImplementation, LogPlan, LogProperties, LogTarget, ParticipantFlags, ServerId, ShardSheaf,
+    GroupPlan, GroupTarget, LogImplementation, LogPlan, LogProperties, LogTarget, ParticipantFlags, ServerId,
+    ShardSheaf,
 };
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use serde_json::json;
 
-use super::{ClusterServers, Group, GroupAction, GroupCollection, log_config, replica_count};
+use super::{ClusterServers, Group, GroupAction, GroupCollection, GroupLog, log_config, replica_count};
 use crate::supervision::IdPool;
 
 /// Properties that can be changed, besides the indexes.
@@ -22,14 +23,9 @@ const MUTABLE_PROPERTIES: [&str; 3] = ["cacheEnabled", "computedValues", "schema
 /// Adds a collection that is not in the Plan, or drops one that is no longer in the Target.
 pub(super) fn add_or_drop(group: &Group, plan: &GroupPlan, ids: &mut IdPool) -> Option<GroupAction> {
     let mut missing = group.collections.iter().filter(|(id, _)| !group.is_planned(id));
-    if let Some((id, target)) = missing.find_map(|(id, it)| Some((id, it.target.as_ref()?))) {
-        let servers = group.logs.iter().map(|log| {
-            let planned = log.plan.as_ref().map(servers_in_plan);
-            planned
-                .or_else(|| log.target.as_ref().map(servers_in_target))
-                .unwrap_or_default()
-        });
-        let collection = plan_collection(target, &servers.collect::<Vec<_>>(), ids)?;
+    if let Some((id, target)) = missing.find_map(|(id, collection)| Some((id, collection.target.as_ref()?))) {
+        let placement: Vec<_> = group.logs.iter().map(servers_of_log).collect();
+        let collection = plan_collection(target, &placement, ids)?;
         return Some(GroupAction::AddCollection {
             id: id.clone(),
             collection,
@@ -39,7 +35,10 @@ pub(super) fn add_or_drop(group: &Group, plan: &GroupPlan, ids: &mut IdPool) -> 
     // An empty id cannot be dropped, as no path can name it.
     let mut planned = plan.collections.keys().filter(|id| !id.is_empty());
     let dropped = planned.find(|id| !group.target.collections.contains_key(*id))?;
-    let is_reported = group.collections.get(dropped).is_some_and(|it| it.current.is_some());
+    let is_reported = group
+        .collections
+        .get(dropped)
+        .is_some_and(|collection| collection.current.is_some());
     Some(GroupAction::DropCollection {
         id: dropped.clone(),
         is_reported,
@@ -50,51 +49,59 @@ pub(super) fn add_or_drop(group: &Group, plan: &GroupPlan, ids: &mut IdPool) -> 
 pub(super) fn update_properties(group: &Group) -> Option<GroupAction> {
     group.collections.iter().find_map(|(id, collection)| {
         let (target, plan) = (collection.target.as_ref()?, collection.plan.as_ref()?);
-        let indexes = next_indexes(target, plan, collection);
         let mut changed = CollectionEntry {
-            indexes,
+            indexes: next_indexes(target, plan, collection),
             ..plan.clone()
         };
         for name in MUTABLE_PROPERTIES {
             changed.rest.remove(name);
-            changed
-                .rest
-                .extend(target.rest.get(name).map(|value| (name.into(), value.clone())));
+            if let Some(value) = target.rest.get(name) {
+                changed.rest.insert(name.into(), value.clone());
+            }
         }
-        (changed != *plan)
-            .then(|| GroupAction::ChangeCollections(BTreeMap::from([(id.clone(), [plan.clone(), changed])])))
+        if changed == *plan {
+            return None;
+        }
+
+        let changes = BTreeMap::from([(id.clone(), [plan.clone(), changed])]);
+        Some(GroupAction::ChangeCollections(changes))
     })
 }
 
 /// Returns the indexes to be planned. A new index has `isBuilding` until all shards have it.
 fn next_indexes(target: &CollectionEntry, plan: &CollectionEntry, collection: &GroupCollection) -> Vec<Value> {
-    let contains = |indexes: &[Value], index: &Value| {
-        index_id(index).is_some_and(|id| indexes.iter().any(|other| index_id(other) == Some(id)))
-    };
-    let is_complete = |index: &Value| {
-        index_id(index).is_some_and(|id| {
-            let mut shards = collection.shards().iter().map(|it| collection.current_shard(it));
-            shards.all(|shard| shard.is_some_and(|shard| has_index(shard, id)))
-        })
-    };
-    let kept = plan
+    let mut indexes = Vec::new();
+    for index in plan
         .indexes
         .iter()
-        .filter(|index| contains(&target.indexes, index))
-        .map(|index| {
-            let mut index = index.clone();
-            if is_true(&index, "isBuilding") && is_complete(&index) {
-                index.ensure_object().remove("isBuilding");
-            }
-            index
-        });
-    let is_new = |index: &&Value| index_id(index).is_some() && !contains(&plan.indexes, index);
-    let new = target.indexes.iter().filter(is_new).map(|index| {
-        let mut index = index.clone();
-        index.ensure_object().insert(Arc::from("isBuilding"), Value::Bool(true));
-        index
-    });
-    kept.chain(new).collect()
+        .filter(|index| contains_index(&target.indexes, index))
+    {
+        let mut kept = index.clone();
+        if is_true(index, "isBuilding") && is_on_all_shards(collection, index) {
+            kept.ensure_object().remove("isBuilding");
+        }
+        indexes.push(kept);
+    }
+
+    for index in &target.indexes {
+        if index_id(index).is_some() && !contains_index(&plan.indexes, index) {
+            let mut new = index.clone();
+            new.ensure_object().insert(Arc::from("isBuilding"), Value::Bool(true));
+            indexes.push(new);
+        }
+    }
+    indexes
+}
+
+/// Compares by id; an index without one is in no list.
+fn contains_index(indexes: &[Value], index: &Value) -> bool {
+    index_id(index).is_some_and(|id| indexes.iter().any(|listed| index_id(listed) == Some(id)))
+}
+
+fn is_on_all_shards(collection: &GroupCollection, index: &Value) -> bool {
+    let Some(id) = index_id(index) else { return false };
+    let mut reports = collection.shards().iter().map(|shard| collection.current_shard(shard));
+    reports.all(|report| report.is_some_and(|report| has_index(report, id)))
 }
 
 /// Copies the servers of logs to `shards` of the collections.
@@ -121,6 +128,15 @@ pub(super) fn update_shards(group: &Group) -> Option<GroupAction> {
 
     let changed: BTreeMap<_, _> = changed.collect();
     (!changed.is_empty()).then_some(GroupAction::ChangeCollections(changed))
+}
+
+/// The servers of a log in the Plan, or in its Target while it is not planned.
+fn servers_of_log(log: &GroupLog) -> Vec<ServerId> {
+    match (&log.plan, &log.target) {
+        (Some(plan), _) => servers_in_plan(plan),
+        (None, Some(target)) => servers_in_target(target),
+        (None, None) => Vec::new(),
+    }
 }
 
 fn servers_in_plan(log: &LogPlan) -> Vec<ServerId> {
@@ -150,19 +166,7 @@ pub(super) fn create_group(
 ) -> Option<GroupAction> {
     let target = &group.target;
     let attributes = &target.attributes.mutable;
-    let mut candidates: Vec<ServerId> = if attributes.is_satellite() {
-        servers.known().cloned().collect()
-    } else {
-        servers.healthy().cloned().collect()
-    };
-    candidates.retain(|server| !target.avoid_servers.contains(server));
-
-    let is_available = |server: &ServerId| !servers.cleaned.contains(server);
-    let available = candidates.iter().filter(|server| is_available(server)).count();
-    if available >= replica_count(attributes, servers) {
-        candidates.retain(is_available);
-    }
-
+    let mut candidates = candidate_servers(target, servers);
     candidates.shuffle(random);
     let shards = usize::try_from(target.attributes.immutable.number_of_shards).ok()?;
     if candidates.is_empty() {
@@ -170,31 +174,18 @@ pub(super) fn create_group(
     }
 
     let placement = distribute(&candidates, shards, replica_count(attributes, servers));
-    let logs = placement.iter().enumerate().map(|(index, servers_of_log)| {
-        let parameters = json!({ "databaseName": database, "groupId": target.id, "shardSheafIndex": index });
-        let flags = ParticipantFlags::default();
-        Some(LogTarget {
-            id: ids.next_id()?,
-            version: Some(1),
-            leader: servers_of_log.first().cloned(),
-            owner: None,
-            participants: servers_of_log.iter().map(|server| (server.clone(), flags)).collect(),
-            config: log_config(attributes, servers),
-            properties: LogProperties {
-                implementation: LogImplementation {
-                    kind: "document".to_owned(),
-                    parameters: Some(parameters.into()),
-                },
-            },
-            supervision: None,
-        })
-    });
-    let logs = logs.collect::<Option<Vec<_>>>()?;
-    let collections = group.collections.iter().filter_map(|(id, collection)| {
-        let collection = plan_collection(collection.target.as_ref()?, &placement, ids);
-        Some(collection.map(|collection| (id.clone(), collection)))
-    });
-    let collections = collections.collect::<Option<BTreeMap<_, _>>>()?;
+    let mut logs = Vec::new();
+    for (index, participants) in placement.iter().enumerate() {
+        logs.push(new_log(database, target, index, ids.next_id()?, participants, servers));
+    }
+
+    let mut collections = BTreeMap::new();
+    for (id, collection) in &group.collections {
+        if let Some(target) = &collection.target {
+            collections.insert(id.clone(), plan_collection(target, &placement, ids)?);
+        }
+    }
+
     let plan = GroupPlan {
         id: target.id,
         leader: target.leader.clone(),
@@ -207,6 +198,55 @@ pub(super) fn create_group(
         logs,
         collections,
     })
+}
+
+/// The servers on which the logs of a new group may be placed.
+fn candidate_servers(group: &GroupTarget, servers: &ClusterServers) -> Vec<ServerId> {
+    let attributes = &group.attributes.mutable;
+    let mut candidates: Vec<ServerId> = if attributes.is_satellite() {
+        servers.known().cloned().collect()
+    } else {
+        servers.healthy().cloned().collect()
+    };
+    candidates.retain(|server| !group.avoid_servers.contains(server));
+
+    // servers that are cleaned out remain candidates only if the others are too few
+    let available = candidates
+        .iter()
+        .filter(|server| !servers.cleaned.contains(*server))
+        .count();
+    if available >= replica_count(attributes, servers) {
+        candidates.retain(|server| !servers.cleaned.contains(server));
+    }
+    candidates
+}
+
+/// The Target of the log for one shard sheaf of a new group. The first participant is to be the leader.
+fn new_log(
+    database: &str,
+    group: &GroupTarget,
+    sheaf_index: usize,
+    id: u64,
+    participants: &[ServerId],
+    servers: &ClusterServers,
+) -> LogTarget {
+    let parameters = json!({ "databaseName": database, "groupId": group.id, "shardSheafIndex": sheaf_index });
+    let flags = ParticipantFlags::default();
+    LogTarget {
+        id,
+        version: Some(1),
+        leader: participants.first().cloned(),
+        owner: None,
+        participants: participants.iter().map(|server| (server.clone(), flags)).collect(),
+        config: log_config(&group.attributes.mutable, servers),
+        properties: LogProperties {
+            implementation: LogImplementation {
+                kind: "document".to_owned(),
+                parameters: Some(parameters.into()),
+            },
+        },
+        supervision: None,
+    }
 }
 
 /// Adds shards with these servers to a collection, unless it is virtual. `None` if there are too few ids.

@@ -1,37 +1,11 @@
 //! The decision table: the first row that applies to a group is executed.
 
-use std::collections::BTreeSet;
-
-use agencysh_model::{GroupPlan, LogTarget, LogTargetConfig, MutableAttributes, ServerId};
+use agencysh_model::{GroupPlan, LogTarget, MutableAttributes, ServerId};
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 
-use super::{Group, GroupAction, collections};
-use crate::supervision::{HealthMap, IdPool};
-
-/// The DB-servers of the cluster.
-#[derive(Debug, Default)]
-pub(super) struct ClusterServers {
-    pub(super) health: HealthMap,
-    /// Servers that have been or are being cleaned out.
-    pub(super) cleaned: BTreeSet<ServerId>,
-}
-
-impl ClusterServers {
-    /// All known servers, also failed ones.
-    pub(super) fn known(&self) -> impl Iterator<Item = &ServerId> {
-        self.health.0.keys()
-    }
-
-    /// Servers that have not failed.
-    pub(super) fn healthy(&self) -> impl Iterator<Item = &ServerId> {
-        self.health
-            .0
-            .iter()
-            .filter(|(_, health)| health.ok)
-            .map(|(server, _)| server)
-    }
-}
+use super::{ClusterServers, Group, GroupAction, collections, log_config, replica_count};
+use crate::supervision::IdPool;
 
 /// Decides about a group.
 pub(super) fn decide(
@@ -82,44 +56,20 @@ fn converge(group: &Group, plan: &GroupPlan) -> Option<GroupAction> {
         .target
         .version
         .filter(|version| group.target_version != Some(*version))?;
-    let has_converged = group.target.collections.keys().all(|id| group.is_planned(id))
-        && group.collections.values().all(|collection| {
-            collection
-                .shards()
-                .iter()
-                .all(|shard| collection.current_shard(shard).is_some())
-        })
-        && group.logs.len() == plan.shard_sheaves.len()
+
+    let are_planned = group.target.collections.keys().all(|id| group.is_planned(id));
+    let are_reported = group.collections.values().all(|collection| {
+        let mut shards = collection.shards().iter();
+        shards.all(|shard| collection.current_shard(shard).is_some())
+    });
+    let logs_have_converged = group.logs.len() == plan.shard_sheaves.len()
         && group.logs.iter().all(|log| {
             log.target
                 .as_ref()
                 .is_some_and(|target| target.version == log.target_version)
         });
-    has_converged.then_some(GroupAction::Converge { version })
-}
 
-/// Returns the configuration of the logs of a group.
-pub(super) fn log_config(attributes: &MutableAttributes, servers: &ClusterServers) -> LogTargetConfig {
-    let (write_concern, soft_write_concern) = if attributes.is_satellite() {
-        let known = servers.known().count() as u64;
-        (known / 2 + 1, known)
-    } else {
-        (attributes.write_concern, attributes.replication_factor)
-    };
-    LogTargetConfig {
-        write_concern,
-        soft_write_concern: Some(soft_write_concern),
-        wait_for_sync: attributes.wait_for_sync,
-    }
-}
-
-/// Returns the number of participants of each log.
-pub(super) fn replica_count(attributes: &MutableAttributes, servers: &ClusterServers) -> usize {
-    if attributes.is_satellite() {
-        servers.known().count()
-    } else {
-        usize::try_from(attributes.replication_factor).unwrap_or(usize::MAX)
-    }
+    (are_planned && are_reported && logs_have_converged).then_some(GroupAction::Converge { version })
 }
 
 /// Returns the Target of a log after its next step; `None` if it complies with the attributes of its group.
@@ -141,13 +91,14 @@ fn next_target(
 
     // An empty id cannot be removed, as no path can name it.
     let participants = || log.participants.keys().filter(|server| !server.is_empty());
-    let is_unknown = |server: &&ServerId| !servers.health.0.contains_key(*server);
-    if let Some(unknown) = participants().find(is_unknown) {
+
+    if let Some(unknown) = participants().find(|server| !servers.health.0.contains_key(*server)) {
         next.remove_participant(unknown);
     } else if log.participants.len() < replicas {
         next.participants
             .insert(new_participant(log, servers, random)?, Default::default());
     } else if log.participants.len() > replicas {
+        // removed first is a failed server, then a follower, then the planned leader, and last the requested one
         let rank = |server: &ServerId| match server {
             _ if !servers.health.is_ok(server) => 0,
             _ if log.leader.as_ref() == Some(server) => 3,
@@ -155,7 +106,7 @@ fn next_target(
             _ => 1,
         };
         let lowest = participants().map(rank).min()?;
-        next.remove_participant(participants().filter(|it| rank(it) == lowest).choose(random)?);
+        next.remove_participant(participants().filter(|server| rank(server) == lowest).choose(random)?);
     } else {
         return None;
     }
@@ -165,13 +116,13 @@ fn next_target(
 
 /// Chooses a server for a log, preferably one that is not cleaned out.
 fn new_participant(log: &LogTarget, servers: &ClusterServers, random: &mut StdRng) -> Option<ServerId> {
-    let others = || {
+    let candidates = || {
         servers
             .healthy()
             .filter(|server| !log.participants.contains_key(*server))
     };
-    let preferred = others()
+    let preferred = candidates()
         .filter(|server| !servers.cleaned.contains(*server))
         .choose(random);
-    preferred.or_else(|| others().choose(random)).cloned()
+    preferred.or_else(|| candidates().choose(random)).cloned()
 }

@@ -6,6 +6,8 @@ use agencysh_agency::{Value, from_value};
 use agencysh_model::collection::{CollectionEntry, CollectionId, ShardId};
 use agencysh_model::{GroupPlan, GroupTarget, LogPlan, LogTarget, Tree, paths};
 
+use crate::supervision::InvalidEntry;
+
 /// Maximum number of ids for one action; a group that needs more is skipped.
 const MAX_NEW_IDS: u64 = 200_000;
 
@@ -44,19 +46,11 @@ pub(super) struct GroupLog {
 }
 
 impl Group {
-    /// Reads a group; `None` if it has no valid Target, or an invalid Plan. Adds a message to `errors` for each invalid entry.
-    pub(super) fn read(tree: &Tree, database: &str, id: &str, errors: &mut Vec<String>) -> Option<Self> {
-        let path = paths::target_group(database, id);
-        let read = || -> Result<Option<(GroupTarget, Option<GroupPlan>)>, String> {
-            let Some(target) = tree.read::<GroupTarget>(&path)? else {
-                return Ok(None);
-            };
-            if target.id.to_string() != id {
-                return Err(format!("{path} has the id {}", target.id));
-            }
-            Ok(Some((target, tree.read(&paths::plan_group(database, id))?)))
-        };
-        let (target, plan) = valid(read(), errors).flatten()?;
+    /// Reads a group; `None` if it has no valid Target, an invalid Plan, or so many shards that it needs more than
+    /// [`MAX_NEW_IDS`] ids. Adds each invalid entry to `errors`.
+    pub(super) fn read(tree: &Tree, database: &str, id: &str, errors: &mut Vec<InvalidEntry>) -> Option<Self> {
+        let (target, plan) = valid(read_target_and_plan(tree, database, id), errors).flatten()?;
+
         let sheaves = plan.iter().flat_map(|plan| &plan.shard_sheaves);
         let logs = sheaves
             .map(|sheaf| GroupLog::read(tree, database, target.id, sheaf.replicated_log, errors))
@@ -64,13 +58,14 @@ impl Group {
 
         let planned = plan.iter().flat_map(|plan| plan.collections.keys());
         let ids: BTreeSet<_> = target.collections.keys().chain(planned).collect();
-        let ids = ids.into_iter().filter(|id| !id.is_empty());
-        let collections = ids.filter_map(|id| {
+        let mut collections = BTreeMap::new();
+        for id in ids.into_iter().filter(|id| !id.is_empty()) {
             let group = target.collections.contains_key(id).then_some(target.id);
-            let collection = valid(GroupCollection::read(tree, database, id, group), errors)?;
-            Some((id.clone(), collection))
-        });
-        let collections = collections.collect();
+            if let Some(collection) = valid(GroupCollection::read(tree, database, id, group), errors) {
+                collections.insert(id.clone(), collection);
+            }
+        }
+
         let target_version = tree.target_version(&paths::current_group(database, id));
         let group = Self {
             target,
@@ -81,7 +76,8 @@ impl Group {
         };
 
         if group.max_new_ids() > MAX_NEW_IDS {
-            errors.push(format!("{path} would have too many shards"));
+            let path = paths::target_group(database, id);
+            errors.push(InvalidEntry::TooManyShards { path });
             return None;
         }
         Some(group)
@@ -89,9 +85,13 @@ impl Group {
 
     /// Returns the maximum number of ids that the next action needs.
     pub(super) fn max_new_ids(&self) -> u64 {
-        let is_new =
-            |(id, collection): &(&CollectionId, &GroupCollection)| collection.target.is_some() && !self.is_planned(id);
-        let new = self.collections.iter().filter(is_new).count() as u64;
+        let new = self
+            .collections
+            .iter()
+            .filter(|(id, collection)| collection.target.is_some() && !self.is_planned(id))
+            .count() as u64;
+
+        // each shard needs an id, and so does each log of a new group
         match &self.plan {
             Some(plan) => new.saturating_mul(plan.shard_sheaves.len() as u64),
             None => (new + 1).saturating_mul(self.target.attributes.immutable.number_of_shards),
@@ -110,7 +110,7 @@ impl Group {
 
 impl GroupCollection {
     /// Reads a collection; `group` is absent if it is no longer in the Target of its group.
-    fn read(tree: &Tree, database: &str, id: &str, group: Option<u64>) -> Result<Self, String> {
+    fn read(tree: &Tree, database: &str, id: &str, group: Option<u64>) -> Result<Self, InvalidEntry> {
         let current = tree.get(&paths::current_collection(database, id)).cloned();
         if group.is_none() {
             return Ok(Self {
@@ -124,7 +124,7 @@ impl GroupCollection {
             .read(&path)?
             .filter(|target: &CollectionEntry| target.group_id == group);
         if target.is_none() {
-            return Err(format!("{path} is missing or belongs to another group"));
+            return Err(InvalidEntry::NotInGroup { path });
         }
 
         let path = paths::plan_collection(database, id);
@@ -133,7 +133,7 @@ impl GroupCollection {
         // The names of shards are keys.
         let mut shards = plan.iter().flat_map(|plan| &plan.shard_order).flatten();
         if shards.any(|shard| shard.contains('/')) {
-            return Err(format!("{path} has a shard whose name contains a slash"));
+            return Err(InvalidEntry::SlashInShardName { path });
         }
         Ok(Self { target, plan, current })
     }
@@ -156,12 +156,12 @@ impl GroupCollection {
 }
 
 impl GroupLog {
-    fn read(tree: &Tree, database: &str, group: u64, id: u64, errors: &mut Vec<String>) -> Self {
+    fn read(tree: &Tree, database: &str, group: u64, id: u64, errors: &mut Vec<InvalidEntry>) -> Self {
         let path = paths::target_log(database, id);
         let target: Option<LogTarget> = valid(tree.read(&path), errors).flatten();
-        let has_other_group = target.as_ref().and_then(group_of).is_some_and(|it| it != group);
+        let has_other_group = target.as_ref().and_then(group_of).is_some_and(|owner| owner != group);
         if has_other_group || !tree.has(&path) {
-            errors.push(format!("{path} is missing or belongs to another group"));
+            errors.push(InvalidEntry::NotInGroup { path });
         }
 
         Self {
@@ -174,6 +174,24 @@ impl GroupLog {
     }
 }
 
+/// Reads the entries of a group itself; `None` without a Target.
+fn read_target_and_plan(
+    tree: &Tree,
+    database: &str,
+    id: &str,
+) -> Result<Option<(GroupTarget, Option<GroupPlan>)>, InvalidEntry> {
+    let path = paths::target_group(database, id);
+    let Some(target) = tree.read::<GroupTarget>(&path)? else {
+        return Ok(None);
+    };
+    if target.id.to_string() != id {
+        return Err(InvalidEntry::WrongId { path, id: target.id });
+    }
+
+    let plan = tree.read(&paths::plan_group(database, id))?;
+    Ok(Some((target, plan)))
+}
+
 /// Returns the group to which a log belongs.
 fn group_of(log: &LogTarget) -> Option<u64> {
     let parameters = log.properties.implementation.parameters.as_ref()?;
@@ -181,6 +199,6 @@ fn group_of(log: &LogTarget) -> Option<u64> {
 }
 
 /// Returns a valid entry, or else adds its error to `errors`.
-fn valid<T>(entry: Result<T, String>, errors: &mut Vec<String>) -> Option<T> {
-    entry.map_err(|error| errors.push(error)).ok()
+fn valid<T>(entry: Result<T, impl Into<InvalidEntry>>, errors: &mut Vec<InvalidEntry>) -> Option<T> {
+    entry.map_err(|error| errors.push(error.into())).ok()
 }

@@ -5,6 +5,7 @@
 //!
 //! * `stage`: the stage of a round; finds the groups that have to be checked
 //! * `group`: reads a group with its collections and logs
+//! * `servers`: the DB-servers that a group can use
 //! * `decision`: the decision table, and the changes of logs
 //! * `collections`: creates groups, changes the collections of a group
 //! * `action`: the actions and their transactions
@@ -13,12 +14,15 @@ mod action;
 mod collections;
 mod decision;
 mod group;
+mod servers;
 mod stage;
 
 #[cfg(test)]
 mod tests;
 
 use action::GroupAction;
-use decision::{ClusterServers, decide, log_config, replica_count};
-use group::{Group, GroupCollection};
+use decision::decide;
+use group::{Group, GroupCollection, GroupLog};
+use servers::{ClusterServers, log_config, replica_count};
+
 pub(super) use stage::GroupSupervisor;

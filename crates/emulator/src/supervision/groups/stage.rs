@@ -7,7 +7,7 @@ use agencysh_model::tree::changed_database_entries;
 use agencysh_model::{ServerId, Tree, paths};
 
 use super::{ClusterServers, Group, decide};
-use crate::supervision::{HealthMap, IdPool, Round, RoundResult};
+use crate::supervision::{HealthMap, IdPool, InvalidEntry, Round, RoundResult};
 
 /// Database and id of a group.
 type GroupName = (Arc<str>, Arc<str>);
@@ -22,14 +22,14 @@ pub(crate) struct GroupSupervisor {
     /// Groups that wait for ids.
     waiting: BTreeSet<GroupName>,
     /// Errors of unreadable entries that have been logged.
-    errors: BTreeMap<GroupName, Vec<String>>,
+    errors: BTreeMap<GroupName, Vec<InvalidEntry>>,
 }
 
 impl GroupSupervisor {
     /// Takes at most one action for each group.
     pub(crate) fn supervise(&mut self, round: &mut Round<'_>, ids: &mut IdPool) -> RoundResult {
         let tree = round.tree()?;
-        let cleaned = ["/arango/Target/CleanedServers", "/arango/Target/ToBeCleanedServers"]
+        let cleaned = [paths::CLEANED_SERVERS, paths::TO_BE_CLEANED_SERVERS]
             .into_iter()
             .flat_map(|path| tree.strings(path).map(ServerId::from))
             .collect();
@@ -64,17 +64,20 @@ impl GroupSupervisor {
 
         // A precondition fails only if the group has changed, and then it is checked again.
         round.apply_all(&transactions)?;
-        (self.tree, self.health) = (tree, servers.health);
+        self.tree = tree;
+        self.health = servers.health;
         Ok(())
     }
 
     /// Reads a group and logs new errors; `None` if it has no readable Target.
     fn read(&mut self, tree: &Tree, name: &GroupName) -> Option<Group> {
+        let (database, id) = name;
         let mut errors = Vec::new();
-        let group = Group::read(tree, &name.0, &name.1, &mut errors);
+        let group = Group::read(tree, database, id, &mut errors);
+
         let known = self.errors.remove(name).unwrap_or_default();
         for error in errors.iter().filter(|error| !known.contains(error)) {
-            tracing::error!(database = %name.0, group = %name.1, "{error}");
+            tracing::error!(%database, group = %id, "{error}");
         }
         if !errors.is_empty() {
             self.errors.insert(name.clone(), errors);
@@ -94,7 +97,7 @@ const MEMBERS: [(&str, &str); 2] = [
 pub(super) fn changed_groups(old: &Tree, new: &Tree) -> BTreeSet<GroupName> {
     let mut groups = BTreeSet::new();
     for part in ["Target", "Plan", "Current"] {
-        let changed = |kind: &str| changed_database_entries(old, new, &format!("/arango/{part}/{kind}"));
+        let changed = |kind: &str| changed_database_entries(old, new, &paths::in_section(part, kind));
         groups.extend(changed("CollectionGroups"));
         for (kind, attribute) in MEMBERS {
             for (database, id) in changed(kind) {
@@ -103,10 +106,12 @@ pub(super) fn changed_groups(old: &Tree, new: &Tree) -> BTreeSet<GroupName> {
                 if kind == "ReplicatedLogs" && part == "Current" && version(old) == version(new) {
                     continue;
                 }
+
+                // a member may have moved to another group, so both trees count
                 let path = format!("{kind}/{database}/{id}/{attribute}");
                 let numbers = [old, new]
                     .into_iter()
-                    .flat_map(|tree| ["Target", "Plan"].map(|part| tree.number(&format!("/arango/{part}/{path}"))));
+                    .flat_map(|tree| ["Target", "Plan"].map(|part| tree.number(&paths::in_section(part, &path))));
                 let names = numbers.flatten().map(|id| (database.clone(), id.to_string().into()));
                 groups.extend(names);
             }
@@ -163,12 +168,13 @@ mod tests {
                 node = node.ensure_object().child_mut(key);
             }
             *node = Value::from(value);
-            let found = changed_groups(&Tree::new(base.clone()), &Tree::new(changed));
-            let found = found.iter().map(|(database, id)| match &**database {
+
+            let names = changed_groups(&Tree::new(base.clone()), &Tree::new(changed));
+            let names = names.iter().map(|(database, id)| match &**database {
                 "shop" => id.to_string(),
                 _ => format!("{database}/{id}"),
             });
-            assert_eq!(found.collect::<Vec<_>>(), groups, "{path}");
+            assert_eq!(names.collect::<Vec<_>>(), groups, "{path}");
         }
     }
 }

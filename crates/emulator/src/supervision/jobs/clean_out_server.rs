@@ -1,13 +1,12 @@
 //! `cleanOutServer` moves all shards and logs away from a server that is to be removed; `resignLeadership` only gives
 //! their leadership to others, as before a restart.
 
-use agencysh_model::{JobState, LogTarget, Role, Transaction, Tree, paths};
-use agencysh_model::{Server, Shard, server_id};
+use agencysh_model::{JobKind, JobState, LogTarget, Role, Server, Shard, Transaction, Tree, paths, server_id};
 use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
-use super::eligibility::{CLEANED_SERVERS, TO_BE_CLEANED_SERVERS, choose_random, eligible_servers, prototype_shards};
+use super::eligibility::{choose_random, eligible_servers, prototype_shards};
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, StepResult, read_target};
 use crate::supervision::{IdPool, Round, RoundResult};
@@ -20,6 +19,21 @@ struct ServerParameters {
     undo_moves: Option<bool>,
 }
 
+/// What a job moves away from its server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Goal {
+    /// All replicas.
+    CleanOut,
+    /// Only the leadership, where another server can take over. With `undo_moves` it returns after a restart.
+    Resign { undo_moves: bool },
+}
+
+impl Goal {
+    fn undoes_moves(self) -> bool {
+        self == Self::Resign { undo_moves: true }
+    }
+}
+
 /// Maximum duration of `resignLeadership` in seconds.
 const RESIGN_TIMEOUT_SECONDS: u64 = 86_400;
 
@@ -27,48 +41,56 @@ const RESIGN_TIMEOUT_SECONDS: u64 = 86_400;
 pub(super) fn step(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     let job = context.job;
     let ServerParameters { server, undo_moves } = job.parameters()?;
-    let is_cleanout = job.kind() == "cleanOutServer";
+    let is_cleanout = job.kind() == Some(JobKind::CleanOutServer);
     if is_cleanout && job.abort_requested() {
         return Ok(abort(context, "aborted on request"));
     }
 
     if job.state == JobState::ToDo {
-        let tree = context.tree;
-        check_start(tree, &server)?;
-        if is_cleanout && max_replication_factor(tree) > other_servers(tree, &server).count() as u64 {
-            return Err("too few servers would remain for a replication factor".into());
-        }
-        let mut start = JobStart::new(context);
-        let undo_moves = !is_cleanout && undo_moves != Some(false);
-        create_subjobs(&mut start, tree, &server, is_cleanout, undo_moves, random)?;
-        let started = start.transaction.lock_server(&server, &job.id);
-        return Ok(vec![started.push(TO_BE_CLEANED_SERVERS, server)]);
-    }
-    if context.has_open_subjobs() {
-        return if context.is_older_than("timeStarted", RESIGN_TIMEOUT_SECONDS) && !is_cleanout {
-            Ok(abort(context, "timeout after one day"))
+        let undo_moves = undo_moves.unwrap_or(true);
+        let goal = if is_cleanout {
+            Goal::CleanOut
         } else {
-            Err(EarlyExit::Wait)
+            Goal::Resign { undo_moves }
         };
+        return start(context, server, goal, random);
     }
-    let ended = match context.has_failed_subjobs() {
-        true => context.fail("a subjob has failed"),
-        false if is_cleanout => context.finish().push(CLEANED_SERVERS, &server),
-        false => context.finish(),
+
+    if context.has_open_subjobs() {
+        if !is_cleanout && context.is_older_than("timeStarted", RESIGN_TIMEOUT_SECONDS) {
+            return Ok(abort(context, "timeout after one day"));
+        }
+        return Err(EarlyExit::Wait);
+    }
+
+    let ended = if context.has_failed_subjobs() {
+        context.fail("a subjob has failed")
+    } else if is_cleanout {
+        context.finish().push(paths::CLEANED_SERVERS, &server)
+    } else {
+        context.finish()
     };
-    Ok(vec![ended.erase(TO_BE_CLEANED_SERVERS, server)])
+    Ok(vec![ended.erase(paths::TO_BE_CLEANED_SERVERS, server)])
 }
 
-/// Creates a job for each log and shard of a server. If it is not cleaned out, only the leadership moves, if another server can
-/// take over; with `undo_moves` it returns after a restart.
-fn create_subjobs(
-    start: &mut JobStart<'_>,
-    tree: &Tree,
-    server: &str,
-    is_cleanout: bool,
-    undo_moves: bool,
-    random: &mut StdRng,
-) -> Result<(), EarlyExit> {
+/// Starts the job with a subjob for each log and shard of the server.
+fn start(context: &JobContext<'_>, server: String, goal: Goal, random: &mut StdRng) -> StepResult {
+    let tree = context.tree;
+    check_start(tree, &server)?;
+    if goal == Goal::CleanOut && max_replication_factor(tree) > other_servers(tree, &server).count() as u64 {
+        return Err("too few servers would remain for a replication factor".into());
+    }
+
+    let mut start = JobStart::new(context);
+    add_log_subjobs(&mut start, tree, &server, goal, random);
+    add_shard_subjobs(&mut start, tree, &server, goal, random)?;
+
+    let started = start.transaction.lock_server(&server, &context.job.id);
+    Ok(vec![started.push(paths::TO_BE_CLEANED_SERVERS, server)])
+}
+
+fn add_log_subjobs(start: &mut JobStart<'_>, tree: &Tree, server: &str, goal: Goal, random: &mut StdRng) {
+    let is_cleanout = goal == Goal::CleanOut;
     for (database, log) in logs(tree) {
         let is_leader = log.leader.as_deref() == Some(server)
             || (!is_cleanout && tree.planned_leader(database, log.id) == Some(server));
@@ -77,34 +99,55 @@ fn create_subjobs(
         } else {
             is_leader
         };
-        let new = moves.then(|| other_participant(tree, &log, server, random)).flatten();
-        let Some(new) = new else { continue };
-        let removal = is_cleanout.then(|| log_operation("remove-participant", server));
-        let switch = is_leader.then(|| log_operation("set-leader", new));
-        let operations: Vec<_> = removal.into_iter().chain(switch).collect();
+        if !moves {
+            continue;
+        }
+        let Some(successor) = other_participant(tree, &log, server, random) else {
+            continue;
+        };
+
+        let mut operations = Vec::new();
+        if is_cleanout {
+            operations.push(log_operation("remove-participant", server));
+        }
+        if is_leader {
+            operations.push(log_operation("set-leader", successor));
+        }
+
         let mut job = json!({ "database": database, "logId": log.id, "operations": operations });
-        if undo_moves {
+        if goal.undoes_moves() {
             job["undoSetLeader"] = json!(server);
         }
-        start.add_subjob("reconfigureReplicatedLog", job);
+        start.add_subjob(JobKind::ReconfigureReplicatedLog, job);
     }
+}
+
+fn add_shard_subjobs(
+    start: &mut JobStart<'_>,
+    tree: &Tree,
+    server: &str,
+    goal: Goal,
+    random: &mut StdRng,
+) -> Result<(), EarlyExit> {
+    let is_cleanout = goal == Goal::CleanOut;
     for shard in prototype_shards(tree) {
         if !is_cleanout && shard.servers.first() != Some(&server) {
             continue;
         }
-        let Some(mut replacements) = replacements(tree, &shard, server, is_cleanout) else {
+        let Some(mut replacements) = replacements(tree, &shard, server, goal) else {
             continue;
         };
 
         // a move to a former follower fails until the leader has dropped it from Current, which is soon
-        let (group, has_replacements) = (shard.group(), !replacements.is_empty());
+        let group = shard.group();
+        let has_replacements = !replacements.is_empty();
         replacements.retain(|id| shard.servers.contains(id) || !group.is_reported(id));
         if has_replacements && replacements.is_empty() {
             return Err(EarlyExit::Wait);
         }
 
-        let new = match choose_random(replacements.into_iter(), random) {
-            Some(new) => new,
+        let successor = match choose_random(replacements.into_iter(), random) {
+            Some(successor) => successor,
             None if is_cleanout => {
                 return Err(format!("no server can take over shard {}", shard.name).into());
             }
@@ -112,21 +155,21 @@ fn create_subjobs(
         };
 
         let job = json!({
-            "fromServer": server, "toServer": new, "isLeader": server_id(shard.servers[0]) == server,
+            "fromServer": server, "toServer": successor, "isLeader": server_id(shard.servers[0]) == server,
             "remainsFollower": !is_cleanout || shard.collection.is_satellite(),
-            "tryUndo": undo_moves, "parentJob": start.parent,
+            "tryUndo": goal.undoes_moves(), "parentJob": start.parent,
         });
-        start.add_shard_subjob("moveShard", &shard, job);
+        start.add_shard_subjob(JobKind::MoveShard, &shard, job);
     }
 
     Ok(())
 }
 
 /// Returns the servers that can take over a shard from a server; `None` if it can stay or is not there.
-fn replacements<'a>(tree: &'a Tree, shard: &Shard<'a>, server: &str, is_cleanout: bool) -> Option<Vec<&'a str>> {
+fn replacements<'a>(tree: &'a Tree, shard: &Shard<'a>, server: &str, goal: Goal) -> Option<Vec<&'a str>> {
     let index = shard.servers.iter().position(|id| server_id(id) == server)?;
     // Each server has a replica of a satellite collection, so only the leadership moves.
-    if !is_cleanout || shard.collection.is_satellite() {
+    if goal != Goal::CleanOut || shard.collection.is_satellite() {
         return (index == 0).then(|| shard.group().successors());
     }
     Some(eligible_servers(tree, |id| shard.servers.contains(&id) || id == server).collect())
@@ -135,21 +178,22 @@ fn replacements<'a>(tree: &'a Tree, shard: &Shard<'a>, server: &str, is_cleanout
 /// Returns whether another server can take over each shard of a server.
 fn can_be_cleaned(tree: &Tree, server: &str) -> bool {
     prototype_shards(tree)
-        .filter_map(|shard| replacements(tree, &shard, server, true))
+        .filter_map(|shard| replacements(tree, &shard, server, Goal::CleanOut))
         .all(|replacements| !replacements.is_empty())
 }
 
 /// Checks whether a job can start.
-fn check_start(tree: &Tree, server: &str) -> Result<(), EarlyExit> {
-    if !tree.server(server).is_planned() {
+fn check_start(tree: &Tree, id: &str) -> Result<(), EarlyExit> {
+    let server = tree.server(id);
+    if !server.is_planned() {
         Err("the server is not in the Plan".into())
-    } else if tree.server(server).lock() != Lock::Free || !tree.server(server).is_good() {
+    } else if server.lock() != Lock::Free || !server.is_good() {
         Err(EarlyExit::Wait)
-    } else if tree.server(server).is_cleaned() {
+    } else if server.is_cleaned() {
         Err("the server has been cleaned out".into())
-    } else if tree.server(server).is_listed_as_failed() {
+    } else if server.is_listed_as_failed() {
         Err("the server has failed".into())
-    } else if other_servers(tree, server).next().is_none() {
+    } else if other_servers(tree, id).next().is_none() {
         Err("there is no other available server".into())
     } else {
         Ok(())
@@ -157,7 +201,7 @@ fn check_start(tree: &Tree, server: &str) -> Result<(), EarlyExit> {
 }
 
 fn other_servers<'a>(tree: &'a Tree, server: &str) -> impl Iterator<Item = &'a str> {
-    available_servers(tree).filter(move |other| *other != server)
+    available_servers(tree).filter(move |id| *id != server)
 }
 
 /// The planned servers that have neither failed nor been cleaned out.
@@ -178,19 +222,21 @@ fn max_replication_factor(tree: &Tree) -> u64 {
 
 /// Returns all readable log Targets of databases that have collections.
 fn logs(tree: &Tree) -> impl Iterator<Item = (&str, LogTarget)> {
-    let logs = tree.database_entries("/arango/Target/ReplicatedLogs");
-    let logs = logs.filter(|(database, ..)| tree.has(&format!("/arango/Plan/Collections/{database}")));
+    let logs = tree.database_entries(paths::TARGET_LOGS);
+    let logs = logs.filter(|(database, ..)| tree.has(&paths::plan_collections(database)));
     logs.filter_map(|(database, id, _)| Some((database, read_target(tree, database, id).ok()?)))
 }
 
 /// Chooses a healthy participant other than `server`, preferably one that may become the leader.
 fn other_participant<'a>(tree: &Tree, log: &'a LogTarget, server: &str, random: &mut StdRng) -> Option<&'a str> {
-    let others = || {
-        let others = log.participants.iter().map(|(id, flags)| (&**id, flags));
-        others.filter(|(id, _)| *id != server && tree.server(id).can_take_over())
-    };
-    let eligible = others().filter(|(_, flags)| flags.allowed_as_leader);
-    choose_random(eligible.map(|(id, _)| id), random).or_else(|| choose_random(others().map(|(id, _)| id), random))
+    let candidates = log
+        .participants
+        .iter()
+        .map(|(id, flags)| (&**id, flags))
+        .filter(|(id, _)| *id != server && tree.server(id).can_take_over());
+    let preferred = candidates.clone().filter(|(_, flags)| flags.allowed_as_leader);
+
+    choose_random(preferred.map(|(id, _)| id), random).or_else(|| choose_random(candidates.map(|(id, _)| id), random))
 }
 
 /// An element of `operations` of `reconfigureReplicatedLog`.
@@ -205,7 +251,7 @@ pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> 
     if context.job.state == JobState::Pending
         && let Some(server) = context.job.string("server")
     {
-        failed = failed.erase(TO_BE_CLEANED_SERVERS, server);
+        failed = failed.erase(paths::TO_BE_CLEANED_SERVERS, server);
     }
 
     let mut aborted = context.abort_subjobs(reason);
@@ -220,14 +266,14 @@ pub(crate) fn shrink_cluster(round: &mut Round<'_>, ids: &mut IdPool) -> RoundRe
         && let Some(id) = ids.next_id()
     {
         tracing::info!(server, job = id, "more DB-servers than requested, cleaning one out");
-        let job = json!({ "type": "cleanOutServer", "server": server });
+        let job = json!({ "type": JobKind::CleanOutServer, "server": server });
         round.apply(Transaction::new().create_job(JobState::ToDo, id, round.now, job))?;
     }
     Ok(())
 }
 
 fn server_to_remove(tree: &Tree) -> Option<&str> {
-    let requested = tree.number("/arango/Target/NumberOfDBServers")?;
+    let requested = tree.number(paths::NUMBER_OF_DB_SERVERS)?;
     let has_no_jobs = |state: JobState| tree.children(&state.path()).next().is_none();
     let available: Vec<_> = available_servers(tree).collect();
     let exceeds = |number: u64| available.len() as u64 > number;
@@ -237,16 +283,17 @@ fn server_to_remove(tree: &Tree) -> Option<&str> {
         && has_no_jobs(JobState::ToDo)
         && has_no_jobs(JobState::Pending)
         && exceeds(max_replication_factor(tree).max(max_group_replication_factor(tree)));
+    if !is_needed {
+        return None;
+    }
+
     // A job that is bound to fail would be created again in each round.
-    available
-        .last()
-        .copied()
-        .filter(|server| is_needed && can_be_cleaned(tree, server))
+    available.last().copied().filter(|server| can_be_cleaned(tree, server))
 }
 
 /// Returns the largest replication factor of all collection groups.
 fn max_group_replication_factor(tree: &Tree) -> u64 {
-    let groups = tree.database_entries("/arango/Plan/CollectionGroups");
+    let groups = tree.database_entries(paths::PLAN_GROUPS);
     let factors = groups.filter_map(|(database, id, _)| {
         let group = paths::plan_group(database, id);
         tree.number(&format!("{group}/attributes/mutable/replicationFactor"))
@@ -267,21 +314,25 @@ mod tests {
             "Target": {"NumberOfDBServers": 2, "CleanedServers": [], "ToBeCleanedServers": [],
                 "FailedServers": {}, "ToDo": {}, "Pending": {}},
         }});
-        let goes = |pointer: &str, value: Json| {
+        let removed_with = |pointer: &str, value: Json| {
             let mut tree = base.clone();
             *tree.pointer_mut(&format!("/arango{pointer}")).unwrap() = value;
             server_to_remove(&Tree::from(tree)).map(str::to_owned)
         };
-        assert_eq!(goes("/Target/NumberOfDBServers", json!(2)).as_deref(), Some("C"));
-        assert_eq!(goes("/Target/CleanedServers", json!(["B"])), None);
-        assert_eq!(goes("/Target/FailedServers", json!({"C": []})), None);
-        assert_eq!(goes("/Target/NumberOfDBServers", json!(3)), None);
-        assert_eq!(goes("/Target/NumberOfDBServers", json!(null)), None);
-        assert_eq!(goes("/Target/NumberOfDBServers", json!("2")), None);
-        assert_eq!(goes("/Target/ToDo", json!({"1": {}})), None);
-        assert_eq!(goes("/Target/Pending", json!({"1": {}})), None);
+        assert_eq!(
+            removed_with("/Target/NumberOfDBServers", json!(2)).as_deref(),
+            Some("C")
+        );
+        assert_eq!(removed_with("/Target/CleanedServers", json!(["B"])), None);
+        assert_eq!(removed_with("/Target/FailedServers", json!({"C": []})), None);
+        assert_eq!(removed_with("/Target/NumberOfDBServers", json!(3)), None);
+        assert_eq!(removed_with("/Target/NumberOfDBServers", json!(null)), None);
+        assert_eq!(removed_with("/Target/NumberOfDBServers", json!("2")), None);
+        assert_eq!(removed_with("/Target/ToDo", json!({"1": {}})), None);
+        assert_eq!(removed_with("/Target/Pending", json!({"1": {}})), None);
+
         let three = json!({"replicationFactor": 3});
-        assert_eq!(goes("/Plan/Collections/d/7", three), None);
+        assert_eq!(removed_with("/Plan/Collections/d/7", three), None);
     }
 
     #[test]

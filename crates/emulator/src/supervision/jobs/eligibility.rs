@@ -4,12 +4,6 @@ use agencysh_model::{Role, Shard, Tree};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
-/// Servers without data.
-pub(super) const CLEANED_SERVERS: &str = "/arango/Target/CleanedServers";
-
-/// Servers with a running `cleanOutServer` or `resignLeadership` job.
-pub(super) const TO_BE_CLEANED_SERVERS: &str = "/arango/Target/ToBeCleanedServers";
-
 /// The shards with replication version 1 of all collections without `distributeShardsLike`. The others move along.
 pub(super) fn prototype_shards(tree: &Tree) -> impl Iterator<Item = Shard<'_>> {
     let prototypes = tree

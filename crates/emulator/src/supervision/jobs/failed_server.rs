@@ -1,8 +1,7 @@
 //! Failover of a DB-server: `failedServer`, and `failedLeader` and `failedFollower` for its shards with replication
 //! version 1.
 
-use agencysh_model::{HealthStatus, Job, JobState, paths};
-use agencysh_model::{Shard, server_id};
+use agencysh_model::{HealthStatus, Job, JobKind, JobState, Shard, paths, server_id};
 use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
@@ -10,6 +9,9 @@ use serde_json::json;
 use super::eligibility::{choose_random, prototype_shards};
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
+
+/// Maximum age of a `failedLeader` or `failedFollower` job.
+const SHARD_JOB_TIMEOUT_SECONDS: u64 = 77 * 60;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -31,46 +33,53 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
 }
 
 fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
-    let (job, tree, server) = (context.job, context.tree, &*parameters.server);
+    let JobContext { job, tree, .. } = *context;
+    let server = &*parameters.server;
     if !tree.server(server).is_failed() {
         return Err("the status of the server is not FAILED".into());
     }
 
     let lock = tree.server(server).lock();
     if lock != Lock::Free {
+        // the failover starts in a later round, once the lock is free
         let holders = lock.holders().iter().filter_map(|id| Job::find_open(tree, id));
-        let can_be_aborted = |job: &Job| matches!(job.kind(), "moveShard" | "cleanOutServer" | "resignLeadership");
-        let aborted = holders.filter(can_be_aborted);
+        let abortable = holders.filter(|job| {
+            matches!(
+                job.kind(),
+                Some(JobKind::MoveShard | JobKind::CleanOutServer | JobKind::ResignLeadership)
+            )
+        });
         let reason = "the server has failed";
-        return Ok(aborted.flat_map(|job| context.abort_other(&job, reason)).collect());
+        return Ok(abortable.flat_map(|job| context.abort_other(&job, reason)).collect());
     }
 
     tracing::info!(server, job = job.id, "starting the failover of a server");
     let mut start = JobStart::new(context);
     for shard in prototype_shards(tree) {
         let index = shard.servers.iter().position(|id| server_id(id) == server);
+        // a factor of 0 stands for a satellite collection; with a factor of 1 no other server has the data
         let (kind, key, value) = match (index, shard.collection.replication_factor()) {
             (Some(0), Some(0 | 2..)) => (
-                "failedLeader",
+                JobKind::FailedLeader,
                 "addsFollower",
                 json!(parameters.failed_leader_adds_follower),
             ),
-            (Some(1..), Some(2..)) => ("failedFollower", "notBefore", json!(parameters.not_before)),
+            (Some(1..), Some(2..)) => (JobKind::FailedFollower, "notBefore", json!(parameters.not_before)),
             _ => continue,
         };
         tracing::info!(shard = shard.name, job = job.id, "created a {kind} job");
         start.add_shard_subjob(kind, &shard, json!({ "fromServer": server, key: value }));
     }
-    let started = start
+
+    let mut started = start
         .transaction
         .lock_server(server, &job.id)
         .when_equal(paths::health_status(server), HealthStatus::Failed);
     let reboot_id = paths::reboot_id(server);
-    Ok(vec![if tree.has(&reboot_id) {
-        started.increment(reboot_id).increment(paths::CURRENT_VERSION)
-    } else {
-        started
-    }])
+    if tree.has(&reboot_id) {
+        started = started.increment(reboot_id).increment(paths::CURRENT_VERSION);
+    }
+    Ok(vec![started])
 }
 
 #[derive(Debug, Deserialize)]
@@ -83,13 +92,12 @@ struct FailedLeader {
     to_server: Option<String>,
 }
 
-/// Returns whether a `failedLeader` or `failedFollower` job has reached its maximum duration of 77 minutes.
 fn is_too_old(context: &JobContext<'_>) -> bool {
-    context.is_older_than("timeCreated", 77 * 60)
+    context.is_older_than("timeCreated", SHARD_JOB_TIMEOUT_SECONDS)
 }
 
-/// Executes a step of the job.
-pub(super) fn replace_leader(context: &JobContext<'_>, rng: &mut StdRng) -> StepResult {
+/// Executes a step of `failedLeader`.
+pub(super) fn replace_leader(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     let parameters: FailedLeader = context.job.parameters()?;
     if is_too_old(context) {
         return Err("timeout after 77 minutes".into());
@@ -97,9 +105,10 @@ pub(super) fn replace_leader(context: &JobContext<'_>, rng: &mut StdRng) -> Step
 
     let shard = parameters.shard.find(context.tree)?;
     if context.job.state == JobState::ToDo {
-        return start_replacement(context, &parameters, &shard, rng);
+        return start_replacement(context, &parameters, &shard, random);
     }
-    let new = parameters
+
+    let new_leader = parameters
         .to_server
         .as_deref()
         .ok_or("unreadable: missing field `toServer`")?;
@@ -107,10 +116,11 @@ pub(super) fn replace_leader(context: &JobContext<'_>, rng: &mut StdRng) -> Step
         .group()
         .shards()
         .iter()
-        .all(|shard| shard.reported().first() == Some(&new));
+        .all(|shard| shard.reported().first() == Some(&new_leader));
+
     if is_leader {
         Ok(vec![context.finish()])
-    } else if context.tree.server(new).is_failed() {
+    } else if context.tree.server(new_leader).is_failed() {
         // releases the shard for the failover of that server
         Err("the new leader has failed".into())
     } else {
@@ -122,7 +132,7 @@ fn start_replacement(
     context: &JobContext<'_>,
     parameters: &FailedLeader,
     shard: &Shard<'_>,
-    rng: &mut StdRng,
+    random: &mut StdRng,
 ) -> StepResult {
     let JobContext { job, tree, now } = *context;
     let (from, servers) = (&*parameters.from_server, &shard.servers);
@@ -134,32 +144,33 @@ fn start_replacement(
     }
 
     if let Lock::Exclusive(holder) = shard.lock()
-        && let Some(holder) = Job::find_open(tree, holder).filter(|job| job.kind() == "moveShard")
+        && let Some(holder) = Job::find_open(tree, holder).filter(|job| job.kind() == Some(JobKind::MoveShard))
     {
         return Ok(context.abort_other(&holder, "the server has failed"));
     }
     context.wait_for_shard(shard)?;
 
     let group = shard.group();
-    let new = choose_random(group.successors().into_iter(), rng).ok_or(EarlyExit::Wait)?;
-    let mut planned = vec![new];
-    planned.extend(servers.iter().skip(1).filter(|server| **server != new));
+    let new_leader = choose_random(group.successors().into_iter(), random).ok_or(EarlyExit::Wait)?;
+    let mut planned = vec![new_leader];
+    planned.extend(servers.iter().skip(1).filter(|server| **server != new_leader));
+    // the failed leader stays planned, as the last follower
     planned.push(from);
 
     let replication_factor = shard.collection.replication_factor().unwrap_or(0);
     if parameters.adds_follower && planned.len() as u64 <= replication_factor {
-        planned.extend(choose_random(group.new_followers(), rng));
+        planned.extend(choose_random(group.new_followers(), random));
     }
 
-    // A leader that is only cut off from the agency's supervision may still drop followers.
     tracing::info!(
         shard = shard.name,
         job = job.id,
-        leader = new,
+        leader = new_leader,
         "replacing a failed leader"
     );
+    // Current must be unchanged: a leader that is only cut off from the supervision may still drop followers
     let started = job
-        .start(now, json!({ "toServer": new }))
+        .start(now, json!({ "toServer": new_leader }))
         .lock_shard(shard.name, &job.id)
         .when_reported_as_now(&group)
         .plan_servers(&group, &planned);
@@ -175,8 +186,8 @@ struct FailedFollower {
     not_before: String,
 }
 
-/// Executes a step of the job.
-pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> StepResult {
+/// Executes a step of `failedFollower`.
+pub(super) fn replace_follower(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     let (job, tree) = (context.job, context.tree);
     let parameters: FailedFollower = job.parameters()?;
     let from = &*parameters.from_server;
@@ -198,7 +209,7 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
     context.wait_for_shard(&shard)?;
 
     let group = shard.group();
-    let new = choose_random(group.new_followers(), rng).ok_or(EarlyExit::Wait)?;
+    let new = choose_random(group.new_followers(), random).ok_or(EarlyExit::Wait)?;
     tracing::info!(
         shard = shard.name,
         job = job.id,
@@ -207,10 +218,6 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
     );
 
     shard.servers[index] = new;
-    Ok(vec![
-        context
-            .finish()
-            .when_reported_as_now(&group)
-            .plan_servers(&group, &shard.servers),
-    ])
+    let finished = context.finish().when_reported_as_now(&group);
+    Ok(vec![finished.plan_servers(&group, &shard.servers)])
 }

@@ -3,8 +3,7 @@
 
 use std::collections::HashSet;
 
-use agencysh_model::{JobState, Transaction, Tree, child_str};
-use agencysh_model::{Shard, server_id};
+use agencysh_model::{JobKind, JobState, Shard, Transaction, Tree, child_str, paths, server_id};
 use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
@@ -31,7 +30,7 @@ pub(super) fn is_alive(tree: &Tree, server: &str) -> bool {
 pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     let parameters: AddFollower = context.job.parameters()?;
     context.wait_until(&parameters.not_before)?;
-    change(context, &parameters.shard, |shard, replication_factor| {
+    replan_shard(context, &parameters.shard, |shard, replication_factor| {
         let mut servers = shard.servers.clone();
         let alive = servers.iter().filter(|server| is_alive(context.tree, server)).count() as u64;
         if alive < replication_factor {
@@ -44,11 +43,14 @@ pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> Ste
 /// Executes `removeFollower`.
 pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     let parameters: ShardParameters = context.job.parameters()?;
-    change(context, &parameters, |shard, replication_factor| {
+    replan_shard(context, &parameters, |shard, replication_factor| {
         let current = shard.group().complete_copies();
-        let is_alive = |server: &str| is_alive(context.tree, server);
-        let is_in_sync = |server: &str| current.contains(&server);
-        remaining(&shard.servers, replication_factor, is_alive, is_in_sync)
+        remaining(
+            &shard.servers,
+            replication_factor,
+            |server| is_alive(context.tree, server),
+            |server| current.contains(&server),
+        )
     })
 }
 
@@ -86,7 +88,7 @@ fn remaining<'a>(
 }
 
 /// Plans other servers for a shard and finishes the job. `decide` returns `None` if the job has to wait.
-fn change<'a>(
+fn replan_shard<'a>(
     context: &JobContext<'a>,
     parameters: &'a ShardParameters,
     decide: impl FnOnce(&Shard<'a>, u64) -> Option<Vec<&'a str>>,
@@ -106,12 +108,8 @@ fn change<'a>(
     }
 
     let group = shard.group();
-    Ok(vec![
-        context
-            .finish()
-            .when_reported_as_now(&group)
-            .plan_servers(&group, &servers),
-    ])
+    let finished = context.finish().when_reported_as_now(&group);
+    Ok(vec![finished.plan_servers(&group, &servers)])
 }
 
 /// Maximum number of these jobs in `ToDo`.
@@ -119,16 +117,16 @@ const MAX_JOBS: usize = 50;
 
 /// Paths that decide which jobs are needed.
 const WATCHED_PATHS: [&str; 10] = [
-    "/arango/Plan/Collections",
-    "/arango/Plan/Databases",
-    "/arango/Plan/DBServers",
-    "/arango/Supervision",
-    "/arango/Target/ToDo",
-    "/arango/Target/Pending",
-    "/arango/Target/CleanedServers",
-    "/arango/Target/ToBeCleanedServers",
-    "/arango/Target/FailedServers",
-    "/arango/Current/MaintenanceDBServers",
+    paths::PLAN_COLLECTIONS,
+    paths::PLAN_DATABASES,
+    paths::PLAN_DB_SERVERS,
+    paths::SUPERVISION,
+    paths::TODO_JOBS,
+    paths::PENDING_JOBS,
+    paths::CLEANED_SERVERS,
+    paths::TO_BE_CLEANED_SERVERS,
+    paths::FAILED_SERVERS,
+    paths::CURRENT_SERVER_MAINTENANCE,
 ];
 
 /// Creates jobs for all shards whose number of replicas is not the replication factor. `checked` is the last tree
@@ -148,7 +146,7 @@ pub(crate) fn enforce_replication_factor(round: &mut Round<'_>, ids: &mut IdPool
             "type": kind, "database": shard.collection.database,
             "collection": shard.collection.id, "shard": shard.name,
         });
-        if *kind == "addFollower" {
+        if *kind == JobKind::AddFollower {
             job["notBefore"] = json!(round.timestamp_after(round.settings.delay_add_follower));
         }
         Some(Transaction::new().create_job(JobState::ToDo, ids.next_id()?, round.now, job))
@@ -159,42 +157,54 @@ pub(crate) fn enforce_replication_factor(round: &mut Round<'_>, ids: &mut IdPool
 }
 
 /// Returns type and shard of the jobs that are needed, up to `MAX_JOBS` in `ToDo`.
-fn needed_jobs(tree: &Tree) -> Vec<(&'static str, Shard<'_>)> {
-    let jobs = |state: JobState| tree.children(&state.path()).map(|(_, job)| job);
-    let kind = |job| child_str(job, "type");
-    let waiting = jobs(JobState::ToDo)
-        .filter(|job| matches!(kind(job), Some("addFollower" | "removeFollower")))
+fn needed_jobs(tree: &Tree) -> Vec<(JobKind, Shard<'_>)> {
+    let todo = tree.children(paths::TODO_JOBS).map(|(_, job)| job);
+    let waiting = todo
+        .filter(|job| matches!(JobKind::of(job), Some(JobKind::AddFollower | JobKind::RemoveFollower)))
         .count();
-    let open = || jobs(JobState::ToDo).chain(jobs(JobState::Pending));
-    let busy_shards: HashSet<&str> = open().filter_map(|job| child_str(job, "shard")).collect();
-    let failing_servers: HashSet<&str> = open()
-        .filter(|job| kind(job) == Some("failedServer"))
-        .filter_map(|job| child_str(job, "server"))
-        .collect();
-    let needed = |shard: &Shard<'_>| {
-        let (servers, name) = (&shard.servers, shard.name);
-        let replication_factor = shard.collection.replication_factor().filter(|it| *it > 0)?;
-        let alive = servers.iter().filter(|server| is_alive(tree, server)).count() as u64;
-        let is_used = |id: &str| servers.iter().any(|server| server_id(server) == id);
-        // as after `failedLeader`, which keeps the former leader as a follower
-        let has_failed_follower = servers.iter().skip(1).any(|server| !is_alive(tree, server));
 
-        if busy_shards.contains(name)
-            || shard.lock() != Lock::Free
-            || servers.iter().any(|server| failing_servers.contains(server_id(server)))
-            || (alive == replication_factor && !has_failed_follower)
-        {
-            None
-        } else if alive >= replication_factor {
-            (servers.len() > 1).then_some("removeFollower")
-        } else {
-            eligible_servers(tree, is_used).next().map(|_| "addFollower")
+    // shards that other jobs work on are left to them
+    let mut busy_shards = HashSet::new();
+    let mut failing_servers = HashSet::new();
+    for (_, job) in tree
+        .children(paths::TODO_JOBS)
+        .chain(tree.children(paths::PENDING_JOBS))
+    {
+        busy_shards.extend(child_str(job, "shard"));
+        if JobKind::of(job) == Some(JobKind::FailedServer) {
+            failing_servers.extend(child_str(job, "server"));
         }
-    };
+    }
+
     prototype_shards(tree)
-        .filter_map(|shard| Some((needed(&shard)?, shard)))
+        .filter(|shard| !busy_shards.contains(shard.name) && shard.lock() == Lock::Free)
+        .filter(|shard| {
+            !shard
+                .servers
+                .iter()
+                .any(|server| failing_servers.contains(server_id(server)))
+        })
+        .filter_map(|shard| Some((needed_job(tree, &shard)?, shard)))
         .take(MAX_JOBS.saturating_sub(waiting))
         .collect()
+}
+
+/// The type of the job that brings a shard closer to its replication factor.
+fn needed_job(tree: &Tree, shard: &Shard<'_>) -> Option<JobKind> {
+    let servers = &shard.servers;
+    let replication_factor = shard.collection.replication_factor().filter(|factor| *factor > 0)?;
+    let alive = servers.iter().filter(|server| is_alive(tree, server)).count() as u64;
+    // as after `failedLeader`, which keeps the former leader as a follower
+    let has_failed_follower = servers.iter().skip(1).any(|server| !is_alive(tree, server));
+
+    if alive < replication_factor {
+        let mut candidates = eligible_servers(tree, |id| servers.iter().any(|server| server_id(server) == id));
+        candidates.next().map(|_| JobKind::AddFollower)
+    } else if alive > replication_factor || has_failed_follower {
+        (servers.len() > 1).then_some(JobKind::RemoveFollower)
+    } else {
+        None
+    }
 }
 
 #[cfg(test)]

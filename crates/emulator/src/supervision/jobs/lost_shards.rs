@@ -1,20 +1,17 @@
 //! Removes reports about shards of dropped collections if their server is gone and cannot do so itself.
 
-use agencysh_model::server_id;
-use agencysh_model::{JobState, Transaction, Tree, paths};
+use agencysh_model::paths::CURRENT_COLLECTIONS;
+use agencysh_model::{JobState, Transaction, Tree, paths, server_id};
 use serde_json::json;
 
 use crate::supervision::{IdPool, Round, RoundResult};
 
-/// Reports of the shards' leaders.
-const CURRENT: &str = "/arango/Current/Collections";
-
 /// Paths that decide whether there are lost shards.
 const WATCHED_PATHS: [&str; 4] = [
-    CURRENT,
-    "/arango/Plan/Collections",
-    "/arango/Plan/DBServers",
-    "/arango/Supervision/Health",
+    CURRENT_COLLECTIONS,
+    paths::PLAN_COLLECTIONS,
+    paths::PLAN_DB_SERVERS,
+    paths::HEALTH,
 ];
 
 /// Removes reports about lost shards. `checked` is the last tree without any.
@@ -30,7 +27,7 @@ pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, checke
 
     let now = round.timestamp();
     let removals = lost.iter().map_while(|[database, collection, shard]| {
-        let path = format!("{CURRENT}/{database}/{collection}/{shard}");
+        let path = format!("{CURRENT_COLLECTIONS}/{database}/{collection}/{shard}");
         let job = json!({
             "type": "cleanUpLostCollection", "server": shard,
             "timeStarted": now, "timeFinished": now,
@@ -50,7 +47,7 @@ pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, checke
 fn lost_shards(tree: &Tree) -> Vec<[&str; 3]> {
     let is_gone = |server: &str| !tree.server(server).is_planned() || tree.server(server).is_failed();
     let mut lost = Vec::new();
-    for (database, collection, _) in tree.database_entries(CURRENT) {
+    for (database, collection, _) in tree.database_entries(CURRENT_COLLECTIONS) {
         if tree.uses_replication2(database) || tree.has(&paths::plan_collection(database, collection)) {
             continue;
         }
@@ -77,7 +74,7 @@ mod tests {
         let mut cluster = SimulatedCluster::with_servers(2, 1);
         for (collection, server) in [("5", "PRMR-a"), ("6", "PRMR-b"), ("7", "PRMR-b")] {
             cluster.agency.set(
-                &format!("{CURRENT}/_system/{collection}/s{collection}"),
+                &format!("{CURRENT_COLLECTIONS}/_system/{collection}/s{collection}"),
                 json!({"servers": [server]}),
             );
         }
@@ -96,7 +93,13 @@ mod tests {
             (jobs.len(), jobs[0].0, &jobs[0].1["server"]),
             (1, "Finished", &json!("s6"))
         );
-        let has = |path: &str| cluster.agency.tree().has(&format!("{CURRENT}/_system/{path}"));
+
+        let has = |path: &str| {
+            cluster
+                .agency
+                .tree()
+                .has(&format!("{CURRENT_COLLECTIONS}/_system/{path}"))
+        };
         assert!(has("5/s5") && !has("6/s6") && has("7/s7"));
     }
 }

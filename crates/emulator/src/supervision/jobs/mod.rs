@@ -6,8 +6,10 @@
 //! * `lost_shards`: removes reports about dropped collections
 //!
 //! The types: `clean_out_server` (also `resignLeadership`; creates jobs if there are more DB-servers than requested),
-//! `failed_server` (also `failedLeader` and `failedFollower`), `followers` (`addFollower` and `removeFollower`), `move_shard`
-//! (and `move_shard_replication1`) and `reconfigure_log`.
+//! `failed_server` (also `failedLeader` and `failedFollower`), `followers` (`addFollower` and `removeFollower`),
+//! `move_shard` (and `move_shard_replication1`) and `reconfigure_log`.
+//!
+//! Begin with `runner`. It calls the types, and they call it, because a job can abort a job of any other type.
 
 mod clean_out_server;
 mod eligibility;
@@ -24,12 +26,13 @@ mod runner;
 mod tests;
 
 use agencysh_model::Lock;
-pub(super) use clean_out_server::shrink_cluster;
-pub(super) use followers::enforce_replication_factor;
-pub(super) use lost_shards::remove_lost_shards;
 use move_shard::{MoveShard, finish_move};
 use reconfigure_log::{read_target, wait_for_convergence};
 use return_leadership::finish_and_return_leadership;
+use runner::{EarlyExit, JobContext, ShardParameters, StepResult};
+
+pub(super) use clean_out_server::shrink_cluster;
+pub(super) use followers::enforce_replication_factor;
+pub(super) use lost_shards::remove_lost_shards;
 pub(super) use return_leadership::return_leadership;
 pub(super) use runner::JobRunner;
-use runner::{EarlyExit, JobContext, ShardParameters, StepResult};

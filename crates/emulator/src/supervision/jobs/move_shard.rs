@@ -1,6 +1,6 @@
 //! `moveShard`: moves a shard from one server to another. This file handles replication version 2.
 
-use agencysh_model::{HealthStatus, JobState, LogTarget, ParticipantFlags, Transaction, Tree};
+use agencysh_model::{HealthStatus, JobKind, JobState, LogTarget, ParticipantFlags, Transaction, Tree, paths};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -51,12 +51,14 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     }
 
     let mut shards = tree.shard_logs(database, &parameters.shard.collection).into_iter();
-    let log = shards.find(|(shard, _)| *shard == parameters.shard.shard);
-    let log = log.ok_or("the shard does not exist")?.1.to_string();
+    let (_, log) = shards
+        .find(|(shard, _)| *shard == parameters.shard.shard)
+        .ok_or("the shard does not exist")?;
+    let log = log.to_string();
     let target = read_target(tree, database, &log)?;
 
     if job.state == JobState::ToDo {
-        let changed = moved(&target, &parameters)?;
+        let changed = target_after_move(&target, &parameters)?;
         let started = job
             .start(now, json!({ "expectedTargetVersion": changed.version }))
             .lock_shard(&parameters.shard.shard, &job.id)
@@ -90,35 +92,35 @@ pub(super) fn finish_move(
         "database": database, "collection": collection, "shard": shard,
         "fromServer": parameters.to_server, "toServer": from,
     });
-    finish_and_return_leadership(context, shard, from, "moveShard", reverse)
+    finish_and_return_leadership(context, shard, from, JobKind::MoveShard, reverse)
 }
 
 /// Aborts the job.
 pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> {
-    let failed = context.fail(reason);
-    vec![match context.job.parameters::<MoveShard>() {
-        Ok(parameters) if context.job.state == JobState::Pending => {
-            move_shard_replication1::revert(failed, context, &parameters)
-        }
-        _ => failed,
-    }]
+    let mut failed = context.fail(reason);
+    if context.job.state == JobState::Pending
+        && let Ok(parameters) = context.job.parameters::<MoveShard>()
+    {
+        failed = move_shard_replication1::revert(failed, context, &parameters);
+    }
+    vec![failed]
 }
 
 /// Checks whether the job can start.
 fn check_start(tree: &Tree, parameters: &MoveShard) -> Result<(), EarlyExit> {
-    let to = &*parameters.to_server;
-    let status = tree.server(to).status();
-    if parameters.from_server == to {
+    let to = tree.server(&parameters.to_server);
+    let status = to.status();
+    let shard_lock = tree.node(paths::SHARD_LOCKS).child(&*parameters.shard.shard);
+
+    if parameters.from_server == parameters.to_server {
         Err("both servers are the same".into())
-    } else if !tree.server(to).is_planned() {
+    } else if !to.is_planned() {
         Err("the new server is not in the Plan".into())
-    } else if Lock::read(&tree.node("Supervision/Shards").child(&*parameters.shard.shard)) != Lock::Free
-        || matches!(tree.server(to).lock(), Lock::Exclusive(_))
-    {
+    } else if Lock::read(&shard_lock) != Lock::Free || matches!(to.lock(), Lock::Exclusive(_)) {
         Err(EarlyExit::Wait)
-    } else if status == Some(HealthStatus::Failed) || tree.server(to).is_listed_as_failed() {
+    } else if status == Some(HealthStatus::Failed) || to.is_listed_as_failed() {
         Err("the new server has failed".into())
-    } else if tree.server(to).is_cleaned() {
+    } else if to.is_cleaned() {
         Err("the new server has been cleaned out".into())
     } else if status != Some(HealthStatus::Good) {
         Err(EarlyExit::Wait)
@@ -128,11 +130,14 @@ fn check_start(tree: &Tree, parameters: &MoveShard) -> Result<(), EarlyExit> {
 }
 
 /// Replaces one server by another in a Target.
-fn moved(target: &LogTarget, parameters: &MoveShard) -> Result<LogTarget, EarlyExit> {
+fn target_after_move(target: &LogTarget, parameters: &MoveShard) -> Result<LogTarget, EarlyExit> {
     let (from, to) = (&*parameters.from_server, &*parameters.to_server);
-    let has = |server: &str| target.participants.contains_key(server);
     let mut changed = target.with_next_version();
-    match (has(from), has(to)) {
+    match (
+        target.participants.contains_key(from),
+        target.participants.contains_key(to),
+    ) {
+        // only the leadership moves
         (true, true) if parameters.is_leader => {}
         (_, true) => return Err("the new server already has a replica".into()),
         (false, false) => return Err("the old server has no replica".into()),

@@ -3,8 +3,7 @@
 
 use std::iter::once;
 
-use agencysh_model::server_id;
-use agencysh_model::{Shard, Transaction};
+use agencysh_model::{Shard, Transaction, server_id};
 use serde_json::json;
 
 use super::{EarlyExit, JobContext, MoveShard, StepResult, finish_move};
@@ -53,7 +52,7 @@ pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepR
     let shard = parameters.shard.find(tree)?;
     let group = shard.group();
     // a collection that is created during the move may have missed a step
-    if group.shards().iter().any(|other| other.servers != shard.servers) {
+    if group.shards().iter().any(|member| member.servers != shard.servers) {
         return Ok(vec![Transaction::new().plan_servers(&group, &shard.servers)]);
     }
 
@@ -61,16 +60,15 @@ pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepR
     let resigned = format!("_{}", parameters.from_server);
     let has_failed = |server: &str| tree.server(server).is_failed();
     let next = next_servers(&shard.servers, &current, has_failed, parameters, &resigned)?;
-    Ok(vec![match next {
-        // the leader may drop a follower at any time
-        Some(servers) => Transaction::new()
-            .when_reported_as_now(&group)
-            .plan_servers(&group, &servers),
-        None => {
-            let from_server_has_replica = shard.servers.contains(&&*parameters.from_server);
-            finish_move(context, parameters, from_server_has_replica)
-        }
-    }])
+
+    let Some(servers) = next else {
+        let from_server_has_replica = shard.servers.contains(&&*parameters.from_server);
+        return Ok(vec![finish_move(context, parameters, from_server_has_replica)]);
+    };
+
+    // the leader may drop a follower at any time
+    let transaction = Transaction::new().when_reported_as_now(&group);
+    Ok(vec![transaction.plan_servers(&group, &servers)])
 }
 
 /// Returns the servers of a shard to be planned next; `None` if the shard has moved. Depends on its planned servers and
@@ -100,23 +98,28 @@ fn next_servers<'a>(
 
     let removes_old = is_planned(from) && !parameters.remains_follower;
     if !parameters.is_leader {
-        return match is_planned(from) {
-            true if is_in_sync(to) => Ok(removes_old.then(|| without(from).collect())),
+        return if is_planned(from) && is_in_sync(to) {
+            Ok(removes_old.then(|| without(from).collect()))
+        } else if !is_planned(from) && all_in_sync {
             // it is up to the leader when the old follower leaves Current
-            false if all_in_sync => Ok(None),
-            _ => Err(EarlyExit::Wait),
+            Ok(None)
+        } else {
+            Err(EarlyExit::Wait)
         };
     }
 
     if leader == from && is_leader(from) && is_in_sync(to) {
+        // the new server has caught up: the old leader has to resign
         Ok(Some(once(resigned).chain(without(from)).collect()))
     } else if leader == resigned && is_leader(resigned) && !is_in_sync(to) {
         // dropped by one of the last writes; it can only catch up with a leader
         Ok(Some(once(from).chain(without(resigned)).collect()))
     } else if leader == resigned && is_leader(resigned) {
+        // it has resigned: the new server takes over
         let others = without(to).filter(|server| *server != resigned);
         Ok(Some(once(to).chain(others).chain([from]).collect()))
     } else if leader == to && is_leader(to) && all_in_sync && (removes_old || plan_is_executed) {
+        // the move is complete, except that the old replica may have to go
         Ok(removes_old.then(|| without(from).collect()))
     } else {
         Err(EarlyExit::Wait)

@@ -1,6 +1,6 @@
 //! `reconfigureReplicatedLog`: changes the Target of a log and waits until the log has converged.
 
-use agencysh_model::{JobState, LogTarget, ServerId, Tree, is_valid_key, paths};
+use agencysh_model::{JobKind, JobState, LogTarget, ServerId, Tree, is_valid_key, paths};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -63,7 +63,7 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     };
 
     let reverse = json!({ "database": database, "server": leader });
-    let kind = "reconfigureReplicatedLog";
+    let kind = JobKind::ReconfigureReplicatedLog;
     Ok(vec![finish_and_return_leadership(context, &id, &leader, kind, reverse)])
 }
 
@@ -84,8 +84,8 @@ fn start(context: &JobContext<'_>, parameters: &ReconfigureLog, target: &LogTarg
 
     let mut added = json!({ "expectedVersion": changed.version });
     if let Some(UndoSetLeader::FormerLeader(true)) = parameters.undo_set_leader {
-        let planned = || context.tree.planned_leader(&parameters.database, target.id);
-        if let Some(leader) = target.leader.as_deref().or_else(planned) {
+        let leader = target.leader.as_deref();
+        if let Some(leader) = leader.or_else(|| context.tree.planned_leader(&parameters.database, target.id)) {
             added["formerLeader"] = json!(leader);
         }
     }

@@ -3,18 +3,15 @@
 use std::time::{Duration, SystemTime};
 
 use agencysh_agency::{Value, from_value};
-use agencysh_model::server_id;
+use agencysh_model::paths::RETURN_LEADERSHIP;
 use agencysh_model::timestamp::{parse_timestamp, timestamp};
-use agencysh_model::{Job, JobState, LogName, Transaction, Tree, is_valid_key, paths};
+use agencysh_model::{Job, JobKind, JobState, LogName, Transaction, Tree, is_valid_key, paths, server_id};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use super::clean_out_server::log_operation;
 use super::{EarlyExit, JobContext, ShardParameters};
 use crate::supervision::{IdPool, Round, RoundResult};
-
-/// Entries by log id or shard name.
-const RETURN_LEADERSHIP: &str = "/arango/Target/ReturnLeadership";
 
 /// Maximum time until the restart of the server.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(20 * 60);
@@ -52,7 +49,7 @@ pub(super) fn finish_and_return_leadership(
     context: &JobContext<'_>,
     key: &str,
     server: &str,
-    kind: &str,
+    kind: JobKind,
     parameters: Json,
 ) -> Transaction {
     let finished = context.finish();
@@ -65,7 +62,7 @@ pub(super) fn finish_and_return_leadership(
         "timeStamp": timestamp(context.now),
         "removeIfNotStartedBy": timestamp(context.now + RESTART_TIMEOUT),
         "rebootId": reboot_id,
-        kind: parameters,
+        kind.name(): parameters,
     });
     finished.set(format!("{RETURN_LEADERSHIP}/{key}"), entry)
 }
@@ -76,7 +73,7 @@ pub(crate) fn return_leadership(round: &mut Round<'_>, ids: &mut IdPool) -> Roun
     let mut transactions = Vec::new();
     for (key, entry) in tree.children(RETURN_LEADERSHIP) {
         let path = format!("{RETURN_LEADERSHIP}/{key}");
-        transactions.push(match next_job(key, entry, &tree, round.now) {
+        let transaction = match next_job(key, entry, &tree, round.now) {
             Err(EarlyExit::Wait) => continue,
             Err(EarlyExit::Finish(_)) => Transaction::new().delete(path),
             Err(EarlyExit::Fail(error)) => {
@@ -91,7 +88,8 @@ pub(crate) fn return_leadership(round: &mut Round<'_>, ids: &mut IdPool) -> Roun
                     .set(format!("{path}/started"), true)
                     .set(format!("{path}/jobId"), id.to_string())
             }
-        });
+        };
+        transactions.push(transaction);
     }
 
     round.apply_all(&transactions)
@@ -115,7 +113,9 @@ fn next_job(key: &str, entry: &Value, tree: &Tree, now: SystemTime) -> Result<Js
     };
 
     let has_expired = parse_timestamp(&entry.remove_if_not_started_by).is_none_or(|end| end < now);
-    let job = job.filter(|_| !has_expired && is_valid_key(server) && tree.server(server).is_planned());
+    if has_expired || !is_valid_key(server) || !tree.server(server).is_planned() {
+        return Err(OBSOLETE);
+    }
     let job = job.ok_or(OBSOLETE)?;
 
     let has_restarted = tree.number(&paths::reboot_id(server)) > Some(entry.reboot_id);
@@ -135,12 +135,14 @@ impl LogReturn {
         let has_returned =
             tree.planned_leader(database, id) == Some(server) && requested.is_none_or(|requested| requested == server);
         let is_participant = tree.has(&format!("{}/participants/{server}", log.target()));
-        (is_valid_key(database) && is_participant && !has_returned).then(|| {
-            json!({
-                "type": "reconfigureReplicatedLog", "database": database, "logId": log.log,
-                "operations": [log_operation("set-leader", server)],
-            })
-        })
+        if !is_valid_key(database) || !is_participant || has_returned {
+            return None;
+        }
+
+        Some(json!({
+            "type": JobKind::ReconfigureReplicatedLog, "database": database, "logId": log.log,
+            "operations": [log_operation("set-leader", server)],
+        }))
     }
 }
 
@@ -156,7 +158,11 @@ impl ShardReturn {
         if !keys.all(|key| is_valid_key(key)) {
             return None;
         }
-        if let Some(collection) = tree.collection(database, collection).filter(|found| !found.has_logs()) {
+
+        if let Some(collection) = tree
+            .collection(database, collection)
+            .filter(|collection| !collection.has_logs())
+        {
             let servers = collection.shard(shard)?.servers;
             let is_follower = servers.iter().skip(1).any(|server| *server == self.to_server);
             if !is_follower || server_id(servers[0]) == self.to_server {
@@ -167,7 +173,7 @@ impl ShardReturn {
         }
 
         Some(json!({
-            "type": "moveShard", "database": database, "collection": collection, "shard": shard,
+            "type": JobKind::MoveShard, "database": database, "collection": collection, "shard": shard,
             "fromServer": self.from_server, "toServer": self.to_server,
             "isLeader": true, "remainsFollower": true, "tryUndo": false,
         }))

@@ -5,13 +5,13 @@
 use std::collections::HashSet;
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::Value;
-use agencysh_model::Shard;
+use agencysh_agency::{DeserializeError, Value};
 use agencysh_model::timestamp::{parse_timestamp, timestamp, timestamp_age};
-use agencysh_model::{Job, JobState, Transaction, Tree, child_str, is_valid_key, paths};
+use agencysh_model::{Job, JobKind, JobState, Shard, Transaction, Tree, child_str, is_valid_key, paths};
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 use serde::Deserialize;
+use serde::de::Error as _;
 use serde_json::{Value as Json, json};
 
 use super::{Lock, clean_out_server, failed_server, followers, move_shard, reconfigure_log};
@@ -35,11 +35,17 @@ impl JobRunner {
     /// in `Pending`.
     pub(crate) fn run(&mut self, round: &mut Round<'_>) -> RoundResult {
         discard_invalid(round)?;
-        let is_failover = |kind: &str| kind.starts_with("failed");
+
         if !execute(round, JobState::ToDo, is_failover)? {
             execute(round, JobState::ToDo, |kind| !is_failover(kind))?;
         }
         execute(round, JobState::Pending, |_| true)?;
+
+        self.remove_old_jobs(round)
+    }
+
+    /// Does nothing if the last search was less than [`RETENTION_INTERVAL`] ago.
+    fn remove_old_jobs(&mut self, round: &mut Round<'_>) -> RoundResult {
         let since = self
             .last_retention
             .map(|last| round.leadership_age.saturating_sub(last));
@@ -57,11 +63,15 @@ impl JobRunner {
     }
 }
 
+fn is_failover(kind: &str) -> bool {
+    kind.starts_with("failed")
+}
+
 /// Moves invalid jobs to `Failed`.
 fn discard_invalid(round: &mut Round<'_>) -> RoundResult {
     let tree = round.tree()?;
     let mut invalid = Vec::new();
-    for state in [JobState::ToDo, JobState::Pending] {
+    for state in OPEN_STATES {
         for (id, entry) in tree.children(&state.path()) {
             let job = Job::read(state, id, entry);
             if let Err(error) = job.check() {
@@ -77,13 +87,16 @@ fn discard_invalid(round: &mut Round<'_>) -> RoundResult {
 /// Executes a step of the jobs in a state whose type matches; returns whether any has written something.
 fn execute(round: &mut Round<'_>, state: JobState, matches: impl Fn(&str) -> bool) -> RoundResult<bool> {
     let tree = round.tree()?;
-    let matches = |entry: &Value| matches(child_str(entry, "type").unwrap_or_default());
-    let all = || tree.children(&state.path()).filter(|(_, entry)| matches(entry));
-    let ids = all().map(|(id, _)| id);
-    let ids: Vec<&str> = match all().nth(MAX_JOBS) {
-        None => ids.collect(),
-        Some(_) => ids.sample(round.random, MAX_JOBS),
-    };
+    let mut ids: Vec<&str> = tree
+        .children(&state.path())
+        .filter(|(_, entry)| matches(child_str(entry, "type").unwrap_or_default()))
+        .map(|(id, _)| id)
+        .collect();
+    if ids.len() > MAX_JOBS {
+        // chosen at random, so that jobs that wait do not keep the others from running
+        ids = ids.into_iter().sample(round.random, MAX_JOBS);
+    }
+
     let mut has_written = false;
     for id in ids {
         // Each job sees the writes of those before it.
@@ -113,36 +126,43 @@ fn execute(round: &mut Round<'_>, state: JobState, matches: impl Fn(&str) -> boo
 /// Executes a step of a job; those of an unknown type wait forever.
 fn step(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     validate(context.job)?;
-    match context.job.kind() {
-        "reconfigureReplicatedLog" => reconfigure_log::step(context),
-        "failedServer" => failed_server::step(context),
-        "cleanOutServer" | "resignLeadership" => clean_out_server::step(context, random),
-        "moveShard" => move_shard::step(context),
-        "addFollower" => followers::add_follower(context, random),
-        "removeFollower" => followers::remove_follower(context),
-        "failedLeader" => failed_server::replace_leader(context, random),
-        "failedFollower" => failed_server::replace_follower(context, random),
-        _ => Err(EarlyExit::Wait),
+
+    match context.job.kind().ok_or(EarlyExit::Wait)? {
+        JobKind::ReconfigureReplicatedLog => reconfigure_log::step(context),
+        JobKind::FailedServer => failed_server::step(context),
+        JobKind::CleanOutServer | JobKind::ResignLeadership => clean_out_server::step(context, random),
+        JobKind::MoveShard => move_shard::step(context),
+        JobKind::AddFollower => followers::add_follower(context, random),
+        JobKind::RemoveFollower => followers::remove_follower(context),
+        JobKind::FailedLeader => failed_server::replace_leader(context, random),
+        JobKind::FailedFollower => failed_server::replace_follower(context, random),
     }
 }
 
 /// Checks the attributes that several types have in common. Jobs of an unknown type are valid.
-fn validate(job: &Job) -> Result<(), String> {
-    let required: &[&str] = match job.kind() {
-        "addFollower" | "failedLeader" | "failedFollower" => &["creator", "timeCreated"],
-        "cleanOutServer" | "failedServer" | "moveShard" | "removeFollower" | "resignLeadership" => &["creator"],
-        "reconfigureReplicatedLog" => &[],
-        _ => return Ok(()),
+fn validate(job: &Job) -> Result<(), EarlyExit> {
+    let Some(kind) = job.kind() else { return Ok(()) };
+
+    let required: &[&str] = match kind {
+        JobKind::AddFollower | JobKind::FailedLeader | JobKind::FailedFollower => &["creator", "timeCreated"],
+        JobKind::CleanOutServer
+        | JobKind::FailedServer
+        | JobKind::MoveShard
+        | JobKind::RemoveFollower
+        | JobKind::ResignLeadership => &["creator"],
+        JobKind::ReconfigureReplicatedLog => &[],
     };
     if let Some(key) = required.iter().find(|key| job.string(key).is_none()) {
-        return Err(format!("unreadable: missing field `{key}`"));
+        return Err(DeserializeError::missing_field(key).into());
     }
+
+    // these become parts of paths
     let keys = ["database", "collection", "shard", "server", "fromServer", "toServer"];
     match keys
         .into_iter()
         .find(|key| job.string(key).is_some_and(|value| !is_valid_key(value)))
     {
-        Some(key) => Err(format!("`{key}` is empty or has a slash")),
+        Some(key) => Err(EarlyExit::Fail(format!("`{key}` is empty or has a slash"))),
         None => Ok(()),
     }
 }
@@ -150,8 +170,8 @@ fn validate(job: &Job) -> Result<(), String> {
 /// Aborts a job.
 pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> {
     match context.job.kind() {
-        "cleanOutServer" | "resignLeadership" => clean_out_server::abort(context, reason),
-        "moveShard" if validate(context.job).is_ok() => move_shard::abort(context, reason),
+        Some(JobKind::CleanOutServer | JobKind::ResignLeadership) => clean_out_server::abort(context, reason),
+        Some(JobKind::MoveShard) if validate(context.job).is_ok() => move_shard::abort(context, reason),
         _ => vec![context.fail(reason)],
     }
 }
@@ -171,13 +191,9 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
 
     let pending: HashSet<&str> = tree.children(&JobState::Pending.path()).map(|(id, _)| id).collect();
     let has_pending_parent = |id: &str| id.rsplit_once('-').is_some_and(|(parent, _)| pending.contains(parent));
-    let is_old = |job: &Value| match child_str(job, "timeFinished") {
-        Some(finished) => timestamp_age(finished, now).is_some_and(|age| age > MIN_FINISHED_JOB_AGE),
-        None => true,
-    };
     let mut old: Vec<_> = jobs
         .iter()
-        .filter(|(id, job)| !id.is_empty() && !has_pending_parent(id) && is_old(job))
+        .filter(|(id, job)| !id.is_empty() && !has_pending_parent(id) && is_old(job, now))
         .map(|(id, job)| (child_str(job, "timeCreated"), id))
         .collect();
     old.sort();
@@ -187,6 +203,14 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
         transaction.delete(paths::job(state, id))
     });
     (!removal.is_empty()).then_some(removal)
+}
+
+/// A job without `timeFinished` counts as old.
+fn is_old(job: &Value, now: SystemTime) -> bool {
+    match child_str(job, "timeFinished") {
+        Some(finished) => timestamp_age(finished, now).is_some_and(|age| age > MIN_FINISHED_JOB_AGE),
+        None => true,
+    }
 }
 
 /// Transactions of a step.
@@ -203,9 +227,22 @@ pub(super) enum EarlyExit {
     Fail(String),
 }
 
-impl<T: Into<String>> From<T> for EarlyExit {
-    fn from(reason: T) -> Self {
-        Self::Fail(reason.into())
+impl From<String> for EarlyExit {
+    fn from(reason: String) -> Self {
+        Self::Fail(reason)
+    }
+}
+
+impl From<&str> for EarlyExit {
+    fn from(reason: &str) -> Self {
+        Self::Fail(reason.to_owned())
+    }
+}
+
+/// A job with invalid parameters fails.
+impl From<DeserializeError> for EarlyExit {
+    fn from(error: DeserializeError) -> Self {
+        Self::Fail(format!("unreadable: {error}"))
     }
 }
 
@@ -232,8 +269,8 @@ impl ShardParameters {
     pub(super) fn find<'a>(&'a self, tree: &'a Tree) -> Result<Shard<'a>, EarlyExit> {
         let collection = tree.collection(&self.database, &self.collection);
         let shard = collection
-            .filter(|found| !found.has_logs())
-            .and_then(|found| found.shard(&self.shard));
+            .filter(|collection| !collection.has_logs())
+            .and_then(|collection| collection.shard(&self.shard));
         shard.ok_or(EarlyExit::Finish("the shard no longer exists"))
     }
 }
@@ -327,7 +364,7 @@ impl<'a> JobStart<'a> {
     }
 
     /// Adds a subjob with its type and parameters.
-    pub(super) fn add_subjob(&mut self, kind: &str, mut job: Json) {
+    pub(super) fn add_subjob(&mut self, kind: JobKind, mut job: Json) {
         let id = format!("{}-{}", self.parent, self.subjobs);
         self.subjobs += 1;
         job["type"] = json!(kind);
@@ -338,7 +375,7 @@ impl<'a> JobStart<'a> {
     }
 
     /// Adds a subjob for a shard.
-    pub(super) fn add_shard_subjob(&mut self, kind: &str, shard: &Shard<'_>, mut job: Json) {
+    pub(super) fn add_shard_subjob(&mut self, kind: JobKind, shard: &Shard<'_>, mut job: Json) {
         job["database"] = json!(shard.collection.database);
         job["collection"] = json!(shard.collection.id);
         job["shard"] = json!(shard.name);
@@ -348,7 +385,7 @@ impl<'a> JobStart<'a> {
 
 fn is_subjob(job: &str, parent: &str) -> bool {
     let number = job.strip_prefix(parent).and_then(|rest| rest.strip_prefix('-'));
-    number.is_some_and(|number| !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit()))
+    number.is_some_and(|number| !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 #[cfg(test)]
@@ -369,21 +406,22 @@ mod tests {
             let jobs: Map<String, Json> = (0..count)
                 .map(|n| {
                     let job = json!({"timeCreated": at(now, 90_000 - n), "timeFinished": at(now, ended)});
-                    (
-                        if n == 0 {
-                            "7-0".to_owned()
-                        } else {
-                            format!("{}", 10_000 + n)
-                        },
-                        job,
-                    )
+                    let id = if n == 0 {
+                        "7-0".to_owned()
+                    } else {
+                        (10_000 + n).to_string()
+                    };
+                    (id, job)
                 })
                 .collect();
 
             let mut tree = json!({"arango": {"Target": {"Pending": pending}}});
             tree["arango"]["Target"][state.to_string()] = Json::Object(jobs);
             let removed = remove_old(&Tree::from(tree), state, now);
-            removed.iter().flat_map(|t| t.operations().keys().cloned()).collect()
+            removed
+                .iter()
+                .flat_map(|transaction| transaction.operations().keys().cloned())
+                .collect()
         };
 
         assert_eq!(run(JobState::Finished, 1000, 4000, json!({})).len(), 0);
@@ -405,7 +443,7 @@ mod context_tests {
 
     #[test]
     fn c7_2_subjobs_are_recognised_by_their_ids() {
-        for (job, is) in [
+        for (job, expected) in [
             ("7-0", true),
             ("7-12", true),
             ("7", false),
@@ -414,7 +452,7 @@ mod context_tests {
             ("77-0", false),
             ("7-a", false),
         ] {
-            assert_eq!(is_subjob(job, "7"), is, "{job}");
+            assert_eq!(is_subjob(job, "7"), expected, "{job}");
         }
     }
 }

@@ -8,8 +8,8 @@ use agencysh_model::{
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
+use super::ReplicatedLog;
 use super::election::Election;
-use super::{Decision, ReplicatedLog};
 
 /// The owner of logs that were created from a Target.
 pub(super) const TARGET_OWNER: &str = "target";
@@ -80,6 +80,7 @@ impl LogAction {
     /// Returns the `desc` of the action in the trace, where all types end in `Action`.
     pub(super) fn description(&self) -> Json {
         let mut description = json!(self);
+        // serde writes the tag for every variant
         let kind = description["type"].as_str().unwrap_or_default();
         description["type"] = json!(format!("{kind}Action"));
         description
@@ -112,12 +113,6 @@ impl LogAction {
         }
 
         let mut plan = plan?.clone();
-        let next_term = |term: u64, leader| {
-            Some(LogTerm {
-                term: term.saturating_add(1),
-                leader,
-            })
-        };
         let term = plan.term().unwrap_or(0);
         let ParticipantsConfig {
             generation,
@@ -128,11 +123,11 @@ impl LogAction {
         match self {
             // These two do not change the configuration.
             Self::WriteEmptyTerm { min_term } => {
-                plan.current_term = next_term(*min_term, None);
+                plan.current_term = term_after(*min_term, None);
                 return Some(plan);
             }
             Self::SwitchLeader { leader } => {
-                plan.current_term = next_term(term, Some(leader.clone()));
+                plan.current_term = term_after(term, Some(leader.clone()));
                 return Some(plan);
             }
             Self::LeaderElection {
@@ -140,7 +135,7 @@ impl LogAction {
                 effective_write_concern,
                 ..
             } => {
-                plan.current_term = next_term(term, Some(elected_leader.clone()));
+                plan.current_term = term_after(term, Some(elected_leader.clone()));
                 config.effective_write_concern = *effective_write_concern;
             }
             Self::UpdateParticipantFlags { participant, flags } | Self::AddParticipantToPlan { participant, flags } => {
@@ -200,6 +195,13 @@ impl LogAction {
     }
 }
 
+fn term_after(term: u64, leader: Option<ServerInstance>) -> Option<LogTerm> {
+    Some(LogTerm {
+        term: term.saturating_add(1),
+        leader,
+    })
+}
+
 /// An element of the report; the variants have the names of ArangoDB.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(tag = "type", content = "detail")]
@@ -239,7 +241,16 @@ impl StatusReport {
     }
 }
 
-/// Returns the transactions for a decision in their order: the entry in the trace, then the changes. Empty if nothing changes.
+/// Result of a round for a log.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Decision {
+    pub(super) action: Option<LogAction>,
+    /// In the order of the checks.
+    pub(super) reports: Vec<StatusReport>,
+}
+
+/// Returns the transactions for a decision in their order: the entry in the trace, then the changes. Empty if nothing
+/// changes.
 pub(super) fn transactions(log: &ReplicatedLog, decision: &Decision, now: &str) -> Vec<Transaction> {
     let action = decision.action.as_ref();
     let mut change = guarded(log, action);
@@ -272,18 +283,18 @@ pub(super) fn removal_transaction(name: &LogName) -> Transaction {
 /// assumed write concern has changed.
 fn guarded(log: &ReplicatedLog, action: Option<&LogAction>) -> Transaction {
     let name = &log.name;
-    let guarded = Transaction::new().when_exists(name.target());
+    let mut guarded = Transaction::new().when_exists(name.target());
     if action.is_none() {
         return guarded;
     }
     let Some(plan) = &log.raw_plan else {
         return guarded.when_missing(name.plan());
     };
-    let guarded = ["currentTerm", "participantsConfig"]
-        .iter()
-        .fold(guarded, |guarded, part| {
-            guarded.when_unchanged(format!("{}/{part}", name.plan()), plan.get(part))
-        });
+
+    for part in ["currentTerm", "participantsConfig"] {
+        guarded = guarded.when_unchanged(format!("{}/{part}", name.plan()), plan.get(part));
+    }
+
     let supervision = log.current.as_ref().and_then(|current| current.supervision.as_ref());
     match supervision.map_or(1, |supervision| supervision.assumed_write_concern) {
         // also the value of a missing attribute
@@ -321,8 +332,11 @@ fn write_supervision(change: Transaction, log: &ReplicatedLog, decision: &Decisi
 /// Appends an action to `actions` in Current, with the same preconditions as the action.
 fn trace(log: &ReplicatedLog, action: &LogAction, now: &str) -> Option<Transaction> {
     let length = log.target.supervision.as_ref()?.max_actions_trace_length;
+    if length == 0 {
+        return None;
+    }
+
     let entry = json!({ "time": now, "desc": action.description() });
     let push = json!({ "op": "push-queue", "new": entry, "len": length });
-    let trace = guarded(log, Some(action));
-    (length > 0).then(|| trace.operation(format!("{}/actions", log.name.current()), push))
+    Some(guarded(log, Some(action)).operation(format!("{}/actions", log.name.current()), push))
 }

@@ -6,7 +6,7 @@ use agencysh_model::{
 };
 use rand::rngs::StdRng;
 
-use super::{LogAction, ReplicatedLog, StatusReport, election};
+use super::{Decision, LogAction, ReplicatedLog, StatusReport, election};
 use crate::supervision::HealthMap;
 
 /// Inputs of the checks of a log that has Target and Plan, and their reports.
@@ -99,17 +99,9 @@ impl<'a> LogContext<'a> {
     pub(super) fn is_committed(&self) -> bool {
         let committed = self
             .reported_leader()
-            .and_then(|it| it.committed_participants_config.as_ref());
-        committed.is_some_and(|it| it.generation == self.plan.participants_config.generation)
+            .and_then(|leader| leader.committed_participants_config.as_ref());
+        committed.is_some_and(|config| config.generation == self.plan.participants_config.generation)
     }
-}
-
-/// Result of a round for a log.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Decision {
-    pub(super) action: Option<LogAction>,
-    /// In the order of the checks.
-    pub(super) reports: Vec<StatusReport>,
 }
 
 /// Decides about a log. The first action counts; `NoAction` suppresses the remaining checks.
@@ -120,14 +112,14 @@ pub(super) fn decide(log: &ReplicatedLog, health: &HealthMap, random: &mut StdRn
     let Some(plan) = plan else {
         return create_log(target, health);
     };
-    let (current, reports) = (current.as_ref(), Vec::new());
+
     let mut log = LogContext {
         target,
         plan,
-        current,
+        current: current.as_ref(),
         health,
         random,
-        reports,
+        reports: Vec::new(),
     };
 
     let action = election::elect_leader(&mut log)
@@ -153,13 +145,14 @@ fn create_log(target: &LogTarget, health: &HealthMap) -> Decision {
         let reports = vec![StatusReport::TargetNotEnoughParticipants];
         return Decision { action: None, reports };
     }
-    let ok = target.participants.keys().filter(|id| health.is_ok(id)).count();
+
+    let healthy = target.participants.keys().filter(|id| health.is_ok(id)).count();
     let action = LogAction::AddLogToPlan {
         id: target.id,
         participants: target.participants.clone(),
         leader: first_leader(target, health),
         config: LogPlanConfig {
-            effective_write_concern: effective_write_concern(&target.config, ok),
+            effective_write_concern: effective_write_concern(&target.config, healthy),
             wait_for_sync: target.config.wait_for_sync,
         },
         properties: target.properties.clone(),
@@ -174,21 +167,24 @@ fn create_log(target: &LogTarget, health: &HealthMap) -> Decision {
 /// Returns the leader of the first term: the requested one, or else one that is allowed as leader. Its health does not
 /// matter, as a later check replaces failed leaders.
 fn first_leader(target: &LogTarget, health: &HealthMap) -> Option<ServerInstance> {
-    let instance = |server_id: &ServerId| {
-        let reboot_id = health.reboot_id(server_id)?;
-        Some(ServerInstance {
-            server_id: server_id.clone(),
-            reboot_id,
-        })
-    };
     if let Some(requested) = &target.leader {
-        return instance(requested);
+        return server_instance(requested, health);
     }
 
     let allowed = target.participants.iter().filter(|(_, flags)| flags.allowed_as_leader);
-    let allowed: Vec<ServerInstance> = allowed.filter_map(|(id, _)| instance(id)).collect();
+    let allowed: Vec<ServerInstance> = allowed.filter_map(|(id, _)| server_instance(id, health)).collect();
+
+    // choosing by the id of the log spreads the leaders over the servers
     let index = target.id.checked_rem(allowed.len() as u64)?;
     allowed.into_iter().nth(usize::try_from(index).ok()?)
+}
+
+/// A server with its reboot id; `None` if it is unknown.
+fn server_instance(server_id: &ServerId, health: &HealthMap) -> Option<ServerInstance> {
+    Some(ServerInstance {
+        server_id: server_id.clone(),
+        reboot_id: health.reboot_id(server_id)?,
+    })
 }
 
 /// Adds a participant to the Plan.
@@ -251,6 +247,7 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     let (staying, mut leaving): (Vec<_>, Vec<_>) = log.participants().partition(|(id, _)| target.contains_key(*id));
     let needed = log.plan.participants_config.config.effective_write_concern;
     let mut usable = staying.iter().filter(|(id, _)| log.is_usable(id)).count() as u64;
+    // those that the write concern still needs do not leave yet
     leaving.retain(|(id, flags)| {
         let is_needed = usable < needed && log.is_usable(id) && flags.allowed_in_quorum;
         usable += u64::from(is_needed);
@@ -267,10 +264,10 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
 
     // One that was about to leave, and is wanted again, was counted above. Without it no configuration might be
     // committed.
-    let is_returning = |(id, flags): &&(&ServerId, ParticipantFlags)| {
-        !flags.allowed_in_quorum && target.get(*id).is_some_and(|wanted| wanted.allowed_in_quorum)
-    };
-    if let Some((participant, flags)) = staying.iter().find(is_returning) {
+    let returning = staying
+        .iter()
+        .find(|(id, flags)| !flags.allowed_in_quorum && target.get(*id).is_some_and(|wanted| wanted.allowed_in_quorum));
+    if let Some((participant, flags)) = returning {
         return Some(set_allowed_in_quorum(participant, *flags, true));
     }
 
@@ -291,15 +288,10 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
 
 /// Allows a participant in the quorum again, unless the Target excludes it.
 fn readmit_to_quorum(log: &LogContext<'_>) -> Option<LogAction> {
-    let is_excluded = |id| {
-        log.target
-            .participants
-            .get(id)
-            .is_some_and(|flags| !flags.allowed_in_quorum)
-    };
-    let (participant, flags) = log
-        .participants()
-        .find(|(id, flags)| !flags.allowed_in_quorum && !is_excluded(*id))?;
+    let target = &log.target.participants;
+    let (participant, flags) = log.participants().find(|(id, flags)| {
+        !flags.allowed_in_quorum && target.get(*id).is_none_or(|wanted| wanted.allowed_in_quorum)
+    })?;
     Some(set_allowed_in_quorum(participant, flags, true))
 }
 
@@ -325,6 +317,9 @@ fn update_planned_config(log: &LogContext<'_>) -> Option<LogAction> {
     log.supervision()?;
     let planned = log.plan.participants_config.config;
     let effective = log.effective_write_concern();
+
+    // the assumed values are lower bounds: they fall at once, and rise only after the commit, in
+    // `update_assumed_config`
     if effective != planned.effective_write_concern {
         return Some(LogAction::UpdateEffectiveAndAssumedWriteConcern {
             new_effective_write_concern: effective,

@@ -29,7 +29,7 @@ pub(super) struct Election {
     electable: Vec<ServerInstance>,
 }
 
-/// True if a participant can be elected.
+/// Whether a participant can be elected, or why not.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct ElectionVerdict {
     code: u8,
@@ -54,19 +54,18 @@ impl ElectionVerdict {
 
 /// Elects a leader if the term has none. A log without a leader takes no other action.
 pub(super) fn elect_leader(log: &mut LogContext<'_>) -> Option<LogAction> {
-    let term = log
-        .plan
-        .current_term
-        .as_ref()
-        .filter(|term| term.leader.is_none())?
-        .term;
-    log.supervision()?;
+    let planned_term = log.plan.current_term.as_ref()?;
+    if planned_term.leader.is_some() || log.supervision().is_none() {
+        return None;
+    }
+
     let participants = log.participants().count() as u64;
     let required = required_votes(participants, log.assumed_write_concern());
     if required == 0 {
         return log.wait(StatusReport::LeaderElectionImpossible);
     }
-    let election = hold_election(log, term, required);
+
+    let election = hold_election(log, planned_term.term, required);
     let Some(elected_leader) = election.electable.choose(log.random).cloned() else {
         return log.wait(StatusReport::LeaderElectionOutOfBounds);
     };
@@ -94,26 +93,32 @@ fn hold_election(log: &LogContext<'_>, term: u64, participants_required: u64) ->
             (id, status, ElectionVerdict::new(log.health.is_ok(id), flags, status))
         })
         .collect();
-    // Cluster model §4.6, step 3: participants that cannot be elected attend, too. With waitForSync=false, unclean servers may
-    // thus outvote the only one that has a committed entry, if that one is FAILED or excluded from leadership.
+
+    // cluster-model.md §4.6, step 3: participants that cannot be elected attend, too. With waitForSync=false, unclean
+    // servers may thus outvote the only one that has a committed entry, if that one is FAILED or excluded from
+    // leadership.
     let attending = candidates.iter().filter(|(_, status, _)| status.is_some()).count();
     let all_participants_attending = attending == candidates.len();
-    let ok: Vec<(&ServerId, &LocalStatus)> = candidates
+
+    let eligible: Vec<(&ServerId, &LocalStatus)> = candidates
         .iter()
         .filter(|(_, _, verdict)| verdict.code == ELECTABLE)
         .filter_map(|(id, status, _)| Some((*id, (*status)?)))
         .collect();
-    let is_voting = |(id, status): &&(&ServerId, &LocalStatus)| {
-        all_participants_attending || log.has_acknowledged_entries(id, status.reboot_id)
-    };
-    let best = ok.iter().map(|(_, status)| status.spearhead).max();
-    let electable = ok.iter().filter(|(_, status)| Some(status.spearhead) == best);
+    let voting = eligible
+        .iter()
+        .filter(|(id, status)| all_participants_attending || log.has_acknowledged_entries(id, status.reboot_id))
+        .count();
+
+    let best = eligible.iter().map(|(_, status)| status.spearhead).max();
+    let electable = eligible.iter().filter(|(_, status)| Some(status.spearhead) == best);
+
     Election {
         term,
         best_term_index: best.unwrap_or_default(),
         participants_required,
         participants_attending: attending as u64,
-        participants_voting: ok.iter().filter(is_voting).count() as u64,
+        participants_voting: voting as u64,
         all_participants_attending,
         electable: electable
             .map(|(id, status)| ServerInstance {
@@ -134,6 +139,8 @@ pub(super) fn end_term_of_failed_leader(log: &LogContext<'_>) -> Option<LogActio
     if log.health.is_ok(&leader.server_id) && log.health.reboot_id(&leader.server_id) == Some(leader.reboot_id) {
         return None;
     }
+
+    // the new term has to be later than that of every entry, even if the Plan was edited
     let terms = current.local_status.values().map(|status| status.spearhead.term);
     Some(LogAction::WriteEmptyTerm {
         min_term: terms.fold(term, u64::max),
@@ -152,12 +159,14 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
     let Some(committed) = committed.filter(|_| log.is_committed()) else {
         return log.wait(StatusReport::WaitingForConfigCommitted);
     };
-    if log.target.leader.as_ref().is_some_and(|requested| {
+
+    let has_usable_request = log.target.leader.as_ref().is_some_and(|requested| {
         log.health.is_ok(requested)
             && log
                 .planned_flags(requested)
                 .is_some_and(|flags| flags.allowed_as_leader)
-    }) {
+    });
+    if has_usable_request {
         // The next check switches to the requested leader.
         return None;
     }
@@ -173,8 +182,12 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
     if let Some((id, _, reboot_id)) = candidates.iter().find(|(_, flags, _)| flags.forced) {
         return switch(log, id, *reboot_id);
     }
-    let ok: Vec<_> = candidates.iter().filter(|(id, _, _)| log.health.is_ok(id)).collect();
-    let chosen = ok.choose(log.random).copied().or_else(|| candidates.choose(log.random));
+
+    let healthy: Vec<_> = candidates.iter().filter(|(id, _, _)| log.health.is_ok(id)).collect();
+    let chosen = healthy
+        .choose(log.random)
+        .copied()
+        .or_else(|| candidates.choose(log.random));
     let Some((id, flags, _)) = chosen else {
         log.reports.push(StatusReport::SwitchLeaderFailed);
         return None;

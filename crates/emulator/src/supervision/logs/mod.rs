@@ -4,18 +4,24 @@
 //! servers.
 //!
 //! * `stage`: the stage of a round; finds the logs that have to be checked
+//! * `log`: reads Target, Plan and Current of a log
 //! * `checks`: the checks of a log in their order; `election`: those of leaders
 //! * `action`: the actions, their effects and transactions, and `StatusReport`
+//!
+//! Begin with `checks`. `election` continues it, and its result is part of an `action`, so the three refer to each
+//! other.
 
 mod action;
 mod checks;
 mod election;
+mod log;
 mod stage;
 
 #[cfg(test)]
 mod tests;
 
-use action::{LogAction, StatusReport, TARGET_OWNER};
-use checks::{Decision, LogContext, decide};
+use action::{Decision, LogAction, StatusReport, TARGET_OWNER};
+use checks::{LogContext, decide};
+use log::ReplicatedLog;
+
 pub(super) use stage::LogSupervisor;
-use stage::ReplicatedLog;

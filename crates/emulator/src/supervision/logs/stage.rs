@@ -2,13 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_agency::Value;
 use agencysh_model::tree::changed_database_entries;
-use agencysh_model::{LogCurrent, LogName, LogPlan, LogTarget, Transaction, Tree};
+use agencysh_model::{LogName, Transaction, Tree, paths};
 
 use super::action::{removal_transaction, transactions};
-use super::{TARGET_OWNER, decide};
-use crate::supervision::{HealthMap, Round, RoundResult};
+use super::{ReplicatedLog, TARGET_OWNER, decide};
+use crate::supervision::{HealthMap, InvalidEntry, Round, RoundResult};
 
 /// Supervises all logs. Between rounds it keeps what is needed to check only those for which something has changed.
 #[derive(Debug, Default)]
@@ -20,7 +19,7 @@ pub(crate) struct LogSupervisor {
     /// Logs for which a transaction failed because of its preconditions.
     retries: BTreeSet<LogName>,
     /// Errors of unreadable logs that have been logged.
-    errors: BTreeMap<LogName, String>,
+    errors: BTreeMap<LogName, InvalidEntry>,
 }
 
 impl LogSupervisor {
@@ -39,7 +38,8 @@ impl LogSupervisor {
         let results = round.agency.write(&writes)?;
         let failed = names.into_iter().zip(results).filter(|(_, is_applied)| !is_applied);
         self.retries = failed.map(|(name, _)| name).collect();
-        (self.tree, self.health) = (tree, health);
+        self.tree = tree;
+        self.health = health;
         Ok(())
     }
 
@@ -72,8 +72,10 @@ impl LogSupervisor {
         let Some(log) = log else {
             // Logs that a script has created in the Plan have no such owner, and stay.
             let owner = tree.string(&format!("{}/owner", name.plan()));
-            let is_orphaned = owner == Some(TARGET_OWNER);
-            return is_orphaned.then(|| removal_transaction(name)).into_iter().collect();
+            if owner == Some(TARGET_OWNER) {
+                return vec![removal_transaction(name)];
+            }
+            return Vec::new();
         };
 
         let decision = decide(&log, health, round.random);
@@ -93,44 +95,9 @@ fn uses_server(tree: &Tree, log: &LogName, server: &str) -> bool {
         || tree.planned_leader(&log.database, log.log) == Some(server)
 }
 
-/// A log that has a Target.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) struct ReplicatedLog {
-    pub(super) name: LogName,
-    pub(super) target: LogTarget,
-    pub(super) plan: Option<LogPlan>,
-    pub(super) current: Option<LogCurrent>,
-    /// The Plan as it is in the tree.
-    pub(super) raw_plan: Option<Value>,
-}
-
-impl ReplicatedLog {
-    /// Reads a log; `None` without a Target.
-    ///
-    /// # Errors
-    /// Target, Plan or Current is unreadable; the message says which.
-    pub(super) fn read(tree: &Tree, name: &LogName) -> Result<Option<Self>, String> {
-        let Some(target) = tree.read::<LogTarget>(&name.target())? else {
-            return Ok(None);
-        };
-        if target.id != name.log {
-            return Err(format!("{} has the id {}", name.target(), target.id));
-        }
-        let raw_plan = tree.get(&name.plan()).cloned();
-        let (plan, current) = (tree.read(&name.plan())?, tree.read(&name.current())?);
-        Ok(Some(Self {
-            name: name.clone(),
-            target,
-            plan,
-            current,
-            raw_plan,
-        }))
-    }
-}
-
 /// Returns the logs that differ between two trees. The cost depends on the number of changes, not of logs.
 pub(super) fn changed_logs(old: &Tree, new: &Tree) -> BTreeSet<LogName> {
-    let paths = ["Target", "Plan", "Current"].map(|part| format!("/arango/{part}/ReplicatedLogs"));
+    let paths = ["Target", "Plan", "Current"].map(|part| paths::in_section(part, "ReplicatedLogs"));
     let changed = paths.iter().flat_map(|path| changed_database_entries(old, new, path));
     changed
         .filter_map(|(database, id)| LogName::parse(&database, &id))

@@ -49,6 +49,7 @@ pub(super) fn health_record(
             format!("{}/{recorded}", paths::health(id))
         };
         let value = tree.string(&path).unwrap_or_default();
+        // the only attribute that is omitted if it is empty
         if recorded != "AdvertisedEndpoint" || !value.is_empty() {
             record[recorded] = json!(value);
         }
@@ -80,11 +81,11 @@ pub(super) fn status_by_age(age: Option<Duration>, settings: &SupervisionConfig)
 pub(super) fn clamped_status(
     role: Option<MemberRole>,
     before: Option<HealthStatus>,
-    now: HealthStatus,
+    after: HealthStatus,
 ) -> HealthStatus {
-    match (role, before, now) {
+    match (role, before, after) {
         (Some(MemberRole::DbServer), Some(HealthStatus::Good), HealthStatus::Failed) => HealthStatus::Bad,
-        _ => now,
+        _ => after,
     }
 }
 
@@ -103,11 +104,11 @@ pub(super) fn status_effect(
     id: &str,
     role: Option<MemberRole>,
     before: Option<HealthStatus>,
-    now: HealthStatus,
+    after: HealthStatus,
 ) -> StatusEffect {
     let is_listed = tree.has(&paths::failed_server(id));
-    match (role, before, now) {
-        (_, before, now) if before == Some(now) => StatusEffect::None,
+    match (role, before, after) {
+        (_, before, after) if before == Some(after) => StatusEffect::None,
         (Some(MemberRole::DbServer), Some(HealthStatus::Bad), HealthStatus::Failed)
             if !is_listed && !tree.server(id).is_in_maintenance() =>
         {
@@ -187,9 +188,9 @@ mod tests {
             "Engine",
             "Host",
         ] {
-            let mut other = good.clone();
-            other[key] = json!("other");
-            assert!(!matches(other), "{key}");
+            let mut changed = good.clone();
+            changed[key] = json!("other");
+            assert!(!matches(changed), "{key}");
         }
 
         for invalid in [json!({}), json!("GOOD"), json!(null)] {

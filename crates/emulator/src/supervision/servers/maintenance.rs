@@ -2,6 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
+use agencysh_model::paths::{CURRENT_SERVER_MAINTENANCE, TARGET_SERVER_MAINTENANCE};
 use agencysh_model::timestamp::{parse_timestamp, timestamp};
 use agencysh_model::{MAINTENANCE, Transaction, Tree};
 use serde_json::json;
@@ -36,28 +37,35 @@ fn is_future(timestamp: &str, now: SystemTime) -> bool {
 
 /// Copies the maintenance of DB-servers from Target to Current, and removes it there when it ends.
 pub(crate) fn copy_maintenance_to_current(round: &mut Round<'_>) -> RoundResult {
-    if let Some(transaction) = copied(&round.tree()?, round.now) {
+    if let Some(transaction) = copy_transaction(&round.tree()?, round.now) {
         round.apply(transaction)?;
     }
     Ok(())
 }
 
-fn copied(tree: &Tree, now: SystemTime) -> Option<Transaction> {
-    const TARGET: &str = "/arango/Target/MaintenanceDBServers";
-    const CURRENT: &str = "/arango/Current/MaintenanceDBServers";
-    let end = |id: &str| {
-        tree.string(&format!("{TARGET}/{id}/Until"))
-            .filter(|until| is_future(until, now))
-    };
+/// The requested end of a server's maintenance, unless it has passed.
+fn maintenance_end<'a>(tree: &'a Tree, id: &str, now: SystemTime) -> Option<&'a str> {
+    let until = tree.string(&format!("{TARGET_SERVER_MAINTENANCE}/{id}/Until"))?;
+    is_future(until, now).then_some(until)
+}
+
+/// `None` if Current is up to date.
+fn copy_transaction(tree: &Tree, now: SystemTime) -> Option<Transaction> {
     let mut transaction = Transaction::new();
-    for (id, until) in tree.children(TARGET).filter_map(|(id, _)| Some((id, end(id)?))) {
-        let path = format!("{CURRENT}/{id}");
+    for (id, _) in tree.children(TARGET_SERVER_MAINTENANCE) {
+        let Some(until) = maintenance_end(tree, id, now) else {
+            continue;
+        };
+        let path = format!("{CURRENT_SERVER_MAINTENANCE}/{id}");
         if !tree.has(&path) {
             transaction = transaction.set(path, json!({ "Mode": "maintenance", "Until": until }));
         }
     }
-    for (id, _) in tree.children(CURRENT).filter(|(id, _)| end(id).is_none()) {
-        transaction = transaction.delete(format!("{CURRENT}/{id}"));
+
+    for (id, _) in tree.children(CURRENT_SERVER_MAINTENANCE) {
+        if maintenance_end(tree, id, now).is_none() {
+            transaction = transaction.delete(format!("{CURRENT_SERVER_MAINTENANCE}/{id}"));
+        }
     }
 
     (!transaction.is_empty()).then_some(transaction)
@@ -100,7 +108,7 @@ mod tests {
             let tree = Tree::from(json!({"arango": {
                 "Target": {"MaintenanceDBServers": target},
                 "Current": {"MaintenanceDBServers": current}}}));
-            copied(&tree, now).map(|transaction| json!(transaction.operations()))
+            copy_transaction(&tree, now).map(|transaction| json!(transaction.operations()))
         };
 
         let entry = |until: &str| json!({"X": {"Mode": "maintenance", "Until": until}});

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp_age;
-use agencysh_model::{HealthStatus, JobState, ServerId, Transaction, Tree, paths};
+use agencysh_model::{HealthStatus, JobKind, JobState, ServerId, Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 
 use super::health_record::{StatusEffect, clamped_status, health_record, is_persisted, status_by_age, status_effect};
@@ -51,8 +51,10 @@ const ROLES: [MemberRole; 2] = [MemberRole::DbServer, MemberRole::Coordinator];
 
 /// All servers in the Plan: DB-servers, then coordinators.
 fn planned_servers(tree: &Tree) -> impl Iterator<Item = &str> {
-    let servers = move |role: MemberRole| tree.children(&format!("/arango/Plan/{}", role.agency_list_key()));
-    ROLES.into_iter().flat_map(servers).map(|(id, _)| id)
+    ROLES
+        .into_iter()
+        .flat_map(move |role| tree.children(&paths::plan_servers(role.agency_list_key())))
+        .map(|(id, _)| id)
 }
 
 /// The role with which a server is in the Plan.
@@ -76,8 +78,7 @@ impl HealthMonitor {
         let mut records = Transaction::new();
         let mut persisted = Vec::new();
         for id in planned_servers(&tree) {
-            let name = tree.string(&format!("/arango/Target/MapUniqueToShortID/{id}/ShortName"));
-            let Some(name) = name else {
+            let Some(name) = tree.string(&paths::short_name(id)) else {
                 if self.logged.insert(id.into()) {
                     tracing::info!(server = id, "no short name, health is not checked");
                 }
@@ -91,13 +92,16 @@ impl HealthMonitor {
 
             let heartbeat = heartbeat(&transient, id);
             let (is_first, acknowledged) = self.observe(id, heartbeat, now);
-            let age = acknowledged.map(|at| round.leadership_age.saturating_sub(at.leadership_age));
+            let age =
+                acknowledged.map(|acknowledgement| round.leadership_age.saturating_sub(acknowledgement.leadership_age));
             let before = tree.server(id).status();
             let status = match before {
+                // the age of a heartbeat is unknown when it is seen for the first time
                 Some(before) if is_first => before,
                 _ => clamped_status(role, before, status_by_age(age, round.settings)),
             };
-            let acknowledged = acknowledged.map(|at| at.time);
+
+            let acknowledged = acknowledged.map(|acknowledgement| acknowledgement.time);
             let record = health_record(&tree, id, name, heartbeat, acknowledged, status, round.now);
             records = records.set(paths::health(id), &record);
 
@@ -144,21 +148,22 @@ impl HealthMonitor {
 
         self.last_expiry_check = Some(leadership_age);
         let tree = round.tree()?;
-        let is_silent = |id: &str| {
-            self.heartbeats.get(id).and_then(|(_, last)| *last).is_none_or(|last| {
-                let age = leadership_age.saturating_sub(last.leadership_age);
-                age.as_secs_f64() >= grace_period
-            })
-        };
         let removals: Vec<_> = planned_servers(&tree)
-            .filter(|id| is_silent(id) && has_old_record(&tree, id, round.now, grace_period))
+            .filter(|id| self.is_silent(id, leadership_age, grace_period))
+            .filter(|id| has_old_record(&tree, id, round.now, grace_period))
             .filter_map(|id| removal(&tree, id))
             .collect();
         round.apply_all(&removals)
     }
 
-    /// Notes the heartbeat of a server. Returns whether this is the first call for the server, and when its heartbeat was last
-    /// renewed. Rewriting the same value renews it: timestamps have whole seconds only.
+    /// Returns whether this leader has noticed no heartbeat of a server for `seconds`.
+    fn is_silent(&self, id: &str, leadership_age: Duration, seconds: f64) -> bool {
+        let last = self.heartbeats.get(id).and_then(|(_, last)| *last);
+        last.is_none_or(|last| leadership_age.saturating_sub(last.leadership_age).as_secs_f64() >= seconds)
+    }
+
+    /// Notes the heartbeat of a server. Returns whether this is the first call for the server, and when its heartbeat
+    /// was last renewed. Rewriting the same value renews it: timestamps have whole seconds only.
     fn observe(
         &mut self,
         id: &str,
@@ -178,21 +183,27 @@ impl HealthMonitor {
 
     /// Removes the records of servers that are no longer in the Plan.
     fn remove_stale_records(&mut self, tree: &Tree, transient: &Tree, records: &mut Transaction) -> Vec<Transaction> {
-        const HEALTH: &str = "/arango/Supervision/Health";
         let is_planned = |id: &str| planned_role(tree, id).is_some();
         self.heartbeats.retain(|id, _| is_planned(id));
-        for (id, _) in transient.children(HEALTH).filter(|(id, _)| !is_planned(id)) {
+        for (id, _) in transient.children(paths::HEALTH).filter(|(id, _)| !is_planned(id)) {
             *records = std::mem::take(records).delete(paths::health(id));
         }
-        let stale = tree.children(HEALTH).map(|(id, _)| id).filter(|id| !is_planned(id));
-        let delete = |id| {
-            let transaction = Transaction::new().delete(paths::health(id));
-            ROLES
-                .iter()
-                .fold(transaction, |it, role| it.when_missing(role.plan_path(id)))
-        };
-        stale.map(delete).collect()
+
+        let stale = tree
+            .children(paths::HEALTH)
+            .map(|(id, _)| id)
+            .filter(|id| !is_planned(id));
+        stale.map(stale_record_removal).collect()
     }
+}
+
+/// Removes a persisted health record, unless its server is in the Plan again.
+fn stale_record_removal(id: &str) -> Transaction {
+    let mut transaction = Transaction::new().delete(paths::health(id));
+    for role in ROLES {
+        transaction = transaction.when_missing(role.plan_path(id));
+    }
+    transaction
 }
 
 /// Persists a changed record with the effect of its status. `None` if that needs a job id and there is none.
@@ -237,7 +248,7 @@ fn persist(
 
 fn failed_server_job(round: &Round<'_>, server: &str) -> Json {
     let mut job = json!({
-        "type": "failedServer",
+        "type": JobKind::FailedServer,
         "server": server,
         "failedLeaderAddsFollower": round.settings.failed_leader_adds_follower,
     });
@@ -250,7 +261,7 @@ fn failed_server_job(round: &Round<'_>, server: &str) -> Json {
 
 /// Returns the heartbeat of a server; `None` without a valid one.
 fn heartbeat<'a>(transient: &'a Tree, id: &str) -> Option<&'a Value> {
-    let heartbeat = transient.get(&format!("/arango/Sync/ServerStates/{id}"))?;
+    let heartbeat = transient.get(&paths::heartbeat(id))?;
     heartbeat.get("time")?.as_str().map(|_| heartbeat)
 }
 
@@ -273,13 +284,11 @@ fn removal(tree: &Tree, id: &str) -> Option<Transaction> {
     let transaction = Transaction::new()
         .delete_server(id)
         .when_unchanged(timestamp.as_str(), tree.get(&timestamp));
-    let databases = tree.children("/arango/Current/Databases");
-    let reports = databases.map(|(database, _)| format!("/arango/Current/Databases/{database}/{id}"));
-    Some(
-        reports
-            .filter(|path| tree.has(path))
-            .fold(transaction, Transaction::delete),
-    )
+
+    let databases = tree.children(paths::CURRENT_DATABASES);
+    let reports = databases.map(|(database, _)| paths::database_report(database, id));
+    let reports = reports.filter(|path| tree.has(path));
+    Some(reports.fold(transaction, Transaction::delete))
 }
 
 /// Returns whether the Plan has a shard with replication version 1 on a server.

@@ -9,6 +9,8 @@ use serde_json::{Value as Json, json};
 
 use super::agency::TestAgency;
 
+const JOB_STATES: [&str; 4] = ["ToDo", "Pending", "Finished", "Failed"];
+
 /// An agency with registered servers.
 pub(in crate::supervision) struct SimulatedCluster {
     pub(in crate::supervision) agency: TestAgency,
@@ -31,10 +33,11 @@ impl SimulatedCluster {
             suspended: BTreeSet::new(),
             logs_converge: true,
         };
-        let names =
-            |prefix: &'static str, count| ('a'..='z').take(count).map(move |letter| format!("{prefix}-{letter}"));
-        for id in names("PRMR", db_servers).chain(names("CRDN", coordinators)) {
-            cluster.register(&id);
+
+        for (prefix, count) in [("PRMR", db_servers), ("CRDN", coordinators)] {
+            for letter in ('a'..='z').take(count) {
+                cluster.register(&format!("{prefix}-{letter}"));
+            }
         }
         cluster
     }
@@ -191,27 +194,27 @@ impl SimulatedCluster {
 
     /// Returns the state of a job and its entry.
     pub(in crate::supervision) fn job(&self, id: &str) -> (&'static str, Json) {
-        let states = ["ToDo", "Pending", "Finished", "Failed"];
-        let found: Vec<_> = states
+        let entries: Vec<_> = JOB_STATES
             .into_iter()
             .filter_map(|state| Some((state, self.agency.get(&paths::job(state, id))?)))
             .collect();
-        assert!(found.len() < 2, "{found:?}");
-        found.into_iter().next().unwrap_or(("missing", Json::Null))
+        assert!(entries.len() < 2, "{entries:?}");
+        entries.into_iter().next().unwrap_or(("missing", Json::Null))
     }
 
     /// Returns state and entry of all jobs of a type.
     pub(in crate::supervision) fn jobs(&self, kind: &str) -> Vec<(&'static str, Json)> {
-        let states = ["ToDo", "Pending", "Finished", "Failed"];
         let tree = self.agency.tree();
-        let all = states.into_iter().flat_map(|state| {
-            let jobs: Vec<_> = tree
-                .children(&format!("/arango/Target/{state}"))
-                .map(|(_, job)| Json::from(job))
-                .collect();
-            jobs.into_iter().map(move |job| (state, job))
-        });
-        all.filter(|(_, job)| job["type"] == kind).collect()
+        let mut jobs = Vec::new();
+        for state in JOB_STATES {
+            for (_, job) in tree.children(&format!("/arango/Target/{state}")) {
+                let job = Json::from(job);
+                if job["type"] == kind {
+                    jobs.push((state, job));
+                }
+            }
+        }
+        jobs
     }
 
     /// Returns the Target of a log.

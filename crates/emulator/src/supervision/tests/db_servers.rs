@@ -72,7 +72,7 @@ impl DbServers {
         for (server, logs) in &mut self.servers {
             if !self.suspended.contains(server) {
                 logs.retain(|id, _| {
-                    let participants = plans.get(id).map(|it| &it.participants_config.participants);
+                    let participants = plans.get(id).map(|plan| &plan.participants_config.participants);
                     participants.is_some_and(|participants| participants.contains_key(server))
                 });
             }
@@ -120,10 +120,11 @@ impl DbServers {
 
         let logs = self.servers.get_mut(server).expect("it runs");
         let before = logs.get(log);
-        if before.is_some_and(|it| it.term == term && it.reboot_id == reboot_id) {
+        if before.is_some_and(|participant| participant.term == term && participant.reboot_id == reboot_id) {
             return false;
         }
-        let mut spearhead = before.map_or(TermIndex::default(), |it| it.spearhead);
+
+        let mut spearhead = before.map_or(TermIndex::default(), |participant| participant.spearhead);
         if leads {
             spearhead = TermIndex {
                 term,
@@ -169,23 +170,26 @@ impl DbServers {
             .running(plan)
             .filter(|id| {
                 let participant = self.servers[*id].get(log);
-                participant.is_some_and(|it| it.term == term && Some(it.reboot_id) == known(id))
+                participant
+                    .is_some_and(|participant| participant.term == term && Some(participant.reboot_id) == known(id))
             })
             .cloned()
             .collect();
         for id in &acknowledged {
             self.participant(id, log).spearhead = spearhead;
         }
-        let forced = config.participants.iter().filter(|(_, flags)| flags.forced);
-        let all_forced = { forced }.all(|(id, _)| acknowledged.contains(id));
+
+        let mut forced = config.participants.iter().filter(|(_, flags)| flags.forced);
+        let all_forced = forced.all(|(id, _)| acknowledged.contains(id));
         let counted = config.participants.iter().filter(|(_, flags)| flags.allowed_in_quorum);
         let counted = counted.filter(|(id, _)| acknowledged.contains(*id)).count() as u64;
         let current = self.current(agency, log);
+        let own_report = current
+            .leader
+            .filter(|reported| reported.term == term && reported.server_id == *leader);
+
         if !all_forced || counted < config.config.effective_write_concern {
-            if current
-                .leader
-                .is_none_or(|it| it.term != term || it.server_id != *leader)
-            {
+            if own_report.is_none() {
                 report_leader(agency, log, leader, term, None);
             }
             return;
@@ -195,9 +199,7 @@ impl DbServers {
             let path = format!("{}/safeRebootIds", paths::current_log(&log.0, &log.1));
             report(agency, log, term, Transaction::new().set(path, &reboot_ids));
         }
-        if current.leader.is_none_or(|it| {
-            it.term != term || it.server_id != *leader || it.committed_participants_config.as_ref() != Some(config)
-        }) {
+        if own_report.is_none_or(|reported| reported.committed_participants_config.as_ref() != Some(config)) {
             report_leader(agency, log, leader, term, Some(config.clone()));
         }
 
@@ -225,7 +227,8 @@ impl DbServers {
             spearhead,
             ..
         } = *self.participant(server, log);
-        if reported.is_some_and(|it| (it.term, it.state, it.reboot_id) == (term, state, reboot_id)) {
+
+        if reported.is_some_and(|status| (status.term, status.state, status.reboot_id) == (term, state, reboot_id)) {
             return;
         }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agencysh_model::paths;
 use agencysh_model::timestamp::{EPOCH, parse_timestamp, timestamp};
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
 use super::{SimulatedCluster, TestAgency};
 
@@ -269,18 +269,9 @@ fn c3_5_a_server_in_maintenance_fails_without_a_job() {
     assert!(cluster.jobs("failedServer").is_empty());
     assert_eq!(cluster.agency.get("/arango/Target/FailedServers"), Some(json!({})));
     assert_eq!(cluster.reboot_id("PRMR-b"), 1);
-    cluster.until(|cluster| {
-        cluster
-            .agency
-            .get("/arango/Current/MaintenanceDBServers/PRMR-b")
-            .is_none()
-    });
-    assert!(
-        cluster
-            .agency
-            .get("/arango/Target/MaintenanceDBServers/PRMR-b")
-            .is_some()
-    );
+
+    cluster.until(|cluster| cluster.agency.get(current).is_none());
+    assert!(cluster.agency.tree().has("/arango/Target/MaintenanceDBServers/PRMR-b"));
 }
 
 #[test]
@@ -420,8 +411,9 @@ fn invalid_entries_are_ignored() {
         for _ in 0..3 {
             agency.round();
         }
-        let status = |agency: &TestAgency, id| agency.get(&paths::health(id)).map(|r: Json| r["Status"].clone());
-        assert_eq!(status(&agency, "PRMR-a"), Some(json!("FAILED")));
-        assert_eq!(status(&agency, "odd"), Some(json!("FAILED")));
+
+        for id in ["PRMR-a", "odd"] {
+            assert_eq!(agency.get(&paths::health(id)).unwrap()["Status"], "FAILED", "{id}");
+        }
     }
 }

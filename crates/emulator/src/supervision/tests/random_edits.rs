@@ -30,6 +30,15 @@ fn attributes(replication_factor: u64) -> Json {
     })
 }
 
+/// The value at a path, or an empty object, with more attributes if it is an object.
+fn extended(tree: &Tree, path: &str, attributes: &Json) -> Json {
+    let mut value = tree.get(path).map_or(json!({}), Json::from);
+    if let Some(object) = value.as_object_mut() {
+        object.extend(attributes.as_object().unwrap().clone());
+    }
+    value
+}
+
 impl Walk {
     fn new(seed: u64) -> Self {
         let mut cluster = SimulatedCluster::with_servers(SERVERS.len(), 2);
@@ -103,13 +112,16 @@ impl Walk {
         (busy, std::mem::take(&mut self.cluster.agency.memory.written))
     }
 
+    /// A leader that is to resign has a `_` before its id.
+    fn is_running(&self, server: &str) -> bool {
+        let server = server.trim_start_matches('_');
+        SERVERS.contains(&server) && !self.suspended.contains(server)
+    }
+
     /// Reports all planned shards, like the running DB-servers.
     fn report_shards(&mut self) {
         let tree = self.cluster.agency.tree();
-        let is_running = |server: &str| {
-            SERVERS.contains(&server.trim_start_matches('_'))
-                && !self.suspended.contains(server.trim_start_matches('_'))
-        };
+
         let mut reports: BTreeMap<String, Option<Json>> = BTreeMap::new();
         for (database, _) in tree.children("/arango/Plan/Collections") {
             for (id, plan) in tree.children(&format!("/arango/Plan/Collections/{database}")) {
@@ -126,10 +138,10 @@ impl Walk {
                 for (shard, servers) in plan["shards"].as_object().into_iter().flatten() {
                     let servers = servers.as_array().cloned().unwrap_or_default();
                     let servers: Vec<&str> = servers.iter().filter_map(Json::as_str).collect();
-                    if shard.is_empty() || servers.first().is_none_or(|leader| !is_running(leader)) {
+                    if shard.is_empty() || servers.first().is_none_or(|leader| !self.is_running(leader)) {
                         continue;
                     }
-                    let servers: Vec<_> = servers.into_iter().filter(|id| is_running(id)).collect();
+                    let servers: Vec<_> = servers.into_iter().filter(|id| self.is_running(id)).collect();
                     reports.insert(
                         format!("/arango/Current/Collections/{database}/{id}/{shard}"),
                         Some(json!({"error": false, "errorNum": 0, "errorMessage": "",
@@ -168,7 +180,7 @@ impl Walk {
             let mut path = format!("/arango/{}", roots.choose(&mut self.random).unwrap());
             let mut depth = 1;
             loop {
-                let children: Vec<String> = tree.children(&path).map(|(k, _)| k.to_owned()).collect();
+                let children: Vec<String> = tree.children(&path).map(|(key, _)| key.to_owned()).collect();
                 let Some(child) = children.choose(&mut self.random) else {
                     break;
                 };
@@ -234,31 +246,31 @@ impl Walk {
                     1 => json!("2"),
                     _ => json!("odd"),
                 },
-                Json::Array(mut all) => {
+                Json::Array(mut items) => {
                     match self.random.random_range(0..4) {
-                        0 => all.reverse(),
-                        1 => drop(all.pop()),
-                        2 => all.push(json!(server)),
+                        0 => items.reverse(),
+                        1 => drop(items.pop()),
+                        2 => items.push(json!(server)),
                         _ => {
-                            if let Some(first) = all.first().cloned() {
-                                all.push(first);
+                            if let Some(first) = items.first().cloned() {
+                                items.push(first);
                             }
                         }
                     }
-                    Json::Array(all)
+                    Json::Array(items)
                 }
-                Json::Object(mut all) => {
-                    let keys: Vec<String> = all.keys().cloned().collect();
+                Json::Object(mut members) => {
+                    let keys: Vec<String> = members.keys().cloned().collect();
                     match (self.random.random_range(0..4), keys.choose(&mut self.random)) {
-                        (0, Some(key)) => drop(all.remove(key)),
+                        (0, Some(key)) => drop(members.remove(key)),
                         (1, Some(key)) => {
-                            let value = all[key].clone();
-                            all.insert(server.to_owned(), value);
+                            let value = members[key].clone();
+                            members.insert(server.to_owned(), value);
                         }
-                        (2, _) => drop(all.insert(server.to_owned(), json!({}))),
-                        _ => drop(all.insert("surplus".to_owned(), json!(1))),
+                        (2, _) => drop(members.insert(server.to_owned(), json!({}))),
+                        _ => drop(members.insert("surplus".to_owned(), json!(1))),
                     }
-                    Json::Object(all)
+                    Json::Object(members)
                 }
                 other => other,
             },
@@ -270,7 +282,8 @@ impl Walk {
         let tree = self.cluster.agency.tree();
         if self.random.random_range(0..6) == 0 {
             self.history.push(format!("delete {path}"));
-            return self.cluster.agency.delete(&path);
+            self.cluster.agency.delete(&path);
+            return;
         }
 
         let value = self.random_value(&tree, &path);
@@ -280,7 +293,7 @@ impl Walk {
 
     fn create_job(&mut self) {
         let server = *SERVERS.choose(&mut self.random).unwrap();
-        let other = *SERVERS.choose(&mut self.random).unwrap();
+        let destination = *SERVERS.choose(&mut self.random).unwrap();
         self.next_job += 1;
         let operation = ["set-leader", "add-participant", "remove-participant"];
         let operation = operation.choose(&mut self.random).unwrap();
@@ -296,7 +309,7 @@ impl Walk {
                 "operations": [{"operation": operation, "participant": server}]}),
             _ => json!({"type": "moveShard", "database": "_system", "collection": "5",
                 "shard": shards.choose(&mut self.random).unwrap(), "fromServer": server,
-                "toServer": other, "isLeader": self.random.random::<bool>(),
+                "toServer": destination, "isLeader": self.random.random::<bool>(),
                 "remainsFollower": self.random.random::<bool>(), "tryUndo": true}),
         };
 
@@ -310,17 +323,9 @@ impl Walk {
 
     fn write_entry(&mut self) {
         let reboot_id = self.random.random_range(0..3);
-        let gone = json!({"isBuilding": true, "coordinator": "CRDN-a",
-            "coordinatorRebootId": reboot_id});
+        let building = json!({"isBuilding": true, "coordinator": "CRDN-a", "coordinatorRebootId": reboot_id});
         let tree = self.cluster.agency.tree();
-        let with = |path: &str| {
-            let mut value = tree.get(path).map(Json::from).unwrap_or(json!({}));
-            if let Some(object) = value.as_object_mut() {
-                object.extend(gone.as_object().unwrap().clone());
-            }
-            value
-        };
-        let mut index = gone.clone();
+        let mut index = building.clone();
         index["id"] = json!("77");
 
         let (path, value) = match self.random.random_range(0..11) {
@@ -330,15 +335,15 @@ impl Walk {
             ),
             1 => (
                 "/arango/Plan/Collections/_system/5",
-                with("/arango/Plan/Collections/_system/5"),
+                extended(&tree, "/arango/Plan/Collections/_system/5", &building),
             ),
             2 => (
                 "/arango/Target/Collections/d/20",
-                with("/arango/Target/Collections/d/20"),
+                extended(&tree, "/arango/Target/Collections/d/20", &building),
             ),
             3 => ("/arango/Target/Collections/d/21/indexes", json!([index])),
             4 => ("/arango/Plan/Collections/_system/6/indexes", json!([index])),
-            5 => ("/arango/Plan/Databases/e", gone.clone()),
+            5 => ("/arango/Plan/Databases/e", building),
             6 => (
                 "/arango/Target/MaintenanceDBServers/PRMR-d",
                 json!({"Mode": "maintenance", "Until": "2027-02-15T08:00:00Z"}),
@@ -417,7 +422,6 @@ fn c4_10_rounds_stop_writing_whatever_the_tree_contains() {
         // This takes longest after a leadership change, until all servers have sent a heartbeat.
         walk.rounds(150);
         let (busy, written) = walk.rounds(20);
-        let details = || format!("seed {seed}: {:#?} {:#?}", walk.history, written.last());
-        assert!(busy < 5, "{}", details());
+        assert!(busy < 5, "seed {seed}: {:#?} {:#?}", walk.history, written.last());
     }
 }

@@ -7,6 +7,12 @@ use super::{DbServers, SimulatedCluster};
 
 const SERVERS: [&str; 4] = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"];
 
+/// The simulated time between two runs of the DB-servers' maintenance.
+const STEP_SECONDS: f64 = 0.5;
+
+/// How many steps a scenario waits for a condition.
+const MAX_STEPS: usize = 240;
+
 /// Servers with heartbeats and logs.
 struct Cluster {
     base: SimulatedCluster,
@@ -41,18 +47,18 @@ impl Cluster {
     fn run(&mut self, seconds: f64) {
         let mut passed = 0.0;
         while passed < seconds {
-            self.base.run(0.5);
+            self.base.run(STEP_SECONDS);
             self.db_servers.maintain(&mut self.base.agency);
-            passed += 0.5;
+            passed += STEP_SECONDS;
         }
     }
 
     fn until(&mut self, description: &str, holds: impl Fn(&Self) -> bool) {
-        for _ in 0..240 {
+        for _ in 0..MAX_STEPS {
             if holds(self) {
                 return;
             }
-            self.run(0.5);
+            self.run(STEP_SECONDS);
         }
         panic!(
             "{description}: {:#}",
@@ -105,8 +111,7 @@ impl Cluster {
             .unwrap_or_default()
     }
 
-    fn create_job(&mut self, id: &str, job: Json) {
-        let mut job = job;
+    fn create_job(&mut self, id: &str, mut job: Json) {
         job["jobId"] = json!(id);
         job["creator"] = json!("CRDN-a");
         self.base.agency.set(&format!("/arango/Target/ToDo/{id}"), job);
@@ -130,12 +135,11 @@ fn s25_a_suspended_leader_is_replaced_in_the_round_that_detects_the_failure() {
     let term = cluster.term(7);
 
     cluster.suspend(&leader);
-    let suspended = leader.clone();
-    cluster.until("suspended", |cluster| cluster.base.status(&suspended) == "BAD");
+    cluster.until("suspended", |cluster| cluster.base.status(&leader) == "BAD");
     assert_eq!(cluster.term(7), term);
-    let failed = leader.clone();
-    while cluster.base.status(&failed) != "FAILED" {
-        cluster.base.run(0.5);
+
+    while cluster.base.status(&leader) != "FAILED" {
+        cluster.base.run(STEP_SECONDS);
     }
 
     assert_eq!((cluster.term(7), cluster.leader(7)), (term + 1, String::new()));
@@ -144,7 +148,7 @@ fn s25_a_suspended_leader_is_replaced_in_the_round_that_detects_the_failure() {
 
     cluster.until("new leader", |cluster| {
         let new = cluster.leader(7);
-        new != failed && !new.is_empty() && cluster.has_leader(7, &new)
+        new != leader && !new.is_empty() && cluster.has_leader(7, &new)
     });
     assert_eq!(cluster.term(7), term + 2);
     assert!(cluster.participants("Plan", 7).contains(&leader));
@@ -262,10 +266,9 @@ fn s31_nothing_happens_to_logs_in_maintenance_and_all_catches_up_later() {
     assert_eq!((cluster.term(7), &*cluster.base.status(&leader)), (term, "GOOD"));
 
     cluster.base.agency.delete("/arango/Supervision/Maintenance");
-    let old = leader.clone();
     cluster.until("another leader", |cluster| {
         let new = cluster.leader(7);
-        new != old && !new.is_empty() && cluster.has_leader(7, &new)
+        new != leader && !new.is_empty() && cluster.has_leader(7, &new)
     });
     assert_eq!(cluster.base.status(&leader), "FAILED");
 }

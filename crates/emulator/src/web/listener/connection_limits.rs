@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::super::limits::ServerLimits;
+use super::UNAUTHENTICATED_TIMEOUT;
 use crate::lock;
+use crate::web::ServerLimits;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum ConnectionKind {
@@ -38,24 +40,41 @@ impl ConnectionState {
     fn is_idle(&self) -> bool {
         self.active_requests == 0
     }
+
+    /// A new connection has a moment to send its first request before it counts as unauthenticated.
+    fn is_unauthenticated(&self) -> bool {
+        !self.is_authenticated && (!self.is_idle() || self.last_activity.elapsed() > UNAUTHENTICATED_TIMEOUT)
+    }
+
+    /// Returns whether all its requests have been waiting for their bodies for longer than `timeout`.
+    fn is_stalled(&self, timeout: Duration) -> bool {
+        self.active_requests == self.incomplete_bodies && self.last_activity.elapsed() > timeout
+    }
 }
 
 #[derive(Debug, Default)]
 struct ConnectionMap(BTreeMap<u64, ConnectionState>);
 
 impl ConnectionMap {
-    fn count(&self, kind: ConnectionKind) -> usize {
+    /// The connections of a kind that are not being closed.
+    fn open(&self, kind: ConnectionKind) -> impl Iterator<Item = &ConnectionState> {
         self.0
             .values()
-            .filter(|c| c.kind == kind && !c.closing.is_cancelled())
-            .count()
+            .filter(move |state| state.kind == kind && !state.closing.is_cancelled())
+    }
+
+    fn count(&self, kind: ConnectionKind) -> usize {
+        self.open(kind).count()
     }
 
     /// Closes the matching connection with the longest inactivity; false if there is none.
     fn close_one(&self, kind: ConnectionKind, matches: impl Fn(&ConnectionState) -> bool) -> bool {
-        let open = self.0.values().filter(|c| c.kind == kind && !c.closing.is_cancelled());
-        let inactive = open.filter(|c| matches(c)).min_by_key(|c| c.last_activity);
-        inactive.map(|c| c.closing.cancel()).is_some()
+        let candidates = self.open(kind).filter(|state| matches(state));
+        let Some(inactive) = candidates.min_by_key(|state| state.last_activity) else {
+            return false;
+        };
+        inactive.closing.cancel();
+        true
     }
 }
 
@@ -109,6 +128,7 @@ impl ConnectionLimiter {
         })
     }
 
+    /// Closes a client connection if that is necessary and possible.
     fn has_room_for_client(&self, connections: &ConnectionMap) -> bool {
         connections.count(ConnectionKind::Client) < self.limits.max_clients || self.close_client(connections)
     }
@@ -121,17 +141,11 @@ impl ConnectionLimiter {
 
     /// Closes a client connection: one without a token, else an idle one, else one that is stalled.
     fn close_client(&self, connections: &ConnectionMap) -> bool {
-        // a new connection has a moment to send its first request
-        let is_unauthenticated = |c: &ConnectionState| {
-            !c.is_authenticated && (!c.is_idle() || c.last_activity.elapsed() > super::UNAUTHENTICATED_TIMEOUT)
-        };
         // a body may take its time, but not while others wait for the connection
-        let is_stalled = |c: &ConnectionState| {
-            c.active_requests == c.incomplete_bodies && c.last_activity.elapsed() > self.limits.stall_timeout
-        };
-        connections.close_one(ConnectionKind::Client, is_unauthenticated)
+        let stall_timeout = self.limits.stall_timeout;
+        connections.close_one(ConnectionKind::Client, ConnectionState::is_unauthenticated)
             || connections.close_one(ConnectionKind::Client, ConnectionState::is_idle)
-            || connections.close_one(ConnectionKind::Client, is_stalled)
+            || connections.close_one(ConnectionKind::Client, |state| state.is_stalled(stall_timeout))
     }
 
     /// Closes a client connection when the process is out of file descriptors.
@@ -152,10 +166,14 @@ pub(crate) struct TrackedConnection {
 impl TrackedConnection {
     /// Registers a request; `is_peer` checks whether it is another agent's.
     pub(super) fn begin_request(self: &Arc<Self>, is_peer: impl FnOnce() -> bool) -> ActiveRequest {
-        let is_peer = self.with(|c| c.kind) == ConnectionKind::Peer || is_peer();
+        let is_peer = self.with(|state| state.kind) == ConnectionKind::Peer || is_peer();
+
         let limiter = &self.limiter;
         let mut connections = lock(&limiter.connections);
-        let current = connections.0.get(&self.id).map_or(ConnectionKind::Pending, |c| c.kind);
+        let current = connections
+            .0
+            .get(&self.id)
+            .map_or(ConnectionKind::Pending, |state| state.kind);
         let kind = match current {
             ConnectionKind::Peer => current,
             _ if is_peer && limiter.has_room_for_peer(&connections) => ConnectionKind::Peer,
@@ -181,38 +199,43 @@ impl TrackedConnection {
         }
     }
 
-    /// Requests begun so far, and whether one is active.
-    pub(super) fn request_activity(&self) -> (u64, bool) {
-        self.with(|c| (c.requests, !c.is_idle()))
+    /// Requests begun so far.
+    pub(super) fn request_count(&self) -> u64 {
+        self.with(|state| state.requests)
+    }
+
+    pub(super) fn has_active_request(&self) -> bool {
+        self.with(|state| !state.is_idle())
     }
 
     pub(super) fn begin_body(&self) {
-        self.with(|c| c.incomplete_bodies += 1);
+        self.with(|state| state.incomplete_bodies += 1);
     }
 
     pub(super) fn end_body(&self, is_complete: bool) {
-        self.with(|c| {
-            c.incomplete_bodies -= 1;
-            c.has_unread_body |= !is_complete;
+        self.with(|state| {
+            state.incomplete_bodies -= 1;
+            state.has_unread_body |= !is_complete;
         });
     }
 
     /// Set when a request had its response before its whole body was read. Over HTTP/1 no other request
     /// can follow.
     pub(super) fn has_unread_body(&self) -> bool {
-        self.with(|c| c.has_unread_body)
+        self.with(|state| state.has_unread_body)
     }
 
     /// Called for a request with a valid token, or if none is needed. Connections without one are closed
     /// first when there are too many.
     pub(crate) fn set_authenticated(&self) {
-        self.with(|c| c.is_authenticated = true);
+        self.with(|state| state.is_authenticated = true);
     }
 
     pub(super) fn is_authenticated(&self) -> bool {
-        self.with(|c| c.is_authenticated)
+        self.with(|state| state.is_authenticated)
     }
 
+    /// Reads or changes the state of this connection.
     fn with<T: Default>(&self, access: impl FnOnce(&mut ConnectionState) -> T) -> T {
         lock(&self.limiter.connections)
             .0
@@ -238,17 +261,15 @@ pub(super) struct ActiveRequest {
 
 impl Drop for ActiveRequest {
     fn drop(&mut self) {
-        self.connection.with(|c| {
-            c.active_requests -= 1;
-            c.last_activity = Instant::now();
+        self.connection.with(|state| {
+            state.active_requests -= 1;
+            state.last_activity = Instant::now();
         });
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     fn limiter(max_clients: usize, max_pending: usize) -> Arc<ConnectionLimiter> {
@@ -280,7 +301,11 @@ mod tests {
         let busy = all[1].begin_request(|| false);
 
         let _new = accept(&limiter);
-        assert_eq!(all.each_ref().map(|c| is_closing(c)), [false, false, true]);
+        assert_eq!(
+            all.each_ref().map(|connection| is_closing(connection)),
+            [false, false, true]
+        );
+
         let _newer = accept(&limiter);
         assert!(is_closing(&all[0]) && !is_closing(&all[1]));
         drop(busy);
@@ -335,7 +360,10 @@ mod tests {
         let client = accept(&limiter);
         let _busy = client.begin_request(|| false);
         let pending = [accept(&limiter), accept(&limiter), accept(&limiter)];
-        assert_eq!(pending.each_ref().map(|c| is_closing(c)), [true, false, false]);
+        assert_eq!(
+            pending.each_ref().map(|connection| is_closing(connection)),
+            [true, false, false]
+        );
     }
 
     #[test]

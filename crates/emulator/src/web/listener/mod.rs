@@ -12,24 +12,25 @@ use axum::body::{Body, Bytes};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Request, Version, header};
 use axum::response::Response;
-use connection_limits::ConnectionLimiter;
-pub(crate) use connection_limits::TrackedConnection;
 use hyper::body::{Body as _, Incoming};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use nix::sys::socket::{Shutdown, shutdown};
-pub(crate) use timeouts::BodyError;
-use timeouts::{ClientStream, LimitedBody, TimeoutStream};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::async_jobs::ASYNC_HEADER;
+use super::service::ASYNC_HEADER;
 use super::statistics::ServerStatistics;
 use super::{ApiError, BoxFuture, ServerCertificate, ServerLimits, TlsHandshakes, response, to_url};
 use crate::environment::{Delivery, Executor, deliver};
 use crate::tasks::BackgroundTasks;
+use connection_limits::ConnectionLimiter;
+use timeouts::{ClientStream, LimitedBody, TimeoutStream};
+
+pub(crate) use connection_limits::TrackedConnection;
+pub(crate) use timeouts::BodyError;
 
 /// Time for responses in progress at shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(1500);
@@ -105,6 +106,7 @@ struct OwnedListener(TcpListener);
 
 impl Drop for OwnedListener {
     fn drop(&mut self) {
+        // some systems refuse this for a listening socket; it is closed next in any case
         let _ = shutdown(self.0.as_raw_fd(), Shutdown::Both);
     }
 }
@@ -200,6 +202,7 @@ fn http_protocol() -> auto::Builder<Executor> {
     protocol
         .http1()
         .timer(TokioTimer::new())
+        // `TimeoutStream` limits the time for the headers
         .header_read_timeout(None)
         .max_buf_size(MAX_HEAD_BYTES)
         .half_close(true)
@@ -215,6 +218,7 @@ fn http_protocol() -> auto::Builder<Executor> {
     protocol
 }
 
+/// Serves the requests of one connection until it ends or has to be closed.
 async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, config: Arc<ListenerConfig>) {
     let _open = config.statistics.open_connection();
     let transport = TokioIo::new(TimeoutStream::new(stream, connection.clone(), &config.limits));
@@ -237,7 +241,11 @@ async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, co
         result = http.as_mut() => result,
         () = connection.closing.cancelled() => {
             // ends at once if idle, otherwise after the active requests
-            let timeout = if connection.is_authenticated() { stall_timeout } else { UNAUTHENTICATED_TIMEOUT };
+            let timeout = if connection.is_authenticated() {
+                stall_timeout
+            } else {
+                UNAUTHENTICATED_TIMEOUT
+            };
             http.as_mut().graceful_shutdown();
             match tokio::time::timeout(timeout, http.as_mut()).await {
                 Ok(result) => result,
@@ -250,6 +258,7 @@ async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, co
     }
 }
 
+/// Handles a request within the limits for connections and bodies.
 async fn respond_on_connection(
     config: &ListenerConfig,
     connection: &Arc<TrackedConnection>,
@@ -269,6 +278,7 @@ async fn respond_on_connection(
     };
     let mut response = respond(config, Request::from_parts(head, body), handle).await;
 
+    // the rest of the body would be taken for the next request
     if version < Version::HTTP_2 && connection.has_unread_body() {
         response
             .headers_mut()
@@ -283,7 +293,8 @@ async fn respond(
     request: Request<Body>,
     handle: impl FnOnce(Request<Body>) -> BoxFuture<'static, Response>,
 ) -> Response {
-    let (begin, method) = (Instant::now(), request.method().clone());
+    let begin = Instant::now();
+    let method = request.method().clone();
     let is_async = request.headers().contains_key(&ASYNC_HEADER);
     let mut response = handle(request).await;
 

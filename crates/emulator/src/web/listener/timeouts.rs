@@ -1,4 +1,7 @@
 //! Timeouts for clients that send request headers or bodies, or receive responses, too slowly.
+//!
+//! tower-http's timeouts do another job. They see neither request headers nor the socket, and limit the pause between
+//! two parts of a body, or its total time. Here the limit is a minimum rate; see [`StallTimeout`].
 
 use std::io;
 use std::os::fd::AsRawFd;
@@ -12,11 +15,17 @@ use hyper::body::{Body, Frame, Incoming, SizeHint};
 use nix::sys::socket::{Shutdown, shutdown};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::time::Instant;
-use tokio::time::{Sleep, sleep, sleep_until};
+use tokio::time::{Instant, Sleep, sleep, sleep_until};
 use tokio_rustls::server::TlsStream;
 
 use crate::web::{ServerLimits, TrackedConnection};
+
+/// First bytes of an HTTP/2 connection.
+const HTTP2_PREFACE: &[u8] = b"PRI ";
+
+/// Time for reading further data after the response to a request whose body was not read. Without that,
+/// the operating system would reset the connection, and the client might lose the response.
+const LINGER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Reason why a body is incomplete.
 #[derive(Debug, thiserror::Error)]
@@ -83,10 +92,11 @@ impl Body for LimitedBody {
         if let Some(Ok(frame)) = &frame {
             this.timeout.transferred(frame.data_ref().map_or(0, Bytes::len));
         }
-        if frame
+
+        let is_complete = frame
             .as_ref()
-            .is_none_or(|frame| frame.is_ok() && this.body.is_end_stream())
-        {
+            .is_none_or(|frame| frame.is_ok() && this.body.is_end_stream());
+        if is_complete {
             this.end(true);
         }
 
@@ -152,13 +162,6 @@ impl StallTimeout {
     }
 }
 
-/// First bytes of an HTTP/2 connection.
-const HTTP2_PREFACE: &[u8] = b"PRI ";
-
-/// Time for reading further data after the response to a request whose body was not read. Without that,
-/// the operating system would reset the connection, and the client might lose the response.
-const LINGER_TIMEOUT: Duration = Duration::from_secs(2);
-
 /// A TCP connection, with or without TLS.
 pub(super) trait ClientStream: AsyncRead + AsyncWrite + Unpin + Send + 'static {
     fn tcp(&self) -> &TcpStream;
@@ -214,8 +217,8 @@ impl<S: ClientStream> TimeoutStream<S> {
 
     /// Starts the header timeout at the first bytes of a request.
     fn received(&mut self, bytes: &[u8]) {
-        let (requests, is_busy) = self.connection.request_activity();
-        if bytes.is_empty() || is_busy {
+        let requests = self.connection.request_count();
+        if bytes.is_empty() || self.connection.has_active_request() {
             return;
         }
 
@@ -231,9 +234,10 @@ impl<S: ClientStream> TimeoutStream<S> {
     }
 
     fn is_head_overdue(&mut self, context: &mut Context<'_>) -> bool {
-        let (requests, _) = self.connection.request_activity();
+        let requests = self.connection.request_count();
         match &mut self.head_timer {
             Some((before, timer)) if *before == requests => timer.as_mut().poll(context).is_ready(),
+            // a request has begun since, so its headers were complete
             _ => {
                 self.head_timer = None;
                 false

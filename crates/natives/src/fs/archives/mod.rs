@@ -14,9 +14,17 @@ pub(crate) mod unpack;
 fn zip_error(action: &str, path: &Path, error: ZipError) -> NativeError {
     match error {
         ZipError::Io(error) => bad_content(action, path, error),
-        ZipError::InvalidPassword => fs_error("wrong_password", 4, action, path, "the password is wrong"),
-        other => fs_error("bad_archive", 4, action, path, &other.to_string()),
+        ZipError::InvalidPassword => wrong_password(action, path, "the password is wrong"),
+        other => bad_archive(action, path, &other.to_string()),
     }
+}
+
+fn bad_archive(action: &str, path: &Path, message: &str) -> NativeError {
+    fs_error("bad_archive", ErrorCode::Internal, action, path, message)
+}
+
+fn wrong_password(action: &str, path: &Path, message: &str) -> NativeError {
+    fs_error("wrong_password", ErrorCode::Internal, action, path, message)
 }
 
 /// An error while an archive is read: errors without an OS error number come from the decoder.
@@ -24,6 +32,6 @@ fn bad_content(action: &str, path: &Path, error: io::Error) -> NativeError {
     if is_stop(&error) || error.raw_os_error().is_some() {
         io_error(action, path)(error)
     } else {
-        fs_error("bad_archive", 4, action, path, &error.to_string())
+        bad_archive(action, path, &error.to_string())
     }
 }

@@ -13,13 +13,14 @@ use zip::{AesMode, CompressionMethod, DateTime, ZipWriter};
 
 use super::zip_error;
 use crate::fs::files::{DeadlineReader, StagedFile, open_non_blocking};
-use crate::fs::{cannot_write, exists, fs_error, io_error, paths, resolve};
+use crate::fs::{BUFFER_BYTES, cannot_write, exists, io_error, not_a_directory, not_a_file, paths, resolve};
 
 const PACKING: &str = "packing";
 
 /// Files from this size on get zip64 headers: half of the limit for others, as a file may grow while it is read.
 const ZIP64_THRESHOLD: u64 = 1 << 31;
 
+/// Adds the file at `path` to the archive as `name`; a directory without its content.
 fn add(
     run: &Run,
     writer: &mut ZipWriter<ArchiveOutput<'_>>,
@@ -45,13 +46,15 @@ fn add(
     }
 
     if !metadata.is_file() {
-        return Err(fs_error("not_file", 10, PACKING, path, "not a regular file"));
+        return Err(not_a_file(PACKING, path));
     }
-    match password {
+
+    let started = match password {
         Some(password) => writer.start_file(name, options.with_aes_encryption(AesMode::Aes256, password)),
         None => writer.start_file(name, options),
-    }
-    .map_err(|error| write_error(archive, error))?;
+    };
+    started.map_err(|error| write_error(archive, error))?;
+
     io::copy(&mut DeadlineReader::new(file, &run.deadline), writer)
         .map(|_| ())
         .map_err(cannot_write(PACKING, archive))
@@ -75,7 +78,7 @@ struct ArchiveOutput<'f> {
 impl<'f> ArchiveOutput<'f> {
     fn new(file: &'f mut File) -> Self {
         Self {
-            file: BufWriter::with_capacity(64 * 1024, file),
+            file: BufWriter::with_capacity(BUFFER_BYTES, file),
             has_failed: false,
         }
     }
@@ -132,11 +135,12 @@ pub(crate) mod natives {
     /// when a file was missing.
     ///
     /// ```rhai
-    /// fs::create_dir_all(fixture_dir + "/d/e");
-    /// fs::write(fixture_dir + "/d/e/x", "1");
-    /// fs::zip(fixture_dir + "/a.zip", fixture_dir + "/d", ["e/x"], "secret");
-    /// fs::unzip(fixture_dir + "/a.zip", fixture_dir + "/out", #{ password: "secret" });
-    /// assert_eq(fs::read(fixture_dir + "/out/e/x"), "1");
+    /// let directory = fs::temp_dir();
+    /// fs::create_dir_all(directory + "/logs/old");
+    /// fs::write(directory + "/logs/old/agent.log", "started");
+    /// fs::zip(directory + "/logs.zip", directory + "/logs", ["old/agent.log"], "secret");
+    /// fs::unzip(directory + "/logs.zip", directory + "/out", #{ password: "secret" });
+    /// assert_eq(fs::read(directory + "/out/old/agent.log"), "started");
     /// ```
     fn zip(run: &Run, archive: &str, base_dir: &str, names: Array, password: Option<&str>) -> Result<()> {
         ensure!(
@@ -147,7 +151,7 @@ pub(crate) mod natives {
         let base = &resolve(run, base_dir)?;
 
         if !base.metadata().map_err(io_error(PACKING, base))?.is_dir() {
-            return Err(fs_error("not_directory", 10, PACKING, base, "not a directory"));
+            return Err(not_a_directory(PACKING, base));
         }
 
         if target.symlink_metadata().is_ok() {

@@ -10,13 +10,13 @@ use agencysh_runtime::prelude::*;
 use nix::sys::statvfs::statvfs;
 use zip::ZipArchive;
 
-use super::{bad_content, zip_error};
+use super::{bad_archive, bad_content, wrong_password, zip_error};
 use crate::fs::files::{DeadlineReader, StagedFile, open_non_blocking};
-use crate::fs::{cannot_write, exists, fs_error, io_error, paths, resolve};
+use crate::fs::{BUFFER_BYTES, cannot_write, exists, fs_error, io_error, not_a_file, paths, resolve};
 
 const UNPACKING: &str = "unpacking";
 
-/// `S_IFMT`, and its values for files and directories.
+/// `S_IFMT`, and its values for members without a type, files and directories.
 const FILE_TYPE_MASK: u32 = 0o170_000;
 const ALLOWED_FILE_TYPES: [u32; 3] = [0, 0o100_000, 0o040_000];
 
@@ -40,7 +40,7 @@ struct ArchiveMember {
 fn members(run: &Run, archive: &mut Archive<'_>, source: &Path, flatten: bool) -> Result<Vec<ArchiveMember>> {
     let failed = |error| zip_error(UNPACKING, source, error);
     if archive.has_overlapping_entries().map_err(failed)? {
-        return Err(fs_error("bad_archive", 4, UNPACKING, source, "files in it overlap"));
+        return Err(bad_archive(UNPACKING, source, "files in it overlap"));
     }
 
     let mut members = Vec::with_capacity(archive.len());
@@ -48,18 +48,16 @@ fn members(run: &Run, archive: &mut Archive<'_>, source: &Path, flatten: bool) -
         run.deadline.check_run()?;
         let entry = archive.by_index_data(index).map_err(failed)?;
         let name = entry.name().map_err(failed)?.into_owned();
-        let rejected = |reason: &str| {
-            let message = format!("'{name}' in it {reason}");
-            fs_error("outside_base", 10, UNPACKING, source, &message).with_context("member", name.clone())
-        };
+
         let file_type = entry.unix_mode().unwrap_or(0) & FILE_TYPE_MASK;
         if entry.is_symlink() || !ALLOWED_FILE_TYPES.contains(&file_type) {
-            return Err(rejected("is a link or a special file"));
+            return Err(rejected(source, &name, "is a link or a special file"));
         }
         if name.starts_with('/') {
-            return Err(rejected("is an absolute path"));
+            return Err(rejected(source, &name, "is an absolute path"));
         }
-        let path = paths::natives::safe_join("", &name).map_err(|_| rejected("points outside"))?;
+
+        let path = paths::natives::safe_join("", &name).map_err(|_| rejected(source, &name, "points outside"))?;
         let path = path.trim_end_matches('/');
         let is_directory = entry.is_dir();
         if path == "." || (flatten && is_directory) {
@@ -84,10 +82,31 @@ fn members(run: &Run, archive: &mut Archive<'_>, source: &Path, flatten: bool) -
     Ok(members)
 }
 
+/// The error for a member that could lead out of the target directory.
+fn rejected(source: &Path, name: &str, reason: &str) -> NativeError {
+    let message = format!("'{name}' in it {reason}");
+    fs_error("outside_base", ErrorCode::BadParameter, UNPACKING, source, &message)
+        .with_context("member", name.to_owned())
+}
+
+/// Fails if a member would replace an existing file, or another member.
+fn check_conflicts(members: &[ArchiveMember], target: &Path, overwrite: bool) -> Result<()> {
+    let mut paths = HashSet::new();
+    for member in members.iter().filter(|member| !member.is_directory) {
+        let path = target.join(&member.path);
+        let is_taken = path.symlink_metadata().is_ok() || !paths.insert(&member.path);
+        if is_taken && !overwrite {
+            return Err(exists(UNPACKING, &path));
+        }
+    }
+    Ok(())
+}
+
 /// # Errors
 /// `fs.no_space`
 fn check_free_space(members: &[ArchiveMember], target: &Path) -> Result<()> {
     let required: u128 = members.iter().map(|member| u128::from(member.size)).sum();
+    // the target may not have been created yet
     let existing = target.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."));
     let Ok(disk) = statvfs(existing) else { return Ok(()) };
     let free = u128::from(disk.blocks_available()) * u128::from(disk.fragment_size());
@@ -95,7 +114,13 @@ fn check_free_space(members: &[ArchiveMember], target: &Path) -> Result<()> {
     // some file systems report no sizes
     if required > free && disk.blocks() > 0 {
         let message = format!("{required} bytes are required, but only {free} are free");
-        return Err(fs_error("no_space", 15, UNPACKING, target, &message));
+        return Err(fs_error(
+            "no_space",
+            ErrorCode::CannotWriteFile,
+            UNPACKING,
+            target,
+            &message,
+        ));
     }
 
     Ok(())
@@ -128,7 +153,7 @@ fn create_directories(run: &Run, target: &Path, member: &ArchiveMember) -> Resul
 
 fn is_link(path: &Path) -> NativeError {
     let message = "the path contains a symbolic link, which may point outside of the directory";
-    fs_error("outside_base", 10, UNPACKING, path, message)
+    fs_error("outside_base", ErrorCode::BadParameter, UNPACKING, path, message)
 }
 
 fn unpack_file(
@@ -154,7 +179,7 @@ fn unpack_file(
 
     if size != member.size {
         let message = format!("the size of '{}' in it differs from the stated one", member.path);
-        return Err(fs_error("bad_archive", 4, UNPACKING, source, &message));
+        return Err(bad_archive(UNPACKING, source, &message));
     }
 
     set_mode(staged.file(), member.mode).map_err(cannot_write(UNPACKING, path))?;
@@ -187,14 +212,16 @@ pub(crate) mod natives {
     /// allowed names outside of the directory.
     ///
     /// ```rhai
-    /// fs::write(fixture_dir + "/x", "1");
-    /// fs::zip(fixture_dir + "/a.zip", fixture_dir, ["x"]);
-    /// fs::unzip(fixture_dir + "/a.zip", fixture_dir + "/out");
-    /// assert_eq(fs::list(fixture_dir + "/out"), ["x"]);
+    /// let directory = fs::temp_dir();
+    /// fs::write(directory + "/agent.log", "started");
+    /// fs::zip(directory + "/logs.zip", directory, ["agent.log"]);
+    /// fs::unzip(directory + "/logs.zip", directory + "/out");
+    /// assert_eq(fs::list(directory + "/out"), ["agent.log"]);
     /// ```
     #[options("flatten", "overwrite", "password")]
     fn unzip(run: &Run, archive: &str, out_dir: &str, options: CallOptions) -> Result<()> {
-        let (flatten, overwrite) = (options.bool("flatten", false)?, options.bool("overwrite", false)?);
+        let flatten = options.bool("flatten", false)?;
+        let overwrite = options.bool("overwrite", false)?;
         let password = options.string("password")?;
         if out_dir.is_empty() {
             // joined with a member it would become the root directory
@@ -205,29 +232,20 @@ pub(crate) mod natives {
         let target = &resolve(run, out_dir)?;
         let file = open_non_blocking(source).map_err(io_error(UNPACKING, source))?;
         if !file.metadata().map_err(io_error(UNPACKING, source))?.is_file() {
-            return Err(fs_error("not_file", 10, UNPACKING, source, "not a regular file"));
+            return Err(not_a_file(UNPACKING, source));
         }
-        let reader = BufReader::with_capacity(64 * 1024, DeadlineReader::new(file, &run.deadline));
+
+        let reader = BufReader::with_capacity(BUFFER_BYTES, DeadlineReader::new(file, &run.deadline));
         let mut archive = ZipArchive::new(reader).map_err(|error| zip_error(UNPACKING, source, error))?;
         let members = members(run, &mut archive, source, flatten)?;
+
+        // all checks come first, so that a rejected archive leaves nothing behind
         if password.is_none() && members.iter().any(|member| member.is_encrypted) {
-            return Err(fs_error(
-                "wrong_password",
-                4,
-                UNPACKING,
-                source,
-                "a password is required",
-            ));
+            return Err(wrong_password(UNPACKING, source, "a password is required"));
         }
         check_free_space(&members, target)?;
-        let mut paths = HashSet::new();
-        for member in members.iter().filter(|member| !member.is_directory) {
-            let path = target.join(&member.path);
-            let is_taken = path.symlink_metadata().is_ok() || !paths.insert(&member.path);
-            if is_taken && !overwrite {
-                return Err(exists(UNPACKING, &path));
-            }
-        }
+        check_conflicts(&members, target, overwrite)?;
+
         target
             .create_dir_all()
             .map_err(io_error("creating directory", target))?;

@@ -20,23 +20,21 @@ impl<'a> Walker<'a> {
         self.block = self.blocks.last().map(|block| block.span).unwrap_or_default();
     }
 
+    /// Declares a name in the innermost block; a second declaration there is the same binding.
     pub(super) fn declare(&mut self, name: &Name, kind: BindingKind) -> BindingId {
         let Some(block) = self.blocks.last_mut() else { return 0 };
         let known = block.names.get(&name.text).copied();
         let id = known.unwrap_or_else(|| {
             let id = self.scopes.bindings.len();
             block.names.insert(name.text.clone(), id);
-            let function = self.function;
-            let (at, block) = (name.span.start, self.block);
-            let (sources, references) = (Vec::new(), Vec::new());
             self.scopes.bindings.push(Binding {
                 name: name.text.clone(),
                 kind,
-                function,
-                at,
-                block,
-                sources,
-                references,
+                function: self.function,
+                at: name.span.start,
+                block: self.block,
+                sources: Vec::new(),
+                references: Vec::new(),
             });
             id
         });
@@ -47,25 +45,32 @@ impl<'a> Walker<'a> {
 
     /// Declares the `var`s of a function, which belong to all of it.
     pub(super) fn hoist_vars(&mut self, body: &'a [Stmt]) {
-        let block = self.block;
+        self.hoist_vars_in(body, self.block);
+    }
+
+    fn hoist_vars_in(&mut self, body: &'a [Stmt], block: Span) {
         for stmt in body {
             self.hoist_var(stmt, block);
         }
     }
 
-    fn hoist_var(&mut self, stmt: &'a Stmt, block: Span) {
-        let mut declare = |pattern: &'a Pattern, block| {
-            for name in pattern.names() {
-                let before = self.scopes.bindings.len();
-                let id = self.declare(name, BindingKind::Var);
-                if id == before {
-                    self.scopes.bindings[id].block = block;
-                }
+    /// Declares the names of a `var` for the whole function, and notes the block of their first declaration.
+    fn declare_var(&mut self, pattern: &Pattern, block: Span) {
+        for name in pattern.names() {
+            let next_id = self.scopes.bindings.len();
+            let id = self.declare(name, BindingKind::Var);
+            if id == next_id {
+                self.scopes.bindings[id].block = block;
             }
-        };
+        }
+    }
+
+    fn hoist_var(&mut self, stmt: &'a Stmt, block: Span) {
         match &stmt.kind {
             StmtKind::Declare(DeclKind::Var, declarators) => {
-                declarators.iter().for_each(|one| declare(&one.pattern, block));
+                for declarator in declarators {
+                    self.declare_var(&declarator.pattern, block);
+                }
             }
             StmtKind::If { then, otherwise, .. } => {
                 self.hoist_var(then, then.span);
@@ -81,15 +86,15 @@ impl<'a> Walker<'a> {
             }
             StmtKind::ForEach { kind, left, body, .. } => {
                 if *kind == Some(DeclKind::Var) {
-                    declare(left, stmt.span);
+                    self.declare_var(left, stmt.span);
                 }
                 self.hoist_var(body, body.span);
             }
             StmtKind::While { body, .. } | StmtKind::DoWhile { body, .. } => self.hoist_var(body, body.span),
             StmtKind::Labeled(_, body) => self.hoist_var(body, block),
             StmtKind::Switch { cases, .. } => {
-                for inner in cases.iter().flat_map(|case| &case.body) {
-                    self.hoist_var(inner, stmt.span);
+                for case in cases {
+                    self.hoist_vars_in(&case.body, stmt.span);
                 }
             }
             StmtKind::Try {
@@ -99,19 +104,15 @@ impl<'a> Walker<'a> {
                 body_span,
                 finalizer_span,
             } => {
-                body.iter().for_each(|inner| self.hoist_var(inner, *body_span));
+                self.hoist_vars_in(body, *body_span);
                 if let Some(handler) = handler {
-                    handler
-                        .body
-                        .iter()
-                        .for_each(|inner| self.hoist_var(inner, handler.span));
+                    self.hoist_vars_in(&handler.body, handler.span);
                 }
-                finalizer
-                    .iter()
-                    .flatten()
-                    .for_each(|inner| self.hoist_var(inner, *finalizer_span));
+                if let Some(finalizer) = finalizer {
+                    self.hoist_vars_in(finalizer, *finalizer_span);
+                }
             }
-            StmtKind::Block(body) => body.iter().for_each(|inner| self.hoist_var(inner, stmt.span)),
+            StmtKind::Block(body) => self.hoist_vars_in(body, stmt.span),
             _ => {}
         }
     }

@@ -4,11 +4,21 @@ mod declarations;
 
 use std::collections::HashMap;
 
-use super::{BindingId, BindingKind, FILE, FunctionId, FunctionInfo, Parent, Reference, Scopes, Source, address};
+use super::{
+    Binding, BindingId, BindingKind, FILE, FunctionId, FunctionInfo, Parent, Reference, Scopes, Source, address,
+};
+use crate::operator::BinaryOp;
 use crate::syntax::{
     Body, Class, DeclKind, Declarator, Expr, ExprKind, Function, Key, MemberKind, Part, Pattern, Program, Property,
     Span, Stmt, StmtKind,
 };
+
+/// What a pattern does with its variables.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum PatternUse {
+    Declaration,
+    Assignment,
+}
 
 pub(super) fn build(program: &Program) -> Scopes<'_> {
     let mut walker = Walker {
@@ -20,6 +30,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
 
     walker.scopes.functions.push(FunctionInfo::default());
     let end = program.body.last().map_or(0, |last| last.span.end);
+    // the block of the file ends after all others, by which `Scopes::is_top_level` recognizes it
     walker.open(Span { start: 0, end: end + 1 });
     walker.hoist_vars(&program.body);
     walker.hoist_block(&program.body);
@@ -35,10 +46,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
     for id in ids {
         let binding = &mut scopes.bindings[id];
         // a `var` is undefined until its declaration has run
-        let is_early = |reference: &Reference<'_>| {
-            !binding.block.contains(reference.at) || reference.function == binding.function && reference.at < binding.at
-        };
-        if binding.kind == BindingKind::Var && binding.references.iter().any(is_early) {
+        if binding.kind == BindingKind::Var && is_used_early(binding) {
             binding.sources.push(Source::Uninitialized);
         }
 
@@ -47,6 +55,13 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
     }
 
     scopes
+}
+
+/// Returns whether a variable is used outside of the block of its declaration, or before it in the same function.
+fn is_used_early(binding: &Binding<'_>) -> bool {
+    binding.references.iter().any(|reference| {
+        !binding.block.contains(reference.at) || reference.function == binding.function && reference.at < binding.at
+    })
 }
 
 struct Block {
@@ -63,14 +78,15 @@ struct Walker<'a> {
 }
 
 impl<'a> Walker<'a> {
+    /// Records a use of a name. Returns its binding, or `None` for a global.
     fn reference(&mut self, name: &str, at: usize, expr: Option<&'a Expr>) -> Option<BindingId> {
-        let found = self
+        let innermost = self
             .blocks
             .iter()
             .rev()
             .find_map(|block| block.names.get(name))
             .copied();
-        let Some(id) = found else {
+        let Some(id) = innermost else {
             let reference = Reference {
                 at,
                 function: self.function,
@@ -86,6 +102,8 @@ impl<'a> Walker<'a> {
         self.scopes.bindings[id]
             .references
             .push(Reference { at, function, expr });
+
+        // all functions between the use and the declaration capture the variable
         let mut inner = function;
         while inner != owner && inner != FILE {
             self.scopes.functions[inner].free.insert(id);
@@ -98,16 +116,16 @@ impl<'a> Walker<'a> {
         self.scopes.bindings[id].sources.push(source);
     }
 
-    /// Records the source of each variable of a pattern. `declares`: the pattern is a declaration.
-    fn bind(&mut self, pattern: &'a Pattern, source: Source<'a>, declares: bool) {
-        self.bind_part(pattern, source, Some(&[]), declares);
+    /// Records the source of each variable of a pattern.
+    fn bind(&mut self, pattern: &'a Pattern, source: Source<'a>, usage: PatternUse) {
+        self.bind_part(pattern, source, Some(&[]), usage);
     }
 
     /// `keys` lead to the value in the destructured one; `None` if they are unknown.
-    fn bind_part(&mut self, pattern: &'a Pattern, source: Source<'a>, keys: Option<&[String]>, declares: bool) {
+    fn bind_part(&mut self, pattern: &'a Pattern, source: Source<'a>, keys: Option<&[String]>, usage: PatternUse) {
         match pattern {
             Pattern::Name(name) => {
-                let id = if declares {
+                let id = if usage == PatternUse::Declaration {
                     self.scopes.binding_at(name.span.start)
                 } else {
                     self.reference(&name.text, name.span.start, None)
@@ -115,7 +133,7 @@ impl<'a> Walker<'a> {
                 let Some(id) = id else { return };
                 match keys {
                     Some([]) => self.source(id, source),
-                    Some(keys) if declares => {
+                    Some(keys) if usage == PatternUse::Declaration => {
                         self.scopes.part_keys.insert(id, keys.to_vec());
                         self.source(id, part_of(source));
                     }
@@ -126,7 +144,7 @@ impl<'a> Walker<'a> {
                 self.expr(default, Parent::Other);
                 // the types know the default of a parameter, but no other
                 let keys = keys.filter(|keys| keys.is_empty() && matches!(source, Source::Argument(..)));
-                self.bind_part(inner, source, keys, declares);
+                self.bind_part(inner, source, keys, usage);
             }
             Pattern::Object { entries, rest, .. } => {
                 for entry in entries {
@@ -137,19 +155,22 @@ impl<'a> Walker<'a> {
                             None
                         }
                     };
-                    self.bind_part(&entry.value, source, keys.as_deref(), declares);
+                    self.bind_part(&entry.value, source, keys.as_deref(), usage);
                 }
-                rest.iter()
-                    .for_each(|rest| self.bind_part(rest, source, None, declares));
+                if let Some(rest) = rest {
+                    self.bind_part(rest, source, None, usage);
+                }
             }
             Pattern::Array { items, rest, .. } => {
                 for (at, item) in items.iter().enumerate() {
-                    let keys = extended(keys, at.to_string());
-                    item.iter()
-                        .for_each(|item| self.bind_part(item, source, keys.as_deref(), declares));
+                    if let Some(item) = item {
+                        let keys = extended(keys, at.to_string());
+                        self.bind_part(item, source, keys.as_deref(), usage);
+                    }
                 }
-                rest.iter()
-                    .for_each(|rest| self.bind_part(rest, source, None, declares));
+                if let Some(rest) = rest {
+                    self.bind_part(rest, source, None, usage);
+                }
             }
             Pattern::Target(target) => self.expr(target, Parent::Target),
         }
@@ -173,15 +194,15 @@ impl<'a> Walker<'a> {
                 self.expr(expr, here);
             }
             StmtKind::Declare(_, declarators) => {
-                for one in declarators {
-                    let source = match &one.init {
+                for declarator in declarators {
+                    let source = match &declarator.init {
                         Some(init) => {
-                            self.expr(init, Parent::Declarator(one));
+                            self.expr(init, Parent::Declarator(declarator));
                             Source::Value(init)
                         }
                         None => Source::Uninitialized,
                     };
-                    self.bind(&one.pattern, source, true);
+                    self.bind(&declarator.pattern, source, PatternUse::Declaration);
                 }
             }
             StmtKind::Function(function) => self.function(function, None),
@@ -231,7 +252,12 @@ impl<'a> Walker<'a> {
                     }
                 }
                 let source = if *of { Source::Element(right) } else { Source::Key };
-                self.bind(left, source, kind.is_some());
+                let usage = if kind.is_some() {
+                    PatternUse::Declaration
+                } else {
+                    PatternUse::Assignment
+                };
+                self.bind(left, source, usage);
                 self.stmt(body);
                 self.close();
             }
@@ -267,7 +293,7 @@ impl<'a> Walker<'a> {
                         for name in param.names() {
                             self.declare(name, BindingKind::Catch);
                         }
-                        self.bind(param, Source::Caught, true);
+                        self.bind(param, Source::Caught, PatternUse::Declaration);
                     }
                     self.hoist_block(&handler.body);
                     handler.body.iter().for_each(|inner| self.stmt(inner));
@@ -323,10 +349,10 @@ impl<'a> Walker<'a> {
             }
         }
         for (at, param) in function.params.iter().enumerate() {
-            self.bind(param, Source::Argument(id, at), true);
+            self.bind(param, Source::Argument(id, at), PatternUse::Declaration);
         }
         if let Some(rest) = &function.rest {
-            self.bind(rest, Source::Rest, true);
+            self.bind(rest, Source::Rest, PatternUse::Declaration);
         }
 
         match &function.body {
@@ -374,13 +400,25 @@ impl<'a> Walker<'a> {
     fn this(&mut self) {
         let mut id = self.function;
         self.scopes.functions[id].uses_this = true;
-        while self.scopes.functions[id]
-            .function
-            .is_some_and(|function| function.arrow)
-        {
+        while self.is_arrow(id) {
             id = self.scopes.functions[id].parent;
             self.scopes.functions[id].uses_this = true;
         }
+    }
+
+    /// `arguments`, too, belongs to the innermost function that is no arrow function.
+    fn arguments(&mut self) {
+        let mut id = self.function;
+        while self.is_arrow(id) {
+            id = self.scopes.functions[id].parent;
+        }
+        self.scopes.functions[id].uses_arguments = true;
+    }
+
+    fn is_arrow(&self, id: FunctionId) -> bool {
+        self.scopes.functions[id]
+            .function
+            .is_some_and(|function| function.arrow)
     }
 
     fn expr(&mut self, expr: &'a Expr, parent: Parent<'a>) {
@@ -393,14 +431,7 @@ impl<'a> Walker<'a> {
         match &expr.kind {
             ExprKind::Name(name) => {
                 if name == "arguments" {
-                    let mut id = self.function;
-                    while self.scopes.functions[id]
-                        .function
-                        .is_some_and(|function| function.arrow)
-                    {
-                        id = self.scopes.functions[id].parent;
-                    }
-                    self.scopes.functions[id].uses_arguments = true;
+                    self.arguments();
                 }
                 self.reference(name, expr.span.start, Some(expr));
             }
@@ -456,7 +487,7 @@ impl<'a> Walker<'a> {
                 self.expr(target, here);
                 if let Some(id) = self.scopes.binding_of(target) {
                     // unlike `+`, the result is always a number
-                    self.source(id, Source::Compound("-", None));
+                    self.source(id, Source::Compound(BinaryOp::Sub, None));
                 }
             }
             ExprKind::Compound {
@@ -467,19 +498,17 @@ impl<'a> Walker<'a> {
                 self.expr(target, here);
                 self.expr(value, here);
                 if let Some(id) = self.scopes.binding_of(target) {
-                    self.source(id, Source::Compound(operator, Some(value)));
+                    self.source(id, Source::Compound(*operator, Some(value)));
                 }
             }
             ExprKind::Assign { target, value } => {
-                if let Pattern::Target(target) = &**target
-                    && let (Some((_, name)), Some(_)) = (target.member(), value.function())
-                {
-                    self.scopes.methods.insert(name.to_owned());
-                }
                 if let Pattern::Target(target) = &**target {
+                    if let (Some((_, name)), Some(_)) = (target.member(), value.function()) {
+                        self.scopes.methods.insert(name.to_owned());
+                    }
                     self.expr(target, here);
                 } else {
-                    self.bind(target, Source::Value(value), false);
+                    self.bind(target, Source::Value(value), PatternUse::Assignment);
                 }
                 self.expr(value, here);
             }

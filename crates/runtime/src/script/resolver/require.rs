@@ -29,7 +29,10 @@ pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Arc<File>> 
     }
 
     // a file has the name under which it was found first
-    let loading = lock(&resolver.loading).iter().find(|one| one.id == source.id).cloned();
+    let loading = lock(&resolver.loading)
+        .iter()
+        .find(|loading| loading.id == source.id)
+        .cloned();
     let file = match loading {
         Some(loading) => resolver.linker.module(&loading.name),
         None => {
@@ -52,13 +55,17 @@ impl Resolver {
     }
 
     fn locate_required(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
-        let is_missing = |error: &NativeError| matches!(error.kind(), "import.not_found" | "import.not_needed");
         let error = match self.locate(Some(importer), path.strip_suffix(".js").unwrap_or(path)) {
             Err(error) if is_missing(&error) && !path.is_empty() => error,
             result => return result,
         };
 
+        // a folder stands for its `index`; if that is missing too, the error names the path as it was written
         let index = self.locate(Some(importer), &format!("{}/index", path.trim_end_matches('/')));
         index.map_err(|of_index| if is_missing(&of_index) { error } else { of_index })
     }
+}
+
+fn is_missing(error: &NativeError) -> bool {
+    matches!(error.kind(), "import.not_found" | "import.not_needed")
 }

@@ -6,7 +6,7 @@
 //!   agent.json                 format version and the agent's id
 //!   vote.json                  openraft's vote
 //!   raft-log/newest            number of the newest segment
-//!   raft-log/N.segment         openraft's log in segments
+//!   raft-log/N.segment         openraft's log in segments, which are log files of `wal`
 //!   snapshots/INDEX.snapshot   the newest snapshot and the one before it
 //! ```
 //!
@@ -14,7 +14,7 @@
 //! other damage the agent does not start.
 
 mod files;
-mod frame;
+mod record;
 mod recovery;
 mod segments;
 mod snapshots;
@@ -25,26 +25,26 @@ mod writer;
 use std::path::Path;
 use std::sync::Arc;
 
-pub use files::DataDirectoryError;
-use files::FORMAT_VERSION;
-pub(super) use recovery::LogContents;
-use segments::{SEGMENT_BYTES, Segments};
 use serde::{Deserialize, Serialize};
-pub(super) use snapshots::{SnapshotDescription, SnapshotFiles};
-use writer::Writer;
-pub(super) use writer::{WriteCallback, WriteJob};
 
 use super::state_machine::SnapshotTarget;
 use super::storage::OpenedStorage;
 use super::{CompactionRule, RaftLog, StateMachine, Vote, node_id};
 use crate::directory_lock::{DirectoryLock, LOCK_FILE};
 use crate::environment;
+use crate::wal::{self, DataDirectoryError, FORMAT_VERSION, Result};
 
-/// Result of this module's functions, by default with [`DataDirectoryError`].
-type Result<T, E = DataDirectoryError> = std::result::Result<T, E>;
+pub(super) use recovery::LogContents;
+pub(super) use snapshots::{SnapshotDescription, SnapshotFiles};
+pub(super) use writer::{WriteCallback, WriteJob};
 
-// Files and folders of a data directory.
-const IDENTITY_FILE: &str = "agent.json";
+use segments::{SEGMENT_BYTES, Segments};
+use writer::Writer;
+
+/// Exists only in data directories of agents.
+pub(crate) const IDENTITY_FILE: &str = "agent.json";
+
+// The other files and folders of a data directory.
 const VOTE_FILE: &str = "vote.json";
 const LOG_FOLDER: &str = "raft-log";
 const SNAPSHOT_FOLDER: &str = "snapshots";
@@ -74,7 +74,7 @@ pub fn new_agent_id() -> String {
 
 /// As [`agent_id`], but a new agent gets the id `new_id`.
 pub(crate) fn agent_id_or_create(directory: &Path, new_id: &str) -> Result<String> {
-    files::create_directory(directory)?;
+    wal::create_directory(directory)?;
     if let Some(identity) = read_identity(directory)? {
         return Ok(identity.id);
     }
@@ -96,6 +96,7 @@ fn read_identity(directory: &Path) -> Result<Option<AgentIdentity>> {
 
 fn create_identity(directory: &Path, id: &str) -> Result<AgentIdentity> {
     let path = directory.join(IDENTITY_FILE);
+    // data without an identity must not pass for that of a new agent
     if [VOTE_FILE, LOG_FOLDER, SNAPSHOT_FOLDER]
         .iter()
         .any(|name| directory.join(name).exists())
@@ -115,7 +116,7 @@ fn create_identity(directory: &Path, id: &str) -> Result<AgentIdentity> {
 /// Opens the data directory of the agent `id`, which is created if necessary. Without `sync`, log entries
 /// survive a crash of the process, but not of the machine.
 pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool) -> Result<OpenedStorage> {
-    files::create_directory(directory)?;
+    wal::create_directory(directory)?;
     let lock = Arc::new(DirectoryLock::acquire(directory, LOCK_FILE)?);
     let mut identity = match read_identity(directory)? {
         Some(identity) => identity,
@@ -129,14 +130,16 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
             expected: id.to_owned(),
         });
     }
-    let (vote_path, log_path) = (directory.join(VOTE_FILE), directory.join(LOG_FOLDER));
+
+    let vote_path = directory.join(VOTE_FILE);
+    let log_path = directory.join(LOG_FOLDER);
     let snapshots_path = directory.join(SNAPSHOT_FOLDER);
     let restarted = identity.complete;
     if !restarted {
         // nothing has been acknowledged yet, so the first start can be repeated after a crash
         Segments::create(&log_path, SEGMENT_BYTES)?;
         files::write_checksummed(&vote_path, &None::<Vote>)?;
-        files::create_directory(&snapshots_path)?;
+        wal::create_directory(&snapshots_path)?;
         identity.complete = true;
         files::write_checksummed(&path, &identity)?;
     }
@@ -149,25 +152,32 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
     let (segments, log) = recovery::open(&log_path, SEGMENT_BYTES, sync)?;
     let snapshots = SnapshotFiles::new(&snapshots_path, lock.clone())?;
     let snapshot = snapshots.read(log.purged)?;
-    let in_snapshot = snapshot.as_ref().and_then(|(d, _)| d.meta.last_log_id);
+    let in_snapshot = snapshot
+        .as_ref()
+        .and_then(|(description, _)| description.meta.last_log_id);
+
+    // purged entries must be covered by a snapshot
     if log.purged > in_snapshot {
         return Err(DataDirectoryError::Missing {
             path: snapshots_path.join("*.snapshot"),
         });
     }
-    let newest_term = log.last().max(in_snapshot).map_or(0, |l| l.leader_id.term);
-    if vote.map_or(0, |v| v.leader_id.term) < newest_term {
+
+    // the vote is saved before any entry of its term
+    let newest_term = log.last().max(in_snapshot).map_or(0, |log_id| log_id.leader_id.term);
+    if vote.map_or(0, |vote| vote.leader_id.term) < newest_term {
         let reason = format!("the log has entries of term {newest_term}");
-        return Err(DataDirectoryError::damaged(&vote_path, 0, reason));
+        return Err(files::damaged(&vote_path, reason));
     }
 
     let writer = Writer {
         segments,
         vote_path,
-        last: log.last().map(|l| l.index),
-        snapshot: in_snapshot.map(|l| l.index),
+        last: log.last().map(|log_id| log_id.index),
+        snapshot: in_snapshot.map(|log_id| log_id.index),
     };
-    let writer = writer::start(writer, lock).map_err(files::io_error("write", directory))?;
+    let writer = writer::start(writer, lock).map_err(wal::io_error("write", directory))?;
+
     let log = RaftLog::on_disk(vote, node_id(id), log, writer);
     let machine = StateMachine::on_disk(rule, snapshot, SnapshotTarget::Files(snapshots), &log);
     Ok(OpenedStorage {

@@ -1,16 +1,13 @@
 //! Reads openraft's log from its segments.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
 
-use super::files::{self, io_error};
-use super::frame::{self, FrameRead, RaftLogRecord, SegmentBase};
-use super::segments::{
-    self, ActiveSegment, ClosedSegment, SEGMENT_HEADER_BYTES, align, newest_segment_path, segment_path,
-};
-use super::{DataDirectoryError, Result, Segments};
-use crate::agent::raft::{Entry, LogId};
+use super::files;
+use super::record::{RaftLogRecord, SegmentBase};
+use super::segments::{ActiveSegment, ClosedSegment, FORMAT, Segments, newest_segment_path, segment_path};
+use crate::agent::raft::{Entry, LogId, decode_any_depth};
+use crate::wal::{self, DataDirectoryError, ReplayedFile, Result};
 
 /// Contents of openraft's log.
 #[derive(Clone, Debug, Default)]
@@ -25,7 +22,11 @@ pub(crate) struct LogContents {
 impl LogContents {
     /// The last entry, purged or not.
     pub(crate) fn last(&self) -> Option<LogId> {
-        self.entries.values().next_back().map(|e| e.log_id).or(self.purged)
+        self.entries
+            .values()
+            .next_back()
+            .map(|entry| entry.log_id)
+            .or(self.purged)
     }
 
     /// Removes the entries up to this one.
@@ -39,9 +40,6 @@ impl LogContents {
 /// irregularity is an error. New segments will have `size` bytes.
 pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments, LogContents)> {
     let files = list_segments(directory)?;
-    let missing = |number| DataDirectoryError::Missing {
-        path: segment_path(directory, number),
-    };
     let first = files.first().map_or(1, |(number, _)| *number);
 
     let mut replay = LogReplay::default();
@@ -49,34 +47,27 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
     let mut active = None;
     for (position, (number, path)) in files.iter().enumerate() {
         let is_last = position + 1 == files.len();
-        let segment = replay.read_segment(path, is_last)?;
+        let (file, highest) = replay.read_segment(path, is_last)?;
+        let number = *number;
         if is_last {
-            active = Some(reopen(*number, path.clone(), &segment)?);
+            let file = file.reopen()?;
+            active = Some(ActiveSegment { number, file, highest });
         } else {
-            closed.push_back(ClosedSegment {
-                number: *number,
-                highest: segment.highest,
-            });
+            closed.push_back(ClosedSegment { number, highest });
         }
     }
-    let active = active.ok_or_else(|| missing(1))?;
-    let LogReplay {
-        mut log,
-        next_frame,
-        gap,
-    } = replay;
+    let active = active.ok_or_else(|| missing_segment(directory, 1))?;
+
+    let LogReplay { mut log, gap, .. } = replay;
     if let Some(purged) = log.purged {
         log.purge(purged);
     }
+    // entries before the first segment may be missing only if they were purged
     if gap.is_some_and(|gap| log.purged.is_none_or(|purged| purged.index < gap)) {
-        return Err(missing(first.saturating_sub(1)));
+        return Err(missing_segment(directory, first.saturating_sub(1)));
     }
     if log.committed > log.last() {
-        return Err(DataDirectoryError::damaged(
-            &active.path,
-            0,
-            "committed entries are missing",
-        ));
+        return Err(files::damaged(active.file.path(), "committed entries are missing"));
     }
 
     let segments = Segments {
@@ -85,7 +76,6 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
         sync,
         closed,
         active,
-        next_frame: next_frame.unwrap_or(1),
         base: SegmentBase {
             purged: log.purged,
             committed: log.committed,
@@ -94,21 +84,24 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
     Ok((segments, log))
 }
 
+fn missing_segment(directory: &Path, number: u64) -> DataDirectoryError {
+    DataDirectoryError::Missing {
+        path: segment_path(directory, number),
+    }
+}
+
 /// Number and path of all segments in ascending order, without a gap.
 fn list_segments(directory: &Path) -> Result<Vec<(u64, PathBuf)>> {
     let newest: u64 = files::read_required(&newest_segment_path(directory))?;
-    let files = files::numbered_files(directory, "segment")?;
-    let missing = |number| DataDirectoryError::Missing {
-        path: segment_path(directory, number),
-    };
+    let files = files::clean_and_list_files(directory, "segment")?;
     if let Some(pair) = files.windows(2).find(|pair| pair[0].0 + 1 != pair[1].0) {
-        return Err(missing(pair[0].0 + 1));
+        return Err(missing_segment(directory, pair[0].0 + 1));
     }
 
     match files.last() {
         // a new segment is created before `newest` names it
         Some((last, _)) if *last == newest || *last == newest + 1 => Ok(files),
-        _ => Err(missing(newest)),
+        _ => Err(missing_segment(directory, newest)),
     }
 }
 
@@ -121,71 +114,37 @@ struct LogReplay {
     gap: Option<u64>,
 }
 
-struct SegmentScan {
-    /// Highest index of its entries.
-    highest: Option<u64>,
-    /// End of the last complete frame.
-    end: usize,
-    size: u64,
-    /// True if an incomplete frame follows.
-    is_torn: bool,
-}
-
 impl LogReplay {
-    fn read_segment(&mut self, path: &Path, is_last: bool) -> Result<SegmentScan> {
-        let bytes = fs::read(path).map_err(io_error("read", path))?;
-        segments::check_segment_header(path, &bytes)?;
-        let size = bytes.len() as u64;
-        let mut segment = SegmentScan {
-            highest: None,
-            end: SEGMENT_HEADER_BYTES,
-            size,
-            is_torn: false,
-        };
-        loop {
-            let position = segment.end;
-            let is_first = position == SEGMENT_HEADER_BYTES;
-            let damaged = |reason: &str| Err(DataDirectoryError::damaged(path, position, reason));
-            let (number, payload) = match frame::read(&bytes[position.min(bytes.len())..]) {
-                FrameRead::Frame { number, payload } => (number, payload),
-                FrameRead::End if is_first => return damaged("the first frame is missing"),
-                FrameRead::End => return Ok(segment),
-                FrameRead::Damaged => return damaged("wrong checksum"),
-                FrameRead::Torn if is_last && !is_first => {
-                    tracing::warn!(
-                        path = %path.display(), offset = position,
-                        "removing an incomplete write at the end of the raft log, which was never \
-                         acknowledged"
-                    );
-                    segment.is_torn = true;
-                    return Ok(segment);
-                }
-                FrameRead::Torn => return damaged("incomplete frame"),
-            };
-            if self.next_frame.is_some_and(|next| next != number) {
-                return damaged("a frame is missing before this one");
+    /// Returns the file and the highest index of its entries.
+    fn read_segment(&mut self, path: &Path, is_last: bool) -> Result<(ReplayedFile, Option<u64>)> {
+        let mut highest = None;
+        let file = wal::replay(path, FORMAT, self.next_frame, |json, is_first| {
+            let record = decode_any_depth(json)?;
+            if let RaftLogRecord::Entry(entry) = &record {
+                highest = highest.max(Some(entry.log_id.index));
             }
-            self.next_frame = Some(number + 1);
-            for record in frame::decode_records(payload) {
-                let record = match record {
-                    Ok(record) => record,
-                    Err(e) => return damaged(&e.to_string()),
-                };
-                if let RaftLogRecord::Entry(entry) = &record {
-                    segment.highest = segment.highest.max(Some(entry.log_id.index));
-                }
-                if let Err(reason) = self.apply(record, is_first) {
-                    return damaged(reason);
-                }
-            }
-            segment.end = align((position + frame::HEADER_BYTES + payload.len()) as u64) as usize;
+            Ok(self.apply(record, is_first)?)
+        })?;
+        self.next_frame = Some(file.next_frame());
+
+        // a segment is created with its first frame, and synced before the next one is created
+        match file.torn_at() {
+            Some(offset) if is_last && file.has_frames() => tracing::warn!(
+                path = %path.display(), offset,
+                "removing an incomplete write at the end of the raft log, which was never acknowledged"
+            ),
+            Some(_) => return Err(file.damaged("incomplete frame")),
+            None if !file.has_frames() => return Err(file.damaged("the first frame is missing")),
+            None => {}
         }
+        Ok((file, highest))
     }
 
     fn apply(&mut self, record: RaftLogRecord, is_first: bool) -> Result<(), &'static str> {
         let log = &mut self.log;
         match record {
             RaftLogRecord::Base(base) if is_first => {
+                // the summary matters only if the earlier segments have been removed
                 if log.entries.is_empty() && log.purged.is_none() {
                     log.purged = base.purged;
                     log.committed = base.committed;
@@ -195,7 +154,7 @@ impl LogReplay {
             RaftLogRecord::Base(_) => return Err("unexpected first record of a segment"),
             RaftLogRecord::Entry(entry) => {
                 let index = entry.log_id.index;
-                let next = log.last().map_or(0, |l| l.index + 1);
+                let next = log.last().map_or(0, |last| last.index + 1);
                 if index > next && log.entries.is_empty() {
                     self.gap = self.gap.max(Some(index - 1));
                 } else if index > next {
@@ -212,27 +171,4 @@ impl LogReplay {
 
         Ok(())
     }
-}
-
-/// Opens the last segment for writing and fills it with zeros after its last frame.
-fn reopen(number: u64, path: PathBuf, segment: &SegmentScan) -> Result<ActiveSegment> {
-    let open = || {
-        let file = OpenOptions::new().write(true).open(&path)?;
-        if segment.is_torn {
-            file.set_len(segment.end as u64)?;
-            file.set_len(segment.size)?;
-            file.sync_all()?;
-        }
-        Ok(file)
-    };
-    let file = open().map_err(io_error("open", &path))?;
-    let (end, size) = (segment.end as u64, segment.size);
-    Ok(ActiveSegment {
-        number,
-        path,
-        file,
-        end,
-        size,
-        highest: segment.highest,
-    })
 }

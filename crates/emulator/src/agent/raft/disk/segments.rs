@@ -1,21 +1,24 @@
 //! The segment files of openraft's log: written at the end, removed at the beginning.
 
 use std::collections::VecDeque;
-use std::fs::{self, File};
-use std::os::unix::fs::FileExt;
+use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::files::{self, io_error, rename_into_place, sync_directory, temporary_path};
-use super::frame::{self, ALIGNMENT, HEADER_BYTES, RaftLogRecord, SegmentBase, ZEROS};
-use super::{DataDirectoryError, Result};
+use super::files;
+use super::record::{RaftLogRecord, SegmentBase};
 use crate::agent::raft::LogId;
+use crate::wal::frame::align;
+use crate::wal::{FileFormat, FileSize, Frame, LogFile, Result, create_directory, io_error, sync_directory};
 
 /// Size of a segment, unless one frame needs more.
 pub(super) const SEGMENT_BYTES: u64 = 4 << 20;
+/// Room for the first frame of a segment, which is small.
+const FIRST_FRAME_BYTES: u64 = 4096;
 
-/// Bytes before the first frame: a file header with the size of the file.
-pub(super) const SEGMENT_HEADER_BYTES: usize = 24;
-const MAGIC: [u8; 8] = *b"AGSHRLOG";
+pub(super) const FORMAT: FileFormat = FileFormat {
+    magic: *b"AGSHRLOG",
+    remedy: files::REMEDY,
+};
 
 /// The segments of a log.
 #[derive(Debug)]
@@ -28,8 +31,6 @@ pub(super) struct Segments {
     /// Complete segments, oldest first.
     pub(super) closed: VecDeque<ClosedSegment>,
     pub(super) active: ActiveSegment,
-    /// Number of the next frame, counted from the agent's first.
-    pub(super) next_frame: u64,
     /// First record of the next segment.
     pub(super) base: SegmentBase,
 }
@@ -46,11 +47,8 @@ pub(super) struct ClosedSegment {
 #[derive(Debug)]
 pub(super) struct ActiveSegment {
     pub(super) number: u64,
-    pub(super) path: PathBuf,
-    pub(super) file: File,
-    /// Position of the next frame.
-    pub(super) end: u64,
-    pub(super) size: u64,
+    pub(super) file: LogFile,
+    /// Highest index of its entries.
     pub(super) highest: Option<u64>,
 }
 
@@ -63,62 +61,33 @@ pub(super) fn newest_segment_path(directory: &Path) -> PathBuf {
     directory.join("newest")
 }
 
-/// The next position at which a frame can begin.
-pub(super) fn align(position: u64) -> u64 {
-    position.next_multiple_of(ALIGNMENT)
-}
-
-/// Checks the header of a segment, and that it has its original size.
-pub(super) fn check_segment_header(path: &Path, bytes: &[u8]) -> Result<()> {
-    let size = files::check_file_header(path, bytes, MAGIC, SEGMENT_HEADER_BYTES)?;
-    let size = files::read_u64(size);
-    if bytes.len() as u64 != size {
-        let reason = format!("expected {size} bytes, found {}", bytes.len());
-        return Err(DataDirectoryError::damaged(path, bytes.len(), reason));
-    }
-    Ok(())
-}
-
 impl Segments {
     /// Creates the first segment of a new agent.
     pub(super) fn create(directory: &Path, size: u64) -> Result<()> {
-        files::create_directory(directory)?;
+        create_directory(directory)?;
         new_segment(directory, 1, 1, &SegmentBase::default(), size)?;
         files::write_checksummed(&newest_segment_path(directory), &1_u64)
     }
 
-    /// Writes a frame whose payload begins at [`HEADER_BYTES`]; `highest` is the highest index of its
-    /// entries. A crash does not damage earlier frames.
-    pub(super) fn write(&mut self, frame: &mut [u8], highest: Option<u64>) -> Result<()> {
-        let length = frame.len() as u64;
-        if self.active.end + length > self.active.size {
-            self.rotate(length)?;
+    /// Writes a frame; `highest` is the highest index of its entries.
+    pub(super) fn write(&mut self, frame: &mut Frame, highest: Option<u64>) -> Result<()> {
+        if !self.active.file.has_room_for(frame) {
+            self.rotate(frame.length())?;
         }
-        frame::write_header(frame, self.next_frame);
-        let active = &mut self.active;
-        active
-            .file
-            .write_all_at(frame, active.end)
-            .map_err(io_error("write", &active.path))?;
-        if self.sync {
-            active.file.sync_data().map_err(io_error("sync", &active.path))?;
-        }
-        active.end = align(active.end + length);
-        active.highest = active.highest.max(highest);
-        self.next_frame += 1;
+
+        self.active.file.append(frame, self.sync)?;
+        self.active.highest = self.active.highest.max(highest);
         Ok(())
     }
 
+    /// Closes the active segment and begins one with room for a frame of this length.
     fn rotate(&mut self, frame_length: u64) -> Result<()> {
-        let number = self.active.number + 1;
-        // with room for the first frame, which is small
-        let size = self.size.max(align(frame_length) + 4096);
         // the new segment begins with a summary of the old ones, so these have to be durable
-        self.active
-            .file
-            .sync_data()
-            .map_err(io_error("sync", &self.active.path))?;
-        let next = new_segment(&self.directory, number, self.next_frame, &self.base, size)?;
+        self.active.file.sync()?;
+
+        let number = self.active.number + 1;
+        let size = self.size.max(align(frame_length) + FIRST_FRAME_BYTES);
+        let next = new_segment(&self.directory, number, self.active.file.next_frame(), &self.base, size)?;
         files::write_checksummed(&newest_segment_path(&self.directory), &number)?;
 
         let old = std::mem::replace(&mut self.active, next);
@@ -126,7 +95,6 @@ impl Segments {
             number: old.number,
             highest: old.highest,
         });
-        self.next_frame += 1;
         Ok(())
     }
 
@@ -156,29 +124,10 @@ fn new_segment(
     size: u64,
 ) -> Result<ActiveSegment> {
     let path = segment_path(directory, number);
-    let incomplete = temporary_path(&path);
-    let mut first = vec![0; HEADER_BYTES];
-    frame::encode_record(&mut first, &RaftLogRecord::Base(*base)).map_err(|e| io_error("encode", &path)(e.into()))?;
-    frame::write_header(&mut first, first_frame);
-    let create = || {
-        let file = File::create(&incomplete)?;
-        for offset in (0..size).step_by(ZEROS.len()) {
-            file.write_all_at(&ZEROS[..ZEROS.len().min((size - offset) as usize)], offset)?;
-        }
-        file.write_all_at(&files::file_header(MAGIC, &size.to_le_bytes()), 0)?;
-        file.write_all_at(&first, SEGMENT_HEADER_BYTES as u64)?;
-        file.sync_all()?;
-        Ok(file)
-    };
-    let file = create().map_err(io_error("write", &incomplete))?;
-    rename_into_place(&path)?;
-    let end = align((SEGMENT_HEADER_BYTES + first.len()) as u64);
+    let frame = Frame::new([RaftLogRecord::Base(*base)]);
     Ok(ActiveSegment {
         number,
-        path,
-        file,
-        end,
-        size,
+        file: LogFile::create(&path, FORMAT, FileSize::Fixed(size), first_frame, [frame])?,
         highest: None,
     })
 }

@@ -1,22 +1,28 @@
 //! Snapshot files: a file header, a line with the description, and the committed state.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::{fs, io};
 
 use serde::{Deserialize, Serialize};
 
-use super::super::{CommittedState, CompactionPosition, LogId, SnapshotMeta, decode_state, encode_state};
-use super::Result;
-use super::files::{
-    DataDirectoryError, check_file_header, create_directory, file_header, io_error, numbered_files, read_u32, read_u64,
-};
+use super::files::{REMEDY, clean_and_list_files};
+use crate::agent::raft::{CommittedState, CompactionPosition, LogId, SnapshotMeta, decode_state, encode_state};
 use crate::directory_lock::DirectoryLock;
+use crate::wal::{DataDirectoryError, FileFormat, Result, create_directory, io_error, read_u32, read_u64};
 use crate::{atomic_file, lock};
 
-/// A file header with the checksum and length of the rest of the file.
-const FILE_HEADER_BYTES: usize = 28;
-const MAGIC: [u8; 8] = *b"AGSHSNAP";
+// The fields of the file header, which describe the rest of the file.
+const BODY_CHECKSUM: Range<usize> = 0..4;
+const BODY_LENGTH: Range<usize> = 4..12;
+const FIELDS_BYTES: usize = BODY_LENGTH.end;
+
+const FILE_HEADER_BYTES: usize = FileFormat::header_bytes(FIELDS_BYTES);
+const FORMAT: FileFormat = FileFormat {
+    magic: *b"AGSHSNAP",
+    remedy: REMEDY,
+};
 
 /// Description of a snapshot, stored with it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -37,7 +43,7 @@ pub(crate) struct SnapshotFiles {
 
 /// Last index of openraft's log in a snapshot.
 fn last_index(meta: &SnapshotMeta) -> u64 {
-    meta.last_log_id.map_or(0, |l| l.index)
+    meta.last_log_id.map_or(0, |last| last.index)
 }
 
 impl SnapshotFiles {
@@ -51,17 +57,20 @@ impl SnapshotFiles {
 
     /// Writes a durable snapshot and removes older ones except the last. Blocks.
     pub(crate) fn write(&self, description: &SnapshotDescription, state: &CommittedState) -> Result<()> {
+        // held during the write, so that `close` waits for it
         let directory_lock = lock(&self.lock);
         let index = last_index(&description.meta);
         let path = self.directory.join(format!("{index:020}.snapshot"));
         if directory_lock.is_none() {
-            return Err(io_error("write", &path)(io::ErrorKind::NotConnected.into()));
+            let released = io::Error::other("the data directory has been released");
+            return Err(io_error("write", &path)(released));
         }
 
         let written = encode(description, state).and_then(|bytes| atomic_file::write(&path, &bytes, 0o644));
         written.map_err(io_error("write", &path))?;
-        let mut older = numbered_files(&self.directory, "snapshot")?;
-        older.retain(|(other, _)| *other < index);
+
+        let mut older = clean_and_list_files(&self.directory, "snapshot")?;
+        older.retain(|(number, _)| *number < index);
         // the newest of them replaces this one if it gets damaged
         older.pop();
         for (_, path) in older {
@@ -79,10 +88,10 @@ impl SnapshotFiles {
     /// entries after that; it has been purged up to `purged`.
     pub(super) fn read(&self, purged: Option<LogId>) -> Result<Option<(SnapshotDescription, CommittedState)>> {
         let mut damage = None;
-        for (index, path) in numbered_files(&self.directory, "snapshot")?.into_iter().rev() {
+        for (index, path) in clean_and_list_files(&self.directory, "snapshot")?.into_iter().rev() {
             match read_file(&path, index) {
-                Ok(found) if damage.is_none() || purged <= found.0.meta.last_log_id => {
-                    return Ok(Some(found));
+                Ok((description, state)) if damage.is_none() || purged <= description.meta.last_log_id => {
+                    return Ok(Some((description, state)));
                 }
                 Ok(_) => break,
                 Err(error @ DataDirectoryError::Damaged { .. }) => {
@@ -103,26 +112,30 @@ impl SnapshotFiles {
 fn encode(description: &SnapshotDescription, state: &CommittedState) -> io::Result<Vec<u8>> {
     let mut bytes = encode_state(vec![0; FILE_HEADER_BYTES], description, state)?;
     let body = &bytes[FILE_HEADER_BYTES..];
-    let checksum = crc32fast::hash(body).to_le_bytes();
-    let fields = [&checksum[..], &(body.len() as u64).to_le_bytes()].concat();
-    bytes[..FILE_HEADER_BYTES].copy_from_slice(&file_header(MAGIC, &fields));
+
+    let mut fields = [0; FIELDS_BYTES];
+    fields[BODY_CHECKSUM].copy_from_slice(&crc32fast::hash(body).to_le_bytes());
+    fields[BODY_LENGTH].copy_from_slice(&(body.len() as u64).to_le_bytes());
+
+    bytes[..FILE_HEADER_BYTES].copy_from_slice(&FORMAT.header(&fields));
     Ok(bytes)
 }
 
 fn read_file(path: &Path, index: u64) -> Result<(SnapshotDescription, CommittedState)> {
     let bytes = fs::read(path).map_err(io_error("read", path))?;
-    let fields = check_file_header(path, &bytes, MAGIC, FILE_HEADER_BYTES)?;
+    let fields = FORMAT.check_header(path, &bytes, FILE_HEADER_BYTES)?;
     let body = &bytes[FILE_HEADER_BYTES..];
-    let damaged = |reason: &str| Err(DataDirectoryError::damaged(path, FILE_HEADER_BYTES, reason));
-    if body.len() as u64 != read_u64(&fields[4..12]) {
+
+    let damaged = |reason: &str| Err(FORMAT.damaged(path, FILE_HEADER_BYTES, reason));
+    if body.len() as u64 != read_u64(&fields[BODY_LENGTH]) {
         return damaged("wrong length");
     }
-    if crc32fast::hash(body) != read_u32(&fields[..4]) {
+    if crc32fast::hash(body) != read_u32(&fields[BODY_CHECKSUM]) {
         return damaged("wrong checksum");
     }
 
     match decode_state::<SnapshotDescription>(body) {
-        Ok(snapshot) if last_index(&snapshot.0.meta) == index => Ok(snapshot),
+        Ok((description, state)) if last_index(&description.meta) == index => Ok((description, state)),
         Ok(_) => damaged("the file name is that of another snapshot"),
         Err(error) => damaged(&error.to_string()),
     }

@@ -6,19 +6,22 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use agencysh_agency::{LogEntry, Value};
-use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
+use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::{CommittedLeaderId, EntryPayload, RaftSnapshotBuilder};
+use rand::{RngExt, SeedableRng};
 use serde_json::json;
 use tempfile::TempDir;
 
 use super::super::committed_state::CompactionRule;
 use super::super::storage::{OpenedStorage, Storage};
 use super::super::types::{Entry, LogId, RaftCommand, Vote, node_id};
-use super::frame::{HEADER_BYTES, RaftLogRecord, encode_record};
-use super::segments::{Segments, align, segment_path};
+use super::record::RaftLogRecord;
+use super::segments::{Segments, segment_path};
 use super::*;
+use crate::wal::Frame;
+use crate::wal::frame::align;
 
-const SIZE: u64 = 4096;
+const SEGMENT_BYTES: u64 = 4096;
 const ID: &str = "AGNT-test";
 
 fn log_id(index: u64) -> LogId {
@@ -54,8 +57,8 @@ impl Log {
     fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("raft-log");
-        Segments::create(&path, SIZE).unwrap();
-        let (segments, _) = recovery::open(&path, SIZE, false).unwrap();
+        Segments::create(&path, SEGMENT_BYTES).unwrap();
+        let (segments, _) = recovery::open(&path, SEGMENT_BYTES, false).unwrap();
         Self {
             _directory: directory,
             path,
@@ -65,27 +68,28 @@ impl Log {
 
     /// Writes records as one frame; returns its position and length.
     fn put(&mut self, records: Vec<RaftLogRecord>) -> (u64, u64) {
-        let mut frame = vec![0; HEADER_BYTES];
-        let mut highest = None;
+        let mut frame = Frame::new(&records).unwrap();
+        let mut highest_index = None;
         let mut purge = None;
         for record in records {
-            encode_record(&mut frame, &record).unwrap();
             match record {
-                RaftLogRecord::Entry(entry) => highest = highest.max(Some(entry.log_id.index)),
+                RaftLogRecord::Entry(entry) => highest_index = highest_index.max(Some(entry.log_id.index)),
                 RaftLogRecord::Purge(upto) => purge = Some(upto),
                 _ => {}
             }
         }
-        self.segments.write(&mut frame, highest).unwrap();
+
+        self.segments.write(&mut frame, highest_index).unwrap();
         if let Some(upto) = purge {
             self.segments.remove_purged(upto).unwrap();
         }
-        let length = frame.len() as u64;
-        (self.segments.active.end - align(length), length)
+
+        let length = frame.length();
+        (self.segments.active.file.end() - align(length), length)
     }
 
     fn reopen(&mut self) -> Result<LogContents, DataDirectoryError> {
-        let (segments, recovered) = recovery::open(&self.path, SIZE, false)?;
+        let (segments, recovered) = recovery::open(&self.path, SEGMENT_BYTES, false)?;
         self.segments = segments;
         Ok(recovered)
     }
@@ -94,15 +98,24 @@ impl Log {
         segment_path(&self.path, number)
     }
 
-    /// The error of opening the log with other bytes in one of its files; it names the file.
+    /// The error of opening the log while the file at `path` contains `bytes`. Checks that it names the file.
     fn open_error(&mut self, path: &Path, bytes: &[u8]) -> DataDirectoryError {
         let good = fs::read(path).unwrap();
         fs::write(path, bytes).unwrap();
         let error = self.reopen().unwrap_err();
-        assert!(error.to_string().starts_with(&*path.to_string_lossy()), "{error}");
+        assert_names_file(&error, path);
         fs::write(path, good).unwrap();
         error
     }
+}
+
+fn assert_names_file(error: &DataDirectoryError, path: &Path) {
+    assert!(error.to_string().starts_with(&*path.to_string_lossy()), "{error}");
+}
+
+/// The length of a file without the zeros at its end.
+fn written_length(bytes: &[u8]) -> usize {
+    bytes.iter().rposition(|byte| *byte != 0).unwrap() + 1
 }
 
 fn indices(recovered: &LogContents) -> Vec<u64> {
@@ -135,7 +148,8 @@ fn f4_any_flipped_bit_is_rejected() {
     log.put(vec![RaftLogRecord::Entry(entry(1))]);
     let path = log.segment(1);
     let good = fs::read(&path).unwrap();
-    let end = good.iter().rposition(|b| *b != 0).unwrap() + 1;
+    let end = written_length(&good);
+
     for bit in 0..end * 8 {
         let mut bad = good.clone();
         bad[bit / 8] ^= 1 << (bit % 8);
@@ -169,9 +183,12 @@ fn f4_an_unknown_format_is_rejected() {
     let mut log = Log::new();
     let path = log.segment(1);
     let mut later = fs::read(&path).unwrap();
+
+    // the format number in the header, and then the header's checksum
     later[8] = 2;
-    let check = crc32fast::hash(&later[..20]);
-    later[20..24].copy_from_slice(&check.to_le_bytes());
+    let checksum = crc32fast::hash(&later[..20]);
+    later[20..24].copy_from_slice(&checksum.to_le_bytes());
+
     assert_eq!(log.open_error(&path, &later).kind(), "disk.format");
 }
 
@@ -194,7 +211,7 @@ fn f4_a_missing_segment_is_rejected() {
         fs::remove_file(&path).unwrap();
         let error = log.reopen().unwrap_err();
         assert_eq!(error.kind(), "disk.missing", "segment {number}: {error}");
-        assert!(error.to_string().starts_with(&*path.to_string_lossy()), "{error}");
+        assert_names_file(&error, &path);
         fs::write(&path, good).unwrap();
     }
 
@@ -206,7 +223,7 @@ fn f4_an_end_is_torn_only_in_the_last_segment() {
     let mut log = long_log();
     let path = log.segment(2);
     let mut bad = fs::read(&path).unwrap();
-    let end = bad.iter().rposition(|b| *b != 0).unwrap();
+    let end = written_length(&bad) - 1;
     bad[end - 5..].fill(0);
     assert_eq!(log.open_error(&path, &bad).kind(), "disk.damaged");
 }
@@ -222,7 +239,6 @@ fn f4_a_frame_bigger_than_a_segment_gets_its_own() {
 /// After each operation, the log on disk has exactly the written entries.
 #[test]
 fn f4_truncating_and_purging_survive_a_crash_at_any_time() {
-    use rand::{RngExt, SeedableRng};
     let mut log = Log::new();
     let mut model: BTreeMap<u64, Entry> = BTreeMap::new();
     let (mut next, mut purged) = (0_u64, None::<u64>);
@@ -230,7 +246,7 @@ fn f4_truncating_and_purging_survive_a_crash_at_any_time() {
     let mut random = rand::rngs::StdRng::seed_from_u64(seed);
 
     for step in 0..400 {
-        let first = purged.map_or(0, |p| p + 1);
+        let first = purged.map_or(0, |index| index + 1);
         match random.random_range(0..10) {
             0 if next > first => {
                 let from = random.random_range(first..next);
@@ -255,18 +271,25 @@ fn f4_truncating_and_purging_survive_a_crash_at_any_time() {
             }
             _ => {
                 let count = random.random_range(1..6);
-                log.put((next..next + count).map(|i| RaftLogRecord::Entry(entry(i))).collect());
-                model.extend((next..next + count).map(|i| (i, entry(i))));
+                log.put(
+                    (next..next + count)
+                        .map(|index| RaftLogRecord::Entry(entry(index)))
+                        .collect(),
+                );
+                model.extend((next..next + count).map(|index| (index, entry(index))));
                 next += count;
             }
         }
-        let recovered = log.reopen().unwrap_or_else(|e| panic!("seed {seed}, step {step}: {e}"));
+
+        let recovered = log
+            .reopen()
+            .unwrap_or_else(|error| panic!("seed {seed}, step {step}: {error}"));
         assert_eq!(
             indices(&recovered),
             model.keys().copied().collect::<Vec<_>>(),
             "seed {seed}, step {step}"
         );
-        assert_eq!(recovered.purged.map(|p| p.index), purged, "seed {seed}, step {step}");
+        assert_eq!(recovered.purged.map(|id| id.index), purged, "seed {seed}, step {step}");
     }
 
     assert!(log.segments.closed.front().is_none_or(|oldest| oldest.number > 1));
@@ -287,7 +310,7 @@ async fn stop(stored: OpenedStorage) {
 }
 
 /// A data directory with log, vote and snapshot.
-fn used() -> TempDir {
+fn used_directory() -> TempDir {
     let directory = tempfile::tempdir().unwrap();
     block_on(async {
         let mut stored = start(directory.path()).unwrap();
@@ -295,9 +318,7 @@ fn used() -> TempDir {
         stored.log.save_vote(&Vote::new_committed(1, 7)).await.unwrap();
         stored.log.blocking_append((0..5).map(entry)).await.unwrap();
         stored.log.save_committed(Some(log_id(3))).await.unwrap();
-        openraft::storage::RaftStateMachine::apply(&mut stored.machine, (0..5).map(entry))
-            .await
-            .unwrap();
+        stored.machine.apply((0..5).map(entry)).await.unwrap();
         stored.machine.build_snapshot().await.unwrap();
         stop(stored).await;
     });
@@ -306,7 +327,7 @@ fn used() -> TempDir {
 
 #[test]
 fn f4_log_vote_and_snapshot_are_there_again() {
-    let directory = used();
+    let directory = used_directory();
     block_on(async {
         let mut stored = start(directory.path()).unwrap();
         assert!(stored.restarted);
@@ -315,7 +336,7 @@ fn f4_log_vote_and_snapshot_are_there_again() {
         assert_eq!(stored.log.read_committed().await.unwrap(), Some(log_id(3)));
         let state = stored.log.get_log_state().await.unwrap();
         assert_eq!(state.last_log_id, Some(log_id(4)));
-        let snapshot = openraft::storage::RaftStateMachine::get_current_snapshot(&mut stored.machine).await;
+        let snapshot = stored.machine.get_current_snapshot().await;
         assert_eq!(snapshot.unwrap().unwrap().meta.last_log_id, Some(log_id(4)));
         stop(stored).await;
     });
@@ -372,7 +393,8 @@ fn f4_entries_behind_a_snapshot_wait_for_it() {
         let (appended, ()) = tokio::join!(log.blocking_append([entry(11)]), stored.log.close());
         assert!(appended.is_err());
         stop(stored).await;
-        let (_, recovered) = recovery::open(&path, SIZE, true).unwrap();
+
+        let (_, recovered) = recovery::open(&path, SEGMENT_BYTES, true).unwrap();
         assert_eq!(indices(&recovered), [0, 1, 2, 3, 4]);
 
         let mut stored = start(directory.path()).unwrap();
@@ -382,7 +404,8 @@ fn f4_entries_behind_a_snapshot_wait_for_it() {
         let (appended, ()) = tokio::join!(log.blocking_append([entry(11)]), installed);
         appended.unwrap();
         stop(stored).await;
-        let (_, recovered) = recovery::open(&path, SIZE, true).unwrap();
+
+        let (_, recovered) = recovery::open(&path, SEGMENT_BYTES, true).unwrap();
         assert_eq!((indices(&recovered), recovered.purged), (vec![11], Some(log_id(10))));
     });
 }
@@ -413,7 +436,7 @@ fn f4_a_directory_keeps_its_agent() {
 /// With damage to any file but a snapshot the agent does not start, and the error names the file.
 #[test]
 fn f4_damage_to_any_file_is_rejected() {
-    let directory = used();
+    let directory = used_directory();
     let files = [
         (directory.path().join("agent.json"), "disk.missing"),
         (directory.path().join("vote.json"), "disk.missing"),
@@ -426,13 +449,13 @@ fn f4_damage_to_any_file_is_rejected() {
         fs::remove_file(path).unwrap();
         let error = start(directory.path()).unwrap_err();
         assert_eq!(error.kind(), *kind, "{error}");
-        assert!(error.to_string().starts_with(&*path.to_string_lossy()), "{error}");
+        assert_names_file(&error, path);
         fs::write(path, good).unwrap();
     }
 
     for (path, _) in &files {
         let good = fs::read(path).unwrap();
-        let written = good.iter().rposition(|b| *b != 0).unwrap() + 1;
+        let written = written_length(&good);
         let length = written.min(1000);
 
         for at in (0..length).step_by(length.div_ceil(40)) {
@@ -446,7 +469,7 @@ fn f4_damage_to_any_file_is_rejected() {
                 }
                 Err(error) => {
                     assert_eq!(error.kind(), "disk.damaged", "{error}");
-                    assert!(error.to_string().starts_with(&*path.to_string_lossy()), "{error}");
+                    assert_names_file(&error, path);
                 }
             }
         }
@@ -485,14 +508,12 @@ fn damage(path: &Path, mut check: impl FnMut()) {
     fs::write(path, good).unwrap();
 }
 
-/// Applies entries beyond those of [`used`], takes snapshots after some, and purges the log.
-async fn go_on(directory: &TempDir, snapshots: &[u64], purge: Option<u64>) {
+/// Applies entries beyond those of [`used_directory`], takes snapshots after some, and purges the log.
+async fn apply_more_entries(directory: &TempDir, snapshots: &[u64], purge: Option<u64>) {
     let mut stored = start(directory.path()).unwrap();
     for index in 5..20 {
         stored.log.blocking_append([entry(index)]).await.unwrap();
-        openraft::storage::RaftStateMachine::apply(&mut stored.machine, [entry(index)])
-            .await
-            .unwrap();
+        stored.machine.apply([entry(index)]).await.unwrap();
         if snapshots.contains(&index) {
             stored.machine.build_snapshot().await.unwrap();
         }
@@ -504,62 +525,61 @@ async fn go_on(directory: &TempDir, snapshots: &[u64], purge: Option<u64>) {
     stop(stored).await;
 }
 
-async fn applied(directory: &TempDir) -> Result<u64, DataDirectoryError> {
-    let mut stored = start(directory.path())?;
-    let state = openraft::storage::RaftStateMachine::applied_state(&mut stored.machine).await;
-    stop(stored).await;
-    Ok(state.unwrap().0.map_or(0, |last| last.index))
+/// The last applied index after a start.
+fn applied_index(directory: &TempDir) -> u64 {
+    block_on(async {
+        let mut stored = start(directory.path()).unwrap();
+        let (last_applied, _) = stored.machine.applied_state().await.unwrap();
+        stop(stored).await;
+        last_applied.map_or(0, |id| id.index)
+    })
 }
 
 #[test]
 fn f4_a_damaged_snapshot_is_made_good_by_the_log() {
-    let directory = used();
+    let directory = used_directory();
     let [snapshot] = snapshots(&directory).try_into().unwrap();
-    block_on(async {
-        assert_eq!(applied(&directory).await.unwrap(), 4);
-    });
+    assert_eq!(applied_index(&directory), 4);
+
     damage(&snapshot, || {
-        block_on(async { assert_eq!(applied(&directory).await.unwrap(), 0, "all from the log") });
+        assert_eq!(applied_index(&directory), 0, "all from the log")
     });
 }
 
 #[test]
 fn f4_a_damaged_snapshot_is_made_good_by_the_one_before_it() {
-    let directory = used();
-    block_on(go_on(&directory, &[9, 14], Some(7)));
+    let directory = used_directory();
+    block_on(apply_more_entries(&directory, &[9, 14], Some(7)));
     let [before, newest] = snapshots(&directory).try_into().unwrap();
     assert!(newest > before, "the oldest is gone");
-    block_on(async { assert_eq!(applied(&directory).await.unwrap(), 14) });
-    damage(&newest, || {
-        block_on(async { assert_eq!(applied(&directory).await.unwrap(), 9) });
-    });
+
+    assert_eq!(applied_index(&directory), 14);
+    damage(&newest, || assert_eq!(applied_index(&directory), 9));
+
     // if both are damaged, the error names the newest
     fs::write(&before, b"").unwrap();
     damage(&newest, || {
         let error = start(directory.path()).unwrap_err();
         assert_eq!(error.kind(), "disk.damaged");
-        let text = error.to_string();
-        assert!(
-            text.starts_with(&*newest.to_string_lossy()) && text.contains("restore"),
-            "{text}"
-        );
+        assert_names_file(&error, &newest);
+        assert!(error.to_string().contains("restore"), "{error}");
     });
 }
 
 #[test]
 fn f4_an_old_snapshot_does_not_replace_a_damaged_one_without_the_log_between() {
-    let directory = used();
-    block_on(go_on(&directory, &[9, 14], Some(12)));
+    let directory = used_directory();
+    block_on(apply_more_entries(&directory, &[9, 14], Some(12)));
     let [_, newest] = snapshots(&directory).try_into().unwrap();
     damage(&newest, || {
         assert_eq!(start(directory.path()).unwrap_err().kind(), "disk.damaged");
     });
-    block_on(async { assert_eq!(applied(&directory).await.unwrap(), 14) });
+    assert_eq!(applied_index(&directory), 14);
 }
 
 #[test]
 fn f4_later_formats_are_rejected() {
-    let directory = used();
+    let directory = used_directory();
     let path = directory.path().join("agent.json");
     files::write_checksummed(&path, &json!({ "format": 2, "whatever": true })).unwrap();
     assert_eq!(start(directory.path()).unwrap_err().kind(), "disk.format");
@@ -567,7 +587,7 @@ fn f4_later_formats_are_rejected() {
 
 #[test]
 fn f4_a_vote_older_than_the_log_is_rejected() {
-    let directory = used();
+    let directory = used_directory();
     files::write_checksummed(&directory.path().join("vote.json"), &None::<Vote>).unwrap();
     assert_eq!(start(directory.path()).unwrap_err().kind(), "disk.damaged");
 }

@@ -8,16 +8,15 @@ use std::{io, thread};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
-use super::frame::{self, HEADER_BYTES, MAX_PAYLOAD_BYTES, RaftLogRecord};
-use super::{Result, Segments, files};
+use super::record::RaftLogRecord;
+use super::{Segments, files};
+use crate::STACK_BYTES;
 use crate::agent::raft::{Entry, LogId, Vote};
 use crate::directory_lock::DirectoryLock;
+use crate::wal::{Frame, Result};
 
 /// A frame of this size is written before further jobs.
 const FRAME_FLUSH_BYTES: usize = 4 << 20;
-
-/// Deeply nested entries need a large stack.
-const STACK_BYTES: usize = 8 << 20;
 
 /// Called when a job is durable or has failed.
 pub(crate) type WriteCallback = Box<dyn FnOnce(io::Result<()>) + Send>;
@@ -53,10 +52,10 @@ pub(super) struct Writer {
 /// Starts the thread. It ends with [`WriteJob::Close`], or when all senders are dropped.
 pub(super) fn start(writer: Writer, lock: Arc<DirectoryLock>) -> io::Result<UnboundedSender<WriteJob>> {
     let (sender, jobs) = unbounded_channel();
-    let thread = thread::Builder::new()
+    let builder = thread::Builder::new()
         .name("raft-log".to_owned())
         .stack_size(STACK_BYTES);
-    thread.spawn(move || {
+    builder.spawn(move || {
         let mut thread = WriterThread {
             writer,
             jobs,
@@ -67,9 +66,12 @@ pub(super) fn start(writer: Writer, lock: Arc<DirectoryLock>) -> io::Result<Unbo
             has_failed: false,
         };
         let closed = thread.run();
+
+        // the directory is free when the waiting caller goes on
         drop(thread);
         drop(lock);
         if let Some(closed) = closed {
+            // the caller may have stopped waiting
             let _ = closed.send(());
         }
     })?;
@@ -79,7 +81,7 @@ pub(super) fn start(writer: Writer, lock: Arc<DirectoryLock>) -> io::Result<Unbo
 /// A frame that is not written yet.
 #[derive(Default)]
 struct PendingFrame {
-    bytes: Vec<u8>,
+    records: Frame,
     /// Highest index of its entries.
     highest: Option<u64>,
     purge: Option<LogId>,
@@ -115,7 +117,7 @@ impl WriterThread {
                     break;
                 }
                 self.process(job);
-                if self.frame.bytes.len() < FRAME_FLUSH_BYTES {
+                if self.frame.records.length() < FRAME_FLUSH_BYTES as u64 {
                     next = self.next_job(false);
                 }
             }
@@ -141,7 +143,7 @@ impl WriterThread {
                 if let Some(first) = entries.first() {
                     self.wait_for_snapshot_before(first.log_id.index);
                 }
-                let last = entries.last().map(|e| e.log_id.index);
+                let last = entries.last().map(|entry| entry.log_id.index);
                 if self.add(entries.into_iter().map(RaftLogRecord::Entry), Some(done)) {
                     self.frame.highest = self.frame.highest.max(last);
                     self.writer.last = self.writer.last.max(last);
@@ -160,7 +162,7 @@ impl WriterThread {
             WriteJob::Vote { vote, done } => {
                 // the vote for a term precedes its entries
                 self.write_frame();
-                done(self.try_write(|w| files::write_checksummed(&w.vote_path, &Some(vote))));
+                done(self.try_write(|writer| files::write_checksummed(&writer.vote_path, &Some(vote))));
             }
             WriteJob::Committed(upto) => self.committed = self.committed.max(Some(upto)),
             WriteJob::Snapshot(index) => {
@@ -176,11 +178,11 @@ impl WriterThread {
     /// useless.
     fn wait_for_snapshot_before(&mut self, first: u64) {
         let mut later = VecDeque::new();
-        while !self.has_failed && self.requested_purge.is_some() && self.writer.last.map_or(0, |last| last + 1) < first
-        {
+        while !self.has_failed && self.requested_purge.is_some() && self.next_index() < first {
             match self.jobs.blocking_recv() {
                 Some(job @ WriteJob::Snapshot(_)) => self.process(job),
                 Some(job) => {
+                    // no snapshot follows a `Close`
                     self.has_failed = matches!(job, WriteJob::Close(_));
                     later.push_back(job);
                 }
@@ -189,6 +191,10 @@ impl WriterThread {
         }
 
         self.postponed.append(&mut later);
+    }
+
+    fn next_index(&self) -> u64 {
+        self.writer.last.map_or(0, |last| last + 1)
     }
 
     /// Purges only entries that are in a durable snapshot: one that is being installed may fail.
@@ -218,59 +224,52 @@ impl WriterThread {
 
     /// Adds all records to the frame; after an error none of them.
     fn add(&mut self, records: impl IntoIterator<Item = RaftLogRecord>, done: Option<WriteCallback>) -> bool {
-        let frame = &mut self.frame;
-        if frame.bytes.is_empty() {
-            frame.bytes.resize(HEADER_BYTES, 0);
-        }
-        let begin = frame.bytes.len();
-        let encoded = records
-            .into_iter()
-            .try_for_each(|r| frame::encode_record(&mut frame.bytes, &r));
-        let result = match encoded {
-            Ok(()) if frame.bytes.len() - HEADER_BYTES <= MAX_PAYLOAD_BYTES => Ok(()),
-            Ok(()) => Err(io::Error::from(io::ErrorKind::FileTooLarge)),
-            Err(error) => Err(error.into()),
-        };
-        let is_added = result.is_ok();
-        if is_added {
-            frame.completions.extend(done);
-        } else {
-            frame.bytes.truncate(begin);
+        if let Err(error) = self.frame.records.add(records) {
             if let Some(done) = done {
-                done(result);
+                done(Err(error));
             }
+            return false;
         }
-        is_added
+
+        self.frame.completions.extend(done);
+        true
     }
 
     /// Writes the frame and calls its completions.
     fn write_frame(&mut self) {
-        if self.frame.bytes.len() > HEADER_BYTES {
+        // the commit position alone is not worth a write
+        if self.frame.records.has_records() {
             self.add_committed();
         }
 
         let mut frame = std::mem::take(&mut self.frame);
-        let mut result = Ok(());
-        if frame.bytes.len() > HEADER_BYTES {
-            result = self.try_write(|writer| {
-                writer.segments.write(&mut frame.bytes, frame.highest)?;
+        let result = if frame.records.has_records() {
+            self.try_write(|writer| {
+                writer.segments.write(&mut frame.records, frame.highest)?;
                 let base = &mut writer.segments.base;
                 base.committed = frame.committed.or(base.committed);
                 frame.purge.map_or(Ok(()), |upto| writer.segments.remove_purged(upto))
-            });
+            })
         } else if self.has_failed {
-            result = Err(earlier_failure());
-        }
+            Err(earlier_failure())
+        } else {
+            Ok(())
+        };
+
         for done in frame.completions.drain(..) {
-            let copy = result.as_ref().map_err(|e| io::Error::new(e.kind(), e.to_string()));
-            done(copy.copied());
+            done(match &result {
+                Ok(()) => Ok(()),
+                // `io::Error` cannot be cloned
+                Err(error) => Err(io::Error::new(error.kind(), error.to_string())),
+            });
         }
-        if frame.bytes.capacity() <= 2 * FRAME_FLUSH_BYTES {
-            frame.bytes.clear();
-            self.frame.bytes = frame.bytes;
-        }
+
+        // the next frame reuses the memory
+        frame.records.clear(2 * FRAME_FLUSH_BYTES);
+        self.frame.records = frame.records;
     }
 
+    /// Runs a write unless an earlier one has failed.
     fn try_write(&mut self, write: impl FnOnce(&mut Writer) -> Result<()>) -> io::Result<()> {
         if self.has_failed {
             return Err(earlier_failure());

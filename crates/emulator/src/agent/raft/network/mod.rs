@@ -1,4 +1,6 @@
 //! openraft's messages between agents, as JSON over HTTP or HTTPS.
+//!
+//! This file has openraft's traits; `outbox` sends the entries of the log.
 
 mod outbox;
 
@@ -10,22 +12,24 @@ use axum::http::{HeaderName, Method, StatusCode};
 use openraft::error::{Fatal, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
 use openraft::raft::{AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse};
-use outbox::Outbox;
-pub use outbox::Outboxes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
-use super::super::{AgentConfig, Pool};
 use super::{
     AgentNode, AppendRequest, CommittedState, LogId, NodeId, PeerContacts, RaftTrace, Snapshot, SnapshotMeta,
     TypeConfig, Vote, decode_any_depth, encode_state,
 };
+use crate::agent::{AgentConfig, Pool};
 use crate::environment;
 use crate::tasks::run_blocking;
 use crate::web::peer_client::{PeerClient, PeerError, PeerRequest};
 use crate::web::to_url;
+use outbox::Outbox;
+
+pub use outbox::Outboxes;
 
 /// Path prefix of all agent-to-agent endpoints.
 pub const PRIVATE_PREFIX: &str = "/_api/agency_priv/";
@@ -41,9 +45,17 @@ pub const SNAPSHOT_ROUTE: &str = "raft-snapshot";
 /// Header with the [`raft_address`] of the recipient.
 pub static RAFT_ADDRESS: HeaderName = HeaderName::from_static("x-agency-raft-address");
 
+/// Timeout of a heartbeat in heartbeat intervals; the next one uses another connection.
+const HEARTBEAT_TIMEOUT_INTERVALS: u32 = 4;
+/// Base timeout for log entries and snapshots, which are then sent again over another connection.
+const MESSAGE_TIMEOUT: Duration = Duration::from_secs(30);
+/// Extends the timeout of large messages.
+const MIN_BYTES_PER_SECOND: usize = 4 << 20;
+/// Responses contain neither entries nor snapshots.
+const MAX_RESPONSE_BYTES: usize = 1 << 20;
+
 /// Identifies one agent of the agency with this pool.
 pub fn raft_address(pool: &[(String, String)], target: NodeId) -> String {
-    use sha2::{Digest, Sha256};
     let mut ids: Vec<&str> = pool.iter().map(|(id, _)| id.as_str()).collect();
     ids.sort_unstable();
     let agency = Sha256::digest(ids.join("\n"));
@@ -120,6 +132,13 @@ struct PendingHeartbeat {
     response: JoinHandle<RaftAppendResult>,
 }
 
+impl PendingHeartbeat {
+    /// Returns whether its response also answers `message`.
+    fn matches(&self, message: &AppendRequest) -> bool {
+        self.vote == message.vote && self.prev_log_id == message.prev_log_id
+    }
+}
+
 /// Connection to one other agent for one of openraft's replication streams.
 pub struct RaftPeer {
     outbox: Arc<Outbox>,
@@ -140,7 +159,11 @@ impl RaftPeer {
 
         let outbox = Arc::clone(&self.outbox);
         let on_slow_response = || {
-            if self.heartbeat.as_ref().is_none_or(|h| h.response.is_finished()) {
+            if self
+                .heartbeat
+                .as_ref()
+                .is_none_or(|heartbeat| heartbeat.response.is_finished())
+            {
                 self.heartbeat = Some(self.start_heartbeat(keep_alive));
             }
         };
@@ -151,8 +174,9 @@ impl RaftPeer {
         if self.outbox.can_skip_heartbeat(&message) {
             return Ok(AppendEntriesResponse::Success);
         }
-        let is_same = |h: &PendingHeartbeat| h.vote == message.vote && h.prev_log_id == message.prev_log_id;
-        let response = match self.heartbeat.take().filter(is_same) {
+
+        let response = match self.heartbeat.take().filter(|heartbeat| heartbeat.matches(&message)) {
+            // its response came too late for the previous call, and serves for this one
             Some(finished) if finished.response.is_finished() => {
                 self.heartbeat = Some(self.start_heartbeat(message));
                 finished.response.await
@@ -209,7 +233,8 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         message: AppendRequest,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RaftPeerError> {
-        let (previous, last) = (message.prev_log_id, message.entries.last().map(|entry| entry.log_id));
+        let previous = message.prev_log_id;
+        let last = message.entries.last().map(|entry| entry.log_id);
         let response = if last.is_none() {
             self.send_heartbeat(message).await
         } else {
@@ -250,7 +275,8 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
             closed = cancel => return Err(StreamingError::Closed(closed)),
             response = post => response,
         };
-        let response = response.map_err(|e| StreamingError::Unreachable(Unreachable::new(&e)))?;
+        let response = response.map_err(|error| StreamingError::Unreachable(Unreachable::new(&error)))?;
+
         // an agent with a higher vote follows another leader
         if response.vote == vote {
             self.trace.snapshot_sent(connection.target, last);
@@ -272,17 +298,6 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         Backoff::new(std::iter::repeat(self.outbox.connection.heartbeat_interval))
     }
 }
-
-/// Timeout of a heartbeat in heartbeat intervals; the next one uses another connection.
-const HEARTBEAT_TIMEOUT_INTERVALS: u32 = 4;
-
-/// Responses contain neither entries nor snapshots.
-const MAX_RESPONSE_BYTES: usize = 1 << 20;
-
-/// Base timeout for log entries and snapshots, which are then sent again over another connection.
-const MESSAGE_TIMEOUT: Duration = Duration::from_secs(30);
-/// Extends the timeout of large messages.
-const MIN_BYTES_PER_SECOND: usize = 4 << 20;
 
 /// Result of sending log entries or a heartbeat.
 type RaftAppendResult = Result<AppendEntriesResponse<NodeId>, PeerError>;
@@ -358,6 +373,8 @@ impl PeerConnection {
         let sent = Instant::now();
         let timeout = HEARTBEAT_TIMEOUT_INTERVALS * self.heartbeat_interval;
         let response = self.post_within(timeout, APPEND_ROUTE, body).await?;
+
+        // an agent with a higher vote follows another leader
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
             self.peers.record_response(self.target, sent, None);
         }

@@ -15,10 +15,9 @@ use tokio::time::Instant;
 
 use super::{APPEND_ROUTE, PeerConnection, RaftAppendResult};
 use crate::agent::raft::{AppendRequest, LogId, Vote};
-use crate::environment;
-use crate::lock;
-use crate::tasks::boxed;
+use crate::environment::boxed;
 use crate::web::peer_client::PeerError;
+use crate::{environment, lock};
 
 /// An agent needs no heartbeat within this time after its last response.
 const HEARTBEAT_SKIP_TIME: Duration = Duration::from_millis(10);
@@ -74,13 +73,13 @@ struct OutgoingAppend {
 }
 
 impl ReplicationState {
+    /// Forgets what belongs to another leadership.
     fn reset_for(&mut self, vote: Vote) {
         if self.vote != Some(vote) {
-            let (has_commit_task, append_count) = (self.has_commit_task, self.append_count);
             *self = Self {
                 vote: Some(vote),
-                has_commit_task,
-                append_count,
+                has_commit_task: self.has_commit_task,
+                append_count: self.append_count,
                 ..Self::default()
             };
         }
@@ -93,7 +92,7 @@ impl ReplicationState {
         self.append_count += 1;
         self.in_flight = Some(InFlightAppend {
             number: self.append_count,
-            first: message.entries.first().map(|e| e.log_id),
+            first: message.entries.first().map(|entry| entry.log_id),
             was_requested,
             failure: None,
             _cancel: cancel,
@@ -104,7 +103,7 @@ impl ReplicationState {
             sent,
             vote: message.vote,
             commit: message.leader_commit,
-            last: message.entries.last().map(|e| e.log_id).or(message.prev_log_id),
+            last: message.entries.last().map(|entry| entry.log_id).or(message.prev_log_id),
             cancelled,
         }
     }
@@ -139,8 +138,9 @@ impl Outbox {
         on_slow_response: impl FnOnce(),
     ) -> RaftAppendResult {
         let vote = message.vote;
-        let first = message.entries.first().map(|e| e.log_id);
-        let last = message.entries.last().map(|e| e.log_id);
+        let first = message.entries.first().map(|entry| entry.log_id);
+        let last = message.entries.last().map(|entry| entry.log_id);
+
         let (number, is_slow) = match self.start_or_join(message, first, last) {
             Ok(started) => started,
             Err(known) => return known,
@@ -150,6 +150,7 @@ impl Outbox {
         }
 
         loop {
+            // enabled before the check, so that no result is missed
             let mut result_received = pin!(self.result_received.notified());
             result_received.as_mut().enable();
             {
@@ -225,7 +226,8 @@ impl Outbox {
         let PeerConnection { peers, target, .. } = &*self.connection;
         let is_success = matches!(result, Ok(AppendEntriesResponse::Success));
         if is_success {
-            peers.record_response(*target, append.sent, append.last.map(|l| l.index));
+            peers.record_response(*target, append.sent, append.last.map(|last| last.index));
+        // a conflict also shows that the agent accepts this leader
         } else if !matches!(result, Ok(AppendEntriesResponse::HigherVote(_)) | Err(_)) {
             peers.record_response(*target, append.sent, None);
         }
@@ -240,15 +242,15 @@ impl Outbox {
             state.match_log_id = state.match_log_id.max(append.last);
             state.known_commit = state.known_commit.max(append.commit);
         }
-        match &mut state.in_flight {
-            Some(in_flight) if in_flight.number == append.number => {
-                if is_success {
-                    state.in_flight = None;
-                } else {
-                    in_flight.failure = Some(result);
-                }
+
+        if let Some(in_flight) = &mut state.in_flight
+            && in_flight.number == append.number
+        {
+            if is_success {
+                state.in_flight = None;
+            } else {
+                in_flight.failure = Some(result);
             }
-            _ => {}
         }
     }
 
@@ -324,7 +326,9 @@ impl Outboxes {
     /// The outbox of an agent; a new one if there is none, or its endpoint has changed.
     pub(super) fn for_peer(&self, connection: PeerConnection) -> Arc<Outbox> {
         let mut outboxes = lock(&self.0);
-        let known = outboxes.iter().position(|o| o.connection.target == connection.target);
+        let known = outboxes
+            .iter()
+            .position(|outbox| outbox.connection.target == connection.target);
         if let Some(position) = known {
             if outboxes[position].connection.endpoint == connection.endpoint {
                 return Arc::clone(&outboxes[position]);
@@ -344,16 +348,18 @@ impl Outboxes {
     /// Sends new entries of the leader to every agent that is ready for them.
     pub fn replicate_early(&self, message: AppendRequest) {
         let outboxes = lock(&self.0);
-        let started = outboxes
+        let started: Vec<_> = outboxes
             .iter()
-            .filter_map(|outbox| Some((Arc::clone(outbox), outbox.try_start_early(&message)?)));
-        let started: Vec<_> = started.collect();
+            .filter_map(|outbox| Some((Arc::clone(outbox), outbox.try_start_early(&message)?)))
+            .collect();
+
         drop(outboxes);
         if started.is_empty() {
             return;
         }
 
         environment::spawn(boxed(async move {
+            // encoded once for all agents
             let body = serde_json::to_vec(&message).map(Bytes::from);
             drop(message);
             for (outbox, append) in started {

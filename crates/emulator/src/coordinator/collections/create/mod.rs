@@ -1,14 +1,16 @@
 //! Creates collections: `POST /_api/collection`.
+//!
+//! This file has the request of a client; `system` has the system collections of a database.
 
 pub(super) mod system;
 
+use agencysh_agency::ErrorCode;
 use agencysh_model::{ServerId, Tree, paths};
-use axum::http::StatusCode;
 use rand::seq::SliceRandom;
 
 use self::system::FIRST_SYSTEM_COLLECTION;
 use super::create_request::{CreateCollection, DatabaseDefaults, NewCollection, ReplicationFactor};
-use super::find::{PlannedCollection, creation_result, find_collection, is_name_taken, properties};
+use super::find::{Creation, PlannedCollection, creation_state, find_collection, is_name_taken, properties};
 use super::{replication1, replication2};
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, ok};
@@ -17,7 +19,7 @@ use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 
 /// Ids that are reserved for the shards of a collection, unless it needs more.
-const SHARD_IDS: u64 = 1000;
+const MIN_RESERVED_SHARD_IDS: u64 = 1000;
 
 impl Coordinator {
     /// `POST /_api/collection`.
@@ -29,6 +31,7 @@ impl Coordinator {
         create.enforce_replication_factor = request.flag("enforceReplicationFactor", true);
         create.wait_for_sync_replication = request.flag("waitForSyncReplication", create.wait_for_sync_replication);
 
+        // in a one-shard database, all collections are on the servers of the first system collection
         if defaults.one_shard
             && create.replication_factor != ReplicationFactor::SATELLITE
             && find_collection(&tree, &request.database, FIRST_SYSTEM_COLLECTION).is_ok()
@@ -41,6 +44,7 @@ impl Coordinator {
             create.replication_factor.check_limits(&self.policy)?;
         }
 
+        // the number of collections does not depend on their ids, so any id will do for counting them
         let count = create.collections(0).len() as u64;
         let collections = create.collections(self.unique_ids(count).await?);
         self.create_collections(&request.database, create, &collections).await?;
@@ -71,24 +75,29 @@ impl Coordinator {
         collections: &[NewCollection],
     ) -> ApiResult<()> {
         let new_group = self.unique_id().await?;
-        let prepare = |tree: &Tree| {
-            check_names(tree, database, collections)?;
-            let Some(like) = prototype(tree, database, create)? else {
-                check_servers(tree, create)?;
-                let transaction = replication2::create_group(database, new_group, create, collections);
-                return Ok((transaction, (new_group, 1)));
-            };
-            let group = like.group(tree).ok_or_else(|| invalid_prototype(&like.name))?;
-            let (transaction, version) = group.add(collections);
-            Ok((transaction, (group.id, version)))
-        };
-        let (group, version) = self.read_and_write(prepare).await?;
+        let (group, version) = self
+            .read_and_write(|tree| {
+                check_names(tree, database, collections)?;
+                let Some(like) = prototype(tree, database, create)? else {
+                    check_servers(tree, create)?;
+                    let transaction = replication2::create_group(database, new_group, create, collections);
+                    return Ok((transaction, (new_group, 1)));
+                };
+
+                let group = like.group(tree).ok_or_else(|| invalid_prototype(&like.name))?;
+                let (transaction, version) = group.add(collections);
+                Ok((transaction, (group.id, version)))
+            })
+            .await?;
+
         let message = "timeout: the supervision has not created the collection";
-        let is_created = |tree: &Tree| {
-            let exists = |new: &NewCollection| find_collection(tree, database, &new.id).is_ok();
-            replication2::has_reached_version(tree, database, group, version) && collections.iter().all(exists)
-        };
-        self.wait_until(message, is_created).await?;
+        self.wait_until(message, |tree| {
+            replication2::has_reached_version(tree, database, group, version)
+                && collections
+                    .iter()
+                    .all(|new| find_collection(tree, database, &new.id).is_ok())
+        })
+        .await?;
 
         self.wait_for_shards(database, create, collections).await
     }
@@ -101,9 +110,14 @@ impl Coordinator {
         collections: &[NewCollection],
     ) -> ApiResult<()> {
         let ids: Vec<&str> = collections.iter().map(|collection| &*collection.id).collect();
-        let result = |tree: &Tree| creation_result(tree, database, &ids, create.wait_for_sync_replication);
-        self.wait_for_result("timeout: the DB-servers have not created all shards", result)
-            .await
+        let message = "timeout: the DB-servers have not created all shards";
+        self.wait_for_result(message, |tree| match creation_state(tree, database, &ids) {
+            Creation::Pending => None,
+            Creation::Reported if create.wait_for_sync_replication => None,
+            Creation::Reported | Creation::InSync => Some(Ok(())),
+            Creation::Failed(error) => Some(Err(error)),
+        })
+        .await
     }
 
     /// Writes collections to the Plan, waits until the DB-servers have created the shards, and marks
@@ -114,9 +128,10 @@ impl Coordinator {
         create: &CreateCollection,
         collections: &[NewCollection],
     ) -> ApiResult<()> {
+        // the ids are reserved beforehand, because the transaction is built without waiting, and possibly several times
         let like = prototype(&self.view().tree(), database, create)?;
         let shards = like.map_or(create.number_of_shards, |like| like.shards().len() as u64);
-        let shard_ids = shards.max(SHARD_IDS);
+        let shard_ids = shards.max(MIN_RESERVED_SHARD_IDS);
         let first_shard = self.unique_ids(shard_ids * collections.len() as u64).await?;
 
         let building = self.building_attributes();
@@ -127,8 +142,8 @@ impl Coordinator {
             let mut create = create.clone();
             let shard_servers = match &like {
                 None => {
-                    let (servers, factor) = (check_servers(tree, &create)?, create.replication_factor);
-                    replication1::distribute_shards(create.number_of_shards, factor, &servers)
+                    let servers = check_servers(tree, &create)?;
+                    replication1::distribute_shards(create.number_of_shards, create.replication_factor, &servers)
                 }
                 Some(like) => {
                     let inherited = DatabaseDefaults::from_plan(Some(&like.entry), &self.policy);
@@ -147,10 +162,8 @@ impl Coordinator {
             let like = like.as_ref().map(|like| &*like.id);
             let entries = replication1::plan_entries(&create, collections, like, &shard_servers, first_shard);
             let version = tree.get(paths::PLAN_VERSION).ok_or(ApiError::LeadershipLost)?;
-            Ok((
-                replication1::begin_creation(database, &entries, &building, version),
-                entries,
-            ))
+            let transaction = replication1::begin_creation(database, &entries, &building, version);
+            Ok((transaction, entries))
         };
         let entries = self.read_and_write(prepare).await?;
 
@@ -168,14 +181,14 @@ impl Coordinator {
     }
 }
 
-fn check_names(tree: &Tree, database: &str, new: &[NewCollection]) -> ApiResult<()> {
-    match new.iter().find(|new| is_name_taken(tree, database, &new.name)) {
-        None => Ok(()),
-        Some(new) => {
-            let message = format!("duplicate name: collection '{}' exists", new.name);
-            Err(ApiError::numbered(StatusCode::CONFLICT, 1207, message))
+fn check_names(tree: &Tree, database: &str, collections: &[NewCollection]) -> ApiResult<()> {
+    for collection in collections {
+        if is_name_taken(tree, database, &collection.name) {
+            let message = format!("duplicate name: collection '{}' exists", collection.name);
+            return Err(ApiError::new(ErrorCode::ArangoDuplicateName, message));
         }
     }
+    Ok(())
 }
 
 /// Returns the available DB-servers that are not to be avoided, in random order, if there are enough.
@@ -194,7 +207,7 @@ fn check_servers(tree: &Tree, create: &CreateCollection) -> ApiResult<Vec<Server
 }
 
 fn invalid_prototype(name: &str) -> ApiError {
-    ApiError::standard_with_detail(StatusCode::BAD_REQUEST, 1486, name)
+    ApiError::with_detail(ErrorCode::ClusterUnknownDistributeshardslike, name)
 }
 
 /// Resolves `distributeShardsLike` to the collection that determines the distribution of shards.
@@ -205,6 +218,8 @@ fn prototype(tree: &Tree, database: &str, create: &CreateCollection) -> ApiResul
 
     let find = |name: &str| find_collection(tree, database, name).map_err(|_| invalid_prototype(name));
     let like = find(name)?;
+
+    // the named collection may itself follow another one, or have its shards in hidden collections
     let shadow = like.shadow_collections().first().map(|&id| id.to_owned());
     match like.distribute_shards_like(tree).or(shadow) {
         Some(id) => find(&id).map(Some),

@@ -2,7 +2,6 @@
 
 use agencysh_model::collection::system_collection_names;
 use agencysh_model::{ServerId, Transaction, Tree, paths};
-use serde_json::json;
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::collections::create_request::{
@@ -10,9 +9,7 @@ use crate::coordinator::collections::create_request::{
 };
 use crate::coordinator::collections::find::is_name_taken;
 use crate::coordinator::collections::replication1;
-use crate::coordinator::http_json::{JsonBody, object};
 use crate::coordinator::lookup::{SYSTEM_DATABASE, available_db_servers, database};
-use crate::member::CreationPolicy;
 use crate::web::ApiResult;
 
 /// All others are distributed like this one; in databases with `sharding: "single"`, so are the
@@ -33,8 +30,7 @@ impl Coordinator {
             defaults.write_concern = 1;
         }
 
-        let mut create = parse(FIRST_SYSTEM_COLLECTION, defaults)?;
-        create.enforce_replication_factor = false;
+        let mut create = CreateCollection::system(FIRST_SYSTEM_COLLECTION, defaults)?;
         create.wait_for_sync_replication = self.policy.wait_for_sync_replication;
 
         let names = system_collection_names(name).collect();
@@ -51,7 +47,7 @@ impl Coordinator {
             write_concern: 1,
             one_shard: false,
         };
-        let create = parse(FIRST_SYSTEM_COLLECTION, defaults)?;
+        let create = CreateCollection::system(FIRST_SYSTEM_COLLECTION, defaults)?;
 
         let missing =
             system_collection_names(SYSTEM_DATABASE).filter(|name| !is_name_taken(tree, SYSTEM_DATABASE, name));
@@ -69,13 +65,8 @@ impl Coordinator {
     async fn new_collections(&self, names: Vec<&str>, defaults: DatabaseDefaults) -> ApiResult<Vec<NewCollection>> {
         let mut collections = Vec::new();
         for name in names {
-            collections.extend(parse(name, defaults)?.collections(self.unique_id().await?));
+            collections.extend(CreateCollection::system(name, defaults)?.collections(self.unique_id().await?));
         }
         Ok(collections)
     }
-}
-
-fn parse(name: &str, defaults: DatabaseDefaults) -> ApiResult<CreateCollection> {
-    let body = JsonBody(object(json!({ "name": name, "isSystem": true })));
-    CreateCollection::parse(&body, defaults, &CreationPolicy::default())
 }

@@ -1,13 +1,44 @@
 //! Creates collections with both replication versions.
 
+use std::sync::Arc;
+
 use agencysh_model::Transaction;
 use serde_json::{Value as Json, json};
 
 use super::*;
+use crate::coordinator::tests::TestCluster;
 use crate::coordinator::tests::simulated_servers::{cluster, db_servers, supervision};
 use crate::member::CreationPolicy;
 
 const CREATE: &str = "POST /_db/d/_api/collection";
+
+/// Sends a request to create a collection in `d` while `simulated` plays the other servers.
+async fn create_collection(
+    cluster: &TestCluster,
+    coordinator: &Arc<Coordinator>,
+    simulated: impl Fn(&Tree) -> Option<Transaction>,
+    body: Json,
+) -> (u16, Json) {
+    cluster
+        .simulating(simulated, coordinator.send(CREATE, Some(body)))
+        .await
+}
+
+/// DB-servers that report an error for every shard.
+fn failing_db_servers(tree: &Tree) -> Option<Transaction> {
+    let transaction = db_servers(tree)?;
+    let path = transaction.operations().keys().next()?.clone();
+    let report = json!({"error": true, "errorNum": 28, "errorMessage": "disk full"});
+    Some(Transaction::new().set(path, report))
+}
+
+/// DB-servers of which `PRMR-b` never gets in sync.
+fn never_in_sync(tree: &Tree) -> Option<Transaction> {
+    let shard = tree.shards().find(|shard| !shard.current().exists())?;
+    let mut servers = shard.planned();
+    servers.retain(|id| *id != "PRMR-b");
+    Some(Transaction::new().set(shard.current().path(), json!({"servers": servers})))
+}
 
 #[tokio::test(start_paused = true)]
 async fn s52_a_collection_is_created_in_target_with_its_group_and_awaited() {
@@ -15,8 +46,7 @@ async fn s52_a_collection_is_created_in_target_with_its_group_and_awaited() {
     let coordinator = cluster.coordinator("CRDN-1");
     let body = json!({"name": "c", "numberOfShards": 2, "replicationFactor": 3, "writeConcern": 2,
         "waitForSync": true});
-    let creating = coordinator.send(CREATE, Some(body));
-    let (status, response) = cluster.simulating(supervision, creating).await;
+    let (status, response) = create_collection(&cluster, &coordinator, supervision, body).await;
     assert_eq!(
         (status, &response["name"], &response["error"]),
         (200, &json!("c"), &json!(false))
@@ -57,11 +87,8 @@ async fn s52_a_collection_is_created_in_target_with_its_group_and_awaited() {
 async fn s55_a_collection_that_is_distributed_like_another_joins_its_group() {
     let cluster = cluster("2");
     let coordinator = cluster.coordinator("CRDN-1");
-    let create = async |body: Json| {
-        cluster
-            .simulating(supervision, coordinator.send(CREATE, Some(body)))
-            .await
-    };
+    let create = async |body| create_collection(&cluster, &coordinator, supervision, body).await;
+
     let (_, first) = create(json!({"name": "a", "numberOfShards": 3})).await;
     let (_, second) = create(json!({"name": "b", "distributeShardsLike": "a"})).await;
     let (_, third) = create(json!({"name": "c", "distributeShardsLike": "b"})).await;
@@ -87,8 +114,7 @@ async fn s56_the_collections_of_smart_edges_are_in_one_group() {
     let cluster = cluster("2");
     let coordinator = cluster.coordinator("CRDN-1");
     let body = json!({"name": "e", "type": 3, "isSmart": true, "numberOfShards": 2});
-    let creating = coordinator.send(CREATE, Some(body));
-    let (status, response) = cluster.simulating(supervision, creating).await;
+    let (status, response) = create_collection(&cluster, &coordinator, supervision, body).await;
     assert_eq!((status, &response["name"]), (200, &json!("e")));
 
     let names = cluster.json("/arango/Target/CollectionNames/d");
@@ -116,8 +142,7 @@ async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
     let coordinator = cluster.coordinator("CRDN-1");
     let [_, plan, _] = cluster.versions();
     let body = json!({"name": "c", "numberOfShards": 3, "replicationFactor": 2});
-    let creating = coordinator.send(CREATE, Some(body));
-    let (status, response) = cluster.simulating(db_servers, creating).await;
+    let (status, response) = create_collection(&cluster, &coordinator, db_servers, body).await;
     assert_eq!(status, 200, "{response}");
     assert_eq!(cluster.versions()[1], plan + 2);
 
@@ -145,11 +170,8 @@ async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
 async fn c6_2_shards_are_on_the_servers_of_those_that_they_go_with() {
     let cluster = cluster("1");
     let coordinator = cluster.coordinator("CRDN-1");
-    let create = async |body: Json| {
-        cluster
-            .simulating(db_servers, coordinator.send(CREATE, Some(body)))
-            .await
-    };
+    let create = async |body| create_collection(&cluster, &coordinator, db_servers, body).await;
+
     create(json!({"name": "a", "numberOfShards": 3, "replicationFactor": 2})).await;
     let (_, like) = create(json!({"name": "b", "distributeShardsLike": "a"})).await;
     let (_, edges) = create(json!({"name": "e", "type": 3, "isSmart": true, "distributeShardsLike": "a"})).await;
@@ -177,14 +199,8 @@ async fn c6_2_shards_are_on_the_servers_of_those_that_they_go_with() {
 async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
     let cluster = cluster("1");
     let coordinator = cluster.coordinator("CRDN-1");
-    let fails = |tree: &Tree| {
-        let transaction = db_servers(tree)?;
-        let path = transaction.operations().keys().next()?.clone();
-        let report = json!({"error": true, "errorNum": 28, "errorMessage": "disk full"});
-        Some(Transaction::new().set(path, report))
-    };
-    let creating = coordinator.send(CREATE, Some(json!({"name": "c"})));
-    let (status, response) = cluster.simulating(fails, creating).await;
+
+    let (status, response) = create_collection(&cluster, &coordinator, failing_db_servers, json!({"name": "c"})).await;
     assert_eq!((status, &response["errorMessage"]), (500, &json!("disk full")));
     assert_eq!(cluster.json("/arango/Plan/Collections/d"), json!({}));
 
@@ -196,13 +212,13 @@ async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
 
 #[tokio::test(start_paused = true)]
 async fn c6_invalid_and_existing_collections_are_not_created() {
-    for (version, play) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
+    for (version, simulated) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
         let cluster = cluster(version);
         let coordinator = cluster.coordinator("CRDN-1");
         let create = async |query: &str, body: Json| {
             let request = format!("{CREATE}{query}");
             let creating = coordinator.send(&request, Some(body));
-            let (status, response) = cluster.simulating(play, creating).await;
+            let (status, response) = cluster.simulating(simulated, creating).await;
             (status, response["errorNum"].as_u64().unwrap_or(0))
         };
 
@@ -221,23 +237,21 @@ async fn c6_invalid_and_existing_collections_are_not_created() {
 
         let satellite = json!({"name": "s", "replicationFactor": "satellite"});
         assert_eq!(create("", satellite).await, (200, 0));
-        let shown = coordinator
-            .send("GET /_db/d/_api/collection/s/properties", None)
-            .await
-            .1;
-        assert_eq!(shown["replicationFactor"], "satellite");
+        let (_, properties) = coordinator.send("GET /_db/d/_api/collection/s/properties", None).await;
+        assert_eq!(properties["replicationFactor"], "satellite");
         assert_eq!(coordinator.status("POST /_db/nope/_api/collection", None).await, 404);
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn c6_two_coordinators_do_not_make_the_same_name_twice() {
-    for (version, play) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
+    for (version, simulated) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
         let cluster = cluster(version);
-        let (one, other) = (cluster.coordinator("CRDN-1"), cluster.coordinator("CRDN-2"));
-        let body = || Some(json!({"name": "c"}));
-        let both = async { tokio::join!(one.status(CREATE, body()), other.status(CREATE, body())) };
-        let (a, b) = cluster.simulating(play, both).await;
+        let (first, second) = (cluster.coordinator("CRDN-1"), cluster.coordinator("CRDN-2"));
+        let body = Some(json!({"name": "c"}));
+
+        let both = async { tokio::join!(first.status(CREATE, body.clone()), second.status(CREATE, body.clone())) };
+        let (a, b) = cluster.simulating(simulated, both).await;
         assert_eq!((a.min(b), a.max(b)), (200, 409), "{version}");
     }
 }
@@ -246,17 +260,9 @@ async fn c6_two_coordinators_do_not_make_the_same_name_twice() {
 async fn ds4_a_creation_waits_for_the_followers_unless_they_have_failed() {
     let cluster = cluster("1");
     let coordinator = cluster.impatient_coordinator("CRDN-1");
-    let never_in_sync = |tree: &Tree| {
-        let shard = tree.shards().find(|shard| !shard.current().exists())?;
-        let mut servers = shard.planned();
-        servers.retain(|id| *id != "PRMR-b");
-        Some(Transaction::new().set(shard.current().path(), json!({"servers": servers})))
-    };
     let create = async |name: &str, query: &str| {
-        let (request, body) = (
-            format!("{CREATE}{query}"),
-            json!({"name": name, "replicationFactor": 3}),
-        );
+        let request = format!("{CREATE}{query}");
+        let body = json!({"name": name, "replicationFactor": 3});
         cluster
             .simulating(never_in_sync, coordinator.status(&request, Some(body)))
             .await

@@ -23,29 +23,39 @@ enum TestVoter {
     WithoutSnapshot(u64),
 }
 
-fn commit_rule(write_concern: u64, voters: &[(&str, TestVoter)]) -> CommitRule {
-    let voter = |is: TestVoter| {
-        let flags = |forced, allowed_in_quorum| ParticipantFlags {
-            forced,
-            allowed_in_quorum,
-            allowed_as_leader: true,
+impl TestVoter {
+    fn to_voter(self) -> Voter {
+        let (flags, acknowledged, snapshot_available) = match self {
+            Self::Good(index) => (flags(false, true), at(index), true),
+            Self::OfTerm(term, index) => (flags(false, true), TermIndex { term, index }, true),
+            Self::Excluded(index) => (flags(false, false), at(index), true),
+            Self::Forced(index) => (flags(true, true), at(index), true),
+            Self::ForcedOfTerm(term, index) => (flags(true, true), TermIndex { term, index }, true),
+            Self::ForcedExcluded(index) => (flags(true, false), at(index), true),
+            Self::WithoutSnapshot(index) => (flags(false, true), at(index), false),
         };
-        let (flags, acknowledged, snapshot_available) = match is {
-            TestVoter::Good(index) => (flags(false, true), at(index), true),
-            TestVoter::OfTerm(term, index) => (flags(false, true), TermIndex { term, index }, true),
-            TestVoter::Excluded(index) => (flags(false, false), at(index), true),
-            TestVoter::Forced(index) => (flags(true, true), at(index), true),
-            TestVoter::ForcedOfTerm(term, index) => (flags(true, true), TermIndex { term, index }, true),
-            TestVoter::ForcedExcluded(index) => (flags(true, false), at(index), true),
-            TestVoter::WithoutSnapshot(index) => (flags(false, true), at(index), false),
-        };
+
         Voter {
             flags,
             acknowledged,
             snapshot_available,
         }
-    };
-    let voters = voters.iter().map(|(id, is)| ((*id).into(), voter(*is))).collect();
+    }
+}
+
+fn flags(forced: bool, allowed_in_quorum: bool) -> ParticipantFlags {
+    ParticipantFlags {
+        forced,
+        allowed_in_quorum,
+        allowed_as_leader: true,
+    }
+}
+
+fn commit_rule(write_concern: u64, voters: &[(&str, TestVoter)]) -> CommitRule {
+    let voters = voters
+        .iter()
+        .map(|(id, voter)| ((*id).into(), voter.to_voter()))
+        .collect();
     CommitRule {
         term: TERM,
         write_concern,
@@ -110,15 +120,27 @@ fn s58_the_quorum_has_as_many_servers_as_the_write_concern_and_all_of_them_have_
     assert_eq!(forced.quorum(9, &"a".into()), ["a".into(), "c".into()]);
 }
 
+/// The details of `QuorumSizeNotReached` for an eligible voter.
+fn lagging(last_acknowledged: TermIndex) -> Json {
+    json!({"isAllowedInQuorum": true, "snapshotAvailable": true, "lastAcknowledged": last_acknowledged})
+}
+
+fn non_eligible(candidates: Json) -> Json {
+    json!({"reason": "NonEligibleServerRequiredForQuorum", "candidates": candidates})
+}
+
+fn forced_not_in_quorum(who: &str) -> Json {
+    json!({"reason": "ForcedParticipantNotInQuorum", "who": who})
+}
+
+fn quorum_not_reached(who: Json) -> Json {
+    json!({"reason": "QuorumSizeNotReached", "who": who, "spearhead": at(9)})
+}
+
 #[test]
 fn c5_3_choice_of_the_commit_status() {
     use TestVoter::*;
-    let missing = |allowed: bool, snapshot: bool, last: TermIndex| json!({"isAllowedInQuorum": allowed, "snapshotAvailable": snapshot, "lastAcknowledged": last});
-    let zero = TermIndex::default();
-    let non_eligible =
-        |candidates: Json| json!({"reason": "NonEligibleServerRequiredForQuorum", "candidates": candidates});
-    let forced = |who: &str| json!({"reason": "ForcedParticipantNotInQuorum", "who": who});
-    let quorum = |who: Json| json!({"reason": "QuorumSizeNotReached", "who": who, "spearhead": at(9)});
+
     for (statement, write_concern, voters, status) in [
         (
             "S29: a suspended server that never acknowledged in this term",
@@ -130,15 +152,13 @@ fn c5_3_choice_of_the_commit_status() {
             "S29, S30: one that had acknowledged",
             3,
             vec![("a", Good(9)), ("b", Good(9)), ("c", Good(8))],
-            quorum(json!({"c": missing(true, true, at(8))})),
+            quorum_not_reached(json!({"c": lagging(at(8))})),
         ),
         (
             "S30: both followers lag, one of them not even counted",
             2,
             vec![("a", Good(9)), ("b", Good(8)), ("c", OfTerm(0, 0))],
-            quorum(json!({
-                "b": missing(true, true, at(8)), "c": missing(true, true, zero),
-            })),
+            quorum_not_reached(json!({"b": lagging(at(8)), "c": lagging(TermIndex::default())})),
         ),
         (
             "S38: more than there are",
@@ -151,22 +171,19 @@ fn c5_3_choice_of_the_commit_status() {
             "S40: a forced server that lags behind what the others allow",
             2,
             vec![("a", Good(9)), ("b", Good(9)), ("c", Forced(7))],
-            forced("c"),
+            forced_not_in_quorum("c"),
         ),
         (
             "S40: a forced server without an entry of this term",
             2,
             vec![("a", Good(9)), ("b", Good(5)), ("c", ForcedOfTerm(2, 7))],
-            forced("c"),
+            forced_not_in_quorum("c"),
         ),
         (
             "a forced server that does not lag is not to blame",
             2,
             vec![("a", Good(9)), ("b", OfTerm(2, 7)), ("c", Forced(8))],
-            quorum(json!({
-                "b": missing(true, true, TermIndex { term: 2, index: 7 }),
-                "c": missing(true, true, at(8)),
-            })),
+            quorum_not_reached(json!({"b": lagging(TermIndex { term: 2, index: 7 }), "c": lagging(at(8))})),
         ),
         (
             "all reasons not to be counted",

@@ -5,7 +5,7 @@ use std::time::Duration;
 use agencysh_agency::store::transaction;
 use agencysh_agency::{Store, Value};
 use agencysh_model::log::ParticipantState::*;
-use agencysh_model::{LogName, Tree, paths};
+use agencysh_model::{LogName, Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 
 use super::{Group, term};
@@ -15,6 +15,18 @@ const COMMIT_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn states(group: &Group) -> Vec<agencysh_model::log::ParticipantState> {
     group.servers.values().map(|participant| participant.state()).collect()
+}
+
+/// All entries of a participant.
+fn entries(group: &Group, id: &str) -> Json {
+    let entries = group.servers[id].persisted.entries_from(0);
+    entries.map(|entry| serde_json::to_value(entry).unwrap()).collect()
+}
+
+/// The last synced index and the spearhead's index in the status of a participant.
+fn indices(group: &mut Group, id: &str) -> (Json, Json) {
+    let local = &group.at(id).status()["local"];
+    (local["syncIndex"].clone(), local["spearhead"]["index"].clone())
 }
 
 /// An agency that receives reports.
@@ -31,12 +43,11 @@ impl Agency {
 
     fn set_term(&mut self, term: u64) {
         let path = format!("{}/currentTerm/term", paths::plan_log("db", "1"));
-        let operation = agencysh_model::Transaction::new().set(path, term);
-        assert!(self.run(operation));
+        assert!(self.run(Transaction::new().set(path, term)));
     }
 
-    fn run(&mut self, operation: agencysh_model::Transaction) -> bool {
-        let outcome = transaction::apply(&mut self.0, &operation.to_value());
+    fn run(&mut self, transaction: Transaction) -> bool {
+        let outcome = transaction::apply(&mut self.0, &transaction.to_value());
         matches!(outcome, transaction::TransactionOutcome::Applied { .. })
     }
 
@@ -124,16 +135,11 @@ fn c5_1_only_the_planned_incarnation_becomes_leader() {
 fn s57_entries_of_a_new_log_and_of_a_changed_flag() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
-    let entries = |group: &Group| -> Json {
-        group.servers["b"]
-            .persisted
-            .from(0)
-            .map(|e| serde_json::to_value(e).unwrap())
-            .collect()
-    };
+
     let first = json!({"logIndex": 1, "logTerm": 1, "meta":
         {"type": "FirstEntryOfTerm", "leader": "a", "participants": group.config}});
-    assert_eq!(entries(&group), json!([first]));
+    assert_eq!(entries(&group, "b"), json!([first]));
+
     group.config.generation = 2;
     group.config.participants.get_mut("c").unwrap().allowed_as_leader = false;
     group.converge();
@@ -141,7 +147,7 @@ fn s57_entries_of_a_new_log_and_of_a_changed_flag() {
         "type": "UpdateInnerTermConfig", "participants": group.config,
         "safeRebootIds": {"a": 1, "b": 1, "c": 1},
     }});
-    assert_eq!(entries(&group), json!([first, update]));
+    assert_eq!(entries(&group, "b"), json!([first, update]));
 }
 
 #[test]
@@ -174,16 +180,12 @@ fn c5_2_reports_of_a_leader() {
     );
 
     // A new spearhead alone is not reported.
-    let now = group.now;
-    group
-        .at("a")
-        .insert(vec![EntryContent::Payload(Value::Null)], false, now)
-        .unwrap();
+    group.insert_entry("a");
     group.exchange_messages();
     assert!(!agency.report(&group, "a") && agency.report(&group, "b"));
 
     // A missing or invalid entry in the agency is written again.
-    let garbage = agencysh_model::Transaction::new()
+    let garbage = Transaction::new()
         .set(
             format!("{}/localStatus", paths::current_log("db", "1")),
             json!({"a": 7}),
@@ -200,8 +202,8 @@ fn c4_10_a_late_report_does_not_resurrect_a_log() {
     let mut agency = Agency::new(1);
     agency.set_term(2);
     assert!(!agency.report(&group, "a"), "the term is over");
-    let gone = agencysh_model::Transaction::new().delete(paths::plan_log("db", "1"));
-    assert!(agency.run(gone));
+
+    assert!(agency.run(Transaction::new().delete(paths::plan_log("db", "1"))));
     assert!(!agency.report(&group, "a") && agency.current().is_none());
 }
 
@@ -233,8 +235,6 @@ fn c5_3_a_server_that_failed_becomes_safe_though_it_is_not_back() {
 
     group.suspended = vec!["c"];
     group.reboot_ids.insert("c".into(), 2);
-    group.reboot_ids.remove("b");
-    group.reboot_ids.insert("b".into(), 1);
     group.converge();
     assert_eq!(group.at("a").status()["safeRebootIds"], json!({"a": 1, "b": 1, "c": 2}));
 
@@ -248,15 +248,11 @@ fn c5_3_a_server_that_failed_becomes_safe_though_it_is_not_back() {
 fn c5_3_acknowledgements_of_a_failed_follower_keep_counting() {
     let mut group = Group::new(3, &["a", "b", "c"]);
     group.converge();
-    let insert = |group: &mut Group| {
-        let now = group.now;
-        let payload = vec![EntryContent::Payload(Value::Null)];
-        group.at("a").insert(payload, false, now).unwrap()[0]
-    };
+
     group.suspended = vec!["b"];
     group.reboot_ids.insert("b".into(), 2);
     group.converge();
-    let index = insert(&mut group);
+    let index = group.insert_entry("a");
     group.exchange_messages();
     assert_eq!(
         group.at("a").status()["lastCommitStatus"]["reason"],
@@ -281,10 +277,7 @@ fn c5_3_a_restarted_follower_does_not_count_for_entries_that_it_lost() {
     group.converge();
     let now = group.now;
     group.suspended = vec!["c"];
-    group
-        .at("a")
-        .insert(vec![EntryContent::Payload(Value::Null)], false, now)
-        .unwrap();
+    group.insert_entry("a");
     group.exchange_messages();
     assert_eq!(group.at("a").status()["follower"]["b"]["spearhead"]["index"], 2);
 
@@ -322,10 +315,7 @@ fn s29_s30_the_commit_status_comes_when_an_entry_gets_old_and_goes_when_it_is_co
 
     group.suspended = vec!["c"];
     let now = group.now;
-    group
-        .at("a")
-        .insert(vec![EntryContent::Payload(Value::Null)], false, now)
-        .unwrap();
+    group.insert_entry("a");
     group.exchange_messages();
     assert_eq!(
         group.at("a").status()["lastCommitStatus"]["reason"],
@@ -405,10 +395,7 @@ fn c5_2_the_reported_status_is_already_on_disk() {
     group.config.generation = 2;
     group.config.config.wait_for_sync = true;
     group.converge();
-    let indices = |group: &mut Group, id: &str| {
-        let local = &group.at(id).status()["local"];
-        (local["syncIndex"].clone(), local["spearhead"]["index"].clone())
-    };
+
     for id in ["a", "b", "c"] {
         let (synced, last) = indices(&mut group, id);
         assert_eq!((&synced, &last), (&json!(2), &json!(2)), "{id}");

@@ -8,10 +8,11 @@ mod simulation;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use agencysh_agency::Value;
 use agencysh_model::{LogPlanConfig, LogTerm, ParticipantFlags, ParticipantsConfig, ServerId, ServerInstance};
 use tokio::time::Instant;
 
-use super::message::AppendEntries;
+use super::message::{AppendEntries, EntryContent};
 use super::participant::{Participant, PlannedConfig};
 
 /// A configuration of servers with default flags.
@@ -87,7 +88,9 @@ impl Group {
                     running.configure(plan, self.now);
                 }
                 old => {
-                    let (persisted, commit) = old.map(|p| (p.persisted.clone(), p.commit_index)).unwrap_or_default();
+                    let (persisted, commit) = old
+                        .map(|old| (old.persisted.clone(), old.commit_index))
+                        .unwrap_or_default();
                     let started = Participant::start(me, plan, persisted, commit, self.now);
                     self.servers.insert(id.clone(), started);
                 }
@@ -114,34 +117,37 @@ impl Group {
                 return;
             }
         }
-        panic!("they talk without end");
+        panic!("the exchange of messages does not end");
     }
 
+    /// Delivers the due requests of a server and their responses. Returns whether anything happened.
     fn send_from(&mut self, from: &str) -> bool {
+        let now = self.now;
         let mut has_sent = false;
-        for to in self.servers[from].followers_due(self.now) {
-            let sender = self.servers.get_mut(from).unwrap();
-            let Some(message) = sender.next_append_entries(&to, self.now) else {
+        for to in self.servers[from].followers_due(now) {
+            let Some(message) = self.at(from).next_append_entries(&to, now) else {
                 continue;
             };
 
             if self.is_running(&to) {
                 has_sent = true;
-                let response = self.servers.get_mut(&to).unwrap().append(&message);
-                self.servers
-                    .get_mut(from)
-                    .unwrap()
-                    .handle_response(&to, response, self.now);
+                let response = self.at(&to).append(&message);
+                self.at(from).handle_response(&to, response, now);
             } else {
                 let AppendEntries { term, sequence, .. } = message;
-                self.servers
-                    .get_mut(from)
-                    .unwrap()
-                    .request_failed(&to, term, sequence, self.now);
+                self.at(from).request_failed(&to, term, sequence, now);
             }
         }
-        let leader = self.servers.get_mut(from).unwrap();
-        has_sent | leader.start_state_machine()
+
+        let has_started = self.at(from).start_state_machine();
+        has_sent || has_started
+    }
+
+    /// Inserts an entry on the leader and returns its index.
+    pub(super) fn insert_entry(&mut self, leader: &str) -> u64 {
+        let now = self.now;
+        let contents = vec![EntryContent::Payload(Value::Null)];
+        self.at(leader).insert(contents, false, now).unwrap()[0]
     }
 
     pub(super) fn advance_seconds(&mut self, seconds: u64) {

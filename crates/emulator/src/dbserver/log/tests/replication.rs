@@ -74,7 +74,8 @@ fn s59_committed_entries_survive_an_election_and_others_are_overwritten() {
     group.converge();
     insert(&mut group, "a", 5);
     group.exchange_messages();
-    let committed: Vec<_> = group.at("a").persisted.from(0).cloned().collect();
+    let committed: Vec<_> = group.at("a").persisted.entries_from(0).cloned().collect();
+
     // These entries are never replicated.
     group.suspended = vec!["b", "c"];
     insert(&mut group, "a", 3);
@@ -87,9 +88,14 @@ fn s59_committed_entries_survive_an_election_and_others_are_overwritten() {
     group.suspended.clear();
     group.advance_seconds(1);
     group.converge();
-    let logs: Vec<_> = group.servers.values().map(|p| p.persisted.clone()).collect();
+
+    let logs: Vec<_> = group
+        .servers
+        .values()
+        .map(|participant| participant.persisted.clone())
+        .collect();
     assert!(logs.iter().all(|persisted| *persisted == logs[0]));
-    assert_eq!(logs[0].from(0).take(6).cloned().collect::<Vec<_>>(), committed);
+    assert_eq!(logs[0].entries_from(0).take(6).cloned().collect::<Vec<_>>(), committed);
     assert_eq!(logs[0].last(), TermIndex { term: 2, index: 9 });
 }
 
@@ -229,11 +235,11 @@ fn only_the_leader_of_the_term_is_followed_and_rejected_requests_are_retried() {
 
     // b does not know the term yet, or knows a later one.
     for wrong in [0, 2] {
-        let other = AppendEntries {
+        let other_term = AppendEntries {
             term: wrong,
             ..message.clone()
         };
-        assert_eq!(group.at("b").append(&other).result, AppendResult::NotFollowing);
+        assert_eq!(group.at("b").append(&other_term).result, AppendResult::NotFollowing);
     }
 
     let other_leader = AppendEntries {

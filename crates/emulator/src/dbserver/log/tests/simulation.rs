@@ -109,6 +109,13 @@ fn replay(log: &mut PersistentState, record: &Option<Vec<LogChange>>) {
     }
 }
 
+/// The last indices of a term that a server has ever written and ever synced.
+#[derive(Clone, Copy, Default)]
+struct StoredIndices {
+    written: u64,
+    synced: u64,
+}
+
 #[derive(Default)]
 struct Server {
     participant: Option<Participant>,
@@ -118,8 +125,8 @@ struct Server {
     backlog: Vec<Packet>,
     /// Number of the report that the agency has not received yet.
     pending_report: Option<u64>,
-    /// For each term, the last entries that were ever written and ever synced.
-    stored: BTreeMap<u64, (u64, u64)>,
+    /// By term.
+    stored: BTreeMap<u64, StoredIndices>,
     /// Term and commit index that were checked last.
     checked: (u64, u64),
 }
@@ -131,6 +138,7 @@ struct Simulation {
     random: StdRng,
     start: Instant,
     now_ms: u64,
+    /// By time of arrival, then in the order of scheduling.
     packets: BTreeMap<(u64, u64), Packet>,
     packet_count: u64,
     servers: BTreeMap<ServerId, Server>,
@@ -162,16 +170,18 @@ fn target(wait_for_sync: bool) -> serde_json::Value {
     })
 }
 
+/// An object with the same value for each server.
+fn for_all_servers(value: &serde_json::Value) -> serde_json::Value {
+    SERVERS.iter().map(|id| ((*id).to_owned(), value.clone())).collect()
+}
+
 impl Simulation {
     fn new(seed: u64) -> Self {
         let always_syncs = seed % 2 == 1;
-        let all = |value: serde_json::Value| -> serde_json::Value {
-            SERVERS.iter().map(|id| ((*id).to_owned(), value.clone())).collect()
-        };
         let tree = json!({"arango": {
-            "Plan": {"Version": 1, "DBServers": all(json!("none"))},
-            "Current": {"Version": 1, "ServersKnown": all(json!({"rebootId": 1}))},
-            "Supervision": {"Health": all(json!({"Status": "GOOD"}))},
+            "Plan": {"Version": 1, "DBServers": for_all_servers(&json!("none"))},
+            "Current": {"Version": 1, "ServersKnown": for_all_servers(&json!({"rebootId": 1}))},
+            "Supervision": {"Health": for_all_servers(&json!({"Status": "GOOD"}))},
             "Target": {"ReplicatedLogs": {DATABASE: {LOG: target(always_syncs)}}},
         }});
 
@@ -218,6 +228,10 @@ impl Simulation {
 
     fn plan(&mut self) -> Option<LogPlan> {
         self.tree().read(&paths::plan_log(DATABASE, LOG)).unwrap()
+    }
+
+    fn last_committed_index(&self) -> u64 {
+        self.committed.last_key_value().map_or(0, |(index, _)| *index)
     }
 
     /// Returns whether all committed entries are on the disks of their quorums (`assumedWaitForSync`).
@@ -281,7 +295,7 @@ impl Simulation {
         match &mut server.participant {
             Some(running) if !running.must_restart(&me, plan) => running.configure(plan, now),
             old => {
-                let commit_index = old.as_ref().map_or(0, |it| it.commit_index);
+                let commit_index = old.as_ref().map_or(0, |participant| participant.commit_index);
                 let log = server.disk.written.clone();
                 *old = Some(Participant::start(me, plan, log, commit_index, now));
             }
@@ -326,7 +340,7 @@ impl Simulation {
         };
 
         let (changes, sync) = participant.take_changes();
-        let copies = |disk: &Disk| self.committed.values().filter(|it| disk.has(it)).count();
+        let copies = |disk: &Disk| self.committed.values().filter(|entry| disk.has(entry)).count();
         let before = copies(&server.disk);
         server.disk.write(Some(changes), sync);
         assert!(copies(&server.disk) >= before, "{id} removes committed entries");
@@ -334,9 +348,10 @@ impl Simulation {
 
         let (written, synced) = (server.disk.written.last(), server.disk.synced.last());
         let stored = server.stored.entry(written.term).or_default();
-        stored.0 = stored.0.max(written.index);
+        stored.written = stored.written.max(written.index);
         let stored = server.stored.entry(synced.term).or_default();
-        stored.1 = stored.1.max(synced.index);
+        stored.synced = stored.synced.max(synced.index);
+
         participant.start_state_machine();
         let due = participant.followers_due(now);
         let messages = due.into_iter().filter_map(|to| {
@@ -381,13 +396,18 @@ impl Simulation {
         }
 
         let config = &leader.active.config;
-        let is_synced = config.config.wait_for_sync && leader.committed.as_ref().is_some_and(|it| it.config == *config);
+        let is_synced = config.config.wait_for_sync
+            && leader
+                .committed
+                .as_ref()
+                .is_some_and(|committed| committed.config == *config);
         let has_stored = |id: &ServerId| {
-            let (written, synced) = self.servers[id].stored.get(&term).copied().unwrap_or_default();
+            let StoredIndices { written, synced } = self.servers[id].stored.get(&term).copied().unwrap_or_default();
             index <= if is_synced { synced } else { written }
         };
-        let mut counted = config.participants.iter().filter(|(_, flags)| flags.allowed_in_quorum);
-        let quorum = counted.by_ref().filter(|(id, _)| has_stored(id)).count() as u64;
+
+        let counted = config.participants.iter().filter(|(_, flags)| flags.allowed_in_quorum);
+        let quorum = counted.filter(|(id, _)| has_stored(id)).count() as u64;
         assert!(
             quorum >= config.config.effective_write_concern,
             "{index} lacks its quorum"
@@ -406,7 +426,7 @@ impl Simulation {
         }
 
         let is_newest = self.leaders.last_key_value().is_some_and(|(newest, _)| *newest == term);
-        let last = self.committed.last_key_value().map_or(0, |(last, _)| *last);
+        let last = self.last_committed_index();
         assert!(
             !is_newest || last <= index,
             "the leader lacks committed entries up to {last}"
@@ -510,7 +530,7 @@ impl Simulation {
     /// Runs a round of the supervision. Suspended servers become FAILED, which increments their reboot
     /// ids.
     ///
-    /// Without `waitForSync`, none becomes FAILED during an election: by §4.6 of the cluster model, a
+    /// Without `waitForSync`, none becomes FAILED during an election: by cluster-model.md §4.6, a
     /// FAILED server that has confirmed the term counts as attending. The others could then elect a
     /// leader that lacks an entry which only the FAILED server has.
     fn supervise(&mut self) {
@@ -596,7 +616,7 @@ impl Simulation {
 
     fn step(&mut self) {
         self.now_ms += self.random.random_range(1..10);
-        while let Some(entry) = self.packets.first_entry().filter(|it| it.key().0 <= self.now_ms) {
+        while let Some(entry) = self.packets.first_entry().filter(|entry| entry.key().0 <= self.now_ms) {
             let packet = entry.remove();
             self.deliver(packet);
         }
@@ -626,16 +646,12 @@ impl Simulation {
         }
 
         self.server(&absent).suspended = true;
-        let before = self.committed.last_key_value().map_or(0, |(last, _)| *last);
+        let before = self.last_committed_index();
         for _ in 0..800 {
             self.step();
             let id = self.any_server();
             self.insert(&id);
-            if self
-                .committed
-                .last_key_value()
-                .is_some_and(|(last, _)| *last > before + 5)
-            {
+            if self.last_committed_index() > before + 5 {
                 return;
             }
         }
@@ -685,25 +701,31 @@ impl Simulation {
         let Some(participants) = participants.collect::<Option<Vec<_>>>() else {
             return false;
         };
-        let has_leader = participants.iter().any(|it| it.commit_state().is_some());
-        let dropped = participants
+
+        let has_leader = participants
             .iter()
-            .map(|it| it.persisted.last_compacted().index)
+            .any(|participant| participant.commit_state().is_some());
+        let all_committed = participants
+            .iter()
+            .all(|participant| participant.commit_index == participant.persisted.last().index);
+
+        // participants compact independently, so only the entries that all still have are compared
+        let compacted = participants
+            .iter()
+            .map(|participant| participant.persisted.last_compacted().index)
             .max()
             .unwrap_or(0);
-        let logs: BTreeSet<_> = participants
-            .iter()
-            .map(|it| {
-                let entries = it.persisted.from(dropped + 1).map(|entry| entry.term_index());
-                (
-                    it.term,
-                    it.commit_index,
-                    it.persisted.last(),
-                    entries.collect::<Vec<_>>(),
-                )
-            })
-            .collect();
-        has_leader && logs.len() == 1 && logs.iter().all(|log| log.1 == log.2.index)
+        let mut logs = BTreeSet::new();
+        for participant in &participants {
+            let log = &participant.persisted;
+            let entries: Vec<_> = log
+                .entries_from(compacted + 1)
+                .map(|entry| entry.term_index())
+                .collect();
+            logs.insert((participant.term, log.last(), entries));
+        }
+
+        has_leader && all_committed && logs.len() == 1
     }
 }
 

@@ -54,7 +54,7 @@ impl Cluster {
     }
 
     /// Creates a collection in the Target, but not in its group.
-    pub(super) fn request_collection(&mut self, group: u64, id: &str, more: Json) {
+    pub(super) fn request_collection(&mut self, group: u64, id: &str, overrides: Json) {
         let mut collection = json!({
             "groupId": group, "id": id, "name": format!("c{id}"), "type": 2, "schema": null,
             "indexes": [{"id": "0", "type": "primary", "fields": ["_key"]}], "shardKeys": ["_key"],
@@ -62,7 +62,7 @@ impl Cluster {
         collection
             .as_object_mut()
             .unwrap()
-            .extend(more.as_object().unwrap().clone());
+            .extend(overrides.as_object().unwrap().clone());
         self.agency
             .set(&format!("/arango/Target/Collections/shop/{id}"), collection);
     }
@@ -92,9 +92,10 @@ impl Cluster {
                 return;
             }
         }
-        panic!("it never ends: {:?}", self.agency.memory.written.last());
+        panic!("the cluster does not settle: {:?}", self.agency.memory.written.last());
     }
 
+    /// Plays the supervision of logs: Plan and Current follow the Target at once.
     pub(super) fn converge_logs(&mut self) {
         let health = HealthMap::read(&self.agency.tree());
         let requested = self.get("/arango/Target/ReplicatedLogs/shop");
@@ -105,32 +106,14 @@ impl Cluster {
                 "waitForSync": target["config"]["waitForSync"],
             });
             let plan = self.get(&path);
-            let mut term = plan["currentTerm"].clone();
-            let participants = target["participants"].as_object().unwrap();
-            let is_leader = |server: &Json| {
-                let server = server.as_str().unwrap_or_default();
-                participants.contains_key(server) && health.is_ok(server)
-            };
-            if !is_leader(&term["leader"]["serverId"]) || is_leader(&target["leader"]) {
-                let first = || participants.keys().find(|server| health.is_ok(server));
-                let requested = target["leader"].as_str().filter(|_| is_leader(&target["leader"]));
-                let leader = requested.or_else(|| first().map(String::as_str));
-                if leader != term["leader"]["serverId"].as_str() {
-                    let number = term["term"].as_u64().unwrap_or(0) + 1;
-                    let leader = leader.map(|l| json!({"serverId": l, "rebootId": 1}));
-                    term = json!({"term": number});
-                    if let Some(leader) = leader {
-                        term["leader"] = leader;
-                    }
-                }
-            }
+            let term = next_term(&plan["currentTerm"], &target, &health);
             let generation = plan["participantsConfig"]["generation"].as_u64().unwrap_or(1);
             self.put(
                 &path,
                 json!({
                     "id": target["id"], "owner": "target", "currentTerm": term,
                     "participantsConfig": {
-                        "generation": generation, "config": config, "participants": participants,
+                        "generation": generation, "config": config, "participants": target["participants"],
                     },
                     "properties": target["properties"],
                 }),
@@ -151,18 +134,14 @@ impl Cluster {
         }
     }
 
+    /// Plays the DB-servers: reports all planned shards with their indexes built.
     pub(super) fn report_shards(&mut self) {
         for (id, collection) in members(&self.get("/arango/Plan/Collections/shop")) {
-            let indexes: Vec<Json> = collection["indexes"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .map(|index| {
-                    let mut index = index.clone();
-                    index.as_object_mut().unwrap().remove("isBuilding");
-                    index
-                })
-                .collect();
+            let mut indexes = collection["indexes"].as_array().cloned().unwrap_or_default();
+            for index in &mut indexes {
+                index.as_object_mut().unwrap().remove("isBuilding");
+            }
+
             for (shard, servers) in members(&collection["shards"]) {
                 self.put(
                     &format!("/arango/Current/Collections/shop/{id}/{shard}"),
@@ -232,6 +211,26 @@ impl Cluster {
         let shards = plan["shardsR2"].as_array().cloned().unwrap_or_default();
         shards.iter().map(|shard| shard.as_str().unwrap().to_owned()).collect()
     }
+}
+
+/// The term of a log with a healthy leader: the requested one, or else the current one, or else any participant.
+fn next_term(term: &Json, target: &Json, health: &HealthMap) -> Json {
+    let participants = target["participants"].as_object().unwrap();
+    let current = term["leader"]["serverId"].as_str();
+    let leader = [target["leader"].as_str(), current]
+        .into_iter()
+        .flatten()
+        .chain(participants.keys().map(String::as_str))
+        .find(|server| participants.contains_key(*server) && health.is_ok(server));
+    if leader == current {
+        return term.clone();
+    }
+
+    let mut next = json!({"term": term["term"].as_u64().unwrap_or(0) + 1});
+    if let Some(leader) = leader {
+        next["leader"] = json!({"serverId": leader, "rebootId": 1});
+    }
+    next
 }
 
 /// Returns the members of an object.

@@ -36,9 +36,13 @@ fn an_invalid_group_is_skipped_and_the_others_go_on() {
         let mut cluster = shop();
         cluster.agency.set(&format!("/arango/{path}"), value);
         let before = cluster.agency.tree();
-        let part = |tree: &agencysh_model::Tree| tree.get("/arango/Plan").cloned();
         cluster.round();
-        assert_eq!(part(&cluster.agency.tree()), part(&before), "{path}");
+        assert_eq!(
+            cluster.agency.tree().get("/arango/Plan"),
+            before.get("/arango/Plan"),
+            "{path}"
+        );
+
         cluster.request_group(11, 2, &["21"], mutable(3));
         cluster.settle();
         assert_eq!(cluster.target_version(11), json!(2), "{path}");
@@ -141,23 +145,20 @@ fn invalid_databases_and_empty_keys_are_ignored() {
         "id": 1, "leader": "", "version": 1, "collections": {"": {}},
         "attributes": {"mutable": mutable(1), "immutable": {"numberOfShards": 1}},
     });
-    cluster.agency.set("/arango/Target/CollectionGroups/", {
-        let mut groups = cluster.get("/arango/Target/CollectionGroups");
-        groups[""] = json!({"1": group});
-        groups["odd"] = json!({"": group, "x": 1, "1": group});
-        groups["text"] = json!("x");
-        groups
-    });
+    let mut groups = cluster.get("/arango/Target/CollectionGroups");
+    groups[""] = json!({"1": group});
+    groups["odd"] = json!({"": group, "x": 1, "1": group});
+    groups["text"] = json!("x");
+    cluster.agency.set("/arango/Target/CollectionGroups/", groups);
+
     // A collection with an empty id is in Plan and not in Target.
-    let planned = cluster.get("/arango/Plan/CollectionGroups/shop/10/collections");
-    let mut odd = planned.clone();
-    odd[""] = json!({});
-    cluster
-        .agency
-        .set("/arango/Plan/CollectionGroups/shop/10/collections", odd);
+    let path = "/arango/Plan/CollectionGroups/shop/10/collections";
+    let mut planned = cluster.get(path);
+    planned[""] = json!({});
+    cluster.agency.set(path, planned);
     while cluster.round() > 0 {}
-    let left = cluster.get("/arango/Plan/CollectionGroups/shop/10/collections");
-    assert_eq!(members(&left).len(), 2);
+
+    assert_eq!(members(&cluster.get(path)).len(), 2);
     assert_eq!(members(&cluster.get("/arango/Plan/Collections/shop")).len(), 2);
     assert_eq!(cluster.target_version(10), json!(1));
 }

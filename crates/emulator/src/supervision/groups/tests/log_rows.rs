@@ -25,21 +25,23 @@ impl LogChange {
         }
 
         assert_eq!(after.version, before.version.map(|version| version + 1));
-        let missing = |here: &LogTarget, there: &LogTarget| {
-            let mut missing = here
-                .participants
-                .keys()
-                .filter(|id| !there.participants.contains_key(*id));
-            missing.next().cloned()
-        };
-        if let Some(added) = missing(&after, &before) {
+        if let Some(added) = participant_only_in(&after, &before) {
             return Self::AddParticipant(added);
         }
-        let server = missing(&before, &after).expect("something changes");
+
+        let server = participant_only_in(&before, &after).expect("something changes");
         let is_leader = before.leader.as_ref() == Some(&server);
         assert_eq!(after.leader, before.leader.filter(|_| !is_leader));
         Self::RemoveParticipant { server, is_leader }
     }
+}
+
+/// A participant of `log` that `other` does not have.
+fn participant_only_in(log: &LogTarget, other: &LogTarget) -> Option<ServerId> {
+    log.participants
+        .keys()
+        .find(|id| !other.participants.contains_key(*id))
+        .cloned()
 }
 
 /// Decides about the first log after the attributes of the group were changed in Target and Plan, and after more edits.
@@ -75,25 +77,35 @@ fn config(write_concern: u64, soft_write_concern: u64, wait_for_sync: bool) -> J
     })
 }
 
+/// Mutable attributes of a group.
+fn attributes(write_concern: u64, replication_factor: u64, wait_for_sync: bool) -> Json {
+    json!({"writeConcern": write_concern, "replicationFactor": replication_factor, "waitForSync": wait_for_sync})
+}
+
+fn addition(server: &str) -> LogChange {
+    LogChange::AddParticipant(server.into())
+}
+
+fn removal(server: &str, is_leader: bool) -> LogChange {
+    LogChange::RemoveParticipant {
+        server: server.into(),
+        is_leader,
+    }
+}
+
 #[test]
 fn c6_4_row_4_logs_get_the_configuration_of_the_group() {
-    let requested = |write_concern: u64, replication_factor: u64, wait_for_sync: bool| {
-        json!({
-            "writeConcern": write_concern, "replicationFactor": replication_factor,
-            "waitForSync": wait_for_sync,
-        })
-    };
     for (mutable, names, expected) in [
-        (requested(2, 2, false), &ABC[..], Some(config(2, 2, false))),
-        (requested(1, 2, true), &ABC, Some(config(1, 2, true))),
-        (requested(1, 3, false), &ABC, Some(config(1, 3, false))),
-        (requested(1, 2, false), &ABC, None),
+        (attributes(2, 2, false), &ABC[..], Some(config(2, 2, false))),
+        (attributes(1, 2, true), &ABC, Some(config(1, 2, true))),
+        (attributes(1, 3, false), &ABC, Some(config(1, 3, false))),
+        (attributes(1, 2, false), &ABC, None),
         (
-            requested(1, 0, false),
+            attributes(1, 0, false),
             &["a", "b", "c", "!d"],
             Some(config(3, 4, false)),
         ),
-        (requested(9, 0, false), &ABC, Some(config(2, 3, false))),
+        (attributes(9, 0, false), &ABC, Some(config(2, 3, false))),
     ] {
         let change = change(&mutable, &[], names, 1);
         let config = match change {
@@ -108,14 +120,8 @@ fn c6_4_row_4_logs_get_the_configuration_of_the_group() {
 #[test]
 fn c6_4_row_5_a_server_that_is_not_known_leaves_the_log() {
     let removed = |names: &[&str]| change(&mutable(2), &[], names, 1);
-    let removal = |server: &str, is_leader| {
-        Some(LogChange::RemoveParticipant {
-            server: server.into(),
-            is_leader,
-        })
-    };
-    assert_eq!(removed(&["a", "c", "d"]), removal("b", false));
-    assert_eq!(removed(&["b", "c", "d"]), removal("a", true));
+    assert_eq!(removed(&["a", "c", "d"]), Some(removal("b", false)));
+    assert_eq!(removed(&["b", "c", "d"]), Some(removal("a", true)));
     assert_eq!(removed(&["a", "!b", "c", "d"]), None, "it failed, but is known");
 }
 
@@ -123,16 +129,16 @@ fn c6_4_row_5_a_server_that_is_not_known_leaves_the_log() {
 fn c6_4_row_6_a_log_with_too_few_participants_gets_one_more() {
     let logs_want_3 = [(&*format!("{LOG}/config"), config(1, 3, false))];
     let added = |names: &[&str], seed| change(&mutable(3), &logs_want_3, names, seed);
-    let one = |server: &str| Some(LogChange::AddParticipant(server.into()));
+
     for (names, expected) in [
-        (&["a", "b", "c"][..], one("c")),
-        (&["a", "b", "!c", "d"], one("d")),
-        (&["a", "b", "-c", "d"], one("d")),
-        (&["a", "b", "-c"], one("c")),
+        (&["a", "b", "c"][..], Some("c")),
+        (&["a", "b", "!c", "d"], Some("d")),
+        (&["a", "b", "-c", "d"], Some("d")),
+        (&["a", "b", "-c"], Some("c")),
         (&["a", "b", "!c"], None),
-        (&["!a", "!b", "c"], one("c")),
+        (&["!a", "!b", "c"], Some("c")),
     ] {
-        assert_eq!(added(names, 1), expected, "{names:?}");
+        assert_eq!(added(names, 1), expected.map(addition), "{names:?}");
     }
 
     let chosen: BTreeSet<_> = (0..50)
@@ -141,7 +147,7 @@ fn c6_4_row_6_a_log_with_too_few_participants_gets_one_more() {
     assert_eq!(chosen.len(), 2, "one by chance");
 
     let satellite = [(&*format!("{LOG}/config"), config(2, 3, false))];
-    assert_eq!(change(&mutable(0), &satellite, &ABC, 1), one("c"));
+    assert_eq!(change(&mutable(0), &satellite, &ABC, 1), Some(addition("c")));
 }
 
 #[test]
@@ -187,9 +193,5 @@ fn c6_4_row_7_a_log_with_too_many_participants_loses_the_one_that_is_missed_leas
         (&*format!("{LOG}/config"), config(1, 1, false)),
         (&*format!("{LOG}/leader"), json!("b")),
     ];
-    let removal = LogChange::RemoveParticipant {
-        server: "a".into(),
-        is_leader: false,
-    };
-    assert_eq!(change(&mutable(1), &logs_want_1, &ABC, 1), Some(removal));
+    assert_eq!(change(&mutable(1), &logs_want_1, &ABC, 1), Some(removal("a", false)));
 }

@@ -56,6 +56,7 @@ fn contested_round(cluster: &mut Cluster, foreign_write: Transaction) -> bool {
     };
 
     state.supervise(&mut round, ids).unwrap();
+    // the foreign write is among the written transactions
     cluster.agency.memory.written.len() > before + 1
 }
 
@@ -96,9 +97,10 @@ fn a_group_that_changes_during_a_round_is_checked_again() {
             cluster.request_group(10, 2, &[], mutable(2));
         }),
     ];
-    for (name, want) in requested {
+
+    for (name, edit) in requested {
         let mut cluster = shop();
-        want(&mut cluster);
+        edit(&mut cluster);
         let newer = Transaction::new().set(format!("{group}/version"), 3);
         assert!(!contested_round(&mut cluster, newer), "{name}");
         assert!(cluster.round() > 0, "{name}");

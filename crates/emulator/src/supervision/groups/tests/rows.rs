@@ -39,7 +39,7 @@ fn c6_4_row_1_a_group_without_collections_is_removed() {
 
 #[test]
 fn c6_4_row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
-    for (names, replication_factor, shards, copies) in [
+    for (names, replication_factor, shards, replicas) in [
         (&["a", "b", "c"][..], 2, 6, 2),
         (&["a", "b", "c", "!d"], 2, 3, 2),
         (&["a", "b", "!c"], 3, 4, 2),
@@ -72,7 +72,7 @@ fn c6_4_row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
         let (mut leader_counts, mut participant_counts) = (BTreeMap::new(), BTreeMap::new());
 
         for log in &logs {
-            assert_eq!((log.version, log.participants.len()), (Some(1), copies), "{names:?}");
+            assert_eq!((log.version, log.participants.len()), (Some(1), replicas), "{names:?}");
             let leader = log.leader.clone().unwrap();
             assert!(log.participants.contains_key(&leader));
             *leader_counts.entry(leader).or_insert(0_usize) += 1;
@@ -209,12 +209,11 @@ fn c6_4_row_9_a_new_index_is_being_built_until_all_shards_have_it() {
     let requested = ("Target/Collections/shop/20/indexes", json!([{"id": "0"}, {"id": "7"}]));
     let building = json!([{"id": "0"}, {"id": "7", "isBuilding": true}]);
     let planned = ("Plan/Collections/shop/20/indexes", building.clone());
-    let has = |shard: &str, indexes: Json| (format!("Current/Collections/shop/20/{shard}/indexes"), indexes);
-    let here = has("s1", json!([{"id": "0"}, {"id": "7"}]));
-    let here = (&*here.0, here.1);
-    let there = has("s2", json!([{"id": "7"}]));
-    let there = (&*there.0, there.1);
-    let failed = (there.0, json!([{"id": "7", "error": true}]));
+    let first_shard = "Current/Collections/shop/20/s1/indexes";
+    let second_shard = "Current/Collections/shop/20/s2/indexes";
+    let first_built = (first_shard, json!([{"id": "0"}, {"id": "7"}]));
+    let second_built = (second_shard, json!([{"id": "7"}]));
+    let failed = (second_shard, json!([{"id": "7", "error": true}]));
     let complete = json!([{"id": "0"}, {"id": "7"}]);
     let dropped = ("Target/Collections/shop/20/indexes", json!([{"id": "0"}]));
 
@@ -222,17 +221,17 @@ fn c6_4_row_9_a_new_index_is_being_built_until_all_shards_have_it() {
         ("new", vec![requested.clone()], Some(building)),
         (
             "half built",
-            vec![requested.clone(), planned.clone(), here.clone()],
+            vec![requested.clone(), planned.clone(), first_built.clone()],
             None,
         ),
         (
             "failed",
-            vec![requested.clone(), planned.clone(), here.clone(), failed],
+            vec![requested.clone(), planned.clone(), first_built.clone(), failed],
             None,
         ),
         (
             "built",
-            vec![requested.clone(), planned.clone(), here, there],
+            vec![requested.clone(), planned.clone(), first_built, second_built],
             Some(complete),
         ),
         ("dropped", vec![dropped, planned], Some(json!([{"id": "0"}]))),
@@ -258,6 +257,12 @@ fn c6_4_row_9_a_new_index_is_being_built_until_all_shards_have_it() {
     }
 }
 
+/// An edit that makes a server the leader of log 1.
+fn led_by(server: &str) -> (&'static str, Json) {
+    let term = json!({"term": 2, "leader": {"serverId": server, "rebootId": 1}});
+    ("Plan/ReplicatedLogs/shop/1/currentTerm", term)
+}
+
 #[test]
 fn c6_4_row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_in_order() {
     let log = "Plan/ReplicatedLogs/shop/1";
@@ -265,14 +270,11 @@ fn c6_4_row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_i
         "Plan/ReplicatedLogs/shop/1/participantsConfig/participants",
         json!({"d": {}, "a": {}, "b": {}}),
     );
-    let leader = |server: &str| {
-        let leader = json!({"term": 2, "leader": {"serverId": server, "rebootId": 1}});
-        ("Plan/ReplicatedLogs/shop/1/currentTerm", leader)
-    };
+
     for (edits, expected) in [
-        (vec![leader("b")], json!(["b", "a"])),
+        (vec![led_by("b")], json!(["b", "a"])),
         (vec![all.clone()], json!(["a", "b", "d"])),
-        (vec![all.clone(), leader("d")], json!(["d", "a", "b"])),
+        (vec![all.clone(), led_by("d")], json!(["d", "a", "b"])),
         (
             vec![all, (&*format!("{log}/currentTerm"), json!({"term": 2}))],
             json!(["a", "b", "d"]),
@@ -283,10 +285,10 @@ fn c6_4_row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_i
         };
         let shards = changes.iter().map(|(id, [_, after])| (id, &after.shards));
         let shards = json!(shards.collect::<BTreeMap<_, _>>());
-        let other = json!(["b", "c"]);
+        let unchanged = json!(["b", "c"]);
         assert_eq!(
             shards,
-            json!({"20": {"s1": expected, "s2": other}, "21": {"s3": expected, "s4": other}})
+            json!({"20": {"s1": expected, "s2": unchanged}, "21": {"s3": expected, "s4": unchanged}})
         );
     }
 

@@ -7,46 +7,54 @@ use serde_json::{Value as Json, json};
 
 use super::cluster::mutable;
 use crate::supervision::groups::action::GroupAction;
-use crate::supervision::groups::decision::{ClusterServers, decide};
+use crate::supervision::groups::decision::decide;
 use crate::supervision::groups::group::Group;
+use crate::supervision::groups::servers::ClusterServers;
 use crate::supervision::round::{HealthMap, IdPool, ServerHealth};
+
+pub(super) const ABC: [&str; 3] = ["a", "b", "c"];
+
+pub(super) const GROUP: &str = "CollectionGroups/shop/19";
+
+fn collection(id: &str) -> Json {
+    json!({
+        "groupId": 19, "id": id, "name": format!("c{id}"), "type": 2, "schema": null,
+        "indexes": [{"id": "0"}],
+    })
+}
+
+fn planned_collection(id: &str, shards: [&str; 2]) -> Json {
+    let mut planned = collection(id);
+    planned["shardsR2"] = json!(shards);
+    planned["shards"] = json!({shards[0]: ["a", "b"], shards[1]: ["b", "c"]});
+    planned
+}
+
+fn log(id: u64, leader: &str, follower: &str) -> Json {
+    json!({
+        "id": id, "version": 1, "leader": leader, "participants": {leader: {}, follower: {}},
+        "config": {"writeConcern": 1, "softWriteConcern": 2, "waitForSync": false},
+        "properties": {"implementation": {"type": "document"}},
+    })
+}
+
+fn planned_log(id: u64, leader: &str, follower: &str) -> Json {
+    json!({
+        "id": id, "owner": "target",
+        "currentTerm": {"term": 1, "leader": {"serverId": leader, "rebootId": 1}},
+        "participantsConfig": {
+            "generation": 1, "config": {"effectiveWriteConcern": 1, "waitForSync": false},
+            "participants": {leader: {}, follower: {}},
+        },
+        "properties": {"implementation": {"type": "document"}},
+    })
+}
 
 /// A converged group of two collections and two logs.
 pub(super) fn converged() -> Json {
     let attributes = json!({"mutable": mutable(2), "immutable": {"numberOfShards": 2}});
     let members = json!({"20": {}, "21": {}});
-    let collection = |id: &str| {
-        json!({
-            "groupId": 19, "id": id, "name": format!("c{id}"), "type": 2, "schema": null,
-            "indexes": [{"id": "0"}],
-        })
-    };
-    let planned = |id: &str, shards: [&str; 2]| {
-        let mut planned = collection(id);
-        planned["shardsR2"] = json!(shards);
-        planned["shards"] = json!({shards[0]: ["a", "b"], shards[1]: ["b", "c"]});
-        planned
-    };
     let reported = json!({"servers": ["a", "b"], "indexes": [{"id": "0"}]});
-    let properties = json!({"implementation": {"type": "document"}});
-    let log = |id: u64, leader: &str, follower: &str| {
-        json!({
-            "id": id, "version": 1, "leader": leader, "participants": {leader: {}, follower: {}},
-            "config": {"writeConcern": 1, "softWriteConcern": 2, "waitForSync": false},
-            "properties": properties,
-        })
-    };
-    let plan = |id: u64, leader: &str, follower: &str| {
-        json!({
-            "id": id, "owner": "target",
-            "currentTerm": {"term": 1, "leader": {"serverId": leader, "rebootId": 1}},
-            "participantsConfig": {
-                "generation": 1, "config": {"effectiveWriteConcern": 1, "waitForSync": false},
-                "participants": {leader: {}, follower: {}},
-            },
-            "properties": properties,
-        })
-    };
     let reached = json!({"supervision": {"targetVersion": 1}});
 
     json!({
@@ -64,9 +72,9 @@ pub(super) fn converged() -> Json {
                 "shardSheaves": [{"replicatedLog": 1}, {"replicatedLog": 2}],
             }}},
             "Collections": {"shop": {
-                "20": planned("20", ["s1", "s2"]), "21": planned("21", ["s3", "s4"]),
+                "20": planned_collection("20", ["s1", "s2"]), "21": planned_collection("21", ["s3", "s4"]),
             }},
-            "ReplicatedLogs": {"shop": {"1": plan(1, "a", "b"), "2": plan(2, "b", "c")}},
+            "ReplicatedLogs": {"shop": {"1": planned_log(1, "a", "b"), "2": planned_log(2, "b", "c")}},
         },
         "Current": {
             "CollectionGroups": {"shop": {"19": reached}},
@@ -77,8 +85,6 @@ pub(super) fn converged() -> Json {
         },
     })
 }
-
-pub(super) const GROUP: &str = "CollectionGroups/shop/19";
 
 /// Sets a value; `null` deletes the path.
 pub(super) fn edit(tree: &mut Json, path: &str, value: Json) {
@@ -100,21 +106,22 @@ pub(super) fn edit(tree: &mut Json, path: &str, value: Json) {
     }
 }
 
+fn server_id(name: &str) -> ServerId {
+    name.trim_start_matches(['!', '-']).into()
+}
+
 /// Creates servers: `!` before a name marks a failed one, `-` one that was cleaned out.
 pub(super) fn servers(names: &[&str]) -> ClusterServers {
-    let name = |name: &&str| ServerId::from(name.trim_start_matches(['!', '-']));
-    let members = names.iter().map(|server| {
-        (
-            name(server),
-            ServerHealth {
-                reboot_id: 1,
-                ok: !server.starts_with('!'),
-            },
-        )
+    let health = names.iter().map(|name| {
+        let ok = !name.starts_with('!');
+        (server_id(name), ServerHealth { reboot_id: 1, ok })
     });
-    let health = HealthMap(members.collect());
-    let cleaned = names.iter().filter(|name| name.starts_with('-')).map(name).collect();
-    ClusterServers { health, cleaned }
+    let cleaned = names.iter().copied().filter(|name| name.starts_with('-'));
+
+    ClusterServers {
+        health: HealthMap(health.collect()),
+        cleaned: cleaned.map(server_id).collect(),
+    }
 }
 
 /// Decides about the group in a tree.
@@ -139,5 +146,3 @@ pub(super) fn decided(edits: &[(&str, Json)], names: &[&str]) -> Option<GroupAct
     }
     seeded(&tree, names, 1)
 }
-
-pub(super) const ABC: [&str; 3] = ["a", "b", "c"];

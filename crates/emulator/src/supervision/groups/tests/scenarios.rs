@@ -18,6 +18,25 @@ fn version(cluster: &Cluster, name: &str) -> u64 {
     cluster.get(&format!("/arango/{name}/Version")).as_u64().unwrap()
 }
 
+fn versions(cluster: &Cluster) -> [u64; 3] {
+    ["Plan", "Current", "Target"].map(|name| version(cluster, name))
+}
+
+/// The planned servers of a shard of collection 20. Checks that Current has the same.
+fn shard_servers(cluster: &Cluster, shard: &str) -> Json {
+    let planned = cluster.get(&format!("/arango/Plan/Collections/shop/20/shards/{shard}"));
+    let current = cluster.get(&format!("/arango/Current/Collections/shop/20/{shard}/servers"));
+    assert_eq!(current, planned);
+    planned
+}
+
+/// The planned servers of each shard of a collection.
+fn distribution(cluster: &Cluster, collection: &str) -> Vec<Json> {
+    let planned = cluster.get(&format!("/arango/Plan/Collections/shop/{collection}/shards"));
+    let shards = cluster.shards(collection);
+    shards.iter().map(|shard| planned[shard].clone()).collect()
+}
+
 #[test]
 fn s52_a_group_with_3_shards_gets_3_logs_and_converges() {
     let cluster = shop(&["a", "b", "c"], 2);
@@ -52,7 +71,7 @@ fn c1_7_making_and_removing_a_group_bumps_no_version() {
     let mut cluster = Cluster::new(&["a", "b"]);
     cluster.request_collection(10, "20", json!({}));
     cluster.request_group(10, 1, &["20"], mutable(2));
-    let versions = |cluster: &Cluster| ["Plan", "Current", "Target"].map(|name| version(cluster, name));
+
     let before = versions(&cluster);
     cluster.settle();
     assert_eq!((versions(&cluster), cluster.target_version(10)), (before, json!(1)));
@@ -143,20 +162,15 @@ fn s53_the_shards_of_a_collection_follow_the_leader_of_their_log() {
     let mut cluster = shop(&["a", "b", "c"], 3);
     let log = cluster.logs(10)[1];
     let shard = cluster.shards("20")[1].clone();
-    let servers = |cluster: &Cluster| {
-        let planned = cluster.get(&format!("/arango/Plan/Collections/shop/20/shards/{shard}"));
-        let current = format!("/arango/Current/Collections/shop/20/{shard}/servers");
-        assert_eq!(cluster.get(&current), planned);
-        planned
-    };
     let leader = cluster.log(log)["leader"].clone();
     let others: Vec<_> = ["a", "b", "c"].into_iter().filter(|server| *server != leader).collect();
-    assert_eq!(servers(&cluster), json!([leader, others[0], others[1]]));
+    assert_eq!(shard_servers(&cluster, &shard), json!([leader, others[0], others[1]]));
+
     let health = format!("/arango/Supervision/Health/{}/Status", leader.as_str().unwrap());
     let before = version(&cluster, "Plan");
     cluster.agency.set(&health, json!("FAILED"));
     cluster.settle();
-    let moved = servers(&cluster);
+    let moved = shard_servers(&cluster, &shard);
     assert_eq!(moved[0], json!(others[0]));
     assert!(version(&cluster, "Plan") > before);
     assert_eq!(cluster.participants(log).len(), 3, "one that failed is not replaced");
@@ -164,7 +178,7 @@ fn s53_the_shards_of_a_collection_follow_the_leader_of_their_log() {
     cluster.agency.set(&health, json!("GOOD"));
     cluster.settle();
     assert_eq!(
-        servers(&cluster),
+        shard_servers(&cluster, &shard),
         json!([leader, others[0], others[1]]),
         "it is the leader again"
     );
@@ -177,16 +191,16 @@ fn s54_logs_follow_the_replication_factor_of_their_group() {
         cluster.request_group(10, version, &["20"], mutable(replication_factor));
         cluster.settle();
         assert_eq!(cluster.target_version(10), json!(version));
-        let copies = usize::try_from(replication_factor.min(4)).unwrap();
+        let replicas = usize::try_from(replication_factor.min(4)).unwrap();
         for log in cluster.logs(10) {
             let target = cluster.log(log);
             assert_eq!(target["config"]["softWriteConcern"], json!(replication_factor));
-            assert_eq!(cluster.participants(log).len(), copies);
+            assert_eq!(cluster.participants(log).len(), replicas);
             let leader = target["leader"].as_str().unwrap().to_owned();
             assert!(cluster.participants(log).contains(&leader), "the leader stays");
         }
         for (_, servers) in members(&cluster.get("/arango/Plan/Collections/shop/20/shards")) {
-            assert_eq!(servers.as_array().unwrap().len(), copies);
+            assert_eq!(servers.as_array().unwrap().len(), replicas);
         }
     }
 }
@@ -227,15 +241,7 @@ fn s55_a_second_collection_has_the_same_logs_and_the_last_one_takes_them_along()
     let (first, second) = (cluster.shards("20"), cluster.shards("21"));
     assert_eq!((first.len(), second.len()), (3, 3));
     assert!(first.iter().all(|shard| !second.contains(shard)));
-    let servers = |cluster: &Cluster, id: &str| {
-        let planned = cluster.get(&format!("/arango/Plan/Collections/shop/{id}/shards"));
-        cluster
-            .shards(id)
-            .iter()
-            .map(|shard| planned[shard].clone())
-            .collect::<Vec<_>>()
-    };
-    assert_eq!(servers(&cluster, "20"), servers(&cluster, "21"));
+    assert_eq!(distribution(&cluster, "20"), distribution(&cluster, "21"));
 
     cluster.agency.delete("/arango/Target/Collections/shop/20");
     cluster.request_group(10, 3, &["21"], mutable(2));
@@ -333,7 +339,7 @@ fn s46_a_log_that_a_server_was_taken_out_of_is_refilled() {
 
 #[test]
 fn s49_a_server_that_was_removed_leaves_the_logs_of_groups_and_another_comes_if_there_is_one() {
-    for (servers, copies) in [(&["a", "b", "c", "d"][..], 3), (&["a", "b", "c"], 2)] {
+    for (servers, replicas) in [(&["a", "b", "c", "d"][..], 3), (&["a", "b", "c"], 2)] {
         let mut cluster = shop(servers, 3);
         cluster
             .agency
@@ -345,7 +351,7 @@ fn s49_a_server_that_was_removed_leaves_the_logs_of_groups_and_another_comes_if_
         cluster.settle();
         for log in cluster.logs(10) {
             let participants = cluster.participants(log);
-            assert_eq!(participants.len(), copies);
+            assert_eq!(participants.len(), replicas);
             assert!(!participants.contains(&"a".to_owned()));
             assert_ne!(cluster.log(log)["leader"], json!("a"));
         }
@@ -372,9 +378,11 @@ fn c6_4_an_index_is_being_built_until_all_shards_have_it() {
         .agency
         .set("/arango/Target/Collections/shop/20/indexes", json!([primary, index]));
     assert_eq!(cluster.round(), 1);
-    let planned = |cluster: &Cluster| cluster.get("/arango/Plan/Collections/shop/20/indexes");
+
+    let planned = "/arango/Plan/Collections/shop/20/indexes";
     let building = json!({"id": "7", "type": "persistent", "fields": ["x"], "isBuilding": true});
-    assert_eq!(planned(&cluster), json!([primary, building]));
+    assert_eq!(cluster.get(planned), json!([primary, building]));
+
     cluster.settle();
-    assert_eq!(planned(&cluster), json!([primary, index]));
+    assert_eq!(cluster.get(planned), json!([primary, index]));
 }

@@ -142,16 +142,17 @@ fn c7_4_a_follower_in_sync_replaces_a_failed_leader() {
     cluster.suspend("PRMR-a");
     cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
     let parent = cluster.jobs("failedServer")[0].1["jobId"].as_str().unwrap().to_owned();
-    let part = format!("{parent}-0");
-    assert_eq!((cluster.job(&parent).0, cluster.job(&part).0), ("Pending", "ToDo"));
+    let child = format!("{parent}-0");
+    assert_eq!((cluster.job(&parent).0, cluster.job(&child).0), ("Pending", "ToDo"));
+
     cluster.run(0.5);
-    let (state, job) = cluster.job(&part);
+    let (state, job) = cluster.job(&child);
     assert_eq!((state, &job["toServer"]), ("Pending", &json!("PRMR-b")));
     assert_eq!(
         (&job["type"], &job["addsFollower"]),
         (&json!("failedLeader"), &json!(true))
     );
-    assert_eq!(cluster.agency.get("/arango/Supervision/Shards/s6"), Some(json!(part)));
+    assert_eq!(cluster.agency.get("/arango/Supervision/Shards/s6"), Some(json!(child)));
     let servers = planned(&cluster, "s6");
     assert_eq!((&servers[0], &servers[1]), (&json!("PRMR-b"), &json!("PRMR-a")));
     assert!(["PRMR-c", "PRMR-d"].contains(&servers[2].as_str().unwrap()));
@@ -159,7 +160,10 @@ fn c7_4_a_follower_in_sync_replaces_a_failed_leader() {
 
     execute_plan(&mut cluster, "s6");
     cluster.run(1.0);
-    assert_eq!((cluster.job(&part).0, cluster.job(&parent).0), ("Finished", "Finished"));
+    assert_eq!(
+        (cluster.job(&child).0, cluster.job(&parent).0),
+        ("Finished", "Finished")
+    );
     assert_eq!(cluster.agency.get("/arango/Supervision/Shards"), Some(json!({})));
 
     // otherwise the failed server could never be removed (S49)

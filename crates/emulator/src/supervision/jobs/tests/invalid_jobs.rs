@@ -22,14 +22,9 @@ fn c7_1_invalid_jobs_fail_and_do_not_block_others() {
 
         cluster.suspend("PRMR-b");
         cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
-        assert_eq!(
-            cluster
-                .jobs("failedServer")
-                .iter()
-                .filter(|(s, _)| *s == "Finished")
-                .count(),
-            1
-        );
+        let failovers = cluster.jobs("failedServer");
+        assert_eq!(failovers.iter().filter(|(state, _)| *state == "Finished").count(), 1);
+
         for id in ["1", "2", "3", "4", "5", "7"] {
             let (state, entry) = cluster.job(id);
             assert_eq!(state, "Failed", "{id}");
@@ -39,52 +34,51 @@ fn c7_1_invalid_jobs_fail_and_do_not_block_others() {
     }
 }
 
-/// A complete job of each type.
-fn complete() -> Vec<Json> {
-    let shard = json!({"database": "_system", "collection": "5", "shard": "s6",
-        "timeCreated": "2027-01-15T08:00:00Z"});
-    let with = |kind: &str, more: Json| {
-        let mut job = json!({"type": kind, "jobId": "1", "creator": "x"});
-        for part in [&shard, &more] {
-            for (key, value) in part.as_object().unwrap() {
-                job[key] = value.clone();
-            }
-        }
-        job
-    };
-    let mut jobs = vec![
-        with("addFollower", json!({"notBefore": ""})),
-        with("removeFollower", json!({})),
-        with("failedLeader", json!({"fromServer": "PRMR-a", "addsFollower": true})),
-        with("failedFollower", json!({"fromServer": "PRMR-a", "notBefore": ""})),
-        with(
-            "moveShard",
-            json!({"fromServer": "PRMR-a", "toServer": "PRMR-b", "isLeader": true,
-            "remainsFollower": true}),
-        ),
-    ];
-    // these types do not require it
-    for (index, job) in jobs.iter_mut().enumerate() {
-        if [1, 4].contains(&index) {
-            job.as_object_mut().unwrap().remove("timeCreated");
-        }
+/// A job for shard `s6` with more attributes.
+fn shard_job(kind: &str, attributes: &Json) -> Json {
+    let mut job = json!({"type": kind, "jobId": "1", "creator": "x",
+        "database": "_system", "collection": "5", "shard": "s6"});
+    for (key, value) in attributes.as_object().unwrap() {
+        job[key] = value.clone();
     }
-    jobs.push(json!({"type": "cleanOutServer", "jobId": "1", "creator": "x", "server": "PRMR-x"}));
-    jobs.push(json!({"type": "resignLeadership", "jobId": "1", "creator": "x", "server": "PRMR-x"}));
-    jobs.push(
+    job
+}
+
+/// A job of each type with exactly the keys that the type requires.
+fn complete_jobs() -> Vec<Json> {
+    let time = "2027-01-15T08:00:00Z";
+    vec![
+        shard_job("addFollower", &json!({"timeCreated": time, "notBefore": ""})),
+        shard_job("removeFollower", &json!({})),
+        shard_job(
+            "failedLeader",
+            &json!({"timeCreated": time, "fromServer": "PRMR-a", "addsFollower": true}),
+        ),
+        shard_job(
+            "failedFollower",
+            &json!({"timeCreated": time, "fromServer": "PRMR-a", "notBefore": ""}),
+        ),
+        shard_job(
+            "moveShard",
+            &json!({"fromServer": "PRMR-a", "toServer": "PRMR-b", "isLeader": true, "remainsFollower": true}),
+        ),
+        json!({"type": "cleanOutServer", "jobId": "1", "creator": "x", "server": "PRMR-x"}),
+        json!({"type": "resignLeadership", "jobId": "1", "creator": "x", "server": "PRMR-x"}),
         json!({"type": "failedServer", "jobId": "1", "creator": "x", "server": "PRMR-x",
-        "failedLeaderAddsFollower": true}),
-    );
-    jobs.push(
-        json!({"type": "reconfigureReplicatedLog", "jobId": "1", "database": "d",
-        "logId": 7, "operations": []}),
-    );
-    jobs
+            "failedLeaderAddsFollower": true}),
+        json!({"type": "reconfigureReplicatedLog", "jobId": "1", "database": "d", "logId": 7, "operations": []}),
+    ]
+}
+
+/// The number of jobs in a state.
+fn count(cluster: &SimulatedCluster, state: &str) -> usize {
+    let tree = cluster.agency.tree();
+    tree.children(&format!("/arango/Target/{state}")).count()
 }
 
 #[test]
 fn c7_1_a_job_that_lacks_a_key_its_type_requires_fails() {
-    for job in complete() {
+    for job in complete_jobs() {
         for key in job.as_object().unwrap().keys() {
             for state in ["ToDo", "Pending"] {
                 let mut cluster = SimulatedCluster::with_servers(2, 1);
@@ -97,7 +91,7 @@ fn c7_1_a_job_that_lacks_a_key_its_type_requires_fails() {
                 let (state, ended) = cluster.job("1");
                 assert_eq!(state, "Failed", "{} without {key}", job["type"]);
                 let reason = ended["reason"].as_str().unwrap();
-                let about_key = ["type", "jobId"].contains(&&**key) || reason.contains(&**key);
+                let about_key = matches!(key.as_str(), "type" | "jobId") || reason.contains(key);
                 assert!(about_key, "{} without {key}: {reason}", job["type"]);
             }
         }
@@ -128,13 +122,10 @@ fn invalid_values_in_jobs_and_locks_are_ignored() {
         json!({"x": {}}),
         json!(u64::MAX),
     ];
-    for job in complete() {
-        for key in job
-            .as_object()
-            .unwrap()
-            .keys()
-            .filter(|key| !["type", "jobId"].contains(&&***key))
-        {
+
+    for job in complete_jobs() {
+        let keys = job.as_object().unwrap().keys();
+        for key in keys.filter(|key| !matches!(key.as_str(), "type" | "jobId")) {
             let mut cluster = SimulatedCluster::with_servers(2, 1);
             cluster.create_log(7, "PRMR-a", &["PRMR-a", "PRMR-b"]);
             for (n, value) in values.iter().enumerate() {
@@ -145,10 +136,10 @@ fn invalid_values_in_jobs_and_locks_are_ignored() {
                 cluster.agency.set("/arango/Supervision/Shards/s6", value.clone());
 
                 for (state, id) in [("ToDo", format!("1{n}")), ("Pending", format!("2{n}"))] {
-                    let mut odd = job.clone();
-                    odd["jobId"] = json!(id);
-                    odd[key] = value.clone();
-                    cluster.agency.set(&format!("/arango/Target/{state}/{id}"), odd);
+                    let mut invalid = job.clone();
+                    invalid["jobId"] = json!(id);
+                    invalid[key] = value.clone();
+                    cluster.agency.set(&format!("/arango/Target/{state}/{id}"), invalid);
                 }
 
                 let path = format!("/arango/Target/ReturnLeadership/{key}");
@@ -171,7 +162,7 @@ fn c7_4_of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
     cluster.run(1.0);
     let jobs: Map<String, Json> = (0..1500)
         .map(|n| {
-            let id = format!("{}", 100_000 + n);
+            let id = (100_000 + n).to_string();
             let job = json!({"type": "reconfigureReplicatedLog", "jobId": id, "database": "d",
                 "logId": 99, "operations": []});
             (id, job)
@@ -180,13 +171,6 @@ fn c7_4_of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
     cluster.agency.set("/arango/Target/ToDo", Json::Object(jobs));
 
     cluster.agency.round();
-    let count = |cluster: &SimulatedCluster, state: &str| {
-        cluster
-            .agency
-            .tree()
-            .children(&format!("/arango/Target/{state}"))
-            .count()
-    };
     assert_eq!((count(&cluster, "ToDo"), count(&cluster, "Failed")), (500, 1000));
 
     cluster.agency.round();
@@ -197,21 +181,19 @@ fn c7_4_of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
 fn c7_1_old_jobs_are_removed_above_a_maximum_number() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(1.0);
-    let finished = |cluster: &SimulatedCluster| cluster.agency.tree().children("/arango/Target/Finished").count();
+    let time = agencysh_model::timestamp::timestamp(cluster.agency.now);
     let jobs: Map<String, Json> = (0..1100)
-        .map(|n| {
-            let time = agencysh_model::timestamp::timestamp(cluster.agency.now);
-            (
-                format!("{n}"),
-                json!({"type": "x", "jobId": format!("{n}"), "timeCreated": time,
-                "timeFinished": time}),
-            )
+        .map(|number| {
+            let id = number.to_string();
+            let job = json!({"type": "x", "jobId": id, "timeCreated": time, "timeFinished": time});
+            (id, job)
         })
         .collect();
     cluster.agency.set("/arango/Target/Finished", Json::Object(jobs));
 
     cluster.step(60.0, 3500.0);
-    assert_eq!(finished(&cluster), 1100);
+    assert_eq!(count(&cluster, "Finished"), 1100);
+
     cluster.step(60.0, 200.0);
-    assert_eq!(finished(&cluster), 1000);
+    assert_eq!(count(&cluster, "Finished"), 1000);
 }

@@ -200,32 +200,38 @@ fn s45_the_previous_leader_gets_the_leadership_back_if_requested() {
     assert_eq!(entry["rebootId"], 1);
 
     cluster.run(5.0);
-    assert!(cluster.agency.tree().has("/arango/Target/ReturnLeadership/7"));
+    assert!(has_undo_entry(&cluster));
+
     cluster.register("PRMR-a");
     cluster.until(|cluster| cluster.target(7)["leader"] == "PRMR-a");
-    cluster.until(|cluster| !cluster.agency.tree().has("/arango/Target/ReturnLeadership/7"));
+    cluster.until(|cluster| !has_undo_entry(cluster));
     assert_eq!(cluster.jobs("reconfigureReplicatedLog").len(), 2);
 
     cluster.run(5.0);
     assert_eq!(cluster.jobs("reconfigureReplicatedLog").len(), 2);
 }
 
+/// A cluster in which PRMR-b leads log 7, and an undo entry returns the leadership to PRMR-a.
+fn with_undo_entry() -> SimulatedCluster {
+    let mut cluster = cluster();
+    let mut job = reconfigure("1", &[("set-leader", "PRMR-b")]);
+    job["undoSetLeader"] = json!("PRMR-a");
+    create_job(&mut cluster, job);
+    cluster.until(|cluster| cluster.job("1").0 == "Finished");
+    cluster
+}
+
+fn has_undo_entry(cluster: &SimulatedCluster) -> bool {
+    cluster.agency.tree().has("/arango/Target/ReturnLeadership/7")
+}
+
 #[test]
 fn c7_4_an_undo_entry_goes_when_its_time_is_over_or_there_is_nothing_to_return() {
-    let ready = || {
-        let mut cluster = cluster();
-        let mut job = reconfigure("1", &[("set-leader", "PRMR-b")]);
-        job["undoSetLeader"] = json!("PRMR-a");
-        create_job(&mut cluster, job);
-        cluster.until(|cluster| cluster.job("1").0 == "Finished");
-        cluster
-    };
-    let noted = |cluster: &SimulatedCluster| cluster.agency.tree().has("/arango/Target/ReturnLeadership/7");
-    let mut cluster = ready();
+    let mut cluster = with_undo_entry();
     cluster.step(10.0, 1190.0);
-    assert!(noted(&cluster));
+    assert!(has_undo_entry(&cluster));
     cluster.step(10.0, 20.0);
-    assert!(!noted(&cluster));
+    assert!(!has_undo_entry(&cluster));
 
     let changes: [(&str, Json); 4] = [
         ("Target/ReplicatedLogs/d", json!({})),
@@ -234,11 +240,11 @@ fn c7_4_an_undo_entry_goes_when_its_time_is_over_or_there_is_nothing_to_return()
         ("Plan/DBServers", json!({"PRMR-b": "none"})),
     ];
     for (path, value) in changes {
-        let mut cluster = ready();
-        assert!(noted(&cluster));
+        let mut cluster = with_undo_entry();
+        assert!(has_undo_entry(&cluster));
         cluster.agency.set(&format!("/arango/{path}"), value);
         cluster.run(1.0);
-        assert!(!noted(&cluster), "{path}");
+        assert!(!has_undo_entry(&cluster), "{path}");
         assert_eq!(cluster.jobs("reconfigureReplicatedLog").len(), 1);
     }
 }

@@ -13,15 +13,17 @@ use crate::supervision::tests::SimulatedCluster;
 
 const SERVERS: [&str; 5] = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d", "PRMR-e"];
 const LOGS: u64 = 6;
+const SHARDS: i32 = 3;
 
 /// A cluster with logs, and with shards without logs.
-fn begin(random: &mut StdRng) -> SimulatedCluster {
+fn random_cluster(random: &mut StdRng) -> SimulatedCluster {
     let mut cluster = SimulatedCluster::with_servers(SERVERS.len(), 1);
     for id in 0..LOGS {
         let servers: Vec<&str> = SERVERS.sample(random, 3).copied().collect();
         cluster.create_log(id, servers[0], &servers);
     }
-    let shards: serde_json::Map<String, Json> = (0..3)
+
+    let shards: serde_json::Map<String, Json> = (0..SHARDS)
         .map(|n| {
             let servers: Vec<&str> = SERVERS.sample(random, 2).copied().collect();
             (format!("s{n}"), json!(servers))
@@ -37,7 +39,7 @@ fn begin(random: &mut StdRng) -> SimulatedCluster {
 
 /// Executes the Plan of all shards on the running servers.
 fn execute_plan(cluster: &mut SimulatedCluster, suspended: &BTreeSet<&str>) {
-    for n in 0..3 {
+    for n in 0..SHARDS {
         let path = format!("/arango/Plan/Collections/_system/5/shards/s{n}");
         let Some(Json::Array(planned)) = cluster.agency.get(&path) else {
             continue;
@@ -55,21 +57,23 @@ fn execute_plan(cluster: &mut SimulatedCluster, suspended: &BTreeSet<&str>) {
     }
 }
 
+fn create_job(cluster: &mut SimulatedCluster, last_id: &mut u64, mut job: Json) {
+    *last_id += 1;
+    job["jobId"] = json!(last_id.to_string());
+    job["creator"] = json!("CRDN-a");
+    cluster.agency.set(&format!("/arango/Target/ToDo/{last_id}"), job);
+}
+
 /// Executes a random event.
 fn random_event(
     cluster: &mut SimulatedCluster,
     suspended: &mut BTreeSet<&'static str>,
-    next_job: &mut u64,
+    last_job: &mut u64,
     random: &mut StdRng,
 ) {
     let server = *SERVERS.choose(random).unwrap();
-    let other = *SERVERS.choose(random).unwrap();
-    let mut create_job = |cluster: &mut SimulatedCluster, mut job: Json| {
-        *next_job += 1;
-        job["jobId"] = json!(next_job.to_string());
-        job["creator"] = json!("CRDN-a");
-        cluster.agency.set(&format!("/arango/Target/ToDo/{next_job}"), job);
-    };
+    let destination = *SERVERS.choose(random).unwrap();
+
     match random.random_range(0..14) {
         0 | 1 if suspended.len() < 2 => {
             suspended.insert(server);
@@ -83,14 +87,15 @@ fn random_event(
             suspended.remove(server);
             cluster.register(server);
         }
-        5 => create_job(cluster, json!({"type": "resignLeadership", "server": server})),
-        6 => create_job(cluster, json!({"type": "cleanOutServer", "server": server})),
+        5 => create_job(cluster, last_job, json!({"type": "resignLeadership", "server": server})),
+        6 => create_job(cluster, last_job, json!({"type": "cleanOutServer", "server": server})),
         7 => cluster.agency.set("/arango/Target/CleanedServers", json!([])),
         8 => {
             let operation = ["set-leader", "add-participant", "remove-participant"];
             let operation = operation.choose(random).unwrap();
             create_job(
                 cluster,
+                last_job,
                 json!({"type": "reconfigureReplicatedLog", "database": "d",
                     "logId": random.random_range(0..=LOGS),
                     "operations": [{"operation": operation, "participant": server}]}),
@@ -98,14 +103,15 @@ fn random_event(
         }
         9 | 10 => create_job(
             cluster,
+            last_job,
             json!({"type": "moveShard", "database": "_system", "collection": "5",
-                "shard": format!("s{}", random.random_range(0..3)), "fromServer": server,
-                "toServer": other, "isLeader": random.random::<bool>(),
+                "shard": format!("s{}", random.random_range(0..SHARDS)), "fromServer": server,
+                "toServer": destination, "isLeader": random.random::<bool>(),
                 "remainsFollower": random.random::<bool>(), "tryUndo": random.random::<bool>()}),
         ),
         11 => {
-            let pending = cluster.agency.tree();
-            let pending: Vec<_> = pending
+            let tree = cluster.agency.tree();
+            let pending: Vec<_> = tree
                 .children("/arango/Target/Pending")
                 .map(|(id, _)| id.to_owned())
                 .collect();
@@ -138,7 +144,7 @@ fn check(cluster: &SimulatedCluster, reboot_ids: &mut BTreeMap<&str, u64>) {
                     .as_array()
                     .unwrap()
                     .iter()
-                    .map(|h| h.as_str().unwrap().to_owned())
+                    .map(|holder| holder.as_str().unwrap().to_owned())
                     .collect(),
             };
             assert!(!holders.is_empty());
@@ -156,7 +162,8 @@ fn check(cluster: &SimulatedCluster, reboot_ids: &mut BTreeMap<&str, u64>) {
             assert_ne!(cluster.status(server), "GOOD", "{server} counts as failed");
         }
     }
-    for n in 0..3 {
+
+    for n in 0..SHARDS {
         let planned = tree.strings(&format!("/arango/Plan/Collections/_system/5/shards/s{n}"));
         let planned: Vec<_> = planned.map(|server| server.trim_start_matches('_')).collect();
         let distinct: BTreeSet<_> = planned.iter().collect();
@@ -167,25 +174,33 @@ fn check(cluster: &SimulatedCluster, reboot_ids: &mut BTreeMap<&str, u64>) {
     }
 }
 
+/// Runs rounds in turns with DB-servers, and checks the invariants after each.
+fn run_rounds(
+    cluster: &mut SimulatedCluster,
+    suspended: &BTreeSet<&str>,
+    reboot_ids: &mut BTreeMap<&str, u64>,
+    count: usize,
+) {
+    for _ in 0..count {
+        execute_plan(cluster, suspended);
+        cluster.run(0.5);
+        check(cluster, reboot_ids);
+    }
+}
+
 #[test]
 fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
     let mut ends: BTreeSet<(String, &str)> = BTreeSet::new();
     for seed in 0..3 {
         let mut random = StdRng::seed_from_u64(seed);
-        let mut cluster = begin(&mut random);
-        let (mut suspended, mut next_job) = (BTreeSet::new(), 1_000_000);
+        let mut cluster = random_cluster(&mut random);
+        let (mut suspended, mut last_job) = (BTreeSet::new(), 1_000_000);
         let mut reboot_ids = BTreeMap::new();
-        let mut rounds = |cluster: &mut SimulatedCluster, suspended: &BTreeSet<&str>, count: usize| {
-            for _ in 0..count {
-                execute_plan(cluster, suspended);
-                cluster.run(0.5);
-                check(cluster, &mut reboot_ids);
-            }
-        };
+
         for _ in 0..60 {
-            random_event(&mut cluster, &mut suspended, &mut next_job, &mut random);
+            random_event(&mut cluster, &mut suspended, &mut last_job, &mut random);
             let count = random.random_range(0..12);
-            rounds(&mut cluster, &suspended, count);
+            run_rounds(&mut cluster, &suspended, &mut reboot_ids, count);
         }
 
         // All servers recover, and all jobs become possible.
@@ -203,7 +218,8 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
         }
 
         cluster.agency.set("/arango/Target/CleanedServers", json!([]));
-        rounds(&mut cluster, &BTreeSet::new(), 240);
+        run_rounds(&mut cluster, &BTreeSet::new(), &mut reboot_ids, 240);
+
         let get = |path: &str| cluster.agency.get(&format!("/arango/{path}"));
         for path in [
             "Target/ToDo",
@@ -219,7 +235,8 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
         for server in SERVERS {
             assert_eq!(cluster.status(server), "GOOD", "seed {seed}: {server}");
         }
-        for n in 0..3 {
+
+        for n in 0..SHARDS {
             let planned = get(&format!("Plan/Collections/_system/5/shards/s{n}")).unwrap();
             let planned = planned.as_array().unwrap().clone();
             assert_eq!(planned.len(), 2, "seed {seed}: s{n} {planned:?}");

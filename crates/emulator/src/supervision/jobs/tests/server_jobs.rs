@@ -41,9 +41,10 @@ fn s45_a_server_resigns_the_leadership_of_all_logs_and_gets_it_back_after_a_rest
         Some(json!("1"))
     );
     assert_eq!(list(&cluster, "ToBeCleanedServers"), json!(["PRMR-a"]));
-    let (_, part) = cluster.job("1-0");
+
+    let (_, child) = cluster.job("1-0");
     assert_eq!(
-        (&part["creator"], &part["type"]),
+        (&child["creator"], &child["type"]),
         (&json!("1"), &json!("reconfigureReplicatedLog"))
     );
     assert!(cluster.job("1-1").0 != "missing" && cluster.job("1-2").0 == "missing");
@@ -53,12 +54,8 @@ fn s45_a_server_resigns_the_leadership_of_all_logs_and_gets_it_back_after_a_rest
     for id in [7, 9] {
         assert_ne!(cluster.target(id)["leader"], "PRMR-a");
         assert_eq!(participants(&cluster, id), ["PRMR-a", "PRMR-b", "PRMR-c"]);
-        assert!(
-            cluster
-                .agency
-                .tree()
-                .has(&format!("/arango/Target/ReturnLeadership/{id}"))
-        );
+        let undo_entry = format!("/arango/Target/ReturnLeadership/{id}");
+        assert!(cluster.agency.tree().has(&undo_entry));
     }
 
     assert_eq!(cluster.target(8)["leader"], "PRMR-b");

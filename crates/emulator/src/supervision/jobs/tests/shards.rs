@@ -27,6 +27,10 @@ fn planned(cluster: &SimulatedCluster, id: u64, shard: &str) -> Json {
         .unwrap()
 }
 
+fn leader(cluster: &SimulatedCluster) -> Json {
+    planned(cluster, 5, "s6")[0].clone()
+}
+
 /// Executes the Plan of all shards, like DB-servers.
 fn execute_plan(cluster: &mut SimulatedCluster) {
     for (id, shard) in [(5, "s6"), (7, "s8")] {
@@ -218,21 +222,24 @@ fn s45_a_server_resigns_the_leadership_of_shards_without_logs() {
     assert!(!cluster.agency.tree().has("/arango/Target/ReturnLeadership/s6"));
 }
 
+/// The leader of the shards after PRMR-a has failed without a follower in sync.
+fn leader_after_failover(candidates_of_s6: &[&str], candidates_of_s8: &[&str]) -> Json {
+    let mut cluster = cluster(3, &["PRMR-a", "PRMR-b", "PRMR-c"]);
+    for (shard, candidates) in [("5/s6", candidates_of_s6), ("7/s8", candidates_of_s8)] {
+        let report = json!({"servers": ["PRMR-a"], "failoverCandidates": candidates});
+        cluster
+            .agency
+            .set(&format!("/arango/Current/Collections/_system/{shard}"), report);
+    }
+
+    cluster.suspend("PRMR-a");
+    cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
+    cluster.run(5.0);
+    leader(&cluster)
+}
+
 #[test]
 fn c7_4_a_failover_chooses_among_the_servers_that_hold_every_write_of_the_group() {
-    let leader_after_failover = |candidates_of_s6: &[&str], candidates_of_s8: &[&str]| {
-        let mut cluster = cluster(3, &["PRMR-a", "PRMR-b", "PRMR-c"]);
-        for (shard, candidates) in [("5/s6", candidates_of_s6), ("7/s8", candidates_of_s8)] {
-            let report = json!({"servers": ["PRMR-a"], "failoverCandidates": candidates});
-            cluster
-                .agency
-                .set(&format!("/arango/Current/Collections/_system/{shard}"), report);
-        }
-        cluster.suspend("PRMR-a");
-        cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
-        cluster.run(5.0);
-        planned(&cluster, 5, "s6")[0].clone()
-    };
     let all = ["PRMR-a", "PRMR-b", "PRMR-c"];
     assert_eq!(leader_after_failover(&all, &["PRMR-a", "PRMR-c"]), "PRMR-c");
     assert_eq!(leader_after_failover(&["PRMR-a", "PRMR-b"], &all), "PRMR-b");
@@ -242,6 +249,7 @@ fn c7_4_a_failover_chooses_among_the_servers_that_hold_every_write_of_the_group(
     );
 }
 
+/// Reports the servers in sync and the failover candidates of both shards.
 fn report(cluster: &mut SimulatedCluster, servers: &[&str], candidates: &[&str]) {
     for shard in ["5/s6", "7/s8"] {
         let report = json!({"servers": servers, "failoverCandidates": candidates});
@@ -319,7 +327,6 @@ fn ds49_a_move_waits_for_its_new_server_but_not_for_a_failed_follower() {
 #[test]
 fn ds52_a_new_leader_that_fails_before_it_takes_over_is_replaced() {
     let mut cluster = cluster(3, &["PRMR-a", "PRMR-b", "PRMR-c"]);
-    let leader = |cluster: &SimulatedCluster| planned(cluster, 5, "s6")[0].clone();
     cluster.suspend("PRMR-a");
     cluster.until(|cluster| leader(cluster) != "PRMR-a");
 

@@ -9,9 +9,9 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::json;
 
-use crate::supervision::logs::action::{LogAction, StatusReport};
-use crate::supervision::logs::checks::{Decision, decide};
-use crate::supervision::logs::stage::ReplicatedLog;
+use crate::supervision::logs::action::{Decision, LogAction, StatusReport};
+use crate::supervision::logs::checks::decide;
+use crate::supervision::logs::log::ReplicatedLog;
 use crate::supervision::round::{HealthMap, ServerHealth};
 
 /// All inputs of a decision.
@@ -207,7 +207,11 @@ impl Case {
 
     /// Returns the state of the supervision after the action.
     pub(super) fn supervision_after(&self) -> CurrentSupervision {
-        let mut supervision = self.current.clone().and_then(|it| it.supervision).unwrap_or_default();
+        let mut supervision = self
+            .current
+            .clone()
+            .and_then(|current| current.supervision)
+            .unwrap_or_default();
         self.action()
             .expect("something is done")
             .apply_to_supervision(&mut supervision);

@@ -43,9 +43,8 @@ impl Cluster {
     pub(super) fn with_log(servers: &[&str], mut target: Json) -> Self {
         let mut cluster = Self::new(servers);
         let leader = target.as_object_mut().and_then(|target| target.remove("leader"));
-        let mut first = target;
-        first["leader"] = json!("a");
-        cluster.set_target(first);
+        target["leader"] = json!("a");
+        cluster.set_target(target);
         cluster.settle();
 
         match leader {
@@ -104,28 +103,20 @@ impl Cluster {
     /// Returns the names of the actions so far.
     pub(super) fn trace(&self) -> Vec<String> {
         let actions = self.get("Current", "actions");
-        let name = |action: &Json| {
-            action["desc"]["type"]
-                .as_str()
-                .unwrap()
-                .strip_suffix("Action")
-                .unwrap()
-                .to_owned()
-        };
-        actions
-            .as_array()
-            .map(|all| all.iter().map(name).collect())
-            .unwrap_or_default()
+        let actions = actions.as_array().into_iter().flatten();
+        let types = actions.map(|action| action["desc"]["type"].as_str().unwrap());
+        types
+            .map(|name| name.strip_suffix("Action").unwrap().to_owned())
+            .collect()
     }
 
     /// Returns the types of the reports.
     pub(super) fn reports(&self) -> Vec<String> {
         let reports = self.get("Current", "supervision/StatusReport");
-        let name = |report: &Json| report["type"].as_str().unwrap().to_owned();
+        let reports = reports.as_array().into_iter().flatten();
         reports
-            .as_array()
-            .map(|all| all.iter().map(name).collect())
-            .unwrap_or_default()
+            .map(|report| report["type"].as_str().unwrap().to_owned())
+            .collect()
     }
 
     /// Runs the supervision once.

@@ -13,7 +13,7 @@ fn cluster() -> Cluster {
     Cluster::with_log(&["a", "b", "c", "d", "e", "f"], target(&SERVERS))
 }
 
-fn want(cluster: &mut Cluster, participants: &[&str]) {
+fn request_participants(cluster: &mut Cluster, participants: &[&str]) {
     let requested = target(participants)["participants"].clone();
     cluster.set("Target", "participants", requested);
 }
@@ -49,9 +49,9 @@ fn s33_a_follower_is_removed_in_two_generations() {
 }
 
 #[test]
-fn s33_one_that_is_needed_stays() {
+fn s33_a_follower_that_is_needed_stays() {
     let mut cluster = cluster();
-    want(&mut cluster, &["a"]);
+    request_participants(&mut cluster, &["a"]);
     cluster.settle();
     assert_eq!(cluster.participants().len(), 2);
     assert!(cluster.reports().is_empty());
@@ -86,7 +86,7 @@ fn s34_the_leader_is_removed_after_its_replacement_is_elected() {
 #[test]
 fn s35_all_participants_are_replaced_while_enough_are_there() {
     let mut cluster = cluster();
-    want(&mut cluster, &["d", "e", "f"]);
+    request_participants(&mut cluster, &["d", "e", "f"]);
     cluster.set("Target", "version", json!(2));
 
     for _ in 0..100 {
@@ -105,7 +105,7 @@ fn s35_all_participants_are_replaced_while_enough_are_there() {
     assert_eq!(trace[3..7], [FLAGS, REMOVE, FLAGS, REMOVE]);
     assert_eq!(trace[7..9], [FLAGS, "SwitchLeader"]);
     assert_eq!(trace.last().unwrap(), "ConvergedToTarget");
-    assert_eq!(trace.iter().filter(|it| *it == REMOVE).count(), 3);
+    assert_eq!(trace.iter().filter(|action| *action == REMOVE).count(), 3);
     cluster.assert_established(&["d", "e", "f"]);
 }
 
@@ -151,11 +151,20 @@ fn s37_flags_that_a_script_plans_are_committed_and_taken_back() {
     cluster.assert_established(&SERVERS);
 }
 
+/// The effective and the assumed write concern.
 fn concerns(cluster: &Cluster) -> (u64, u64) {
     (
         cluster.number("Plan", "participantsConfig/config/effectiveWriteConcern"),
         cluster.number("Current", "supervision/assumedWriteConcern"),
     )
+}
+
+/// The planned and the assumed `waitForSync`.
+fn wait_for_sync(cluster: &Cluster) -> [Json; 2] {
+    [
+        cluster.get("Plan", "participantsConfig/config/waitForSync"),
+        cluster.get("Current", "supervision/assumedWaitForSync"),
+    ]
 }
 
 #[test]
@@ -185,7 +194,7 @@ fn s38_a_higher_write_concern_is_assumed_once_it_is_committed() {
 }
 
 #[test]
-fn s38_one_above_the_number_of_participants_is_planned_and_never_committed() {
+fn s38_a_write_concern_above_the_number_of_participants_is_planned_and_never_committed() {
     let mut cluster = cluster();
     let generation = cluster.generation();
     cluster.set("Target", "config", json!({"writeConcern": 4, "waitForSync": false}));
@@ -208,23 +217,19 @@ fn s38_one_above_the_number_of_participants_is_planned_and_never_committed() {
 fn s39_wait_for_sync_is_assumed_once_it_is_committed() {
     let mut cluster = cluster();
     let generation = cluster.generation();
-    let sync = |cluster: &Cluster| {
-        [
-            cluster.get("Plan", "participantsConfig/config/waitForSync"),
-            cluster.get("Current", "supervision/assumedWaitForSync"),
-        ]
-    };
+
     cluster.set("Target", "config/waitForSync", json!(true));
     cluster.round();
-    assert_eq!(sync(&cluster), [json!(true), json!(false)]);
+    assert_eq!(wait_for_sync(&cluster), [json!(true), json!(false)]);
+
     cluster.settle();
-    assert_eq!(sync(&cluster), [json!(true), json!(true)]);
+    assert_eq!(wait_for_sync(&cluster), [json!(true), json!(true)]);
     assert_eq!(cluster.trace(), ["UpdateWaitForSync", "SetAssumedWaitForSync"]);
     assert_eq!(cluster.generation(), generation + 1);
 
     cluster.set("Target", "config/waitForSync", json!(false));
     cluster.round();
-    assert_eq!(sync(&cluster), [json!(false), json!(false)]);
+    assert_eq!(wait_for_sync(&cluster), [json!(false), json!(false)]);
 }
 
 #[test]

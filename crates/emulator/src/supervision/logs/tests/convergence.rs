@@ -1,10 +1,11 @@
-//! Check 11: convergence.
+//! Convergence.
+//!
+//! Check 11 in docs/spec/cluster-model.md, section 4.5.
 
 use agencysh_model::{LogTerm, ParticipantState};
 
 use super::case::Case;
-use crate::supervision::logs::action::{LogAction, StatusReport};
-use crate::supervision::logs::checks::Decision;
+use crate::supervision::logs::action::{Decision, LogAction, StatusReport};
 
 /// A description and a change of a converged log.
 type Change = (&'static str, fn(&mut Case));

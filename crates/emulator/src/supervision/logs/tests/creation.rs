@@ -1,4 +1,6 @@
-//! Check 1: logs that are not in the Plan.
+//! Logs that are not in the Plan.
+//!
+//! Check 1 in docs/spec/cluster-model.md, section 4.5.
 
 use agencysh_model::LogPlanConfig;
 
@@ -6,7 +8,7 @@ use super::case::{Case, leader, plain};
 use crate::supervision::logs::action::StatusReport;
 
 #[test]
-fn s8_with_fewer_than_one_below_the_write_concern_no_log_is_planned() {
+fn s8_no_log_is_planned_with_fewer_participants_than_write_concern_minus_one() {
     for (ids, write_concern, planned) in [
         (&["a"][..], 3, false),
         (&["a", "b"], 4, false),
@@ -71,7 +73,10 @@ fn c4_4_the_first_effective_write_concern_counts_healthy_participants() {
         let mut case = Case::unplanned(&["a", "b", "c"]);
         case.target.config.write_concern = write_concern;
         case.target.config.soft_write_concern = soft;
-        ["a", "b", "c"][..failed].iter().for_each(|id| case.fail(id));
+        for id in &["a", "b", "c"][..failed] {
+            case.fail(id);
+        }
+
         let config = LogPlanConfig {
             effective_write_concern: effective,
             wait_for_sync: false,
@@ -102,7 +107,7 @@ fn s9_an_unknown_target_leader_means_no_leader() {
 }
 
 #[test]
-fn c4_5_otherwise_the_log_id_decides_among_eligible_servers() {
+fn c4_5_without_a_target_leader_the_log_id_decides_among_eligible_servers() {
     for (id, chosen) in [(0, "a"), (7, "b"), (8, "c"), (u64::MAX, "a")] {
         let mut case = Case::unplanned(&["a", "b", "c"]);
         case.target.id = id;

@@ -1,4 +1,6 @@
-//! Check 2: elections.
+//! Elections.
+//!
+//! Check 2 in docs/spec/cluster-model.md, section 4.5.
 
 use std::collections::BTreeSet;
 
@@ -10,17 +12,18 @@ use crate::supervision::logs::action::{LogAction, StatusReport};
 
 /// Returns the servers that are elected with different random numbers.
 fn elected(case: &Case) -> Vec<String> {
-    let mut found = BTreeSet::new();
+    let mut leaders = BTreeSet::new();
     for seed in 0..60 {
         match (Case { seed, ..case.clone() }).action() {
             Some(LogAction::LeaderElection { elected_leader, .. }) => {
-                found.insert(elected_leader.server_id.to_string());
+                leaders.insert(elected_leader.server_id.to_string());
             }
             None => {}
             other => panic!("{other:?}"),
         }
     }
-    found.into_iter().collect()
+
+    leaders.into_iter().collect()
 }
 
 /// Returns `election` of the only report.
@@ -144,44 +147,25 @@ fn c4_6_no_participant_has_confirmed_a_new_term() {
 
 #[test]
 fn s28_votes_need_a_clean_server_or_all_participants() {
-    struct Row {
-        absent: &'static [&'static str],
-        rebooted: &'static [&'static str],
-        on_disk: bool,
-        success: bool,
-        voting: u64,
-    }
-    let row = |absent, rebooted, on_disk, success, voting| Row {
-        absent,
-        rebooted,
-        on_disk,
-        success,
-        voting,
-    };
     // Two votes are required: three participants, an assumed write concern of 2.
-    for Row {
-        absent,
-        rebooted,
-        on_disk,
-        success,
-        voting,
-    } in [
-        row(&[], &[], false, true, 3),
-        row(&["a"], &[], false, true, 2),
-        row(&["a"], &["b"], false, false, 1),
-        row(&["a"], &["b"], true, true, 2),
-        row(&["a", "b"], &[], false, false, 1),
-        row(&["a", "b"], &[], true, false, 1),
+    for (absent, rebooted, on_disk, success, voting) in [
+        (&[][..], &[][..], false, true, 3),
+        (&["a"], &[], false, true, 2),
+        (&["a"], &["b"], false, false, 1),
+        (&["a"], &["b"], true, true, 2),
+        (&["a", "b"], &[], false, false, 1),
+        (&["a", "b"], &[], true, false, 1),
         // all are unclean, but all attend
-        row(&[], &["a", "b", "c"], false, true, 3),
+        (&[], &["a", "b", "c"], false, true, 3),
     ] {
         let mut case = Case::leaderless(&["a", "b", "c"]);
         case.supervision().assumed_wait_for_sync = on_disk;
-        for id in absent {
+        for &id in absent {
             case.fail(id);
             case.status(id).term = 2;
         }
-        for id in rebooted {
+
+        for &id in rebooted {
             case.status(id).reboot_id = 2;
             case.server(id).reboot_id = 2;
         }

@@ -111,7 +111,7 @@ fn two_fail(cluster: &mut Cluster) {
 }
 
 #[test]
-fn s28_after_two_failures_at_a_time_both_are_needed() {
+fn s28_after_two_failures_at_a_time_both_servers_are_needed() {
     for first in ["a", "b"] {
         let mut cluster = cluster(|_| {});
         two_fail(&mut cluster);
@@ -131,7 +131,7 @@ fn s28_after_two_failures_at_a_time_both_are_needed() {
 }
 
 #[test]
-fn s28_one_is_enough_if_everything_is_on_disk() {
+fn s28_one_returning_server_is_enough_if_everything_is_on_disk() {
     let mut cluster = cluster(|requested| requested["config"]["waitForSync"] = json!(true));
     assert_eq!(cluster.get("Current", "supervision/assumedWaitForSync"), json!(true));
 
@@ -143,7 +143,7 @@ fn s28_one_is_enough_if_everything_is_on_disk() {
 }
 
 #[test]
-fn s28_one_is_enough_if_its_new_incarnation_was_known_to_the_leader() {
+fn s28_one_returning_server_is_enough_if_its_new_incarnation_was_known_to_the_leader() {
     let mut cluster = cluster(|_| {});
     // the leader commits the new reboot id while `c` is running
     cluster.fail("b");

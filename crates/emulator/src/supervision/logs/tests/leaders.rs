@@ -1,4 +1,6 @@
-//! Checks 3, 8 and 9: leaders that have failed, are no longer in the Target, or are requested.
+//! Leaders that have failed, are no longer in the Target, or are requested.
+//!
+//! Checks 3, 8 and 9 in docs/spec/cluster-model.md, section 4.5.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +27,7 @@ fn s25_a_leader_that_failed_gets_an_empty_term() {
 }
 
 #[test]
-fn s21_so_does_one_that_is_another_incarnation_or_unknown() {
+fn s21_a_rebooted_or_unknown_leader_gets_an_empty_term() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.server("a").reboot_id = 2;
     assert_eq!(case.action(), Some(LogAction::WriteEmptyTerm { min_term: 3 }));
@@ -74,31 +76,36 @@ fn c4_5_a_failed_leader_stays_while_the_state_of_the_log_is_unknown() {
     case.assert_reports(&[]);
 }
 
+/// A log whose Target requests `b` as its leader, after a change.
+fn requesting_b(change: fn(&mut Case)) -> Case {
+    let mut case = Case::settled(&["a", "b", "c"]);
+    case.target.leader = Some("b".into());
+    change(&mut case);
+    case
+}
+
 #[test]
 fn s15_the_reason_why_a_target_leader_is_ineligible_is_reported() {
-    let case = |change: fn(&mut Case)| {
-        let mut case = Case::settled(&["a", "b", "c"]);
-        case.target.leader = Some("b".into());
-        change(&mut case);
-        case
-    };
-    case(|case| case.target.leader = Some("x".into())).assert_reports(&[StatusReport::TargetLeaderInvalid]);
-    case(|case| case.fail("b")).assert_reports(&[StatusReport::TargetLeaderFailed]);
-    case(|case| case.status("b").snapshot_available = false)
-        .assert_reports(&[StatusReport::TargetLeaderSnapshotMissing]);
-    case(|case| case.status("b").term = 2).assert_reports(&[StatusReport::TargetLeaderSnapshotMissing]);
-    case(|case| {
+    requesting_b(|case| case.target.leader = Some("x".into())).assert_reports(&[StatusReport::TargetLeaderInvalid]);
+    requesting_b(|case| case.fail("b")).assert_reports(&[StatusReport::TargetLeaderFailed]);
+
+    let missing = [StatusReport::TargetLeaderSnapshotMissing];
+    requesting_b(|case| case.status("b").snapshot_available = false).assert_reports(&missing);
+    requesting_b(|case| case.status("b").term = 2).assert_reports(&missing);
+    requesting_b(|case| {
         case.current().local_status.remove("b");
     })
-    .assert_reports(&[StatusReport::TargetLeaderSnapshotMissing]);
-    case(|case| {
+    .assert_reports(&missing);
+
+    requesting_b(|case| {
         case.planned_flags("b").allowed_as_leader = false;
         case.target_flags("b").allowed_as_leader = false;
     })
     .assert_reports(&[StatusReport::TargetLeaderExcluded]);
-    case(|case| case.target.leader = Some("a".into())).assert_reports(&[]);
+    requesting_b(|case| case.target.leader = Some("a".into())).assert_reports(&[]);
+
     // the planned leader may be excluded
-    let mut excluded = case(|case| case.target.leader = Some("a".into()));
+    let mut excluded = requesting_b(|case| case.target.leader = Some("a".into()));
     excluded.planned_flags("a").allowed_as_leader = false;
     excluded.target_flags("a").allowed_as_leader = false;
     excluded.assert_reports(&[]);
@@ -163,6 +170,14 @@ fn dropped() -> Case {
     case
 }
 
+/// Sets all write concerns to 1: requested, soft, effective and assumed.
+fn lower_write_concerns(case: &mut Case) {
+    case.config().config.effective_write_concern = 1;
+    case.target.config.write_concern = 1;
+    case.target.config.soft_write_concern = Some(1);
+    case.supervision().assumed_write_concern = 1;
+}
+
 /// Returns the servers that are forced with different random numbers.
 fn candidates(case: &Case) -> Vec<String> {
     let forced: BTreeSet<String> = (0..60)
@@ -193,18 +208,12 @@ fn c4_8_candidates_are_eligible_and_in_sync() {
 
     let mut case = dropped();
     case.status("c").snapshot_available = false;
-    case.config().config.effective_write_concern = 1;
-    case.target.config.write_concern = 1;
-    case.target.config.soft_write_concern = Some(1);
-    case.supervision().assumed_write_concern = 1;
+    lower_write_concerns(&mut case);
     assert_eq!(candidates(&case), ["b"]);
 
     // healthy candidates are preferred
     let mut case = dropped();
-    case.config().config.effective_write_concern = 1;
-    case.target.config.write_concern = 1;
-    case.target.config.soft_write_concern = Some(1);
-    case.supervision().assumed_write_concern = 1;
+    lower_write_concerns(&mut case);
     case.fail("b");
     assert_eq!(candidates(&case), ["c"]);
 }
@@ -237,10 +246,7 @@ fn c4_8_an_eligible_target_leader_becomes_leader() {
     assert_eq!(candidates(&case), ["c"]);
 
     case.fail("c");
-    case.config().config.effective_write_concern = 1;
-    case.target.config.write_concern = 1;
-    case.target.config.soft_write_concern = Some(1);
-    case.supervision().assumed_write_concern = 1;
+    lower_write_concerns(&mut case);
     assert_eq!(candidates(&case), ["b"]);
 }
 

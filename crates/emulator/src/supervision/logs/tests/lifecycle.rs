@@ -55,16 +55,16 @@ fn s6_a_target_without_version_reports_none_and_one_with_it_when_reached() {
     assert_eq!(cluster.get("Current", "supervision/targetVersion"), Json::Null);
 }
 
-fn soft(soft: u64) -> Json {
+fn with_soft_write_concern(soft_write_concern: u64) -> Json {
     let mut requested = target(&SERVERS);
-    requested["config"]["softWriteConcern"] = json!(soft);
+    requested["config"]["softWriteConcern"] = json!(soft_write_concern);
     requested
 }
 
 #[test]
 fn s7_a_soft_write_concern_dips_until_the_servers_have_acknowledged() {
     let mut cluster = Cluster::new(&SERVERS);
-    cluster.set_target(soft(3));
+    cluster.set_target(with_soft_write_concern(3));
     cluster.round();
     let planned = "participantsConfig/config/effectiveWriteConcern";
     assert_eq!(cluster.number("Plan", planned), 3);
@@ -86,7 +86,7 @@ fn s7_a_soft_write_concern_dips_until_the_servers_have_acknowledged() {
 
 #[test]
 fn s7_the_write_concern_dips_after_a_change_of_the_term_as_well() {
-    let mut cluster = Cluster::with_log(&SERVERS, soft(3));
+    let mut cluster = Cluster::with_log(&SERVERS, with_soft_write_concern(3));
     let generation = cluster.generation();
     let term = cluster.term() + 1;
     cluster.set(
@@ -186,7 +186,7 @@ fn s10_a_log_that_only_a_script_planned_is_none_of_the_supervisions_business() {
 }
 
 #[test]
-fn s10_without_leader_its_participants_stay_connecting_for_good() {
+fn s10_participants_of_a_log_without_leader_stay_connecting_for_good() {
     let mut cluster = Cluster::new(&SERVERS);
     cluster.set("Plan", "", planned(None));
     cluster.settle();
@@ -198,13 +198,14 @@ fn s10_without_leader_its_participants_stay_connecting_for_good() {
     assert_eq!(cluster.get("Current", "supervision"), Json::Null);
 }
 
+fn versions(cluster: &Cluster) -> [u64; 3] {
+    let tree = cluster.agency.tree();
+    [paths::PLAN_VERSION, paths::TARGET_VERSION, paths::CURRENT_VERSION].map(|path| tree.number(path).unwrap())
+}
+
 #[test]
 fn s11_a_log_without_target_disappears_and_stays_away() {
     let mut cluster = Cluster::with_log(&SERVERS, target(&SERVERS));
-    let versions = |cluster: &Cluster| {
-        [paths::PLAN_VERSION, paths::TARGET_VERSION, paths::CURRENT_VERSION]
-            .map(|path| cluster.agency.tree().number(path).unwrap())
-    };
     let before = versions(&cluster);
 
     cluster.agency.delete(&paths::target_log(DATABASE, "1"));
@@ -245,7 +246,7 @@ fn c4_3_the_trace_drops_its_oldest_entries() {
         .as_array()
         .unwrap()
         .iter()
-        .map(|it| it["desc"]["version"].clone())
+        .map(|action| action["desc"]["version"].clone())
         .collect();
     assert_eq!(versions, [json!(3), json!(4)]);
     assert!(actions[0]["time"].as_str().unwrap().ends_with('Z'));

@@ -1,7 +1,8 @@
 //! Tests of the supervision of logs.
 //!
 //! * `case`: a converged log for table tests; `cluster`: an agency with simulated DB-servers
-//! * `creation`, `elections`, `leaders`, `participants`, `write_concerns`, `convergence`, `transactions`: table tests of the checks
+//! * `creation`, `elections`, `leaders`, `participants`, `write_concerns`, `convergence`, `transactions`: table tests
+//!   of the checks
 //! * `stage`: which logs a round checks
 //! * `lifecycle`, `terms`, `failures`, `configurations`: scenarios
 //! * `random_events`: invariants

@@ -1,4 +1,6 @@
-//! Checks 6, 7 and 10: participants that are added, removed or changed.
+//! Participants that are added, removed or changed.
+//!
+//! Checks 6, 7 and 10 in docs/spec/cluster-model.md, section 4.5.
 
 use agencysh_model::ParticipantFlags;
 
@@ -132,7 +134,7 @@ fn c4_7_a_participant_rejoins_the_quorum_when_too_few_remain() {
 }
 
 #[test]
-fn c4_7_a_soft_write_concern_keeps_one_that_leaves_although_the_log_converges() {
+fn c4_7_a_soft_write_concern_keeps_a_leaving_participant_although_the_log_converges() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.config.soft_write_concern = Some(3);
     case.config().config.effective_write_concern = 3;
@@ -154,7 +156,7 @@ fn c4_7_a_soft_write_concern_keeps_one_that_leaves_although_the_log_converges() 
 }
 
 #[test]
-fn s35_those_that_leave_do_so_one_after_another() {
+fn s35_participants_leave_one_after_another() {
     let mut case = Case::settled(&["a", "b", "c", "d", "e"]);
     case.target.participants = plain(&["a", "b"]);
     let mut trace = Vec::new();

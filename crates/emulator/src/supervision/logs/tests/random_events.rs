@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_agency::from_value;
+use agencysh_agency::{Value, from_value};
 use agencysh_model::{LogPlan, LogTarget, paths};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -130,7 +130,11 @@ impl Walk {
         );
 
         let last = self.cluster.get("Current", "actions");
-        let last = last.as_array().and_then(|all| all.last()).cloned().unwrap_or_default();
+        let last = last
+            .as_array()
+            .and_then(|actions| actions.last())
+            .cloned()
+            .unwrap_or_default();
         if after.actions > before.actions && last["desc"]["type"] == json!("RemoveParticipantFromPlanAction") {
             let gone = last["desc"]["participant"].as_str().unwrap();
             let remaining = before.usable.iter().filter(|id| *id != gone).count() as u64;
@@ -167,13 +171,17 @@ impl Walk {
         }
 
         let reports = self.cluster.reports();
-        assert!(reports.iter().all(|it| it.starts_with("LeaderElection")), "{reports:?}");
+        assert!(
+            reports.iter().all(|report| report.starts_with("LeaderElection")),
+            "{reports:?}"
+        );
+
         let server = self
             .cluster
             .participants()
-            .first()
-            .expect("a planned log has some")
-            .clone();
+            .into_iter()
+            .next()
+            .expect("a planned log has some");
         let reboot_id = self.cluster.agency.get(&paths::reboot_id(&server));
         let term = self.cluster.term() + 1;
         let leader = json!({"serverId": server, "rebootId": reboot_id});
@@ -230,8 +238,7 @@ impl Walk {
 
 /// Returns the usable participants in the Plan.
 fn usable(cluster: &Cluster, health: &HealthMap) -> Option<Vec<String>> {
-    let read = |tree: &str| agencysh_agency::value::Value::from(cluster.get(tree, ""));
-    let (target, plan, current) = (read("Target"), read("Plan"), read("Current"));
+    let [target, plan, current] = ["Target", "Plan", "Current"].map(|tree| Value::from(cluster.get(tree, "")));
     let target: LogTarget = from_value(&target).ok()?;
     let plan: LogPlan = from_value(&plan).ok()?;
     let current = from_value(&current).ok();

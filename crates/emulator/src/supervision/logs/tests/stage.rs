@@ -123,26 +123,18 @@ fn contested(cluster: &mut Cluster, script: Transaction) -> Tree {
     expected.apply(script.clone());
 
     agency.stage(|round| {
-        let Round {
-            now,
-            leadership_age,
-            settings,
-            random,
-            ..
-        } = round;
-        let (now, leadership_age) = (*now, *leadership_age);
-        let agency = &mut Contested {
+        let mut contested = Contested {
             agency: &mut *round.agency,
             script,
         };
-        logs.supervise(&mut Round {
-            agency,
-            now,
-            leadership_age,
-            settings,
-            random,
-        })
-        .unwrap();
+        let mut round = Round {
+            agency: &mut contested,
+            now: round.now,
+            leadership_age: round.leadership_age,
+            settings: round.settings,
+            random: &mut *round.random,
+        };
+        logs.supervise(&mut round).unwrap();
     });
     expected.tree()
 }
@@ -210,23 +202,15 @@ fn a_log_is_checked_again_after_a_failed_write() {
 
     let Cluster { agency, logs, .. } = &mut cluster;
     agency.stage(|round| {
-        let Round {
-            now,
-            leadership_age,
-            settings,
-            random,
-            ..
-        } = round;
-        let (now, leadership_age) = (*now, *leadership_age);
-        let agency = &mut Refusing(&mut *round.agency);
-        logs.supervise(&mut Round {
-            agency,
-            now,
-            leadership_age,
-            settings,
-            random,
-        })
-        .unwrap();
+        let mut refusing = Refusing(&mut *round.agency);
+        let mut round = Round {
+            agency: &mut refusing,
+            now: round.now,
+            leadership_age: round.leadership_age,
+            settings: round.settings,
+            random: &mut *round.random,
+        };
+        logs.supervise(&mut round).unwrap();
     });
     assert_eq!(due(&mut cluster), ["1", "3"]);
 }
@@ -234,6 +218,14 @@ fn a_log_is_checked_again_after_a_failed_write() {
 /// Returns the number of errors about skipped logs.
 fn errors(run: impl FnOnce()) -> usize {
     logged_lines("skipping a replicated log", run)
+}
+
+/// Returns the number of errors after an attribute was set in the Target.
+fn errors_after_setting(cluster: &mut Cluster, path: &str, value: Json) -> usize {
+    errors(|| {
+        cluster.set("Target", path, value);
+        cluster.settle();
+    })
 }
 
 #[test]
@@ -256,17 +248,21 @@ fn s13_an_invalid_log_is_reported_once_and_skipped() {
     assert_eq!(cluster.agency.get(&reached), Some(json!(true)));
 
     // the same error is logged once
-    let mut reported = |path, value| {
-        errors(|| {
-            cluster.set("Target", path, value);
-            cluster.settle();
-        })
-    };
-    assert_eq!(reported("version", json!(2)), 0);
-    assert_eq!(reported("config", json!(2)), 1);
+    assert_eq!(errors_after_setting(&mut cluster, "version", json!(2)), 0);
+    assert_eq!(errors_after_setting(&mut cluster, "config", json!(2)), 1);
+
     cluster.set_target(target(&["a", "b"]));
     cluster.settle();
     assert_eq!(cluster.participants(), ["a", "b"]);
+}
+
+/// Runs some rounds after a value was written into a cluster with a converged log. None may panic.
+fn run_after_setting(path: &str, value: &Json) {
+    let mut cluster = Cluster::with_log(&["a", "b", "c"], target(&["a", "b", "c"]));
+    cluster.agency.set(path, value.clone());
+    for _ in 0..4 {
+        cluster.round();
+    }
 }
 
 #[test]
@@ -281,12 +277,7 @@ fn invalid_entries_are_ignored() {
     ] {
         for tree in ["Target", "Plan", "Current"] {
             for path in ["", "/shop", "/shop/1", "/shop/x", "/shop/01", "/shop/1/participants"] {
-                let mut cluster = Cluster::with_log(&["a", "b", "c"], target(&["a", "b", "c"]));
-                let path = format!("/arango/{tree}/ReplicatedLogs{path}");
-                cluster.agency.set(&path, invalid.clone());
-                for _ in 0..4 {
-                    cluster.round();
-                }
+                run_after_setting(&format!("/arango/{tree}/ReplicatedLogs{path}"), &invalid);
             }
         }
 
@@ -296,11 +287,7 @@ fn invalid_entries_are_ignored() {
             "Supervision/Health/a",
             "Plan",
         ] {
-            let mut cluster = Cluster::with_log(&["a", "b", "c"], target(&["a", "b", "c"]));
-            cluster.agency.set(&format!("/arango/{path}"), invalid.clone());
-            for _ in 0..4 {
-                cluster.round();
-            }
+            run_after_setting(&format!("/arango/{path}"), &invalid);
         }
     }
 }

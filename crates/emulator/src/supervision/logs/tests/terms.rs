@@ -57,17 +57,19 @@ fn s14_a_follower_that_is_the_target_leader_becomes_leader() {
 }
 
 #[test]
-fn s14_with_a_soft_write_concern_it_dips_in_between() {
+fn s14_a_soft_write_concern_dips_during_a_change_of_leader() {
     let mut requested = target(&SERVERS);
     requested["config"]["softWriteConcern"] = json!(3);
     let mut cluster = Cluster::with_log(&SERVERS, requested);
     cluster.set("Target", "leader", json!("b"));
     cluster.settle();
-    let (update, dip) = ("UpdateParticipantFlags", "UpdateEffectiveAndAssumedWriteConcern");
-    let trace: Vec<_> = cluster.trace();
+
+    let update = "UpdateParticipantFlags";
+    let dip = "UpdateEffectiveAndAssumedWriteConcern";
+    let trace = cluster.trace();
     let without: Vec<_> = trace
         .iter()
-        .filter(|it| *it != dip && *it != "SetAssumedWriteConcern")
+        .filter(|action| *action != dip && *action != "SetAssumedWriteConcern")
         .collect();
     assert_eq!(without, [update, "SwitchLeader", update]);
     assert_eq!(cluster.number("Current", "supervision/assumedWriteConcern"), 3);
@@ -158,8 +160,9 @@ fn s16_the_target_leader_takes_over_after_the_election() {
         let elected = cluster.leader().unwrap();
         cluster.settle();
         assert_eq!(cluster.leader().as_deref(), Some("c"));
-        let net = if elected == "c" { 2 } else { 3 };
-        assert_eq!(cluster.term(), term + net);
+
+        let new_terms = if elected == "c" { 2 } else { 3 };
+        assert_eq!(cluster.term(), term + new_terms);
     }
 }
 

@@ -1,12 +1,11 @@
 //! Transactions for a decision.
 
 use agencysh_model::log::TargetSupervision;
-use agencysh_model::{CurrentSupervision, ParticipantFlags, ServerId, Transaction};
+use agencysh_model::{CurrentSupervision, ParticipantFlags, Transaction};
 use serde_json::{Value as Json, json};
 
 use super::case::{Case, leader};
-use crate::supervision::logs::action::{LogAction, StatusReport, removal_transaction, transactions};
-use crate::supervision::logs::checks::Decision;
+use crate::supervision::logs::action::{Decision, LogAction, StatusReport, removal_transaction, transactions};
 use crate::supervision::logs::election::Election;
 
 const STAMP: &str = "2025-01-02T03:04:05Z";
@@ -16,6 +15,14 @@ const CURRENT: &str = "/arango/Current/ReplicatedLogs/shop/7";
 
 fn written(case: &Case, action: Option<LogAction>, reports: Vec<StatusReport>) -> Vec<Transaction> {
     transactions(&case.log(), &Decision { action, reports }, STAMP)
+}
+
+/// The transaction for a decision that needs exactly one.
+#[track_caller]
+fn only_transaction(case: &Case, action: Option<LogAction>, reports: Vec<StatusReport>) -> Transaction {
+    let mut transactions = written(case, action, reports);
+    assert_eq!(transactions.len(), 1, "{transactions:?}");
+    transactions.remove(0)
 }
 
 /// Returns the operations with shortened paths.
@@ -43,13 +50,10 @@ fn some_action() -> LogAction {
 
 #[test]
 fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
-    let b = || ServerId::from("b");
     let term = ["set P/currentTerm"].as_slice();
     let config = ["set P/participantsConfig"].as_slice();
-    let (assumed, sync) = (
-        "set C/supervision/assumedWriteConcern",
-        "set C/supervision/assumedWaitForSync",
-    );
+    let assumed = "set C/supervision/assumedWriteConcern";
+    let sync = "set C/supervision/assumedWaitForSync";
     let none: &[&str] = &[];
     let rows: Vec<(LogAction, &[&str], Vec<&str>)> = vec![
         (
@@ -74,7 +78,9 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
             vec![],
         ),
         (
-            LogAction::RemoveParticipantFromPlan { participant: b() },
+            LogAction::RemoveParticipantFromPlan {
+                participant: "b".into(),
+            },
             config,
             vec![],
         ),
@@ -117,9 +123,8 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
 
     for (action, plan, current) in rows {
         let case = Case::settled(&["a", "b", "c"]);
-        let [transaction] = &written(&case, Some(action.clone()), vec![])[..] else {
-            panic!("one transaction for {action:?}");
-        };
+        let transaction = only_transaction(&case, Some(action.clone()), vec![]);
+
         let mut expected: Vec<String> = plan.iter().map(ToString::to_string).collect();
         if !plan.is_empty() {
             expected.push("increment Plan/Version".to_owned());
@@ -129,7 +134,8 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
         expected.push("set C/supervision/lastTimeModified".to_owned());
         expected.push("increment Current/Version".to_owned());
         expected.sort();
-        assert_eq!(operations(transaction), expected, "{action:?}");
+        assert_eq!(operations(&transaction), expected, "{action:?}");
+
         let conditions = transaction.preconditions();
         assert_eq!(conditions[TARGET], json!({"oldEmpty": false}), "{action:?}");
         let planned = serde_json::to_value(case.plan.unwrap()).unwrap();
@@ -143,9 +149,8 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
 fn c4_5_a_new_log_is_written_in_one_transaction_if_there_is_none() {
     let mut case = Case::unplanned(&["a", "b", "c"]);
     case.target.leader = Some("b".into());
-    let [transaction] = &written(&case, case.action(), vec![])[..] else {
-        panic!()
-    };
+    let transaction = only_transaction(&case, case.action(), vec![]);
+
     let expected = [
         "increment Current/Version",
         "increment Plan/Version",
@@ -154,7 +159,8 @@ fn c4_5_a_new_log_is_written_in_one_transaction_if_there_is_none() {
         "set C/supervision/lastTimeModified",
         "set P",
     ];
-    assert_eq!(operations(transaction), expected);
+    assert_eq!(operations(&transaction), expected);
+
     let conditions = transaction.preconditions();
     assert_eq!(conditions[TARGET], json!({"oldEmpty": false}));
     assert_eq!(conditions[PLAN], json!({"oldEmpty": true}));
@@ -203,19 +209,20 @@ fn c4_5_the_trace_is_written_before_under_the_same_conditions() {
 
 #[test]
 fn c4_5_descriptions_have_the_fields_of_the_protocol() {
-    let flags = || ParticipantFlags {
+    let flags = ParticipantFlags {
         forced: true,
         ..ParticipantFlags::default()
     };
-    let described = |action: LogAction| action.description();
+    let flags_json = json!({"forced": true, "allowedInQuorum": true, "allowedAsLeader": true});
+
     let mut case = Case::unplanned(&["a"]);
     case.target.leader = Some("a".into());
-    let spelt = json!({"forced": true, "allowedInQuorum": true, "allowedAsLeader": true});
-    *case.target_flags("a") = flags();
+    *case.target_flags("a") = flags;
+
     for (action, expected) in [
         (
             case.action().unwrap(),
-            json!({"type": "AddLogToPlanAction", "id": 7, "participants": {"a": spelt},
+            json!({"type": "AddLogToPlanAction", "id": 7, "participants": {"a": flags_json},
                 "leader": {"serverId": "a", "rebootId": 1},
                 "config": {"effectiveWriteConcern": 2, "waitForSync": false}}),
         ),
@@ -230,9 +237,9 @@ fn c4_5_descriptions_have_the_fields_of_the_protocol() {
         (
             LogAction::AddParticipantToPlan {
                 participant: "b".into(),
-                flags: flags(),
+                flags,
             },
-            json!({"type": "AddParticipantToPlanAction", "participant": "b", "flags": spelt}),
+            json!({"type": "AddParticipantToPlanAction", "participant": "b", "flags": flags_json}),
         ),
         (
             LogAction::RemoveParticipantFromPlan {
@@ -273,14 +280,14 @@ fn c4_5_descriptions_have_the_fields_of_the_protocol() {
             json!({"type": "ConvergedToTargetAction", "version": 3}),
         ),
     ] {
-        assert_eq!(described(action), expected);
+        assert_eq!(action.description(), expected);
     }
 
     let mut case = Case::unplanned(&["a"]);
     case.target.leader = Some("x".into());
-    assert!(described(case.action().unwrap()).get("leader").is_none());
-    let election = Case::leaderless(&["a", "b"]).action().unwrap();
-    let election = described(election);
+    assert!(case.action().unwrap().description().get("leader").is_none());
+
+    let election = Case::leaderless(&["a", "b"]).action().unwrap().description();
     let mut keys: Vec<_> = election.as_object().unwrap().keys().map(String::as_str).collect();
     keys.sort_unstable();
     assert_eq!(keys, ["electedLeader", "election", "type"]);
@@ -291,11 +298,9 @@ fn c4_5_descriptions_have_the_fields_of_the_protocol() {
 fn c4_10_reports_are_written_when_they_differ_and_removed_when_there_are_none() {
     let mut case = Case::settled(&["a", "b", "c"]);
     let report = format!("{CURRENT}/supervision/StatusReport");
-    let [transaction] = &written(&case, None, vec![StatusReport::TargetLeaderFailed])[..] else {
-        panic!()
-    };
+    let transaction = only_transaction(&case, None, vec![StatusReport::TargetLeaderFailed]);
     assert_eq!(
-        operations(transaction),
+        operations(&transaction),
         ["increment Current/Version", "set C/supervision/StatusReport"]
     );
 
@@ -313,15 +318,12 @@ fn c4_10_reports_are_written_when_they_differ_and_removed_when_there_are_none() 
         StatusReport::WaitingForConfigCommitted,
     ];
     assert_eq!(written(&case, None, both).len(), 1);
-    let [transaction] = &written(&case, None, vec![])[..] else {
-        panic!()
-    };
+
+    let transaction = only_transaction(&case, None, vec![]);
     assert_eq!(transaction.operations()[&report], json!({"op": "delete"}));
 
     // an action removes old reports
-    let [transaction] = &written(&case, Some(some_action()), vec![])[..] else {
-        panic!()
-    };
+    let transaction = only_transaction(&case, Some(some_action()), vec![]);
     assert_eq!(transaction.operations()[&report], json!({"op": "delete"}));
 
     case.supervision().status_report = None;
@@ -333,9 +335,8 @@ fn c4_10_the_first_report_on_a_log_has_the_weakest_assumptions() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.current = None;
     assert!(written(&case, None, vec![]).is_empty());
-    let [transaction] = &written(&case, None, vec![StatusReport::TargetNotEnoughParticipants])[..] else {
-        panic!()
-    };
+
+    let transaction = only_transaction(&case, None, vec![StatusReport::TargetNotEnoughParticipants]);
     let new = |attribute: &str| transaction.operations()[&format!("{CURRENT}/supervision/{attribute}")]["new"].clone();
     assert_eq!(new("assumedWriteConcern"), json!(1));
     assert_eq!(new("assumedWaitForSync"), json!(false));
@@ -344,11 +345,11 @@ fn c4_10_the_first_report_on_a_log_has_the_weakest_assumptions() {
 
 #[test]
 fn the_assumed_write_concern_must_not_have_changed() {
-    let case = Case::settled(&["a", "b", "c"]);
+    let mut case = Case::settled(&["a", "b", "c"]);
     let writes = written(&case, Some(some_action()), vec![]);
     let path = format!("{CURRENT}/supervision/assumedWriteConcern");
     assert_eq!(writes[0].preconditions()[&path], json!({"old": 2}));
-    let mut case = case;
+
     case.current().supervision = Some(CurrentSupervision {
         assumed_write_concern: 1,
         ..CurrentSupervision::default()

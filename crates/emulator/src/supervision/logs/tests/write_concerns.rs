@@ -1,4 +1,6 @@
-//! Checks 4 and 5: planned and assumed write concern and waitForSync.
+//! Planned and assumed write concern and waitForSync.
+//!
+//! Checks 4 and 5 in docs/spec/cluster-model.md, section 4.5.
 
 use super::case::Case;
 use crate::supervision::logs::action::LogAction;
@@ -8,6 +10,25 @@ fn planned(effective: u64, assumed: u64) -> Option<LogAction> {
         new_effective_write_concern: effective,
         new_assumed_write_concern: assumed,
     })
+}
+
+fn wait_for_sync_update(planned: bool, assumed: bool) -> Option<LogAction> {
+    Some(LogAction::UpdateWaitForSync {
+        new_wait_for_sync: planned,
+        new_assumed_wait_for_sync: assumed,
+    })
+}
+
+/// The action after a change of a converged log with an effective write concern of 3.
+fn action_after(change: fn(&mut Case)) -> Option<LogAction> {
+    let mut case = Case::settled(&["a", "b", "c"]);
+    case.target.config.soft_write_concern = Some(3);
+    case.config().config.effective_write_concern = 3;
+    case.supervision().assumed_write_concern = 3;
+    case.commit();
+
+    change(&mut case);
+    case.action()
 }
 
 #[test]
@@ -43,22 +64,16 @@ fn s38_the_effective_write_concern_depends_on_the_target_and_the_usable_servers(
 }
 
 #[test]
-fn c4_4_usable_are_those_that_are_ok_with_a_snapshot_in_the_term() {
-    let case = |change: fn(&mut Case)| {
-        let mut case = Case::settled(&["a", "b", "c"]);
-        case.target.config.soft_write_concern = Some(3);
-        case.config().config.effective_write_concern = 3;
-        case.supervision().assumed_write_concern = 3;
-        case.commit();
-        change(&mut case);
-        case.action()
-    };
-    assert_eq!(case(|_| {}), None);
-    assert_eq!(case(|case| case.fail("b")), planned(2, 2));
-    assert_eq!(case(|case| case.status("b").term = 2), planned(2, 2));
-    assert_eq!(case(|case| case.status("b").snapshot_available = false), planned(2, 2));
+fn c4_4_usable_servers_are_ok_with_a_snapshot_in_the_term() {
+    assert_eq!(action_after(|_| {}), None);
+    assert_eq!(action_after(|case| case.fail("b")), planned(2, 2));
+    assert_eq!(action_after(|case| case.status("b").term = 2), planned(2, 2));
     assert_eq!(
-        case(|case| {
+        action_after(|case| case.status("b").snapshot_available = false),
+        planned(2, 2)
+    );
+    assert_eq!(
+        action_after(|case| {
             case.current().local_status.remove("b");
         }),
         planned(2, 2)
@@ -66,7 +81,7 @@ fn c4_4_usable_are_those_that_are_ok_with_a_snapshot_in_the_term() {
 
     // flags do not matter
     assert_eq!(
-        case(|case| {
+        action_after(|case| {
             case.planned_flags("b").allowed_in_quorum = false;
             case.target_flags("b").allowed_in_quorum = false;
         }),
@@ -75,7 +90,7 @@ fn c4_4_usable_are_those_that_are_ok_with_a_snapshot_in_the_term() {
 
     // without a term every snapshot counts
     assert_eq!(
-        case(|case| {
+        action_after(|case| {
             case.plan().current_term = None;
             case.status("b").term = 2;
         }),
@@ -100,7 +115,7 @@ fn s38_what_is_committed_is_assumed() {
 }
 
 #[test]
-fn s38_lowering_takes_one_step() {
+fn s38_lowering_the_write_concern_takes_one_step() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.config().config.effective_write_concern = 3;
     case.supervision().assumed_write_concern = 3;
@@ -112,13 +127,8 @@ fn s38_lowering_takes_one_step() {
 fn s39_wait_for_sync_is_assumed_when_committed_and_dropped_at_once() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.config.wait_for_sync = true;
-    let update = |planned, assumed| {
-        Some(LogAction::UpdateWaitForSync {
-            new_wait_for_sync: planned,
-            new_assumed_wait_for_sync: assumed,
-        })
-    };
-    assert_eq!(case.action(), update(true, false));
+    assert_eq!(case.action(), wait_for_sync_update(true, false));
+
     let plan = case.plan_after();
     assert!(plan.participants_config.config.wait_for_sync);
     assert_eq!(plan.participants_config.generation, 6);
@@ -137,7 +147,7 @@ fn s39_wait_for_sync_is_assumed_when_committed_and_dropped_at_once() {
     case.assert_reports(&[]);
 
     case.target.config.wait_for_sync = false;
-    assert_eq!(case.action(), update(false, false));
+    assert_eq!(case.action(), wait_for_sync_update(false, false));
     assert!(!case.supervision_after().assumed_wait_for_sync);
 }
 

@@ -1,0 +1,58 @@
+//! Finds the tree in a recorded response of an agent or a coordinator, whichever tool has recorded it.
+
+use std::sync::Arc;
+
+use crate::{Object, Value};
+
+/// Maximum number of wrappers such as `{"result": …}`.
+pub const MAX_WRAPPERS: usize = 3;
+
+/// Whether an object is an entry of the log, as `state` or `poll` returns it.
+pub fn is_entry(object: &Object) -> bool {
+    let has = |name| object.get(name).is_some();
+    (has("_key") || has("index")) && (has("request") || has("query"))
+}
+
+/// The tree in an agent's state, in a response of `read` or `stores`, or the recorded value itself.
+pub fn extract_tree(recorded: &Value) -> Option<Value> {
+    let mut value = recorded;
+    // the first element is the tree, others are stores
+    while let Some([first, ..]) = value.as_array() {
+        if first.as_object().is_some_and(is_entry) {
+            return None;
+        }
+        value = first;
+    }
+
+    let tree = find_tree(value, MAX_WRAPPERS)?;
+    // a recording of `/arango` alone gets its root back
+    let is_below_arango = ["Plan", "Current", "Target", "Supervision"]
+        .iter()
+        .any(|key| tree.get(key).is_some());
+    if tree.get("arango").is_none() && is_below_arango {
+        let root: Object = [(Arc::from("arango"), tree.clone())].into_iter().collect();
+        return Some(Value::Object(root));
+    }
+    Some(tree.clone())
+}
+
+/// Finds the tree inside at most `wrappers` levels of `{"result": …}`. An object that has a log but no tree is `None`.
+fn find_tree(value: &Value, wrappers: usize) -> Option<&Value> {
+    let object = value.as_object()?;
+    if object.get("arango").is_some() {
+        return Some(value);
+    }
+
+    for name in ["agency", "readDB", "read_db"] {
+        let Some(store) = object.get(name) else { continue };
+        let tree = store.as_array().and_then(<[Value]>::first).unwrap_or(store);
+        if tree.as_object().is_some() {
+            return Some(tree);
+        }
+    }
+
+    match object.get("result").filter(|result| result.as_object().is_some()) {
+        Some(result) if wrappers > 0 => find_tree(result, wrappers - 1),
+        _ => object.get("log").is_none().then_some(value),
+    }
+}

@@ -1,0 +1,89 @@
+//! Topology files: the servers of a cluster, their roles and how to reach them.
+
+use std::path::PathBuf;
+
+use agencysh_client::http::Endpoint;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer, Serialize};
+
+use crate::Role;
+
+/// Some editors begin a file with it.
+const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+
+/// Content of a topology file.
+///
+/// `S` is what the reader needs to know of a server: all that `cluster up` writes, or only the [`TopologyEndpoint`].
+#[derive(Debug, Clone, Serialize, Deserialize, PartialEq, Eq)]
+pub struct Topology<S = TopologyServer> {
+    /// Version of the format; 0 in a file that does not state it.
+    #[serde(default)]
+    pub version: u32,
+    /// Agents.
+    pub agents: Vec<S>,
+    /// DB-servers.
+    #[serde(default = "Vec::new")]
+    pub dbservers: Vec<S>,
+    /// Coordinators.
+    #[serde(default = "Vec::new")]
+    pub coordinators: Vec<S>,
+    /// JWT secret file.
+    pub jwt_secret_file: Option<PathBuf>,
+    /// Certificate of the authority, if the servers use TLS.
+    #[serde(default)]
+    pub ca_file: Option<PathBuf>,
+    /// Control socket of `cluster up`.
+    #[serde(default)]
+    pub control: Option<PathBuf>,
+}
+
+/// A server in a topology file.
+#[derive(Debug, Clone, Serialize, Deserialize, PartialEq, Eq)]
+pub struct TopologyServer {
+    /// Server id, such as `AGNT-…` or `PRMR-…`.
+    pub id: String,
+    /// Name in the cluster, such as `agent1`.
+    pub name: String,
+    /// Role.
+    pub role: Role,
+    /// Process id.
+    pub pid: u32,
+    /// Base URL.
+    pub url: String,
+    /// Endpoint, such as `tcp://127.0.0.1:8531`.
+    pub endpoint: String,
+    /// Data directory.
+    pub data: PathBuf,
+    /// Log file.
+    pub log: PathBuf,
+}
+
+/// A server in a topology file, as far as a client needs it. A file that is written by hand may have no more.
+#[derive(Debug, Clone, Deserialize)]
+pub struct TopologyEndpoint {
+    /// Endpoint on which the server listens.
+    #[serde(deserialize_with = "parse_endpoint")]
+    pub endpoint: Endpoint,
+}
+
+fn parse_endpoint<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Endpoint, D::Error> {
+    Endpoint::parse(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
+}
+
+impl<S> Topology<S> {
+    /// Parses the content of a topology file.
+    ///
+    /// # Errors
+    /// It is no JSON, or lacks something that is required.
+    pub fn parse(text: &[u8]) -> serde_json::Result<Self>
+    where
+        S: DeserializeOwned,
+    {
+        serde_json::from_slice(text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text))
+    }
+
+    /// All servers; agents first, then DB-servers and coordinators.
+    pub fn servers(&self) -> impl Iterator<Item = &S> {
+        self.agents.iter().chain(&self.dbservers).chain(&self.coordinators)
+    }
+}

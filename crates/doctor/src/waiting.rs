@@ -1,0 +1,323 @@
+//! The reasons why jobs have not ended.
+//!
+//! The supervision does not record why a job waits, so this module checks the job's preconditions against the tree, as
+//! the supervision does. Reasons do not name the job's own shard, so that equal reasons of sub-jobs can be merged.
+
+use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::{Job, JobKind, JobState, Lock, Shard, Snapshot, Tree, paths};
+
+use crate::words::{count, duration, listed, names, plain, server_with_state, word};
+
+/// Why a job has not ended.
+#[derive(Debug)]
+pub(crate) struct Wait {
+    pub(crate) reason: String,
+    /// The action that lets it go on, if it does not do so by itself.
+    pub(crate) next_step: Option<String>,
+}
+
+impl Wait {
+    fn new(reason: impl Into<String>) -> Self {
+        Self {
+            reason: reason.into(),
+            next_step: None,
+        }
+    }
+
+    fn next(self, next_step: impl Into<String>) -> Self {
+        Self {
+            next_step: Some(next_step.into()),
+            ..self
+        }
+    }
+}
+
+/// Returns whether the agents are known, and have no leader.
+pub(crate) fn has_no_leader(snapshot: &Snapshot) -> bool {
+    !snapshot.agents.agents.is_empty() && snapshot.agents.leader_id.is_none()
+}
+
+/// Explains a job in `ToDo` or `Pending`. Records no reads in the snapshot's tree.
+pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> Wait {
+    // In an excerpt, a reason counts only if all that it rests on was read.
+    let tree = &snapshot.tree;
+    let tree = if tree.is_whole() {
+        tree.without_recording()
+    } else {
+        tree.recording()
+    };
+    let watched = Snapshot {
+        tree,
+        ..snapshot.clone()
+    };
+
+    if let Some(wait) = supervision_obstacle(&watched) {
+        return wait;
+    }
+
+    // only the reads for the job's own obstacle count
+    watched.tree.take_reads();
+    let wait = obstacle(&watched, job);
+    if watched.tree.take_reads().is_uncertain {
+        return Wait::new("unknown, as only a part of the tree was read");
+    }
+    wait.unwrap_or_else(|| {
+        Wait::new("the tree shows no obstacle").next("wait; if nothing changes, read the log of the agency's leader")
+    })
+}
+
+/// Explains all open jobs, given one that the supervision cannot read.
+pub(crate) fn stopped_by(unreadable: &Job) -> Wait {
+    Wait::new(format!(
+        "the supervision stops at job {}, which it cannot read",
+        unreadable.id
+    ))
+    .next("agencysh doctor --fix job-malformed")
+}
+
+/// The obstacle that keeps all jobs from running.
+fn supervision_obstacle(snapshot: &Snapshot) -> Option<Wait> {
+    let tree = &snapshot.tree;
+    if has_no_leader(snapshot) {
+        return Some(Wait::new("the agency has no leader").next("start the missing agents"));
+    }
+    if snapshot.agents.is_supervision_disabled() {
+        let wait = Wait::new("the supervision is disabled");
+        return Some(wait.next("restart the agents with --agency.supervision true"));
+    }
+    if tree.maintenance(snapshot.now).is_active() {
+        return Some(if tree.hot_backup_lock(snapshot.now).is_active() {
+            Wait::new("a hot backup holds the supervision in maintenance")
+        } else {
+            Wait::new("the supervision is in maintenance").next("agencysh maintenance off")
+        });
+    }
+
+    let mode = tree
+        .node("Supervision/State/Mode")
+        .string()
+        .filter(|mode| *mode != "Normal")?;
+    let wait = Wait::new(format!("the supervision does not run: its mode is {mode}"));
+    Some(wait.next("agencysh doc supervision-stopped"))
+}
+
+fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+    if let Err(error) = job.check() {
+        return Some(Wait::new(error).next("agencysh doctor --only job-malformed"));
+    }
+    if job.abort_requested() {
+        return Some(Wait::new("it is being aborted"));
+    }
+
+    let Some(kind) = job.kind() else {
+        let name = job.type_name();
+        return Some(Wait::new(format!("unknown, as agencysh does not know {name} jobs")));
+    };
+
+    let is_queued = job.state == JobState::ToDo;
+    match kind {
+        JobKind::CleanOutServer | JobKind::ResignLeadership | JobKind::FailedServer if !is_queued => {
+            open_subjobs(snapshot, job)
+        }
+        JobKind::CleanOutServer | JobKind::ResignLeadership => {
+            let server = job.string("server")?;
+            server_lock(&snapshot.tree, server).or_else(|| wait_for_good_server(snapshot, server))
+        }
+        JobKind::FailedServer => server_lock(&snapshot.tree, job.string("server")?),
+        JobKind::MoveShard if is_queued => queued_move(snapshot, job),
+        JobKind::MoveShard => running_move(snapshot, job),
+        JobKind::FailedLeader if is_queued => queued_failover(snapshot, job),
+        JobKind::FailedLeader => wait_for_takeover(snapshot, job.string("toServer")?),
+        JobKind::FailedFollower | JobKind::AddFollower => wait_for_new_follower(snapshot, job),
+        JobKind::RemoveFollower => {
+            let shard = shard_of(&snapshot.tree, job)?;
+            shard_lock(&shard).or_else(|| catching_up(snapshot, &shard))
+        }
+        JobKind::ReconfigureReplicatedLog if is_queued => None,
+        JobKind::ReconfigureReplicatedLog => {
+            wait_for_convergence(&snapshot.tree, job, &plain(job.get("logId")), "expectedVersion")
+        }
+    }
+}
+
+fn shard_of<'a>(tree: &'a Tree, job: &'a Job) -> Option<Shard<'a>> {
+    tree.collection(job.string("database")?, job.string("collection")?)?
+        .shard(job.string("shard")?)
+}
+
+/// Names the jobs that hold the lock of `subject`; `None` if it is free.
+fn wait_for_lock(tree: &Tree, subject: &str, lock: &Lock<'_>) -> Option<Wait> {
+    let holder = *lock.holders().first()?;
+    let reason = format!("{subject} is locked by job {}", listed(lock.holders()));
+    if lock.holders().iter().any(|id| Job::find_open(tree, id).is_none()) {
+        let wait = Wait::new(format!("{reason}, which is not running"));
+        return Some(wait.next("agencysh doctor --fix lock-stale"));
+    }
+    Some(Wait::new(reason).next(format!("agencysh jobs {}", word(holder))))
+}
+
+fn shard_lock(shard: &Shard<'_>) -> Option<Wait> {
+    wait_for_lock(shard.tree(), "its shard", &shard.lock())
+}
+
+fn server_lock(tree: &Tree, id: &str) -> Option<Wait> {
+    let server = tree.server(id);
+    wait_for_lock(tree, server.name(), &server.lock())
+}
+
+/// Names a server that the job needs; `None` if its health is GOOD.
+fn wait_for_good_server(snapshot: &Snapshot, id: &str) -> Option<Wait> {
+    let server = snapshot.tree.server(id);
+    (!server.is_good()).then(|| {
+        Wait::new(format!("it needs {}", server_with_state(snapshot, id)))
+            .next(format!("start {} again", server.name()))
+    })
+}
+
+fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+    let subjobs: Vec<Job> = Job::all_open(&snapshot.tree)
+        .filter(|other| other.parent() == Some(&job.id))
+        .collect();
+    // Queued sub-jobs mostly wait for the running ones.
+    let example = subjobs
+        .iter()
+        .find(|subjob| subjob.state == JobState::Pending)
+        .or(subjobs.first())?;
+    let reason = match subjobs.len() {
+        1 => format!("it waits for its sub-job {}", example.id),
+        number => format!("it waits for {}, such as {}", count(number, "sub-job"), example.id),
+    };
+
+    // A sub-job has no sub-jobs, unless the tree is forged.
+    let has_subject = example.get("shard").or_else(|| example.get("logId")).is_some();
+    let is_leaf = has_subject && example.get("server").is_none() && job.parent().is_none();
+    let wait = if is_leaf { obstacle(snapshot, example) } else { None };
+    Some(match wait {
+        Some(wait) => Wait {
+            reason: format!("{reason}: {}", wait.reason),
+            ..wait
+        },
+        None => Wait::new(reason),
+    })
+}
+
+fn queued_move(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+    let (tree, destination) = (&snapshot.tree, job.string("toServer")?);
+    // Moves to the same server share its lock.
+    let is_exclusive = matches!(tree.server(destination).lock(), Lock::Exclusive(_));
+    shard_lock(&shard_of(tree, job)?)
+        .or_else(|| server_lock(tree, destination).filter(|_| is_exclusive))
+        .or_else(|| wait_for_good_server(snapshot, destination))
+}
+
+fn running_move(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+    let shard = shard_of(&snapshot.tree, job)?;
+    if let Some(log) = shard.log() {
+        return wait_for_convergence(&snapshot.tree, job, &log.id, "expectedTargetVersion");
+    }
+
+    let (leader, group) = (shard.leader()?, shard.group());
+    let is_leader_confirmed = group
+        .shards()
+        .iter()
+        .all(|member| member.reported().first() == Some(&shard.servers[0]));
+    if !is_leader_confirmed {
+        // the Plan has a `_` before the id of a leader that is asked to resign
+        let is_resigning = shard.servers[0] != leader;
+        if !is_resigning {
+            return wait_for_takeover(snapshot, leader);
+        }
+        let name = snapshot.tree.server(leader).name();
+        return wait_for_good_server(snapshot, leader).or_else(|| {
+            let wait = Wait::new(format!("the leader {name} has not resigned yet"));
+            Some(wait.next(format!("if this lasts, read the log of {name}")))
+        });
+    }
+
+    let wait = wait_for_good_server(snapshot, leader).or_else(|| catching_up(snapshot, &shard))?;
+    let abort = format!("to give up: agencysh shard move --abort {}", word(&job.id));
+    let steps: Vec<String> = wait.next_step.into_iter().chain([abort]).collect();
+    Some(Wait::new(wait.reason).next(steps.join("; ")))
+}
+
+/// Explains why the planned `leader` has not taken over. The caller knows that it has not.
+fn wait_for_takeover(snapshot: &Snapshot, leader: &str) -> Option<Wait> {
+    let name = snapshot.tree.server(leader).name();
+    wait_for_good_server(snapshot, leader).or_else(|| {
+        let wait = Wait::new(format!("{name} has not taken over as the leader yet"));
+        Some(wait.next(format!("if this lasts, read the log of {name}")))
+    })
+}
+
+/// The planned followers that are not in sync for all shards that move together. Failed ones hold up no job.
+fn catching_up(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Wait> {
+    let (tree, group) = (&snapshot.tree, shard.group());
+    let mut behind = shard.planned();
+    behind.retain(|id| {
+        !tree.server(id).is_failed() && group.shards().iter().any(|member| !member.in_sync().contains(id))
+    });
+
+    let first = *behind.first()?;
+    wait_for_good_server(snapshot, first).or_else(|| {
+        let (followers, leader) = (names(snapshot, behind.clone()), names(snapshot, shard.leader()));
+        let verb = if behind.len() == 1 { "is" } else { "are" };
+        let reason = format!(
+            "{followers} {verb} not in sync with the leader {leader} yet; \
+             the agency cannot tell whether the copy advances"
+        );
+        let follower = tree.server(first).name();
+        Some(Wait::new(reason).next(format!(
+            "wait if the shard is large; else read the log of {follower}, and check that it can reach {leader}"
+        )))
+    })
+}
+
+fn queued_failover(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+    let shard = shard_of(&snapshot.tree, job)?;
+    if let Some(wait) = shard_lock(&shard) {
+        return Some(wait);
+    }
+    if !shard.group().successors().is_empty() {
+        return None;
+    }
+
+    let leader = names(snapshot, shard.leader());
+    let next_step = format!("start {leader} again; if its data is lost for good: agencysh shard failover");
+    Some(Wait::new("no follower that can take over has all writes").next(next_step))
+}
+
+/// Explains why a job cannot add a follower yet: a delay, a locked shard, or no free DB-server.
+fn wait_for_new_follower(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+    if let Some(left) = snapshot.until(job.string("notBefore").and_then(parse_timestamp)) {
+        return Some(Wait::new(format!(
+            "it is delayed on purpose for {} more",
+            duration(left)
+        )));
+    }
+
+    let shard = shard_of(&snapshot.tree, job)?;
+    if let Some(wait) = shard_lock(&shard) {
+        return Some(wait);
+    }
+    if shard.group().new_followers().next().is_some() {
+        return None;
+    }
+
+    let failed = job.string("fromServer").map(|id| snapshot.tree.server(id).name());
+    let restart = failed
+        .map(|name| format!("start {name} again, or "))
+        .unwrap_or_default();
+    Some(Wait::new("no DB-server is free to take a new replica").next(format!("{restart}add a DB-server")))
+}
+
+/// Reports a replicated log that has not yet reached the Target version that the job stores under `key`.
+fn wait_for_convergence(tree: &Tree, job: &Job, log: &str, key: &'static str) -> Option<Wait> {
+    let database = job.string("database")?;
+    let expected = tree.node(job.path()).at(key).number()?;
+    (tree.target_version(&paths::current_log(database, log)) < Some(expected)).then(|| {
+        Wait::new(format!(
+            "replicated log {database}/{log} has not reached the requested state"
+        ))
+        .next("if this lasts, see its findings: agencysh doctor")
+    })
+}

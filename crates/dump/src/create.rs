@@ -1,0 +1,317 @@
+//! Takes a dump: requests the data of all agents in parallel and packs it.
+
+use std::collections::HashSet;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use agencysh_client::{AgencyClient, Stop};
+use agencysh_os::{POLL_INTERVAL, lock};
+use time::OffsetDateTime;
+use time::macros::format_description;
+
+use super::fetch::{FetchedAgent, Fetcher, SourceAgent, new_record};
+use super::filter::SecretMasker;
+use super::manifest::{self, Manifest};
+use super::options::{AgentProcessState, DumpDestination, DumpOptions, DumpTarget};
+use super::pack::{DumpWriter, NamedPart};
+use super::{DumpError, Result};
+
+/// Maximum duration of a dump after a failure.
+const MAX_FAILURE_DUMP_TIMEOUT: Duration = Duration::from_secs(90);
+
+/// A dump that has been written.
+#[derive(Debug, Clone)]
+pub struct CompletedDump {
+    /// Path of the dump.
+    pub archive: PathBuf,
+    /// The manifest.
+    pub manifest: Manifest,
+    /// Number of agents that responded to any request.
+    pub responding_agents: usize,
+}
+
+/// Progress of a dump.
+#[derive(Debug, Clone, Copy)]
+pub struct DumpProgress<'a> {
+    /// The agents.
+    pub agents: &'a [DumpTarget],
+    /// Bytes received from each agent.
+    pub received: &'a [u64],
+}
+
+/// Takes a dump of these agents with the connections and credentials of a client.
+///
+/// `check` is called every few milliseconds and cancels the dump with an error. After [`DumpOptions::total_timeout`]
+/// the data received so far is kept. `more_secrets` are masked like the client's credentials.
+///
+/// # Errors
+/// [`DumpError::Unwritable`], [`DumpError::Exists`], [`DumpError::Stopped`]. Errors of agents are in the manifest.
+pub fn dump_agency(
+    client: &AgencyClient,
+    agents: &[DumpTarget],
+    more_secrets: Vec<Vec<u8>>,
+    options: &DumpOptions,
+    check: &dyn Fn() -> Result<(), Stop>,
+    on_progress: &mut dyn FnMut(DumpProgress<'_>),
+) -> Result<CompletedDump> {
+    let secrets = SecretMasker::for_client(client.auth(), more_secrets)?;
+    check()?;
+
+    let (folder, path) = match &options.destination {
+        DumpDestination::Folder { folder, stem } => (folder.as_path(), folder.join(stem)),
+        // unlike `exists`, this also finds a dangling link
+        DumpDestination::Exactly(path) if path.symlink_metadata().is_ok() => {
+            return Err(DumpError::Exists { path: path.clone() });
+        }
+        DumpDestination::Exactly(path) => (path.parent().unwrap_or(Path::new(".")), path.clone()),
+    };
+    let unwritable = |source: io::Error| write_error(&path, source);
+
+    let archive = DumpWriter::new_in(folder, options.format).map_err(unwritable)?;
+    let started = utc_time(client.deadline().environment().system_now());
+    let fetcher = Fetcher {
+        http: client.http(),
+        auth: client.auth(),
+        secrets: Arc::new(secrets),
+        // the dump has its own timeout, whatever is left of the client's
+        deadline: client.deadline().independent_after(options.total_timeout),
+        request_timeout: options.request_timeout,
+        archive: &archive,
+    };
+
+    let fetched = fetch_all(&fetcher, agents, check, on_progress)?;
+    let mut manifest = Manifest {
+        version: 1,
+        program: concat!("agencysh ", env!("CARGO_PKG_VERSION")).to_owned(),
+        cluster: options.number,
+        reason: options.reason.clone(),
+        test: options.test.clone(),
+        started,
+        ended: utc_time(client.deadline().environment().system_now()),
+        agents: Vec::new(),
+    };
+
+    let mut parts = Vec::new();
+    let mut responding_agents = 0;
+    for fetched in fetched {
+        let fetched = fetched.map_err(unwritable)?;
+        responding_agents += usize::from(fetched.responded);
+        manifest.agents.push(fetched.record);
+        parts.extend(fetched.parts);
+    }
+
+    check()?;
+    let text = serde_json::to_value(&manifest).map(|manifest| format!("{manifest:#}\n"));
+    let text = text.map_err(|error| unwritable(error.into()))?;
+    let packed = archive.write_part(text.as_bytes()).map_err(unwritable)?;
+
+    parts.push(NamedPart {
+        name: manifest::MANIFEST_FILE.to_owned(),
+        is_json: true,
+        packed,
+    });
+
+    let archive = archive.finish(parts, &options.destination).map_err(unwritable)?;
+    Ok(CompletedDump {
+        archive,
+        manifest,
+        responding_agents,
+    })
+}
+
+fn write_error(path: &Path, source: io::Error) -> DumpError {
+    let path = path.to_owned();
+    match source.kind() {
+        ErrorKind::AlreadyExists => DumpError::Exists { path },
+        _ => DumpError::Unwritable { path, source },
+    }
+}
+
+/// Fetches the data of each agent on its own thread.
+fn fetch_all(
+    fetcher: &Fetcher<'_>,
+    agents: &[DumpTarget],
+    check: &dyn Fn() -> Result<(), Stop>,
+    on_progress: &mut dyn FnMut(DumpProgress<'_>),
+) -> Result<Vec<io::Result<FetchedAgent>>> {
+    let labels = unique_labels(agents);
+    let received: Vec<AtomicU64> = agents.iter().map(|_| AtomicU64::new(0)).collect();
+    let sources = agents.iter().zip(&labels).zip(&received);
+    let sources = sources.map(|((target, label), received)| SourceAgent {
+        target,
+        label,
+        received,
+    });
+
+    // a simulation must be repeatable, which the order of threads is not
+    if fetcher.deadline.environment().simulation().is_some() {
+        return Ok(sources.map(|source| fetch_or_skip(fetcher, &source)).collect());
+    }
+
+    // nothing is sent: the channel disconnects when the last thread has ended
+    let (running, all_finished) = channel::<()>();
+    std::thread::scope(|scope| {
+        let mut threads = Vec::new();
+        for source in sources {
+            let running = running.clone();
+            let work = move || {
+                // dropped when the thread ends, also by a panic
+                let _running = running;
+                fetch_or_skip(fetcher, &source)
+            };
+            let thread = std::thread::Builder::new().name("agencysh-dump".to_owned());
+            threads.push(thread.spawn_scoped(scope, work));
+        }
+        drop(running);
+
+        let mut stopped = None;
+        loop {
+            let counts: Vec<u64> = received.iter().map(|count| count.load(Ordering::Relaxed)).collect();
+            on_progress(DumpProgress {
+                agents,
+                received: &counts,
+            });
+            if all_finished.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Disconnected) {
+                break;
+            }
+            if stopped.is_none()
+                && let Err(stop) = check()
+            {
+                // makes the threads end; they are still awaited
+                fetcher.deadline.stop_run(stop.clone());
+                stopped = Some(stop);
+            }
+        }
+
+        let fetched = threads
+            .into_iter()
+            .map(|thread| thread?.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            .collect();
+        match stopped {
+            Some(stop) => Err(stop.into()),
+            None => Ok(fetched),
+        }
+    })
+}
+
+fn fetch_or_skip(fetcher: &Fetcher<'_>, source: &SourceAgent<'_>) -> io::Result<FetchedAgent> {
+    match source.target.state {
+        AgentProcessState::Alive => fetcher.fetch_agent(source),
+        _ => Ok(skipped(source.target)),
+    }
+}
+
+/// The record of an agent without requests.
+fn skipped(agent: &DumpTarget) -> FetchedAgent {
+    let (state, exit, reason) = match &agent.state {
+        AgentProcessState::Dead { end } => ("dead", Some(end.clone()), format!("it exited: {end}")),
+        _ => ("suspended", None, "it is suspended".to_owned()),
+    };
+
+    let mut record = new_record(agent, state);
+    record.exit = exit;
+    record.skipped = Some(reason);
+    FetchedAgent {
+        record,
+        ..FetchedAgent::default()
+    }
+}
+
+/// Suffixes for the file names of each agent: its process id, or its name.
+fn unique_labels(agents: &[DumpTarget]) -> Vec<String> {
+    let mut used = HashSet::new();
+    let mut labels = Vec::new();
+    for agent in agents {
+        let name = agent.pid.map_or_else(|| agent.name.clone(), |pid| pid.to_string());
+        let base: String = name.chars().map(file_name_character).collect();
+
+        let mut label = base.clone();
+        let mut number = 1_u32;
+        while !used.insert(label.clone()) {
+            number += 1;
+            label = format!("{base}_{number}");
+        }
+        labels.push(label);
+    }
+    labels
+}
+
+/// Replaces a character that is not safe in a file name.
+fn file_name_character(character: char) -> char {
+    match character {
+        'a'..='z' | 'A'..='Z' | '0'..='9' | '-' | '_' | '.' => character,
+        _ => '_',
+    }
+}
+
+/// A time in ISO 8601: UTC, with milliseconds.
+pub fn utc_time(time: std::time::SystemTime) -> String {
+    let format = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
+    OffsetDateTime::from(time).format(&format).unwrap_or_default()
+}
+
+/// Default file name of a dump, without extension: `agencydump_` and the current time.
+pub fn timestamped_dump_stem() -> String {
+    let format = format_description!("[year][month][day]T[hour][minute][second]Z");
+    let time = OffsetDateTime::now_utc().format(&format).unwrap_or_default();
+    format!("agencydump_{time}")
+}
+
+/// File name of the dumps of a cluster, without extension.
+pub fn cluster_dump_stem(number: u64) -> String {
+    format!("agencydump_{number}")
+}
+
+/// Timeout of a dump after a failure in a test with this timeout.
+pub fn failure_dump_timeout(test: Duration) -> Duration {
+    (test / 10).min(MAX_FAILURE_DUMP_TIMEOUT)
+}
+
+/// Prevents a second dump for the same reason.
+#[derive(Debug, Default)]
+pub struct DumpDeduplicator {
+    dumped: Mutex<HashSet<[String; 3]>>,
+}
+
+impl DumpDeduplicator {
+    /// Calls `dump` unless it has succeeded for this key before, which is cluster, reason and test. Concurrent calls
+    /// wait.
+    ///
+    /// # Errors
+    /// The error of `dump`.
+    pub fn dump_once<T, E>(&self, key: [&str; 3], dump: impl FnOnce() -> Result<T, E>) -> Result<Option<T>, E> {
+        let mut dumped = lock(&self.dumped);
+        let key = key.map(str::to_owned);
+        if dumped.contains(&key) {
+            return Ok(None);
+        }
+
+        let done = dump()?;
+        dumped.insert(key);
+        Ok(Some(done))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn d102_there_is_one_dump_for_each_reason_and_a_failure_does_not_count() {
+        let reasons = DumpDeduplicator::default();
+        let once = |reason: &str, test: &str, works: bool| {
+            reasons.dump_once(["1", reason, test], || if works { Ok(7) } else { Err("no") })
+        };
+        assert_eq!(once("forced", "", false), Err("no"));
+        assert_eq!(once("forced", "", true), Ok(Some(7)));
+        assert_eq!(once("forced", "", true), Ok(None));
+        assert_eq!(once("test_failed", "a", true), Ok(Some(7)));
+        assert_eq!(once("test_failed", "b", true), Ok(Some(7)));
+        assert_eq!(once("test_failed", "a", true), Ok(None));
+        assert_eq!(reasons.dump_once(["2", "forced", ""], || Ok::<_, ()>(7)), Ok(Some(7)));
+    }
+}

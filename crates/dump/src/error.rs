@@ -1,0 +1,76 @@
+//! Errors of dumps.
+
+use std::path::PathBuf;
+
+use agencysh_agency::LenientParseError;
+use agencysh_client::{ClientError, Stop};
+
+/// A dump that cannot be written or read.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages name the fields")]
+pub enum DumpError {
+    /// The dump has no such agent.
+    #[error("no agent '{agent}' in the dump; it has {known}")]
+    UnknownAgent { agent: String, known: String },
+    /// The archive cannot be written.
+    #[error("cannot write the dump '{}'", .path.display())]
+    Unwritable { path: PathBuf, source: std::io::Error },
+    /// The path exists; dumps never overwrite files.
+    #[error("'{}' exists already", .path.display())]
+    Exists { path: PathBuf },
+    /// The file does not exist or cannot be read.
+    #[error("cannot read the dump '{}'", .path.display())]
+    Unreadable { path: PathBuf, source: std::io::Error },
+    /// The caller does not permit reading this file of the dump.
+    #[error("reading '{}' is not allowed", .path.display())]
+    Forbidden { path: PathBuf },
+    /// The file is not a dump.
+    #[error("'{}' is not an agency dump: {reason}", .path.display())]
+    NotADump { path: PathBuf, reason: String },
+    /// A part of the dump is missing.
+    #[error("the dump '{}' has no {part}", .path.display())]
+    Missing { path: PathBuf, part: String },
+    /// A part of the dump is not JSON.
+    #[error("'{part}' in the dump '{}' is not valid JSON", .path.display())]
+    Malformed {
+        path: PathBuf,
+        part: String,
+        source: LenientParseError,
+    },
+    /// A token for the agents cannot be signed.
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    /// The run must end.
+    #[error(transparent)]
+    Stopped(#[from] Stop),
+}
+
+impl DumpError {
+    /// Returns whether the dump's files are at fault, rather than an agent, a permission or the end of the run.
+    pub fn is_file_error(&self) -> bool {
+        match self {
+            Self::Unwritable { .. }
+            | Self::Exists { .. }
+            | Self::Unreadable { .. }
+            | Self::NotADump { .. }
+            | Self::Malformed { .. }
+            | Self::Missing { .. } => true,
+            Self::Client(_) | Self::UnknownAgent { .. } | Self::Forbidden { .. } | Self::Stopped(_) => false,
+        }
+    }
+
+    /// Stable dotted name.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Self::Client(error) => error.kind(),
+            Self::UnknownAgent { .. } => "agency.unknown_agent",
+            Self::Unwritable { .. } | Self::Exists { .. } => "dump.failed",
+            Self::Forbidden { .. } => "permission.files",
+            Self::Unreadable { .. } => "dump.unreadable",
+            Self::NotADump { .. } | Self::Malformed { .. } => "dump.malformed",
+            Self::Missing { .. } => "dump.missing",
+            Self::Stopped(_) => "run.stopped",
+        }
+    }
+}

@@ -1,0 +1,305 @@
+//! Requests the data of one agent and streams the responses into parts of the dump.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use agencysh_client::http::{HttpClient, HttpError, Request, Response};
+use agencysh_client::{ClientAuth, ClientError, Deadline};
+use agencysh_os::with_causes;
+use serde_json::{Value, json};
+
+use super::filter::{Filter, SecretMasker};
+use super::manifest::{AgentRecord, COORDINATOR, ErrorRecord, FileRecord};
+use super::options::DumpTarget;
+use super::pack::{DumpWriter, NamedPart, PartWriter, finish_part};
+
+/// Maximum size of configurations and error responses that are kept in memory.
+const MAX_PREFIX_BYTES: usize = 1 << 20;
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Fetches the data of all agents of a dump.
+pub(super) struct Fetcher<'a> {
+    pub(super) http: &'a HttpClient,
+    pub(super) auth: &'a ClientAuth,
+    pub(super) secrets: Arc<SecretMasker>,
+    pub(super) deadline: Deadline,
+    pub(super) request_timeout: Duration,
+    pub(super) archive: &'a DumpWriter,
+}
+
+/// An agent whose data are fetched.
+pub(super) struct SourceAgent<'a> {
+    pub(super) target: &'a DumpTarget,
+    /// Suffix of its file names.
+    pub(super) label: &'a str,
+    /// Number of bytes received from it.
+    pub(super) received: &'a AtomicU64,
+}
+
+/// Data of one agent.
+#[derive(Default)]
+pub(super) struct FetchedAgent {
+    pub(super) record: AgentRecord,
+    pub(super) parts: Vec<NamedPart>,
+    /// True if the agent responded to any request.
+    pub(super) responded: bool,
+}
+
+impl FetchedAgent {
+    fn add_file(&mut self, name: String, is_json: bool, packed: File, bytes: u64) {
+        self.record.files.push(FileRecord {
+            name: name.clone(),
+            bytes,
+        });
+        self.parts.push(NamedPart { name, is_json, packed });
+    }
+
+    fn add_error(&mut self, file: &str, kind: &str, status: Option<u16>, message: String) {
+        self.record.errors.push(ErrorRecord {
+            file: file.to_owned(),
+            kind: kind.to_owned(),
+            status,
+            message,
+        });
+    }
+
+    /// Adds the results of another request, which replace files with the same name.
+    fn merge(&mut self, other: Self) {
+        let is_replaced = |name: &String| other.parts.iter().any(|part| part.name == *name);
+        self.parts.retain(|part| !is_replaced(&part.name));
+        self.record.files.retain(|file| !is_replaced(&file.name));
+
+        self.parts.extend(other.parts);
+        self.record.files.extend(other.record.files);
+        self.record.errors.extend(other.record.errors);
+        self.responded |= other.responded;
+    }
+}
+
+/// A request whose response becomes a file of the dump.
+#[derive(Clone, Copy)]
+struct FileRequest {
+    /// File name without the agent's label and the extension.
+    file: &'static str,
+    target: &'static str,
+    /// Body of a POST request; empty for GET.
+    body: &'static str,
+    /// Only this member of the response is stored.
+    member: Option<&'static str>,
+}
+
+const fn get(file: &'static str, target: &'static str) -> FileRequest {
+    FileRequest {
+        file,
+        target,
+        body: "",
+        member: None,
+    }
+}
+
+const CONFIG: FileRequest = get("agencyConfig", "/_api/agency/config");
+const STATE: FileRequest = get("agencyState", "/_api/agency/state");
+/// The state of the leading agent, through a coordinator.
+const COORDINATOR_STATE: FileRequest = get("agencyState", "/_api/cluster/agency-dump");
+/// The tree of the leader.
+const READ: FileRequest = FileRequest {
+    body: "[[\"/\"]]",
+    ..get("agencyPlan", "/_api/agency/read")
+};
+/// The tree of any agent.
+const STORES: FileRequest = FileRequest {
+    member: Some("read_db"),
+    ..get("agencyPlan", "/_api/agency/stores")
+};
+
+impl Fetcher<'_> {
+    /// Fetches configuration, state and tree of an agent.
+    ///
+    /// # Errors
+    /// The dump cannot be written. Errors of the agent are recorded.
+    pub(super) fn fetch_agent(&self, agent: &SourceAgent<'_>) -> io::Result<FetchedAgent> {
+        let record = new_record(agent.target, "alive");
+        let mut fetched = FetchedAgent {
+            record: record.clone(),
+            ..FetchedAgent::default()
+        };
+
+        let config = self.fetch_file(agent, &mut fetched, CONFIG)?;
+        // a server without the agency's API may be a coordinator
+        if config.is_none() && fetched.record.errors.iter().any(means_no_agency_api) {
+            let mut dump = FetchedAgent {
+                record,
+                ..FetchedAgent::default()
+            };
+            if self.fetch_file(agent, &mut dump, COORDINATOR_STATE)?.is_some() {
+                dump.record.plan_source = Some(COORDINATOR.to_owned());
+                return Ok(dump);
+            }
+            fetched.merge(dump);
+            return Ok(fetched);
+        }
+
+        let config = config.unwrap_or_default();
+        let config: Value = serde_json::from_slice(&config).unwrap_or_default();
+        let id = config.pointer("/configuration/id").and_then(Value::as_str);
+        let leader = config.get("leaderId").and_then(Value::as_str);
+        fetched.record.leader = id.map(|id| leader == Some(id));
+        fetched.record.id = fetched.record.id.or_else(|| id.map(str::to_owned));
+
+        self.fetch_file(agent, &mut fetched, STATE)?;
+
+        // the leader may have lost its leadership; the error is only kept if `stores` fails, too
+        let mut attempt = FetchedAgent::default();
+        let is_leader = fetched.record.leader == Some(true);
+        if is_leader && self.fetch_file(agent, &mut attempt, READ)?.is_some() {
+            fetched.record.plan_source = Some("read".to_owned());
+        } else if self.fetch_file(agent, &mut fetched, STORES)?.is_some() {
+            fetched.record.plan_source = Some("stores".to_owned());
+            return Ok(fetched);
+        }
+
+        fetched.merge(attempt);
+        Ok(fetched)
+    }
+
+    /// Fetches one file; returns the beginning of a valid response.
+    fn fetch_file(
+        &self,
+        agent: &SourceAgent<'_>,
+        fetched: &mut FetchedAgent,
+        request: FileRequest,
+    ) -> io::Result<Option<Vec<u8>>> {
+        let file = format!("{}_{}", request.file, agent.label);
+        let secrets = Arc::clone(&self.secrets);
+        let filter = Filter::new(self.archive.start_part()?, secrets, request.member);
+        let mut sink = BodySink {
+            filter,
+            prefix: Vec::new(),
+            received: agent.received,
+        };
+        let response = match self.send(agent.target, request, &mut sink) {
+            Ok(response) => response,
+            // a failure to write ends the dump; failures of the agent are only recorded
+            Err(ClientError::Http(HttpError::Sink { source, .. })) => return Err(source),
+            Err(error) => {
+                let (kind, message) = match &error {
+                    ClientError::Stopped(_) => (ErrorRecord::TIMEOUT_KIND, "timeout of the dump".to_owned()),
+                    error => (error.kind(), with_causes(error)),
+                };
+                fetched.add_error(&file, kind, None, message);
+                return Ok(None);
+            }
+        };
+
+        fetched.responded = true;
+        if response.status != 200 {
+            self.store_error(fetched, &file, &response, &sink.prefix)?;
+            return Ok(None);
+        }
+
+        let (part, summary) = sink.filter.finish()?;
+        let problem = match request.member {
+            _ if !summary.is_json => Some("the response is not JSON".to_owned()),
+            Some(name) if !summary.has_member => Some(format!("the response has no member '{name}'")),
+            _ => None,
+        };
+
+        let is_valid = problem.is_none();
+        // text is kept to show what the agent has sent; JSON without the member has left no output
+        if is_valid || !summary.is_json {
+            let extension = if is_valid { "json" } else { "txt" };
+            fetched.add_file(
+                format!("{file}.{extension}"),
+                is_valid,
+                finish_part(part)?,
+                summary.bytes,
+            );
+        }
+        if let Some(problem) = problem {
+            fetched.add_error(&file, "agency.bad_answer", Some(200), problem);
+        }
+        Ok(is_valid.then_some(sink.prefix))
+    }
+
+    fn send(&self, agent: &DumpTarget, file: FileRequest, sink: &mut BodySink<'_>) -> Result<Response, ClientError> {
+        let method = if file.body.is_empty() { "GET" } else { "POST" };
+        let mut request = Request::new(method, format!("{}{}", agent.url, file.target))
+            .auth(self.auth.header()?)
+            // the dump compresses it anyway
+            .header("accept-encoding", "identity")
+            .timeout(self.request_timeout)
+            .connect_timeout(CONNECT_TIMEOUT);
+        if !file.body.is_empty() {
+            request = request.header("content-type", "application/json").body(file.body);
+        }
+        Ok(self.http.send_to(request, &self.deadline, |_| Some(sink))?)
+    }
+
+    /// Stores a response with another status than 200 as `FILE.error.json`.
+    fn store_error(&self, fetched: &mut FetchedAgent, file: &str, response: &Response, body: &[u8]) -> io::Result<()> {
+        let masked = self.mask(body)?;
+        let value: Value = serde_json::from_slice(&masked).unwrap_or_else(|_| String::from_utf8_lossy(&masked).into());
+        let headers: BTreeMap<_, _> = response.headers.iter().cloned().collect();
+        let text = json!({ "status": response.status, "headers": headers, "body": value });
+
+        // masked again: headers may contain secrets, too
+        let packed = self.archive.write_part(&self.mask(format!("{text:#}\n").as_bytes())?)?;
+        fetched.add_file(format!("{file}.error.json"), true, packed, body.len() as u64);
+
+        let reason = match response.header("location") {
+            Some(_) if matches!(response.status, 300..=399) => "a redirect, which is not followed",
+            _ if response.status == 401 => self.auth.rejection_reason(),
+            _ => &response.message,
+        };
+        let message = format!("status {}: {reason}", response.status);
+        fetched.add_error(file, "agency.refused", Some(response.status), message);
+        Ok(())
+    }
+
+    fn mask(&self, text: &[u8]) -> io::Result<Vec<u8>> {
+        let mut filter = Filter::new(Vec::new(), Arc::clone(&self.secrets), None);
+        filter.write_all(text)?;
+        Ok(filter.finish()?.0)
+    }
+}
+
+fn means_no_agency_api(error: &ErrorRecord) -> bool {
+    matches!(error.status, Some(404 | 405 | 501))
+}
+
+/// An empty record of an agent.
+pub(super) fn new_record(agent: &DumpTarget, state: &str) -> AgentRecord {
+    AgentRecord {
+        name: agent.name.clone(),
+        id: agent.id.clone(),
+        pid: agent.pid,
+        url: agent.url.clone(),
+        state: state.to_owned(),
+        ..AgentRecord::default()
+    }
+}
+
+/// Passes a response body to the filter.
+struct BodySink<'r> {
+    filter: Filter<PartWriter>,
+    /// The first [`MAX_PREFIX_BYTES`], unfiltered.
+    prefix: Vec<u8>,
+    received: &'r AtomicU64,
+}
+
+impl Write for BodySink<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.received.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+        let room = MAX_PREFIX_BYTES - self.prefix.len();
+        self.prefix.extend_from_slice(&bytes[..bytes.len().min(room)]);
+        self.filter.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

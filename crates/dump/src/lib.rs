@@ -1,0 +1,41 @@
+//! Dumps of an agency: the data of every agent that still responds, in one archive.
+//!
+//! [`dump_agency`] requests configuration, state with log, and tree from all agents in parallel. Each response streams
+//! through a filter that masks secrets into the archive; none is held in memory. Crashed, suspended and failing agents
+//! do not stop the dump: the manifest records their errors. [`Dump`] reads dumps and other recordings.
+//!
+//! * `options`: agents, destination, format, timeouts
+//! * `create`, `fetch`: request and store
+//! * `filter`: masks secrets
+//! * `pack`: zip, gzip, or a folder
+//! * `manifest`: `manifest.json`
+//! * `read`: reads dumps
+//! * `discover`: finds the agents of a client
+//! * [`replay`]: applies a recorded log again
+//! * [`source`]: a dump or a running cluster, read in the same way
+
+mod create;
+mod discover;
+mod entry;
+mod error;
+mod fetch;
+mod filter;
+mod manifest;
+mod options;
+mod pack;
+mod read;
+pub mod replay;
+pub mod source;
+
+pub use create::{
+    CompletedDump, DumpDeduplicator, DumpProgress, cluster_dump_stem, dump_agency, failure_dump_timeout,
+    timestamped_dump_stem, utc_time,
+};
+pub use discover::discover_agents;
+pub use error::DumpError;
+pub use filter::SecretMasker;
+pub use manifest::{AgentRecord, ErrorRecord, FileRecord, Manifest};
+pub use options::{AgentProcessState, DumpDestination, DumpFormat, DumpOptions, DumpTarget};
+pub use read::{Dump, DumpLogEntry, LoggedOperation, dump_log_entries};
+
+type Result<T, E = DumpError> = std::result::Result<T, E>;

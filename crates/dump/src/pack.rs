@@ -1,0 +1,228 @@
+//! Writes dumps as zip archive, gzip file or folder.
+//!
+//! Each part is compressed into its own temporary file next to the dump, so that agents can be dumped in parallel. The
+//! complete dump is assembled from these files and renamed last.
+
+use std::fs::{File, Permissions};
+use std::io::{self, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use serde_json::Value;
+use tempfile::{NamedTempFile, TempDir};
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, ZipArchive, ZipWriter};
+
+use super::options::{DumpDestination, DumpFormat};
+
+const BUFFER_BYTES: usize = 128 * 1024;
+
+/// Number of numbered names that are tried for a new dump.
+const MAX_NAME_ATTEMPTS: u32 = 100_000;
+
+/// A dump that is being written.
+pub(super) struct DumpWriter {
+    format: DumpFormat,
+    folder: PathBuf,
+}
+
+/// A part that is being written: a zip archive with one member in a temporary file.
+pub(super) type PartWriter = ZipWriter<BufWriter<File>>;
+
+/// A complete part with its name in the dump.
+pub(super) struct NamedPart {
+    pub(super) name: String,
+    pub(super) is_json: bool,
+    /// The temporary file.
+    pub(super) packed: File,
+}
+
+impl DumpWriter {
+    /// Starts a dump in `folder`; creates missing folders.
+    pub(super) fn new_in(folder: &Path, format: DumpFormat) -> io::Result<Self> {
+        let folder = if folder.as_os_str().is_empty() {
+            Path::new(".")
+        } else {
+            folder
+        };
+        std::fs::create_dir_all(folder)?;
+        Ok(Self {
+            format,
+            folder: folder.to_owned(),
+        })
+    }
+
+    /// Starts a part.
+    pub(super) fn start_part(&self) -> io::Result<PartWriter> {
+        let mut writer = ZipWriter::new(buffered(tempfile::tempfile_in(&self.folder)?));
+        // the size is not known in advance, and may exceed 4 GiB
+        let options = SimpleFileOptions::default()
+            .compression_method(CompressionMethod::Deflated)
+            .compression_level(Some(1))
+            .unix_permissions(0o644)
+            .large_file(true);
+        writer.start_file("part", options)?;
+        Ok(writer)
+    }
+
+    /// Writes a whole part.
+    pub(super) fn write_part(&self, text: &[u8]) -> io::Result<File> {
+        let mut part = self.start_part()?;
+        part.write_all(text)?;
+        finish_part(part)
+    }
+
+    /// Assembles the dump and renames it to its destination; returns the path.
+    ///
+    /// # Errors
+    /// `AlreadyExists` for an existing [`DumpDestination::Exactly`].
+    pub(super) fn finish(self, parts: Vec<NamedPart>, destination: &DumpDestination) -> io::Result<PathBuf> {
+        let mut file = temporary(0o666).tempfile_in(&self.folder)?;
+        match self.format {
+            DumpFormat::Gzip => write_gzip(parts, file.as_file_mut())?,
+            DumpFormat::Zip | DumpFormat::Folder => write_zip(parts, file.as_file_mut())?,
+        }
+
+        if self.format != DumpFormat::Folder {
+            return persist_file(file, destination, self.format);
+        }
+
+        let folder = temporary(0o777).tempdir_in(&self.folder)?;
+        ZipArchive::new(file.as_file_mut())?.extract(folder.path())?;
+        persist_folder(folder, destination)
+    }
+}
+
+/// Completes a part; returns its temporary file.
+pub(super) fn finish_part(part: PartWriter) -> io::Result<File> {
+    let mut file = part.finish()?.into_inner().map_err(io::IntoInnerError::into_error)?;
+    file.seek(SeekFrom::Start(0))?;
+    Ok(file)
+}
+
+fn temporary(mode: u32) -> tempfile::Builder<'static, 'static> {
+    let mut builder = tempfile::Builder::new();
+    // the umask applies, as for any new file
+    builder.prefix(".agencydump-").permissions(Permissions::from_mode(mode));
+    builder
+}
+
+fn buffered<W: Write>(file: W) -> BufWriter<W> {
+    BufWriter::with_capacity(BUFFER_BYTES, file)
+}
+
+/// Copies the compressed parts into one zip archive.
+fn write_zip(parts: Vec<NamedPart>, file: &mut File) -> io::Result<()> {
+    let mut writer = ZipWriter::new(buffered(file));
+    for NamedPart { name, packed, .. } in parts {
+        let mut part = ZipArchive::new(packed)?;
+        writer.raw_copy_file_rename(part.by_index_raw(0)?, name)?;
+    }
+    writer.finish()?.flush()
+}
+
+/// Writes one JSON object with a member for each part; text becomes a string.
+fn write_gzip(parts: Vec<NamedPart>, file: &mut File) -> io::Result<()> {
+    let mut encoder = GzEncoder::new(buffered(file), Compression::fast());
+    let mut separator = "{\n";
+    for NamedPart { name, is_json, packed } in parts {
+        write!(encoder, "{separator}{}: ", Value::from(name))?;
+        separator = ",\n";
+
+        let mut part = ZipArchive::new(packed)?;
+        let mut part = part.by_index(0)?;
+        if is_json {
+            io::copy(&mut part, &mut encoder)?;
+        } else {
+            let mut text = Vec::new();
+            part.read_to_end(&mut text)?;
+            write!(encoder, "{}", Value::from(String::from_utf8_lossy(&text)))?;
+        }
+    }
+
+    // there is always a manifest, so the brace has been opened
+    encoder.write_all(b"\n}\n")?;
+    encoder.finish()?.flush()
+}
+
+fn persist_file(mut file: NamedTempFile, destination: &DumpDestination, format: DumpFormat) -> io::Result<PathBuf> {
+    for target in candidates(destination, format) {
+        match file.persist_noclobber(&target) {
+            Ok(_) => return Ok(target),
+            Err(error) if error.error.kind() == ErrorKind::AlreadyExists => file = error.file,
+            Err(error) => return Err(error.error),
+        }
+    }
+    Err(ErrorKind::AlreadyExists.into())
+}
+
+fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<PathBuf> {
+    for target in candidates(destination, DumpFormat::Folder) {
+        if target.symlink_metadata().is_ok() {
+            continue;
+        }
+
+        // fails for an existing folder that is not empty
+        match std::fs::rename(folder.path(), &target) {
+            Ok(()) => {
+                // not deleted on drop
+                let _ = folder.keep();
+                return Ok(target);
+            }
+            Err(error) if target.symlink_metadata().is_err() => return Err(error),
+            // someone else has taken the name meanwhile
+            Err(_) => {}
+        }
+    }
+    Err(ErrorKind::AlreadyExists.into())
+}
+
+/// Possible paths of a dump in order of preference.
+fn candidates(destination: &DumpDestination, format: DumpFormat) -> impl Iterator<Item = PathBuf> + '_ {
+    (0..MAX_NAME_ATTEMPTS).map_while(move |attempt| match destination {
+        DumpDestination::Exactly(path) => (attempt == 0).then(|| path.clone()),
+        DumpDestination::Folder { folder, stem } => {
+            let number = if attempt == 0 {
+                String::new()
+            } else {
+                format!("_{attempt}")
+            };
+            Some(folder.join(format!("{stem}{number}{}", format.file_suffix())))
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use flate2::read::GzDecoder;
+
+    use super::*;
+
+    #[test]
+    fn strings_are_quoted_whatever_they_contain() {
+        let folder = tempfile::tempdir().unwrap();
+        let archive = DumpWriter::new_in(folder.path(), DumpFormat::Gzip).unwrap();
+        for text in [
+            &b""[..],
+            b"plain \"text\"\n",
+            "z\u{fc}rich \u{1f600} \u{e9}".as_bytes(),
+            b"a\xffb\xc3",
+        ] {
+            let packed = archive.write_part(text).unwrap();
+            let part = NamedPart {
+                name: "x".to_owned(),
+                is_json: false,
+                packed,
+            };
+
+            let mut file = tempfile::tempfile().unwrap();
+            write_gzip(vec![part], &mut file).unwrap();
+            file.seek(SeekFrom::Start(0)).unwrap();
+
+            let written: Value = serde_json::from_reader(GzDecoder::new(file)).unwrap();
+            assert_eq!(written["x"], *String::from_utf8_lossy(text));
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! Reads dumps of any origin, and recorded responses of agents.
+//!
+//! * `source`: the files of a dump in any format; `content`: one of them
+//! * `debug_package`: the archive of the Kubernetes operator
+//! * `log`: finds the log in a recorded value, and reads its entries
+//! * `snapshot`: the dump as a model of its cluster
+
+mod content;
+mod debug_package;
+mod log;
+mod snapshot;
+mod source;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use agencysh_agency::recorded::extract_tree;
+use agencysh_agency::{CancelCheck, Value};
+use log::extract_log;
+pub use log::{DumpLogEntry, LoggedOperation, dump_log_entries};
+use source::DumpSource;
+
+use super::manifest::{self, AgentRecord, FileRecord, Manifest};
+use super::{DumpError, Result};
+
+/// Returns whether a file or folder may be read.
+type PathCheck = Arc<dyn Fn(&Path) -> bool + Send + Sync>;
+
+/// An opened dump; its files are read on demand.
+#[derive(Debug, Clone)]
+pub struct Dump {
+    source: DumpSource,
+    manifest: Option<Manifest>,
+    agents: Vec<AgentRecord>,
+}
+
+impl Dump {
+    /// Opens a zip archive, a debug package, a JSON file with or without gzip, or a folder; `-` is the standard input.
+    ///
+    /// # Errors
+    /// [`DumpError::Unreadable`], [`DumpError::NotADump`], [`DumpError::Malformed`].
+    pub fn open(path: &Path, cancel: CancelCheck<'_>) -> Result<Self> {
+        Self::open_restricted(path, Arc::new(|_| true), cancel)
+    }
+
+    /// Like [`Dump::open`], but now and later reads only the files and folders that `may_read` accepts.
+    ///
+    /// # Errors
+    /// Those of [`Dump::open`]; [`DumpError::Forbidden`].
+    pub fn open_restricted(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
+        let source = DumpSource::open(path, may_read, cancel)?;
+        let mut dump = Self {
+            source,
+            manifest: None,
+            agents: Vec::new(),
+        };
+
+        if let Some(text) = dump.source.text(manifest::MANIFEST_FILE, cancel)? {
+            let manifest: Manifest = serde_json::from_slice(&text).map_err(|error| DumpError::NotADump {
+                path: path.to_owned(),
+                reason: format!("{}: {error}", manifest::MANIFEST_FILE),
+            })?;
+            dump.agents.clone_from(&manifest.agents);
+            dump.manifest = Some(manifest);
+        } else {
+            dump.agents = dump.agents_from_file_names(cancel)?;
+        }
+
+        Ok(dump)
+    }
+
+    /// The manifest; `None` for dumps of other programs.
+    pub fn manifest(&self) -> Option<&Manifest> {
+        self.manifest.as_ref()
+    }
+
+    /// The file or folder.
+    pub fn path(&self) -> &Path {
+        &self.source.path
+    }
+
+    /// The agents of the dump.
+    pub fn agents(&self) -> &[AgentRecord] {
+        &self.agents
+    }
+
+    /// The agent with this id, name, process id or URL; by default the leader, else the agent with the most files.
+    ///
+    /// # Errors
+    /// [`DumpError::UnknownAgent`].
+    pub fn agent(&self, selector: Option<&str>) -> Result<&AgentRecord> {
+        let agent = match selector {
+            Some(selector) => self.agents.iter().find(|agent| is_selected(agent, selector)),
+            None => self.agents.iter().min_by_key(|agent| default_rank(agent)),
+        };
+
+        agent.ok_or_else(|| {
+            let names: Vec<_> = self.agents.iter().map(|agent| &*agent.name).collect();
+            DumpError::UnknownAgent {
+                agent: selector.unwrap_or_default().to_owned(),
+                known: names.join(", "),
+            }
+        })
+    }
+
+    /// The tree of an agent.
+    ///
+    /// # Errors
+    /// [`DumpError`].
+    pub fn tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<Value> {
+        self.find("tree", agent, &["Plan", "State"], extract_tree, cancel)
+    }
+
+    /// The configuration of an agent.
+    ///
+    /// # Errors
+    /// [`DumpError`].
+    pub fn config(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<Value> {
+        let extract = |value: &Value| value.get("configuration").is_some().then(|| value.clone());
+        self.find("configuration", agent, &["Config"], extract, cancel)
+    }
+
+    /// The Raft log of an agent.
+    ///
+    /// # Errors
+    /// [`DumpError`].
+    pub fn log(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<Value> {
+        self.find("log", agent, &["State"], |state| extract_log(state).cloned(), cancel)
+    }
+
+    /// The state of an agent with tree and log; only the tree if the dump has no state.
+    ///
+    /// # Errors
+    /// [`DumpError`].
+    pub(crate) fn state(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<Value> {
+        self.find("state", agent, &["State", "Plan"], |state| Some(state.clone()), cancel)
+    }
+
+    /// Extracts a part from the recorded response, or from the first of an agent's files that has it.
+    fn find(
+        &self,
+        part: &str,
+        agent: Option<&str>,
+        files: &[&str],
+        extract: impl Fn(&Value) -> Option<Value>,
+        cancel: CancelCheck<'_>,
+    ) -> Result<Value> {
+        if let Some(response) = self.source.response() {
+            return extract(response).ok_or_else(|| self.missing(part));
+        }
+
+        let agent = self.agent(agent)?;
+        for name in files.iter().filter_map(|kind| file(agent, kind)) {
+            if let Some(value) = extract(&self.parsed(name, cancel)?) {
+                return Ok(value);
+            }
+        }
+        Err(self.missing(&format!("{part} of {}", agent.name)))
+    }
+
+    fn parsed(&self, name: &str, cancel: CancelCheck<'_>) -> Result<Value> {
+        let parsed = self.source.parsed(name, cancel)?;
+        parsed.ok_or_else(|| self.missing(&format!("file '{name}'")))
+    }
+
+    fn missing(&self, part: &str) -> DumpError {
+        DumpError::Missing {
+            path: self.source.path.clone(),
+            part: part.to_owned(),
+        }
+    }
+
+    /// The agents of a dump without manifest.
+    fn agents_from_file_names(&self, cancel: CancelCheck<'_>) -> Result<Vec<AgentRecord>> {
+        let mut agents: Vec<AgentRecord> = Vec::new();
+        for name in &self.source.names {
+            let parts = name.strip_suffix(".json").and_then(|name| name.split_once('_'));
+            let Some(("agencyConfig" | "agencyState" | "agencyPlan", label)) = parts else {
+                continue;
+            };
+
+            let record = FileRecord {
+                name: name.clone(),
+                bytes: 0,
+            };
+            match agents.iter_mut().find(|agent| agent.name == label) {
+                Some(agent) => agent.files.push(record),
+                None => agents.push(AgentRecord {
+                    name: label.to_owned(),
+                    pid: label.parse().ok(),
+                    files: vec![record],
+                    ..AgentRecord::default()
+                }),
+            }
+        }
+
+        for agent in &mut agents {
+            let Some(name) = file(agent, "Config") else { continue };
+            // an invalid configuration only means that the id is unknown
+            let Ok(config) = self.parsed(name, cancel) else {
+                continue;
+            };
+
+            let id = config
+                .get("configuration")
+                .and_then(|configuration| configuration.get("id")?.as_str());
+            let leader = config.get("leaderId").and_then(Value::as_str);
+            agent.leader = id.map(|id| leader == Some(id));
+            agent.id = id.map(str::to_owned);
+        }
+
+        Ok(agents)
+    }
+}
+
+fn is_selected(agent: &AgentRecord, selector: &str) -> bool {
+    agent.name == selector
+        || agent.id.as_deref() == Some(selector)
+        || agent.url == selector
+        || agent.pid.is_some_and(|pid| pid.to_string() == selector)
+}
+
+/// The agent with the lowest rank is read by default.
+fn default_rank(agent: &AgentRecord) -> u8 {
+    let has_state = file(agent, "State").is_some();
+    let has_tree = has_state || file(agent, "Plan").is_some();
+    match agent.leader {
+        Some(true) if has_tree => 0,
+        _ if has_state => 1,
+        _ if has_tree => 2,
+        _ => 3,
+    }
+}
+
+/// Name of a file such as `agencyState_….json`.
+fn file<'a>(agent: &'a AgentRecord, kind: &str) -> Option<&'a str> {
+    let prefix = format!("agency{kind}_");
+    let mut names = agent.files.iter().map(|file| &*file.name);
+    names.find(|name| name.starts_with(&prefix) && name.ends_with(".json") && !name.ends_with(".error.json"))
+}

@@ -1,0 +1,79 @@
+//! Reads a dump into the model.
+
+use std::time::SystemTime;
+
+use agencysh_agency::{CancelCheck, Value};
+use agencysh_client::client::agents_of_pool;
+use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::{AgentState, Agents, Gap, Snapshot};
+
+use super::{Dump, DumpError, Result};
+use crate::entry::RecordedEntry;
+
+impl Dump {
+    /// The tree of the dump with its agents. The present is the time at which the dump was taken: according to its
+    /// manifest, to the last entry of its log, or else to the latest event in its tree.
+    ///
+    /// # Errors
+    /// The dump has no tree, or one of its files is malformed.
+    pub fn snapshot(&self, cancel: CancelCheck<'_>) -> Result<Snapshot> {
+        let tree = self.tree(None, cancel)?;
+        if tree.get("arango").and_then(Value::as_object).is_none() {
+            return Err(self.missing("tree of a cluster, below `agency` or `arango`"));
+        }
+
+        let mut agents = Vec::new();
+        for agent in self.agents.iter().filter(|agent| !agent.is_coordinator()) {
+            let config = if_present(self.config(Some(&agent.name), cancel))?.ok_or_else(|| {
+                agent
+                    .skipped
+                    .clone()
+                    .unwrap_or_else(|| "the dump does not have its configuration".to_owned())
+            });
+            let id = agent.id.clone().unwrap_or_else(|| agent.name.clone());
+            agents.push(AgentState::new(id, agent.url.clone(), config));
+        }
+
+        // through a forwarded port, only some agents were asked
+        let whole_pool = agents_of_pool(&agents);
+        let leader = whole_pool.as_ref().and_then(Agents::leader);
+        let gap = leader.filter(|leader| leader.term.is_none()).map(|leader| Gap {
+            what: "the leader's tree".to_owned(),
+            reason: "the dump has a follower's copy, which may be stale".to_owned(),
+            next_step: format!(
+                "take a dump at {} ({}), or at a coordinator",
+                leader.id, leader.endpoint
+            ),
+        });
+
+        let agents = whole_pool.unwrap_or_else(|| Agents::new(agents));
+        let snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, agents);
+        Ok(Snapshot {
+            gaps: gap.into_iter().collect(),
+            ..snapshot
+        })
+    }
+
+    /// The time at which the dump was complete, if it has a manifest.
+    pub(crate) fn time_ended(&self) -> Option<SystemTime> {
+        parse_timestamp(&self.manifest()?.ended)
+    }
+
+    fn time_taken(&self, cancel: CancelCheck<'_>) -> Result<Option<SystemTime>> {
+        if let Some(ended) = self.time_ended() {
+            return Ok(Some(ended));
+        }
+
+        let log = if_present(self.log(None, cancel))?;
+        let last = log.as_ref().and_then(Value::as_array).and_then(<[Value]>::last);
+        Ok(last.and_then(|last| RecordedEntry::from_element(last).ok()?.time()))
+    }
+}
+
+/// Turns the error for a missing part into `None`.
+fn if_present<T>(part: Result<T>) -> Result<Option<T>> {
+    match part {
+        Err(DumpError::Missing { .. }) => Ok(None),
+        other => other.map(Some),
+    }
+}

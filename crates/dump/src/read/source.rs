@@ -1,0 +1,257 @@
+//! The files of a dump in any format.
+
+use std::fs::File;
+use std::io::{self, Cursor, IsTerminal};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use agencysh_agency::{CancelCheck, LenientParseError, Value, json};
+use flate2::read::MultiGzDecoder;
+use zip::ZipArchive;
+use zip::result::ZipResult;
+
+use super::super::{DumpError, Result, manifest};
+use super::content::{GZIP_MAGIC, not_a_dump, parse, read_all, unreadable};
+use super::{PathCheck, debug_package};
+
+const NO_DUMP_FILES: &str = "it contains no dump files";
+
+/// The first bytes of a zip archive with files, and of an empty one.
+const ZIP_MAGICS: [&[u8]; 2] = [b"PK\x03\x04", b"PK\x05\x06"];
+
+/// An opened dump.
+#[derive(derive_more::Debug, Clone)]
+pub(super) struct DumpSource {
+    pub(super) path: PathBuf,
+    /// File names; empty for a recorded response.
+    pub(super) names: Vec<String>,
+    content: SourceContent,
+    /// Asked before each access: the files of a folder are read on demand, and may have become links by then.
+    #[debug(skip)]
+    may_read: PathCheck,
+}
+
+/// A zip archive in memory; a clone is cheap.
+type Archive = ZipArchive<Cursor<Arc<[u8]>>>;
+
+#[derive(Debug, Clone)]
+enum SourceContent {
+    /// An archive, and the folder in it that has the dump, such as `dump/`.
+    Zip(Archive, String),
+    Folder,
+    /// A JSON object with a member for each file.
+    Members(Value),
+    /// A recorded response instead of a dump.
+    Response(Value),
+}
+
+impl DumpSource {
+    pub(super) fn open(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
+        if may_read(path) && path.is_dir() {
+            return Self::open_folder(path, may_read, cancel);
+        }
+
+        let content = read_path(path, &may_read, cancel)?;
+        let is_zip = ZIP_MAGICS.iter().any(|magic| content.starts_with(magic));
+        let (names, content) = if is_zip {
+            zip_content(path, content, cancel)?
+        } else if debug_package::is_tar(&content) {
+            json_content(debug_package::read(path, &content, cancel)?)
+        } else {
+            json_content(parse_whole_file(path, content, cancel)?)
+        };
+
+        if let SourceContent::Response(response) = &content
+            && !matches!(response, Value::Object(_) | Value::Array(_))
+        {
+            return Err(not_a_dump(path)(NO_DUMP_FILES));
+        }
+
+        Ok(Self {
+            path: path.to_owned(),
+            names,
+            content,
+            may_read,
+        })
+    }
+
+    fn open_folder(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
+        let entries = std::fs::read_dir(path).map_err(unreadable(path))?;
+        let names: io::Result<Vec<String>> = entries
+            .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
+            .collect();
+        let mut names = names.map_err(unreadable(path))?;
+        names.sort_unstable();
+
+        if names.iter().any(|name| is_dump_file(name)) {
+            return Ok(Self {
+                path: path.to_owned(),
+                names,
+                content: SourceContent::Folder,
+                may_read,
+            });
+        }
+
+        match &find_dumps(path, &names)[..] {
+            [] => Err(not_a_dump(path)(NO_DUMP_FILES)),
+            [only] => Self::open(&path.join(only), may_read, cancel),
+            several => Err(not_a_dump(path)(format!(
+                "it is a folder of {} dumps; name one of them: {}",
+                several.len(),
+                several.join(", ")
+            ))),
+        }
+    }
+
+    /// The recorded response, if this is not a dump.
+    pub(super) fn response(&self) -> Option<&Value> {
+        match &self.content {
+            SourceContent::Response(response) => Some(response),
+            _ => None,
+        }
+    }
+
+    /// Content of a file; `None` if it does not exist.
+    pub(super) fn text(&self, name: &str, cancel: CancelCheck<'_>) -> Result<Option<Vec<u8>>> {
+        if !self.names.iter().any(|known| known == name) {
+            return Ok(None);
+        }
+
+        Ok(match &self.content {
+            SourceContent::Zip(archive, folder) => {
+                Some(zip_member(&self.path, archive, &format!("{folder}{name}"), cancel)?)
+            }
+            SourceContent::Folder => {
+                let path = self.path.join(name);
+                Some(decode(&path, read_path(&path, &self.may_read, cancel)?, cancel)?)
+            }
+            SourceContent::Members(members) => {
+                let text = members.get(name).map(serde_json::to_vec);
+                text.transpose().map_err(not_a_dump(&self.path))?
+            }
+            SourceContent::Response(_) => None,
+        })
+    }
+
+    /// Parsed file; `None` if it does not exist.
+    pub(super) fn parsed(&self, name: &str, cancel: CancelCheck<'_>) -> Result<Option<Value>> {
+        if let SourceContent::Members(members) = &self.content {
+            return Ok(members.get(name).cloned());
+        }
+        self.text(name, cancel)?
+            .map(|text| parse(&self.path, name, text, cancel))
+            .transpose()
+    }
+}
+
+/// Parses a file that is no archive; if it is not JSON either, it is not a dump.
+fn parse_whole_file(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {
+    match parse(path, "content", decode(path, content, cancel)?, cancel) {
+        Err(DumpError::Malformed {
+            source: LenientParseError::Malformed(error),
+            ..
+        }) => Err(not_a_dump(path)(error)),
+        parsed => parsed,
+    }
+}
+
+/// The files of a dump in an archive, or the response in its only JSON file.
+fn zip_content(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<(Vec<String>, SourceContent)> {
+    let archive: Archive = ZipArchive::new(Cursor::new(content.into())).map_err(not_a_dump(path))?;
+    let names: ZipResult<Vec<String>> = archive.file_names().map(|name| name.map(String::from)).collect();
+    let names = names.map_err(not_a_dump(path))?;
+
+    if let Some(first) = names.iter().find(|name| is_dump_file(file_name(name))) {
+        let folder = first[..first.len() - file_name(first).len()].to_owned();
+        let inside = names.iter().filter_map(|name| name.strip_prefix(&folder));
+        let names = inside.map(str::to_owned).collect();
+        return Ok((names, SourceContent::Zip(archive, folder)));
+    }
+
+    let mut texts = names.iter().filter(|name| is_json_file(file_name(name)));
+    match (texts.next(), texts.next()) {
+        (Some(only), None) => {
+            let text = zip_member(path, &archive, only, cancel)?;
+            Ok(json_content(parse(path, only, text, cancel)?))
+        }
+        _ => Err(not_a_dump(path)(NO_DUMP_FILES)),
+    }
+}
+
+/// The name of a member of an archive without its folder.
+fn file_name(member: &str) -> &str {
+    member.rsplit('/').next().unwrap_or_default()
+}
+
+fn is_json_file(name: &str) -> bool {
+    // macOS adds a file `._NAME` with metadata to archives
+    !name.starts_with("._") && [".json", ".json.gz"].iter().any(|suffix| name.ends_with(suffix))
+}
+
+/// Returns whether a folder with this file is itself a dump.
+fn is_dump_file(name: &str) -> bool {
+    let kinds = ["agencyConfig_", "agencyState_", "agencyPlan_"];
+    name == manifest::MANIFEST_FILE || kinds.iter().any(|kind| name.starts_with(kind))
+}
+
+/// The dumps in a folder such as the one of `dump --output`.
+fn find_dumps<'a>(folder: &Path, names: &'a [String]) -> Vec<&'a str> {
+    names
+        .iter()
+        .map(String::as_str)
+        .filter(|name| is_dump(folder, name))
+        .collect()
+}
+
+fn is_dump(folder: &Path, name: &str) -> bool {
+    let is_archive = [".zip", ".json.gz", ".tar.gz"]
+        .iter()
+        .any(|suffix| name.ends_with(suffix));
+    is_archive || folder.join(name).join(manifest::MANIFEST_FILE).is_file()
+}
+
+/// An object with a manifest is a dump in one file; anything else is a recorded response.
+fn json_content(content: Value) -> (Vec<String>, SourceContent) {
+    match content.as_object() {
+        Some(files) if files.get(manifest::MANIFEST_FILE).is_some() => {
+            let names = files.keys().map(|name| name.to_string()).collect();
+            (names, SourceContent::Members(content))
+        }
+        _ => (Vec::new(), SourceContent::Response(content)),
+    }
+}
+
+fn zip_member(path: &Path, archive: &Archive, name: &str, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+    let mut archive = archive.clone();
+    let file = archive.by_name(name).map_err(not_a_dump(path))?;
+    decode(path, read_all(path, file, cancel)?, cancel)
+}
+
+/// Reads a file, a pipe, or the standard input for `-`.
+fn read_path(path: &Path, may_read: &PathCheck, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+    if !may_read(path) {
+        return Err(DumpError::Forbidden { path: path.to_owned() });
+    }
+
+    // the standard input may be a socket, which cannot be opened by its path
+    if path != Path::new("-") && path != Path::new("/dev/stdin") {
+        return read_all(path, File::open(path).map_err(unreadable(path))?, cancel);
+    }
+
+    let stdin = io::stdin();
+    if stdin.is_terminal() {
+        let error = io::Error::other("the standard input is a terminal, not a dump");
+        return Err(unreadable(path)(error));
+    }
+    read_all(path, stdin.lock(), cancel)
+}
+
+/// Decompresses a file if necessary, and converts it to UTF-8.
+fn decode(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+    let text = if content.starts_with(GZIP_MAGIC) {
+        read_all(path, MultiGzDecoder::new(&*content), cancel)?
+    } else {
+        content
+    };
+    Ok(json::utf16_to_utf8(text))
+}

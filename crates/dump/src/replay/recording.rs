@@ -1,0 +1,215 @@
+//! Parses recorded logs.
+
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+
+use agencysh_agency::recorded::{MAX_WRAPPERS, is_entry};
+use agencysh_agency::{CancelCheck, Object, Value};
+
+use super::error::{ReplayError, ReplayProblem};
+use crate::entry::{RecordedEntry, find_state, has_tree, number, type_name};
+use crate::{Dump, DumpError};
+
+/// A recorded Raft log, and the tree at its end.
+#[derive(Clone, Debug, Default)]
+pub struct RecordedLog {
+    /// The file.
+    pub file: PathBuf,
+    /// Log index of the recorded tree.
+    pub index: Option<u64>,
+    /// Raft term at the time of the recording.
+    pub term: Option<u64>,
+    /// The recorded tree.
+    pub tree: Option<Value>,
+    /// The recorded snapshot.
+    pub snapshot: Option<RecordedSnapshot>,
+    /// The log entries, sorted by index.
+    pub entries: Vec<RecordedEntry>,
+}
+
+/// The tree after one log entry, as stored by log compaction.
+#[derive(Clone, Debug, PartialEq)]
+pub struct RecordedSnapshot {
+    /// Index of the last applied entry.
+    pub index: u64,
+    /// The tree.
+    pub tree: Value,
+}
+
+impl RecordedLog {
+    /// Reads a dump or a recorded state; of dumps with several agents that of `agent`, by default the leader.
+    ///
+    /// # Errors
+    /// The file cannot be read, is not a dump, or has no valid log.
+    pub fn read(file: impl AsRef<Path>, agent: Option<&str>) -> Result<Self, ReplayError> {
+        let file = file.as_ref();
+        Self::from_value(file, &read_state(file, agent)?)
+    }
+
+    /// Extracts the log from a recorded state; `file` is for error messages.
+    ///
+    /// # Errors
+    /// There is no valid log.
+    pub fn from_value(file: impl Into<PathBuf>, recorded: &Value) -> Result<Self, ReplayError> {
+        let recording = match (recorded, recorded.as_array().unwrap_or_default()) {
+            (Value::Object(object), _) => Self::from_object(object),
+            (_, [Value::Object(only)]) if !is_entry(only) => Self::from_object(only),
+            (log, [Value::Object(first), ..]) if is_entry(first) => parse_log(log).map(|entries| Self {
+                entries,
+                ..Self::default()
+            }),
+            _ => Err(ReplayProblem::NotADump),
+        };
+
+        let file = file.into();
+        match recording {
+            Ok(recording) => Ok(Self { file, ..recording }),
+            Err(problem) => Err(ReplayError { file, problem }),
+        }
+    }
+
+    fn from_object(object: &Object) -> Result<Self, ReplayProblem> {
+        match find_state(object, MAX_WRAPPERS) {
+            Some(state) => Self::from_state(state),
+            // the log is invalid, and parsing it says why
+            None if object.get("log").is_some() => Self::from_state(object),
+            None if has_tree(object, MAX_WRAPPERS) => Err(ReplayProblem::NoLog),
+            None => Err(ReplayProblem::NotADump),
+        }
+    }
+
+    /// Parses an object with a log, and optional index, term, tree and snapshot.
+    fn from_state(state: &Object) -> Result<Self, ReplayProblem> {
+        let index = optional_number(state, "index")?;
+        let term = optional_number(state, "term")?;
+        let entries = parse_log(state.get("log").unwrap_or(&Value::Null))?;
+
+        // an invalid snapshot is ignored if it is not needed
+        let needs_snapshot = entries.first().is_none_or(|entry| entry.index > 1);
+        let snapshot = match parse_snapshot(state) {
+            Err(_) if !needs_snapshot => None,
+            snapshot => snapshot?,
+        };
+        if entries.is_empty() && snapshot.is_none() {
+            return Err(ReplayProblem::NoLog);
+        }
+
+        let tree = state.get("agency").cloned();
+        Ok(Self {
+            index,
+            term,
+            tree,
+            snapshot,
+            entries,
+            ..Self::default()
+        })
+    }
+
+    /// The entry with this index.
+    pub fn entry(&self, index: u64) -> Option<&RecordedEntry> {
+        let position = self.entries.binary_search_by_key(&index, |entry| entry.index).ok()?;
+        self.entries.get(position)
+    }
+
+    /// The index at which a replay starts: that of the snapshot, or 0 if the log is complete.
+    pub fn first_index(&self) -> u64 {
+        let is_complete = self.entries.first().is_some_and(|entry| entry.index <= 1);
+        match &self.snapshot {
+            Some(snapshot) if !is_complete => snapshot.index,
+            _ => 0,
+        }
+    }
+
+    /// Index of the last entry up to a time in milliseconds since 1970; the index before the log if there is none.
+    ///
+    /// # Errors
+    /// The entries have no timestamps.
+    pub fn index_at_time(&self, millis: i64) -> Result<u64, ReplayError> {
+        if self.entries.iter().all(|entry| entry.millis.is_none()) {
+            return Err(ReplayError::new(&self.file, ReplayProblem::NoTimestamps));
+        }
+
+        let later = self
+            .entries
+            .iter()
+            .find(|entry| entry.millis.is_some_and(|at| at > millis));
+        Ok(match later {
+            Some(entry) => entry.index.saturating_sub(1),
+            None => self.entries.last().map_or(0, |entry| entry.index),
+        })
+    }
+}
+
+/// The recorded state of an agent, or only its tree.
+pub(super) fn read_state(file: &Path, agent: Option<&str>) -> Result<Value, ReplayError> {
+    let never: CancelCheck<'_> = &|| ControlFlow::Continue(());
+    let state = Dump::open(file, never).and_then(|dump| dump.state(agent, never));
+    state.map_err(|error| {
+        let problem = match error {
+            DumpError::Unreadable { source, .. } => ReplayProblem::Unreadable(source),
+            other => ReplayProblem::Dump(other),
+        };
+        ReplayError::new(file, problem)
+    })
+}
+
+/// Parses the log, sorts it by index and removes duplicates.
+fn parse_log(log: &Value) -> Result<Vec<RecordedEntry>, ReplayProblem> {
+    let Value::Array(elements) = log else {
+        return Err(bad_member("log", "an array", log));
+    };
+
+    let mut entries = Vec::with_capacity(elements.len());
+    for (position, element) in elements.iter().enumerate() {
+        let entry = RecordedEntry::from_element(element);
+        entries.push(entry.map_err(|reason| ReplayProblem::BadEntry { position, reason })?);
+    }
+
+    entries.sort_by_key(|entry| entry.index);
+    entries.dedup();
+    match entries.windows(2).find(|pair| pair[0].index == pair[1].index) {
+        Some(pair) => Err(ReplayProblem::Conflict { index: pair[0].index }),
+        None => Ok(entries),
+    }
+}
+
+/// Parses the snapshot in `compaction`: an index, and `readDB` with the tree as first element.
+fn parse_snapshot(state: &Object) -> Result<Option<RecordedSnapshot>, ReplayProblem> {
+    let compaction = match state.get("compaction") {
+        None | Some(Value::Null) => return Ok(None),
+        Some(Value::Object(compaction)) if compaction.is_empty() => return Ok(None),
+        Some(Value::Object(compaction)) => compaction,
+        Some(other) => return Err(bad_member("compaction", "an object", other)),
+    };
+
+    let key = compaction
+        .get("_key")
+        .or_else(|| compaction.get("index"))
+        .unwrap_or(&Value::Null);
+    let index = required_number("compaction._key", key)?;
+    let tree = match compaction.get("readDB").unwrap_or(&Value::Null) {
+        Value::Array(trees) if !trees.is_empty() => trees[0].clone(),
+        tree @ Value::Object(_) => tree.clone(),
+        other => return Err(bad_member("compaction.readDB", "an array with a tree", other)),
+    };
+    Ok(Some(RecordedSnapshot { index, tree }))
+}
+
+fn optional_number(state: &Object, member: &'static str) -> Result<Option<u64>, ReplayProblem> {
+    state
+        .get(member)
+        .map(|value| required_number(member, value))
+        .transpose()
+}
+
+fn required_number(member: &'static str, value: &Value) -> Result<u64, ReplayProblem> {
+    number(value).ok_or_else(|| bad_member(member, "a non-negative integer", value))
+}
+
+fn bad_member(member: &'static str, expected: &'static str, found: &Value) -> ReplayProblem {
+    ReplayProblem::BadMember {
+        member,
+        expected,
+        found: type_name(found),
+    }
+}

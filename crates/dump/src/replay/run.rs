@@ -1,0 +1,200 @@
+//! Replays the log.
+
+use std::ops::ControlFlow;
+use std::path::Path;
+
+use agencysh_agency::recorded::extract_tree;
+use agencysh_agency::{OperationError, Store, TreeChange, Value, diff_trees};
+use serde_json::{Map, Value as Json};
+
+use super::RecordedEntry;
+use super::error::{ReplayError, ReplayProblem};
+use super::recording::{RecordedLog, read_state};
+
+/// Result of a replay.
+#[derive(Clone, Debug)]
+pub struct ReplayResult {
+    /// The replayed tree.
+    pub store: Store,
+    /// Log index of the replayed tree.
+    pub index: u64,
+    /// Number of replayed entries, including failed ones.
+    pub entries: usize,
+    /// Entries whose operations failed.
+    pub failed: Vec<FailedEntry>,
+}
+
+/// A log entry whose operations failed; it changes nothing.
+///
+/// An agency logs only applied transactions, so a complete recording has no such entries.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FailedEntry {
+    /// Raft log index.
+    pub index: u64,
+    /// Error of the operations.
+    pub error: OperationError,
+}
+
+impl RecordedLog {
+    /// Applies the log up to index `at`, by default all of it.
+    ///
+    /// Starts with the recorded snapshot if the log is incomplete, else with an empty tree.
+    ///
+    /// # Errors
+    /// The log has a gap, needs a snapshot, or does not contain `at`.
+    pub fn replay(&self, at: Option<u64>) -> Result<ReplayResult, ReplayError> {
+        self.replay_with(at, |store, entry| store.apply_legacy(&entry.operations))
+    }
+
+    /// [`replay`](Self::replay) with a function that applies each entry.
+    ///
+    /// # Errors
+    /// As [`replay`](Self::replay).
+    pub fn replay_with(
+        &self,
+        at: Option<u64>,
+        mut apply: impl FnMut(&mut Store, &RecordedEntry) -> Result<(), OperationError>,
+    ) -> Result<ReplayResult, ReplayError> {
+        let (start, tree) = self.start()?;
+        let first = start.unwrap_or(0);
+        let last = self.entries.last().map_or(0, |entry| entry.index).max(first);
+        let end = at.unwrap_or(last);
+        if !(first..=last).contains(&end) {
+            return Err(self.error(ReplayProblem::OutOfRange { at: end, first, last }));
+        }
+
+        let mut replayed = ReplayResult {
+            store: tree,
+            index: end,
+            entries: 0,
+            failed: Vec::new(),
+        };
+
+        let mut previous = start;
+        // `None` is less than any index: without a snapshot no entry is skipped
+        let entries = self.entries.iter().skip_while(|entry| Some(entry.index) <= start);
+        for entry in entries.take_while(|entry| entry.index <= end) {
+            if let Some(after) = previous.filter(|after| entry.index - after > 1) {
+                return Err(self.error(ReplayProblem::Gap {
+                    after,
+                    next: entry.index,
+                }));
+            }
+            previous = Some(entry.index);
+
+            replayed.entries += 1;
+            if let Err(error) = apply(&mut replayed.store, entry) {
+                replayed.failed.push(FailedEntry {
+                    index: entry.index,
+                    error,
+                });
+            }
+        }
+
+        Ok(replayed)
+    }
+
+    /// Index and tree of the snapshot, or an empty tree.
+    fn start(&self) -> Result<(Option<u64>, Store), ReplayError> {
+        let first = self.entries.first().map(|entry| entry.index);
+        match (first, &self.snapshot) {
+            (Some(0 | 1), _) => Ok((None, Store::default())),
+            (_, Some(snapshot)) => Ok((Some(snapshot.index), Store::from_value(snapshot.tree.clone()))),
+            (first, None) => Err(self.error(ReplayProblem::NoStart {
+                first: first.unwrap_or(0),
+            })),
+        }
+    }
+
+    fn error(&self, problem: ReplayProblem) -> ReplayError {
+        ReplayError::new(&self.file, problem)
+    }
+}
+
+impl ReplayResult {
+    /// Changes from the recorded tree to the replayed one. The recorded tree is at [`RecordedLog::index`].
+    ///
+    /// # Errors
+    /// There is no recorded tree.
+    pub fn differences(&self, recording: &RecordedLog) -> Result<Vec<TreeChange>, ReplayError> {
+        let recorded = recording
+            .tree
+            .as_ref()
+            .ok_or_else(|| recording.error(ReplayProblem::NoTree))?;
+        // an error is impossible, as nothing cancels the comparison
+        let changes = diff_trees(recorded, self.store.root(), &|| ControlFlow::Continue(()));
+        Ok(changes.unwrap_or_default())
+    }
+}
+
+/// Reads the tree of a dump; replays the log if there is no recorded tree. Other files can contain a tree or the
+/// response of a read of `/`.
+///
+/// # Errors
+/// The file cannot be read, or has no tree.
+pub fn read_tree(file: &Path) -> Result<Map<String, Json>, ReplayError> {
+    find_tree(file, &read_state(file, None)?)
+}
+
+fn find_tree(file: &Path, recorded: &Value) -> Result<Map<String, Json>, ReplayError> {
+    let tree = match RecordedLog::from_value(file, recorded) {
+        Ok(recording) => match &recording.tree {
+            Some(tree) => tree.into(),
+            None => recording.replay(None)?.store.root().into(),
+        },
+        Err(ReplayError {
+            problem: ReplayProblem::NoLog | ReplayProblem::NotADump,
+            ..
+        }) => extract_tree(recorded).map(Json::from).unwrap_or_default(),
+        Err(error) => return Err(error),
+    };
+
+    match tree {
+        Json::Object(tree) => Ok(tree),
+        _ => Err(ReplayError::new(file, ReplayProblem::NoTree)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use agencysh_agency::json;
+
+    use super::*;
+
+    fn tree(text: &str) -> Result<String, &'static str> {
+        let tree = find_tree(Path::new("file"), &json::parse(text.as_bytes()).unwrap());
+        tree.map(|tree| Json::from(tree).to_string())
+            .map_err(|error| error.kind())
+    }
+
+    #[test]
+    fn a_tree_is_found_in_all_recorded_structures() {
+        let expected = Ok(r#"{"arango":{"Plan":{"Version":7}}}"#.to_owned());
+        for text in [
+            r#"{"arango":{"Plan":{"Version":7}}}"#,
+            r#"[{"arango":{"Plan":{"Version":7}}}]"#,
+            r#"{"agency":{"arango":{"Plan":{"Version":7}}}}"#,
+            r#"{"agency":[{"arango":{"Plan":{"Version":7}}}]}"#,
+            r#"{"result":{"commitIndex":3,"firstIndex":0,"readDB":{"arango":{"Plan":{"Version":7}}}}}"#,
+            r#"{"index":1,"agency":{"arango":{"Plan":{"Version":7}}},
+                "log":[{"_key":"1","request":{"/other":1}}]}"#,
+            r#"{"log":[{"_key":"0","request":{}},{"_key":"1","request":{"arango/Plan/Version":7}}]}"#,
+        ] {
+            assert_eq!(tree(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn any_other_object_is_a_tree_and_nothing_else_is() {
+        for text in ["{}", r#"{"a":{"agency":{"b":1}}}"#, r#"{"agency":7}"#, r#"{"x":[1,2]}"#] {
+            assert_eq!(tree(text), Ok(text.to_owned()));
+        }
+        for text in ["7", "[]", "[1]"] {
+            assert_eq!(tree(text), Err("replay.no_tree"), "{text}");
+        }
+
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "{").unwrap();
+        assert_eq!(read_tree(file.path()).unwrap_err().kind(), "dump.malformed");
+    }
+}

@@ -1,0 +1,156 @@
+//! Read-only access to a cluster through an agent, a coordinator or a dump.
+//!
+//! * `live`: log and changes of a running agency; `client/route.rs` finds out where they can be read
+//! * `recorded`: a dump, at its end or at a moment of its log
+//! * `moment`: times and indexes as people write them
+
+mod live;
+mod moment;
+mod recorded;
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use agencysh_agency::{LenientParseError, Value};
+use agencysh_client::{AgencyClient, ClientError, Deadline, Stop};
+use agencysh_model::{Gap, Revision, Snapshot};
+
+pub use moment::{LogPosition, Moment, ParseMomentError};
+pub use recorded::DumpAt;
+
+use crate::replay::ReplayError;
+use crate::{Dump, DumpError};
+
+/// A source that cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum SourceError {
+    /// The servers cannot be read, or the run must end.
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    /// The dump cannot be read.
+    #[error(transparent)]
+    Dump(DumpError),
+    /// The log cannot be replayed up to the requested moment.
+    #[error(transparent)]
+    Replay(#[from] ReplayError),
+    /// The source does not have what was requested, such as a moment outside its log.
+    #[error("{0}")]
+    Unavailable(String),
+}
+
+impl From<Stop> for SourceError {
+    fn from(stop: Stop) -> Self {
+        Self::Client(stop.into())
+    }
+}
+
+impl SourceError {
+    /// Reports cancelled reading as the stop of the run that has caused it.
+    fn of_dump(error: DumpError, deadline: &Deadline) -> Self {
+        match (&error, deadline.check()) {
+            (
+                DumpError::Malformed {
+                    source: LenientParseError::Cancelled,
+                    ..
+                },
+                Err(stop),
+            ) => stop.into(),
+            _ => Self::Dump(error),
+        }
+    }
+}
+
+/// A cluster that can be read. Clones share connections and what has been parsed.
+#[derive(Clone, Debug)]
+pub enum Source {
+    /// The endpoints of agents, which may be forwarded ports, or of a coordinator.
+    Live(AgencyClient),
+    /// A dump.
+    Dump(Arc<DumpAt>),
+}
+
+impl Source {
+    /// A dump at its end, or at a moment of its log. Reading ends at `deadline`.
+    pub fn of_dump(dump: Dump, at: Option<Moment>, deadline: Deadline) -> Self {
+        Self::Dump(Arc::new(DumpAt::new(dump, at, deadline)))
+    }
+
+    /// Returns whether the source can change.
+    pub fn is_live(&self) -> bool {
+        matches!(self, Self::Live(_))
+    }
+
+    /// The tree with the agents. If the leader cannot be read, it is an agent's own copy, and a gap says so.
+    ///
+    /// # Errors
+    /// No server responds; the dump has no tree, or not the moment.
+    pub fn snapshot(&self) -> Result<Snapshot, SourceError> {
+        match self {
+            Self::Live(client) => Ok(client.snapshot(&[])?),
+            Self::Dump(dump) => dump.snapshot(),
+        }
+    }
+
+    /// A tree with at least these paths; it need not be that of a cluster. The gap is as for [`Self::snapshot`].
+    ///
+    /// # Errors
+    /// As for [`Self::snapshot`].
+    pub fn read(&self, paths: &[&str]) -> Result<(Value, Option<Gap>), SourceError> {
+        match self {
+            Self::Live(client) => Ok(client.read_best_copy(paths)?),
+            Self::Dump(dump) => Ok((dump.tree()?, None)),
+        }
+    }
+
+    /// Calls `visit` for the oldest known tree, and after each later entry of the log, up to the moment of a dump.
+    ///
+    /// Returns a gap if there is no log, if it breaks off, or if it is not the leader's.
+    ///
+    /// # Errors
+    /// As for [`Self::snapshot`].
+    pub fn history(&self, visit: &mut dyn FnMut(&Revision)) -> Result<Option<Gap>, SourceError> {
+        match self {
+            Self::Live(client) => live::history(client, visit),
+            Self::Dump(dump) => dump.history(visit),
+        }
+    }
+
+    /// Calls `visit` for each revision after `last`, until it breaks. It gets a gap when the leader cannot be read any
+    /// more; the revisions continue when it can. After a default `last`, the first revision is the present one.
+    ///
+    /// # Errors
+    /// The deadline has stopped the run, the credentials are rejected, or this is a dump.
+    pub fn follow(
+        &self,
+        last: Revision,
+        visit: &mut dyn FnMut(Result<&Revision, &Gap>) -> ControlFlow<()>,
+    ) -> Result<(), SourceError> {
+        self.follow_revisions(last, false, visit)
+    }
+
+    /// Like [`Self::follow`], but while nothing changes it repeats the latest revision every few seconds.
+    ///
+    /// # Errors
+    /// As for [`Self::follow`].
+    pub fn follow_with_repeats(
+        &self,
+        last: Revision,
+        visit: &mut dyn FnMut(Result<&Revision, &Gap>) -> ControlFlow<()>,
+    ) -> Result<(), SourceError> {
+        self.follow_revisions(last, true, visit)
+    }
+
+    fn follow_revisions(
+        &self,
+        last: Revision,
+        repeats_when_idle: bool,
+        visit: &mut dyn FnMut(Result<&Revision, &Gap>) -> ControlFlow<()>,
+    ) -> Result<(), SourceError> {
+        match self {
+            Self::Live(client) => live::follow(client, last, repeats_when_idle, visit),
+            Self::Dump(_) => Err(SourceError::Unavailable(
+                "a dump does not change; give --endpoint to follow a running agency".to_owned(),
+            )),
+        }
+    }
+}

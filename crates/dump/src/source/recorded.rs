@@ -1,0 +1,202 @@
+//! A dump, at its end or at a moment of its log.
+
+use std::cmp::Ordering;
+use std::ops::ControlFlow;
+use std::sync::OnceLock;
+use std::time::SystemTime;
+
+use agencysh_agency::{CancelCheck, Value};
+use agencysh_client::Deadline;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Agents, Gap, Revision, Snapshot};
+
+use super::{LogPosition, Moment, SourceError};
+use crate::replay::{RecordedEntry, RecordedLog, ReplayError, ReplayProblem};
+use crate::{Dump, DumpError};
+
+/// A dump with the moment at which it is read.
+#[derive(Debug)]
+pub struct DumpAt {
+    dump: Dump,
+    at: Option<Moment>,
+    deadline: Deadline,
+    /// Parsed on first use.
+    log: OnceLock<RecordedLog>,
+}
+
+impl DumpAt {
+    pub(super) fn new(dump: Dump, at: Option<Moment>, deadline: Deadline) -> Self {
+        Self {
+            dump,
+            at,
+            deadline,
+            log: OnceLock::new(),
+        }
+    }
+
+    pub(super) fn snapshot(&self) -> Result<Snapshot, SourceError> {
+        let Some(moment) = self.at else {
+            return self.read(|cancel| self.dump.snapshot(cancel));
+        };
+        let (index, time) = self.locate(moment)?;
+
+        // the agents are known for the end of the dump only
+        let snapshot = Snapshot::of_dump(self.tree_at(index)?, time, Agents::default());
+        Ok(Snapshot {
+            index: Some(index),
+            gaps: self.gaps_at(index, time)?,
+            ..snapshot
+        })
+    }
+
+    /// After the last entry, the silence of a log means that nothing has happened only if it is a leader's.
+    fn gaps_at(&self, index: u64, time: Option<SystemTime>) -> Result<Vec<Gap>, SourceError> {
+        let last = self.log()?.entries.last();
+        if !last.is_some_and(|last| last.index == index && last.time() < time) {
+            return Ok(Vec::new());
+        }
+
+        let Snapshot { agents, mut gaps, .. } = match self.read(|cancel| self.dump.snapshot(cancel)) {
+            // a log alone tells nothing about the agents
+            Err(SourceError::Dump(_)) => return Ok(Vec::new()),
+            end => end?,
+        };
+        if !agents.agents.is_empty() && agents.leader_id.is_none() {
+            gaps.push(Gap {
+                what: "the state at that time".to_owned(),
+                reason: "the log ends earlier, and the agency had no leader when the dump was taken".to_owned(),
+                next_step: "read the dump without --at".to_owned(),
+            });
+        }
+        Ok(gaps)
+    }
+
+    pub(super) fn tree(&self) -> Result<Value, SourceError> {
+        match self.at {
+            Some(moment) => self.tree_at(self.locate(moment)?.0),
+            None => self.read(|cancel| self.dump.tree(None, cancel)),
+        }
+    }
+
+    pub(super) fn history(&self, visit: &mut dyn FnMut(&Revision)) -> Result<Option<Gap>, SourceError> {
+        let end = match self.at {
+            Some(moment) => Some(self.locate(moment)?.0),
+            None => None,
+        };
+        match self.log() {
+            Ok(log) => visit_log(log, end, &self.deadline, visit),
+            Err(SourceError::Replay(error)) => Ok(Some(log_gap(&error))),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Calls `read` with a cancellation at the deadline.
+    fn read<T>(&self, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T, SourceError> {
+        let cancel = || {
+            if self.deadline.is_stopped() {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
+        };
+        read(&cancel).map_err(|error| SourceError::of_dump(error, &self.deadline))
+    }
+
+    fn log(&self) -> Result<&RecordedLog, SourceError> {
+        if let Some(log) = self.log.get() {
+            return Ok(log);
+        }
+        let state = self.read(|cancel| self.dump.state(None, cancel))?;
+        let log = RecordedLog::from_value(self.dump.path(), &state)?;
+        Ok(self.log.get_or_init(|| log))
+    }
+
+    fn tree_at(&self, index: u64) -> Result<Value, SourceError> {
+        Ok(self.log()?.replay(Some(index))?.store.root().clone())
+    }
+
+    /// The index of the last entry up to a moment, and the time then.
+    fn locate(&self, moment: Moment) -> Result<(u64, Option<SystemTime>), SourceError> {
+        let log = self.log()?;
+        if let Moment::Index(index) = moment {
+            return Ok((index, log.entry(index).and_then(RecordedEntry::time)));
+        }
+
+        // entries before the oldest tree cannot be replayed
+        let first = log.first_index();
+        let entries = || log.entries.iter().filter(|entry| entry.index >= first);
+        let start = entries().find_map(RecordedEntry::time);
+        let last = entries().rev().find_map(RecordedEntry::time);
+        let (Some(start), Some(last)) = (start, last) else {
+            return Err(ReplayError::new(&log.file, ReplayProblem::NoTimestamps).into());
+        };
+        let end = self.dump.time_ended().map_or(last, |ended| ended.max(last));
+
+        let position = moment.position(Some(start), end);
+        let is_covered = position.compare_time(start) != Some(Ordering::Greater)
+            && position.compare_time(end) != Some(Ordering::Less);
+        let latest = entries()
+            .take_while(|entry| position.compare_entry(entry.index, entry.time()) != Some(Ordering::Greater))
+            .last();
+
+        match (position, latest) {
+            (LogPosition::Time(time), Some(entry)) if is_covered => Ok((entry.index, entry.time().max(Some(time)))),
+            _ => Err(SourceError::Unavailable(format!(
+                "the dump does not have that time; its log covers {} to {}",
+                timestamp(start),
+                timestamp(end)
+            ))),
+        }
+    }
+}
+
+/// Visits the revisions of a log up to index `end`; returns a gap if they cannot all be replayed.
+pub(super) fn visit_log(
+    log: &RecordedLog,
+    end: Option<u64>,
+    deadline: &Deadline,
+    visit: &mut dyn FnMut(&Revision),
+) -> Result<Option<Gap>, SourceError> {
+    let first = log.first_index();
+    if let Some(snapshot) = log.snapshot.as_ref().filter(|_| first > 0)
+        && end.is_none_or(|end| end >= first)
+    {
+        visit(&revision_of(first, log.entry(first), &snapshot.tree));
+    }
+
+    let replayed = log.replay_with(end, |store, entry| {
+        // a replay cannot be ended early, so the remaining entries are skipped
+        if deadline.is_stopped() {
+            return Ok(());
+        }
+        let applied = store.apply_legacy(&entry.operations);
+        visit(&revision_of(entry.index, Some(entry), store.root()));
+        applied
+    });
+    deadline.check()?;
+
+    match replayed {
+        Ok(_) => Ok(None),
+        Err(error) if matches!(error.problem, ReplayProblem::OutOfRange { .. }) => Err(error.into()),
+        Err(error) => Ok(Some(log_gap(&error))),
+    }
+}
+
+/// The tree at an index, with the attributes of the log entry if that is known.
+pub(super) fn revision_of(index: u64, entry: Option<&RecordedEntry>, tree: &Value) -> Revision {
+    Revision {
+        index,
+        term: entry.and_then(|entry| entry.term),
+        time: entry.and_then(RecordedEntry::time),
+        client_id: entry.map(|entry| entry.client_id.clone().unwrap_or_default()),
+        tree: tree.clone(),
+    }
+}
+
+pub(super) fn log_gap(error: &ReplayError) -> Gap {
+    Gap {
+        what: "the agency's log".to_owned(),
+        reason: error.problem.to_string(),
+        next_step: "take a dump with `agencysh dump`, which includes the log".to_owned(),
+    }
+}

@@ -1,0 +1,37 @@
+//! Parses JSON into the values of scripts, for `json` and for the JSON Lines of `fs`.
+
+use agencysh_agency::LenientParseError;
+use agencysh_agency::json::parse_lenient;
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::tree::to_tree;
+use agencysh_runtime::{JsonParser, cancel_check, stop_error};
+
+/// Maximum nesting depth of JSON strings.
+const MAX_DEPTH: usize = 200;
+
+const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+
+/// Parses JSON with an optional byte order mark into maps and arrays.
+pub(crate) fn parse_text(run: &Run, text: &[u8]) -> Result<Dynamic> {
+    let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
+    let parsed = JsonParser::new(&run.deadline, MAX_DEPTH).parse(text);
+
+    // the parser also fails when the deadline passes
+    parsed.map_err(|error| match run.deadline.check_run() {
+        Err(stop) => stop.into(),
+        Ok(()) => malformed(error.to_string()),
+    })
+}
+
+/// Parses JSON into a read-only tree.
+pub(crate) fn parse_tree(run: &Run, text: &[u8]) -> Result<Dynamic> {
+    match parse_lenient(text, &cancel_check(&run.deadline)) {
+        Ok(value) => Ok(to_tree(&value)),
+        Err(LenientParseError::Cancelled) => Err(stop_error(run)),
+        Err(error) => Err(malformed(error.to_string())),
+    }
+}
+
+fn malformed(message: String) -> NativeError {
+    NativeError::arango("json.malformed", ErrorCode::MalformedJson, message)
+}

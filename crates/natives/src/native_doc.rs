@@ -1,0 +1,197 @@
+//! The documentation of one function, and the format of the doc comment that it is read from.
+
+use agencysh_runtime::DeclaredOptions;
+
+use crate::signature::Signature;
+use crate::{assertions, example};
+
+/// The documentation of one built-in or library function, read from its doc comment.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct NativeDoc {
+    /// Namespace, such as `fs`.
+    pub namespace: String,
+    /// Name inside the namespace, such as `read`.
+    pub name: String,
+    /// Signature as a script author types it, such as `fs::read(path: string) -> string`.
+    pub signature: Signature,
+    /// First line: one sentence.
+    pub summary: String,
+    /// Arguments, options, units and result; may be empty.
+    pub description: String,
+    /// The option map of a built-in function, from its declaration instead of the comment.
+    pub options: Option<DeclaredOptions>,
+    /// Error kinds and when they occur; empty when the function cannot fail.
+    pub errors: String,
+    /// The arangosh functions that it replaces; may be empty.
+    pub arangosh_equivalent: String,
+    /// The example as readers see it, with results in comments: `EXPRESSION;  // => RESULT`.
+    pub example: String,
+    /// The example as a test runs it, with an assertion for each result.
+    pub example_test: String,
+    /// True for methods of a value, false for functions of the namespace.
+    pub is_method: bool,
+}
+
+impl NativeDoc {
+    /// Returns the full name, such as `fs::read`.
+    pub fn full_name(&self) -> String {
+        format!("{}::{}", self.namespace, self.name)
+    }
+
+    /// Returns the declared keys of the option map, separated by commas; empty if there is none.
+    pub fn option_names(&self) -> String {
+        self.options
+            .map(|options| options.keys().join(", "))
+            .unwrap_or_default()
+    }
+
+    /// Returns signature, description and example as Markdown.
+    pub fn to_markdown(&self) -> String {
+        let mut text = format!("`{}`\n\n{}\n", self.signature, self.summary);
+        for (label, part) in [
+            ("", &self.description),
+            ("Option names: ", &self.option_names()),
+            ("Errors: ", &self.errors),
+            ("arangosh equivalent: ", &self.arangosh_equivalent),
+        ] {
+            if !part.is_empty() {
+                text.push_str(&format!("\n{label}{part}\n"));
+            }
+        }
+
+        if !self.example.is_empty() {
+            text.push_str(&format!("\n```rhai\n{}\n```\n", self.example.trim_end()));
+        }
+        text
+    }
+
+    /// Returns the command-line options whose limits apply to its calls, besides the deadline.
+    pub fn limit_options(&self) -> Vec<&'static str> {
+        let result = self.signature.result.as_deref().unwrap_or_default();
+        let parameters = self.signature.parameters.iter();
+        let takes_function = parameters
+            .filter_map(|parameter| parameter.types.as_deref())
+            .any(|types| types.starts_with("function"));
+        let returns = |types: &[&str]| types.iter().any(|name| result.contains(name));
+        let prints = self.namespace == "log" || matches!(&*self.name, "write" | "note");
+
+        let limits = [
+            ("--max-string", returns(&["string", "any"])),
+            ("--max-array", returns(&["array", "blob", "any"])),
+            ("--max-map", returns(&["map", "any"])),
+            ("--max-operations", takes_function || self.name == "query"),
+            ("--max-output", prints && result.contains("()")),
+        ];
+        limits
+            .into_iter()
+            .filter_map(|(option, applies)| applies.then_some(option))
+            .collect()
+    }
+
+    /// Parses a doc comment: summary, signature, description, `Errors:`, `arangosh equivalent:`, example.
+    pub fn parse(namespace: &str, name: &str, comment: &str) -> Self {
+        let mut doc = Self {
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+            ..Self::default()
+        };
+
+        let start = format!("{namespace}::{name}(");
+        let mut in_example = false;
+        let mut part = &mut doc.summary;
+        let mut lines = comment.lines().map(without_marker);
+        while let Some(line) = lines.next() {
+            if line.starts_with("```") {
+                in_example = !in_example;
+                continue;
+            }
+            if in_example {
+                doc.example.push_str(line);
+                doc.example.push('\n');
+                continue;
+            }
+
+            let mut text = line.trim();
+            // the first blank line ends the summary
+            if text.is_empty() && doc.signature.is_empty() {
+                part = &mut doc.description;
+            }
+
+            // a long signature continues on the next line
+            if doc.signature.is_empty()
+                && let Some(head) = text.strip_prefix('`')
+                && head.starts_with(&start)
+                && !head.contains('`')
+            {
+                let tail = lines.next().unwrap_or_default().trim().trim_end_matches('`');
+                doc.signature = Signature::parse(&format!("{head} {tail}"));
+                continue;
+            }
+
+            let is_code = text.starts_with('`') && text.ends_with('`') && text.contains('(');
+            if doc.signature.is_empty() && is_code {
+                // functions with several names have a signature for each
+                let mut signatures = text.trim_matches('`').split("`, `");
+                let first = signatures.clone().next().unwrap_or_default();
+                let own = signatures.find(|signature| signature.starts_with(&start));
+                doc.signature = Signature::parse(own.unwrap_or(first));
+                continue;
+            }
+
+            // a Markdown heading, as the comments of Rhai's own functions have them
+            if text.starts_with('#') {
+                continue;
+            }
+            if let Some(rest) = text.strip_prefix("Errors:") {
+                (part, text) = (&mut doc.errors, rest.trim_start());
+            } else if let Some(rest) = text.strip_prefix("arangosh equivalent:") {
+                (part, text) = (&mut doc.arangosh_equivalent, rest.trim_start());
+            }
+            if !part.is_empty() && !text.is_empty() {
+                part.push(if text.starts_with("* ") { '\n' } else { ' ' });
+            }
+            part.push_str(text);
+        }
+
+        doc.is_method = !doc.signature.callee.starts_with(&format!("{namespace}::"));
+        doc.example_test = example::as_script(&doc.example);
+        doc.example = match namespace {
+            // their examples are about assertions
+            "assert" | assertions::CHECK => doc.example_test.clone(),
+            _ => example::with_results(&doc.example_test),
+        };
+        doc
+    }
+}
+
+/// A line of a doc comment without `///` and the blank after it.
+fn without_marker(line: &str) -> &str {
+    let line = line.trim_start().trim_start_matches("///");
+    line.strip_prefix(' ').unwrap_or(line)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_signature_may_take_two_lines() {
+        let comment = "/// Adds.\n///\n/// `math::add(a: integer,\n/// b: integer) -> integer`\n///\n/// Exactly.";
+
+        let doc = NativeDoc::parse("math", "add", comment);
+
+        assert_eq!(doc.signature.as_str(), "math::add(a: integer, b: integer) -> integer");
+        assert_eq!(doc.description, "Exactly.");
+    }
+
+    #[test]
+    fn readers_see_results_where_the_test_has_assertions() {
+        let comment = "/// Adds.\n///\n/// ```rhai\n/// assert_eq(1 + 1, 2);\n/// ```";
+
+        let doc = NativeDoc::parse("math", "add", comment);
+
+        assert_eq!(doc.example_test, "assert::equal(1 + 1, 2);\n");
+        assert!(doc.to_markdown().ends_with("```rhai\n1 + 1;  // => 2\n```\n"));
+        assert_eq!(NativeDoc::parse("assert", "equal", comment).example, doc.example_test);
+    }
+}

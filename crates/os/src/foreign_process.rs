@@ -1,0 +1,55 @@
+//! Processes that are no children of this one.
+
+use nix::unistd::Pid;
+
+/// The state of a process that has not ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ForeignStatus {
+    /// Running or sleeping.
+    Running,
+    /// Stopped by a signal or a debugger.
+    Stopped,
+}
+
+/// A process identified by pid and start time, so that a reused pid is not taken for it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ForeignProcess {
+    /// Its process id.
+    pub pid: Pid,
+    /// In clock ticks since boot.
+    start_time: u64,
+}
+
+impl ForeignProcess {
+    /// Finds a running process.
+    pub fn find(pid: Pid) -> Option<Self> {
+        proc_stat(pid).map(|(start_time, _)| Self { pid, start_time })
+    }
+
+    /// Returns `None` when the process has ended.
+    pub fn status(&self) -> Option<ForeignStatus> {
+        let (_, status) = proc_stat(self.pid).filter(|(time, _)| *time == self.start_time)?;
+        Some(status)
+    }
+}
+
+/// Start time and state of a process.
+#[cfg(target_os = "linux")]
+fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
+    let stat = crate::proc_stat::ProcessStat::of(pid.as_raw());
+    // zombies have ended
+    let stat = stat.filter(|stat| !matches!(stat.state, 'Z' | 'X'))?;
+    let status = match stat.state {
+        'T' | 't' => ForeignStatus::Stopped,
+        _ => ForeignStatus::Running,
+    };
+    Some((stat.start_time, status))
+}
+
+/// Without `/proc`, only the existence of a process is known.
+#[cfg(not(target_os = "linux"))]
+fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
+    use nix::errno::Errno;
+    let exists = !matches!(nix::sys::signal::kill(pid, None), Err(Errno::ESRCH));
+    exists.then_some((0, ForeignStatus::Running))
+}

@@ -1,0 +1,25 @@
+//! Threads, processes and memory: what agencysh needs from the operating system beyond `std`.
+//!
+//! The modules are independent of each other, except that those about processes read [`proc_stat`].
+
+mod causes;
+pub mod detached;
+pub mod foreign_process;
+pub mod memory;
+mod owner;
+pub mod proc_stat;
+pub mod process_identity;
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+pub use causes::{causes, with_causes};
+pub use owner::{ForkedError, OwnerProcess};
+
+/// Maximum time between two checks of the deadline in a blocking call.
+pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Locks a mutex, also after a panic of a thread that held it.
+pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,213 @@
+//! `Shell.test`: runs the tests in scripts.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use agencysh::host::HostError;
+use agencysh::host::testing::{Event, Glob, Observer, Selection, TestRun as Run, TestSettings, Verdict};
+use pyo3::exceptions::PyValueError;
+use pyo3::prelude::*;
+use pyo3::types::{PyBool, PyString};
+use serde_json::Value;
+
+use crate::callbacks::Callbacks;
+use crate::errors;
+use crate::timeouts::seconds;
+use crate::values::from_json;
+
+/// Results of a test run.
+///
+/// ``passed``, ``flaky`` (passed after a retry), ``failed``, ``skipped``: numbers of tests. ``failures``: number of
+/// failed tests and of failures outside of tests. ``success``: whether nothing failed. ``duration``: in seconds.
+/// ``stopped``: ``"interrupted"`` or ``"deadline"`` if that stopped the run, otherwise None.
+///
+/// ``files`` is a list of dicts:
+///
+/// * A file has ``file``, ``round``, ``success``, ``duration``, ``failures`` (those outside of tests), ``skip_reason``,
+///   ``output``, ``notes`` and ``tests``, a list of dicts.
+/// * A test has ``test`` (the name of the function), ``verdict`` (``"passed"``, ``"flaky"``, ``"failed"``,
+///   ``"skipped"``), ``attempts``, ``duration``, ``set_up``, ``tear_down``, ``failures``, ``skip_reason``, ``output``,
+///   ``notes``.
+/// * A failure has ``phase`` and the attributes of an `AgencyshError`.
+///
+/// The object is true if nothing failed::
+///
+///     run = shell.test("tests/")
+///     assert run, [file["failures"] for file in run.files]
+#[pyclass(frozen, module = "agencysh")]
+pub(crate) struct TestRun(Run);
+
+#[pymethods]
+impl TestRun {
+    /// Number of tests that passed without a retry.
+    #[getter]
+    fn passed(&self) -> usize {
+        self.0.count(Verdict::Passed)
+    }
+
+    /// Number of tests that passed after a retry.
+    #[getter]
+    fn flaky(&self) -> usize {
+        self.0.count(Verdict::Flaky)
+    }
+
+    /// Number of failed tests.
+    #[getter]
+    fn failed(&self) -> usize {
+        self.0.count(Verdict::Failed)
+    }
+
+    /// Number of skipped tests.
+    #[getter]
+    fn skipped(&self) -> usize {
+        self.0.count(Verdict::Skipped)
+    }
+
+    /// Number of failed tests and of failures outside of tests.
+    #[getter]
+    fn failures(&self) -> usize {
+        self.0.failures()
+    }
+
+    /// Returns whether nothing failed and the deadline did not stop the run.
+    #[getter]
+    fn success(&self) -> bool {
+        self.0.succeeded()
+    }
+
+    /// Duration in seconds.
+    #[getter]
+    fn duration(&self) -> f64 {
+        self.0.duration.as_secs_f64()
+    }
+
+    /// Reason why the run was stopped: ``"interrupted"``, ``"deadline"``, or None.
+    #[getter]
+    fn stopped<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
+        from_json(py, &self.0.to_json()["stopped"])
+    }
+
+    /// Results per file: a list of dicts.
+    #[getter]
+    fn files<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
+        from_json(py, &self.0.to_json()["files"])
+    }
+
+    /// All results as a dict.
+    fn to_dict<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
+        from_json(py, &self.0.to_json())
+    }
+
+    fn __bool__(&self) -> bool {
+        self.success()
+    }
+
+    fn __repr__(&self) -> String {
+        let (passed, flaky) = (self.passed(), self.flaky());
+        let (failed, skipped) = (self.failed(), self.skipped());
+        format!("<TestRun: {passed} passed, {flaky} flaky, {failed} failed, {skipped} skipped>")
+    }
+}
+
+impl From<Run> for TestRun {
+    fn from(run: Run) -> Self {
+        Self(run)
+    }
+}
+
+/// Returns names and lines of the tests in a script file, without running it.
+#[pyfunction]
+pub(crate) fn tests_of(py: Python<'_>, path: PathBuf) -> PyResult<Vec<(String, usize)>> {
+    let tests = py.detach(|| agencysh::host::testing::list_tests(&path));
+    tests.map_err(|error| errors::of_host(py, &HostError::Script(error)))
+}
+
+/// Keyword arguments of `Shell.test`.
+pub(crate) struct TestArguments<'py> {
+    pub(crate) filter: Option<Bound<'py, PyAny>>,
+    pub(crate) only: Option<Bound<'py, PyAny>>,
+    pub(crate) timeout: Option<f64>,
+    pub(crate) jobs: Option<usize>,
+    pub(crate) retries: u32,
+    pub(crate) strict: bool,
+    pub(crate) dumps: Option<PathBuf>,
+}
+
+impl TestArguments<'_> {
+    /// Converts the arguments.
+    ///
+    /// # Errors
+    /// An invalid value.
+    pub(crate) fn settings(self) -> PyResult<(TestSettings, Selection)> {
+        let mut settings = TestSettings {
+            retries: self.retries,
+            strict: self.strict,
+            dumps: self.dumps,
+            ..TestSettings::default()
+        };
+        if let Some(timeout) = self.timeout {
+            settings.timeout = seconds("timeout", timeout)?;
+        }
+
+        match self.jobs {
+            Some(0) => return Err(PyValueError::new_err("jobs: must be at least 1")),
+            Some(jobs) => settings.jobs = jobs,
+            None => {}
+        }
+
+        let filters = strings(self.filter.as_ref())?.unwrap_or_default();
+        let selection = Selection {
+            filters: filters.iter().map(|text| Glob::parse(text)).collect(),
+            only: strings(self.only.as_ref())?.map(|names| names.into_iter().collect()),
+            ..Selection::default()
+        };
+        Ok((settings, selection))
+    }
+}
+
+/// Converts a string or an iterable of strings.
+fn strings(given: Option<&Bound<'_, PyAny>>) -> PyResult<Option<Vec<String>>> {
+    let Some(given) = given else { return Ok(None) };
+    match given.cast::<PyString>() {
+        Ok(string) => Ok(Some(vec![string.extract()?])),
+        Err(_) => given
+            .try_iter()?
+            .map(|text| text?.extract())
+            .collect::<PyResult<_>>()
+            .map(Some),
+    }
+}
+
+/// Passes test events to the `on_event` function.
+pub(crate) struct EventCallback {
+    pub(crate) function: Option<Py<PyAny>>,
+    pub(crate) callbacks: Arc<Callbacks>,
+}
+
+impl EventCallback {
+    /// Passes an event; returns false if the function returns False.
+    fn send(&self, event: &Value) -> bool {
+        let Some(function) = &self.function else { return true };
+
+        let mut admitted = true;
+        self.callbacks.notify(|py| {
+            let result = function.bind(py).call1((from_json(py, event)?,))?;
+            admitted = result.cast::<PyBool>().map_or(true, |result| result.is_true());
+            Ok(())
+        });
+        admitted
+    }
+}
+
+impl Observer for EventCallback {
+    fn should_run(&self, file: &str, test: &str) -> bool {
+        self.send(&Event::TestBegan { file, test }.to_json())
+    }
+
+    fn on_event(&self, event: Event<'_>) {
+        // `should_run` has sent the begin of a test
+        if !matches!(event, Event::TestBegan { .. }) {
+            self.send(&event.to_json());
+        }
+    }
+}

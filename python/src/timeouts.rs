@@ -1,0 +1,43 @@
+//! Timeouts and deadlines, which Python passes as seconds.
+
+use std::time::{Duration, Instant};
+
+use agencysh::environment::Environment;
+use pyo3::exceptions::PyValueError;
+use pyo3::prelude::*;
+
+/// Stands for no timeout.
+pub(crate) const MAX_TIMEOUT: Duration = Duration::from_secs(100 * 365 * 86_400);
+
+/// Converts a number of seconds.
+///
+/// # Errors
+/// It is not above 0.
+pub(crate) fn seconds(name: &str, number: f64) -> PyResult<Duration> {
+    agencysh::host::positive_seconds(name, number).map_err(|error| PyValueError::new_err(error.to_string()))
+}
+
+/// Converts a timeout in seconds; None means no timeout.
+pub(crate) fn parse_timeout(timeout: Option<f64>) -> PyResult<Duration> {
+    let Some(timeout) = timeout else { return Ok(MAX_TIMEOUT) };
+    let time = Duration::try_from_secs_f64(timeout).map(|time| time.min(MAX_TIMEOUT));
+    time.map_err(|_| PyValueError::new_err(format!("timeout: {timeout} is not a number of seconds")))
+}
+
+/// The earlier of a deadline and the time `seconds` from now, on the clock of the servers.
+///
+/// # Errors
+/// `seconds` is not above 0.
+pub(crate) fn deadline_within(
+    environment: &Environment,
+    deadline: Option<Instant>,
+    seconds: f64,
+) -> PyResult<Option<Instant>> {
+    let own = environment.now().checked_add(self::seconds("seconds", seconds)?);
+    Ok(own.into_iter().chain(deadline).min())
+}
+
+/// Time until a deadline.
+pub(crate) fn remaining(environment: &Environment, deadline: Option<Instant>) -> Option<Duration> {
+    deadline.map(|deadline| deadline.saturating_duration_since(environment.now()))
+}

@@ -1,6 +1,0 @@
-// Computes a Fibonacci number with 1 000 000 calls.
-function fibonacci(n) {
-  if (n < 2) return n;
-  return fibonacci(n - 1) + fibonacci(n - 2);
-}
-console.log(fibonacci(28));

@@ -1,6 +1,0 @@
-// Computes a Fibonacci number with 1 000 000 calls.
-fn fibonacci(n) {
-    if n < 2 { return n; }
-    fibonacci(n - 1) + fibonacci(n - 2)
-}
-print(fibonacci(28));

@@ -1,0 +1,107 @@
+//! `doc --markdown`: the reference as Markdown pages, which `docs/reference` holds.
+//!
+//! The pages depend on nothing but the source code, so that a test can compare them with the committed ones.
+
+mod arangosh;
+mod commands;
+mod functions;
+mod page;
+
+use std::io;
+use std::path::Path;
+
+use agencysh_runtime::ErrorCode;
+use page::{Page, escape_plain};
+
+use super::{ExitCode, GlobalOptions, output};
+
+const OVERVIEW: &str = "\
+These pages are generated from the program. In a terminal, `agencysh COMMAND --help` and `agencysh doc NAME` show the
+same.
+
+In examples, `// => VALUE` is the value of the statement before it, and `base_url` stands for the URL of an HTTP server.
+
+* [Commands](commands.md): usage, options and examples of each command.
+* [Functions](functions/README.md): built-in functions, methods and the standard library, by namespace.
+* [`js`](js.md): JavaScript's values and operators, for translated scripts.
+* [arangosh's names](arangosh.md): what replaces each function and module of arangosh.
+* [Findings](findings.md): what each finding of `agencysh doctor` means, and what to do.
+* [Errors](errors.md): the error map of scripts, and ArangoDB's error numbers.
+* [Exit codes](../exit_codes.md): those that all commands share.";
+
+const ERROR_MAP: &str = "\
+## The error map
+
+A built-in function that fails throws a map. [`errors::normalize`](functions/errors.md#normalize) turns any other caught
+value into such a map.
+
+| Key | Value |
+|---|---|
+| `kind` | A stable name of what went wrong, such as `fs.not_found` or `agency.no_leader` |
+| `message` | A text for people |
+| `name` | The class that arangosh would throw: `ArangoError`, `TypeError`, `SyntaxError` or `Error` |
+| `error_num` | ArangoDB's error number, or `()` |
+| `code` | The HTTP status if a server has responded, or `()` |
+| `context` | A map with details, such as `func`, `path` or `endpoint` |
+
+Compare `kind` or `error_num`, not the message. Each [function](functions/README.md) lists its kinds under \"Errors\",
+with the error number in parentheses.
+
+## ArangoDB's error numbers
+
+Each name is a constant of the namespace [`errors`](functions/errors.md), such as `errors::ARANGO_CONFLICT`. In
+arangosh, the names begin with `ERROR_`.";
+
+/// Writes all pages into a folder; other files in it stay.
+pub(super) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
+    let mut pages = vec![overview(), commands::page(), arangosh::page(), findings(), errors()];
+    pages.extend(functions::pages());
+
+    match write_files(&pages, folder) {
+        Ok(()) => {
+            output::eprintln(&format!("wrote {} pages to '{}'", pages.len(), folder.display()));
+            ExitCode::OK
+        }
+        Err(error) => {
+            let message = format!("cannot write the reference to '{}': {error}", folder.display());
+            options.fail(&message, ExitCode::FAILED)
+        }
+    }
+}
+
+fn write_files(pages: &[Page], folder: &Path) -> io::Result<()> {
+    std::fs::create_dir_all(folder.join(functions::FOLDER))?;
+    for page in pages {
+        std::fs::write(folder.join(&page.path), &page.text)?;
+    }
+    Ok(())
+}
+
+fn overview() -> Page {
+    let mut page = Page::new("README.md", "src/cli/reference_pages");
+    page.block("# Reference");
+    page.block(OVERVIEW);
+    page
+}
+
+fn findings() -> Page {
+    let mut page = Page::new("findings.md", "crates/doctor/findings.md");
+    page.block(agencysh_doctor::FINDINGS_PAGE);
+    page
+}
+
+fn errors() -> Page {
+    let mut page = Page::new("errors.md", "crates/agency/src/error_code.rs");
+    page.block("# Errors");
+    page.block(ERROR_MAP);
+
+    let rows = ErrorCode::ALL.iter().map(|error| {
+        [
+            error.number().to_string(),
+            format!("`{}`", error.name()),
+            escape_plain(error.message()),
+        ]
+    });
+    page.table(["Number", "Name", "Message"], rows);
+    page
+}

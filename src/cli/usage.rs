@@ -1,0 +1,37 @@
+//! Errors in the command line, and in the files and variables that stand for it.
+
+use std::fmt::Display;
+
+/// A command cannot start as it was called. The message is complete, and the exit code is
+/// [`USAGE`](super::ExitCode::USAGE).
+#[derive(Debug, thiserror::Error)]
+pub(super) enum UsageError {
+    #[error("{option}: {problem}")]
+    InvalidOption { option: String, problem: String },
+    #[error("{0} cannot be used with {1}")]
+    Conflict(&'static str, &'static str),
+    #[error("{0} needs {1}")]
+    Needs(&'static str, &'static str),
+    #[error(
+        "`{command}` needs an agency: --endpoint URL or --topology FILE, also as AGENCYSH_ENDPOINT or \
+         AGENCYSH_TOPOLOGY; --embedded starts an empty one for this command alone"
+    )]
+    NoAgency { command: String },
+    #[error("{0}")]
+    Other(String),
+}
+
+impl UsageError {
+    /// The error for a value of an option or argument that cannot be used.
+    pub(super) fn option(option: &str, problem: impl Display) -> Self {
+        Self::InvalidOption {
+            option: option.to_owned(),
+            problem: problem.to_string(),
+        }
+    }
+
+    /// Reports another error, with its causes.
+    pub(super) fn of(error: impl std::error::Error) -> Self {
+        Self::Other(crate::natives::with_causes(&error))
+    }
+}

@@ -1,0 +1,88 @@
+//! Ends runs from other threads: those of one host, and test runs.
+//!
+//! The two handles know each other: a host may run tests, and a test run has hosts of its own.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, Weak};
+
+use agencysh_os::lock;
+
+use crate::deadline::Deadline;
+#[cfg(feature = "cli")]
+use crate::deadline::Stop;
+
+/// Interrupts a host from any thread. Does not keep the host alive.
+#[derive(Debug, Clone)]
+pub struct InterruptHandle {
+    deadline: Deadline,
+    test_runs: Arc<Mutex<Vec<TestRunCancelHandle>>>,
+}
+
+impl InterruptHandle {
+    pub(super) fn new(deadline: Deadline) -> Self {
+        Self {
+            deadline,
+            test_runs: Arc::default(),
+        }
+    }
+
+    /// Interrupts the current run or test run: waits end within 20 ms, computations after some steps. Scripts can catch
+    /// it only after `time::interrupt_sets_deadline(true)`. It has no effect on runs that begin later. Added functions
+    /// end when they check the deadline of their run.
+    ///
+    /// Clients from [`Host::agency`](super::Host::agency) have their own deadlines and continue.
+    pub fn interrupt(&self) {
+        lock(&self.test_runs).iter().for_each(TestRunCancelHandle::cancel);
+        self.deadline.interrupt();
+    }
+
+    /// Lets [`Self::interrupt`] cancel a test run, too.
+    pub(super) fn add_test_run(&self, run: &TestRunCancelHandle) {
+        lock(&self.test_runs).push(run.clone());
+    }
+
+    pub(super) fn remove_test_run(&self, run: &TestRunCancelHandle) {
+        lock(&self.test_runs).retain(|known| !Arc::ptr_eq(&known.0, &run.0));
+    }
+
+    /// Why the current run has to end, if it has to.
+    #[cfg(feature = "cli")]
+    pub(crate) fn stop_reason(&self) -> Option<Stop> {
+        self.deadline.check_run().err()
+    }
+}
+
+/// Interrupts all running tests and starts no others. Clones cancel the same run.
+#[derive(Debug, Clone, Default)]
+pub struct TestRunCancelHandle(Arc<CancelState>);
+
+#[derive(Debug, Default)]
+struct CancelState {
+    is_set: AtomicBool,
+    hosts: Mutex<Vec<Weak<InterruptHandle>>>,
+}
+
+impl TestRunCancelHandle {
+    /// Cancels the run.
+    pub fn cancel(&self) {
+        self.0.is_set.store(true, Ordering::SeqCst);
+        lock(&self.0.hosts)
+            .iter()
+            .filter_map(Weak::upgrade)
+            .for_each(|host| host.interrupt());
+    }
+
+    /// Returns whether the run has been cancelled.
+    pub fn is_set(&self) -> bool {
+        self.0.is_set.load(Ordering::SeqCst)
+    }
+
+    /// Interrupts this host as well, until the returned value is dropped.
+    pub(super) fn register(&self, host: InterruptHandle) -> Arc<InterruptHandle> {
+        let host = Arc::new(host);
+        let mut hosts = lock(&self.0.hosts);
+        hosts.retain(|host| host.strong_count() > 0);
+        hosts.push(Arc::downgrade(&host));
+        host
+    }
+}

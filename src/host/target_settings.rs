@@ -1,0 +1,57 @@
+//! Settings of a host that apply to every target.
+
+use std::path::PathBuf;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use agencysh_logging::server_log::ServerLog;
+
+use crate::connection::{ConnectionOptions, SharedConnectionSettings};
+use crate::http::{AllowedHosts, TlsOptions};
+use crate::natives::arango::ArangoTarget;
+
+/// Settings of the host that apply to every target.
+#[derive(Clone, Default)]
+#[cfg_attr(
+    not(feature = "emulator"),
+    expect(dead_code, reason = "there are no servers to start")
+)]
+pub(super) struct SharedTargetSettings {
+    /// Timeout of one operation on the agency.
+    pub(super) operation_timeout: Option<Duration>,
+    /// Program of server processes, unless their options name one.
+    pub(super) server_program: Option<PathBuf>,
+    /// Called when embedded servers are started, or the client of running agents is created.
+    pub(super) on_start: Option<Arc<dyn Fn() + Send + Sync>>,
+    /// Initial database of `arango`.
+    pub(super) database: Option<String>,
+    /// True if `arango` sends JSON instead of VelocyPack.
+    pub(super) force_json: bool,
+    /// CA certificates for `arango::reconnect`, unless the target is running agents, which have their own options.
+    pub(super) ca_file: Option<PathBuf>,
+    /// Servers besides the target that scripts may connect to; `None` means all.
+    pub(super) hosts: Option<Arc<AllowedHosts>>,
+    /// Receives the trace of Raft from agents in this process.
+    pub(super) server_log: Weak<ServerLog>,
+}
+
+impl SharedTargetSettings {
+    pub(super) fn connection_settings(&self) -> SharedConnectionSettings {
+        let defaults = SharedConnectionSettings::default();
+        SharedConnectionSettings {
+            timeout: self.operation_timeout.unwrap_or(defaults.timeout),
+            force_json: self.force_json,
+            ..defaults
+        }
+    }
+
+    /// Certificate verification of `arango::reconnect`, unless the target is running agents.
+    pub(super) fn reconnect_tls(&self) -> TlsOptions {
+        ArangoTarget::tls_options(self.ca_file.clone())
+    }
+
+    pub(super) fn with_database(&self, connection: ConnectionOptions) -> ConnectionOptions {
+        let database = self.database.clone().unwrap_or(connection.database);
+        ConnectionOptions { database, ..connection }
+    }
+}

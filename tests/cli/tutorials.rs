@@ -1,0 +1,40 @@
+//! Follows each tutorial in an empty folder, as its reader does.
+
+use crate::support::Folder;
+use crate::walkthrough::run_page;
+
+#[test]
+fn first_test_works_as_shown() {
+    run_page(include_str!("../../docs/tutorials/first_test.md"), &Folder::new(), &[]);
+}
+
+#[test]
+fn port_a_suite_works_as_shown() {
+    let page = include_str!("../../docs/tutorials/port_a_suite.md");
+    run_page(page, &Folder::new(), &[]);
+}
+
+#[test]
+fn find_an_outage_works_as_shown() {
+    let page = include_str!("../../docs/tutorials/find_an_outage.md");
+    run_page(page, &Folder::new(), &[]);
+}
+
+#[test]
+#[should_panic(expected = "expected:\n3")]
+fn a_page_fails_with_other_output() {
+    run_page("```console\n$ echo 2\n3\n```", &Folder::new(), &[]);
+}
+
+#[test]
+#[should_panic(expected = "exit code of true")]
+fn a_page_fails_with_another_exit_code() {
+    run_page("```sh\ntrue  # exit code 5\n```", &Folder::new(), &[]);
+}
+
+#[test]
+#[should_panic(expected = "no command that can run")]
+fn a_page_fails_if_all_its_commands_are_skipped() {
+    let page = "```sh\nfalse  # needs luck\n# needs more\nfalse\n```";
+    run_page(page, &Folder::new(), &[]);
+}

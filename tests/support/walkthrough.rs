@@ -1,0 +1,313 @@
+//! Does what a page says, in its order: saves its files, runs its commands, and compares exit codes and output.
+//!
+//! "Pages whose commands are run" in `docs/CONTRIBUTING.md` has the conventions.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, kill};
+use tempfile::NamedTempFile;
+
+use crate::support::{Folder, pid_of, program};
+
+/// Enough for a command that starts a cluster and waits for a failover, on a busy machine.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(180);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Follows a page in a folder, with these variables in the environment.
+pub(crate) fn run_page(page: &str, folder: &Folder, variables: &[(&str, &str)]) {
+    let mut terminal = Terminal::new(folder.path(), variables);
+
+    for block in blocks(page) {
+        match (block.language, block.path()) {
+            ("diff", Some(path)) => apply_diff(&terminal.folder.join(path), &block.lines),
+            (_, Some(path)) if block.is_to_be_saved() => save(&terminal.folder.join(path), &block.lines),
+            ("sh" | "console", _) => block.steps().iter().for_each(|step| terminal.run(step)),
+            _ => {}
+        }
+    }
+
+    assert!(terminal.commands_run > 0, "the page has no command that can run");
+}
+
+/// A fenced block.
+struct Block<'a> {
+    /// The paragraph before it, as one line.
+    introduction: String,
+    language: &'a str,
+    lines: Vec<&'a str>,
+}
+
+fn blocks(page: &str) -> Vec<Block<'_>> {
+    let mut blocks = Vec::new();
+    let mut paragraph = Vec::new();
+    let mut paragraph_has_ended = false;
+
+    let mut lines = page.lines();
+    while let Some(line) = lines.next() {
+        let text = line.trim_start();
+        if let Some(language) = text.strip_prefix("```") {
+            // a block in a list is indented
+            let indentation = &line[..line.len() - text.len()];
+            let body = lines.by_ref().take_while(|line| line.trim() != "```");
+            blocks.push(Block {
+                introduction: std::mem::take(&mut paragraph).join(" "),
+                language,
+                lines: body
+                    .map(|line| line.strip_prefix(indentation).unwrap_or(line))
+                    .collect(),
+            });
+        } else if text.is_empty() {
+            paragraph_has_ended = true;
+        } else {
+            if std::mem::take(&mut paragraph_has_ended) {
+                paragraph.clear();
+            }
+            paragraph.push(text);
+        }
+    }
+
+    blocks
+}
+
+impl Block<'_> {
+    /// The path with which the introduction ends.
+    fn path(&self) -> Option<&str> {
+        Some(self.introduction.strip_suffix("`:")?.rsplit_once('`')?.1)
+    }
+
+    fn is_to_be_saved(&self) -> bool {
+        let mut words = self.introduction.split(|letter: char| !letter.is_ascii_alphabetic());
+        words.any(|word| word.eq_ignore_ascii_case("save"))
+    }
+
+    /// The commands of a `sh` or `console` block that can run.
+    fn steps(&self) -> Vec<Step> {
+        let has_output = self.language == "console";
+        let mut steps: Vec<Step> = Vec::new();
+
+        let mut lines = self.lines.iter().take_while(|line| !line.starts_with("# needs"));
+        while let Some(line) = lines.next() {
+            if has_output && !line.starts_with("$ ") {
+                let output = steps.last_mut().unwrap().output.get_or_insert_default();
+                output.push_str(line);
+                output.push('\n');
+            } else if !line.is_empty() && !line.starts_with('#') {
+                let mut line = line.trim_start_matches("$ ").to_owned();
+                while line.ends_with('\\') {
+                    line.push('\n');
+                    line.push_str(lines.next().unwrap());
+                }
+
+                let (command, comment) = line.split_once(" # ").unwrap_or((&line, ""));
+                steps.push(Step {
+                    command: command.trim_end().to_owned(),
+                    comment: comment.to_owned(),
+                    output: has_output.then(String::new),
+                });
+            }
+        }
+
+        steps.retain(|step| !step.comment.starts_with("needs"));
+        steps
+    }
+}
+
+/// A command of the page.
+struct Step {
+    command: String,
+    comment: String,
+    /// `None` in a `sh` block, whose output is not compared.
+    output: Option<String>,
+}
+
+impl Step {
+    fn exit_code(&self) -> i32 {
+        let Some((_, rest)) = self.comment.split_once("exit code ") else {
+            return 0;
+        };
+        let digits: String = rest.chars().take_while(char::is_ascii_digit).collect();
+        digits.parse().unwrap_or(0)
+    }
+}
+
+fn save(path: &Path, lines: &[&str]) {
+    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+    std::fs::write(path, lines.join("\n") + "\n").unwrap();
+}
+
+fn apply_diff(path: &Path, lines: &[&str]) {
+    let without = |sign: char| -> String {
+        let kept = lines.iter().filter(|line| !line.starts_with(sign));
+        kept.flat_map(|line| [line.get(1..).unwrap_or_default(), "\n"])
+            .collect()
+    };
+    let (old, new) = (without('+'), without('-'));
+
+    let text = std::fs::read_to_string(path).unwrap();
+    assert_eq!(text.matches(&old).count(), 1, "occurrences of\n{old}in\n{text}");
+    std::fs::write(path, text.replace(&old, &new)).unwrap();
+}
+
+/// What the reader's shell keeps from one command to the next.
+struct Terminal {
+    folder: PathBuf,
+    variables: BTreeMap<String, String>,
+    background: Vec<Process>,
+    commands_run: usize,
+}
+
+impl Terminal {
+    fn new(folder: &Path, variables: &[(&str, &str)]) -> Self {
+        let inherited = std::env::vars().filter(|(name, _)| !name.starts_with("AGENCYSH_"));
+        let given = variables.iter().map(|&(name, value)| (name.into(), value.into()));
+        Self {
+            folder: folder.to_owned(),
+            variables: inherited.chain(given).collect(),
+            background: Vec::new(),
+            commands_run: 0,
+        }
+    }
+
+    fn run(&mut self, step: &Step) {
+        self.commands_run += 1;
+
+        match step.command.split_once(' ') {
+            Some(("cd", folder)) => self.folder.push(folder),
+            Some(("export", assignment)) => {
+                let (name, value) = assignment.split_once('=').unwrap();
+                self.variables.insert(name.to_owned(), value.to_owned());
+            }
+            Some(("unset", name)) => {
+                self.variables.remove(name);
+            }
+            _ if step.command.ends_with('&') => self.run_in_background(step),
+            _ => self.run_in_foreground(step),
+        }
+    }
+
+    fn run_in_foreground(&self, step: &Step) {
+        let command = &step.command;
+        let mut process = self.start(command);
+        process.wait_for_exit_or(|_| false);
+
+        let output = process.output();
+        let code = process.child.wait().unwrap().code();
+        assert_eq!(code, Some(step.exit_code()), "exit code of {command}\n{output}");
+        if let Some(shown) = &step.output {
+            assert!(is_shown(&output, shown), "{command}\n{output}\nexpected:\n{shown}");
+        }
+    }
+
+    fn run_in_background(&mut self, step: &Step) {
+        let command = step.command.trim_end_matches('&');
+        let shown = step.output.as_deref().unwrap_or("…ready: …");
+
+        // with `exec`, the signal at the end of the page reaches the program instead of the shell
+        let mut process = self.start(&format!("exec {command}"));
+        process.wait_for_exit_or(|output| is_shown(output, shown));
+
+        let output = process.output();
+        assert!(is_shown(&output, shown), "{command}\n{output}\nexpected:\n{shown}");
+        self.background.push(process);
+    }
+
+    fn start(&self, command: &str) -> Process {
+        // unlike a pipe, a file needs no reader while a command runs in the background
+        let log = NamedTempFile::new().unwrap();
+        let child = Command::new("sh")
+            .args(["-c", command])
+            .current_dir(&self.folder)
+            .env_clear()
+            .envs(&self.variables)
+            .env("PATH", search_path())
+            .stdin(Stdio::null())
+            .stdout(log.as_file().try_clone().unwrap())
+            .stderr(log.as_file().try_clone().unwrap())
+            .spawn()
+            .unwrap();
+
+        Process {
+            command: command.to_owned(),
+            child,
+            log,
+        }
+    }
+}
+
+/// Compares an output with the page, apart from spaces at the ends of lines and the note about the environment.
+fn is_shown(output: &str, shown: &str) -> bool {
+    let normalize = |text: &str| -> String {
+        let lines = text.lines().filter(|line| !line.starts_with("note: using AGENCYSH_"));
+        lines.flat_map(|line| [line.trim_end(), "\n"]).collect()
+    };
+    fits(&normalize(output), &normalize(shown))
+}
+
+/// Returns whether an output is the shown one, in which `…` stands for any text.
+fn fits(mut output: &str, shown: &str) -> bool {
+    let mut parts = shown.trim_end().split('…').peekable();
+    let first = parts.next().unwrap_or_default();
+    let Some(rest) = output.trim_end().strip_prefix(first) else {
+        return false;
+    };
+
+    output = rest;
+    if parts.peek().is_none() {
+        return output.is_empty();
+    }
+
+    while let Some(part) = parts.next() {
+        if parts.peek().is_none() {
+            return output.ends_with(part);
+        }
+        let Some(start) = output.find(part) else { return false };
+        output = &output[start + part.len()..];
+    }
+
+    true
+}
+
+/// The `PATH`, preceded by the folder of the program under test.
+fn search_path() -> OsString {
+    let program_folder = Path::new(program().get_program()).parent().unwrap().to_owned();
+    let inherited = std::env::var_os("PATH").unwrap_or_default();
+    std::env::join_paths(std::iter::once(program_folder).chain(std::env::split_paths(&inherited))).unwrap()
+}
+
+/// A command that has been started; dropping it stops it.
+struct Process {
+    command: String,
+    child: Child,
+    log: NamedTempFile,
+}
+
+impl Process {
+    /// Stdout and stderr so far.
+    fn output(&self) -> String {
+        String::from_utf8_lossy(&std::fs::read(self.log.path()).unwrap()).into_owned()
+    }
+
+    fn wait_for_exit_or(&mut self, is_enough: impl Fn(&str) -> bool) {
+        let deadline = Instant::now() + COMMAND_TIMEOUT;
+        while self.child.try_wait().unwrap().is_none() && !is_enough(&self.output()) {
+            let in_time = Instant::now() < deadline;
+            assert!(in_time, "timeout of {}\n{}", self.command, self.output());
+            std::thread::sleep(POLL_INTERVAL);
+        }
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        // SIGTERM lets `cluster up` stop its servers and remove their data
+        if matches!(self.child.try_wait(), Ok(None)) {
+            let _ = kill(pid_of(&self.child), Signal::SIGTERM);
+            let _ = self.child.wait();
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! A headless Chromium, driven through the DevTools protocol.
+
+use std::fs::File;
+use std::io::{BufRead, BufReader, Write};
+use std::process::{Child, Command, Stdio};
+
+use nix::sys::stat::Mode;
+use nix::unistd::mkfifo;
+use serde_json::{Value, json};
+
+use crate::machine::find_chromium;
+use crate::support::Folder;
+
+/// Time for a text to appear.
+const WAIT_MILLIS: u32 = 30_000;
+
+pub(crate) struct Browser {
+    process: Child,
+    requests: File,
+    responses: BufReader<File>,
+    session: Option<Value>,
+    last_id: u64,
+    _profile: Folder,
+}
+
+impl Browser {
+    pub(crate) fn start() -> Self {
+        let profile = Folder::new();
+        let [requests, responses] = ["requests", "responses"].map(|name| {
+            let path = profile.path().join(name);
+            mkfifo(&path, Mode::S_IRWXU).unwrap();
+            path
+        });
+
+        // the browser reads file descriptor 3 and writes 4
+        let process = Command::new("sh")
+            .args(["-c", r#"exec "$0" "$@" 3<"$REQUESTS" 4>"$RESPONSES""#])
+            .arg(find_chromium().unwrap())
+            .args(["--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"])
+            .args(["--remote-debugging-pipe", "--window-size=1300,900"])
+            .arg(format!("--user-data-dir={}", profile.path().join("profile").display()))
+            .env("REQUESTS", &requests)
+            .env("RESPONSES", &responses)
+            .stderr(Stdio::null())
+            .spawn()
+            .unwrap();
+
+        // opening a FIFO blocks until its other end is open, so the order is that of the shell's redirections
+        let requests = File::options().write(true).open(requests).unwrap();
+        let responses = BufReader::new(File::open(responses).unwrap());
+        let mut browser = Self {
+            process,
+            requests,
+            responses,
+            session: None,
+            last_id: 0,
+            _profile: profile,
+        };
+
+        let target = browser.call("Target.createTarget", &json!({ "url": "about:blank" }));
+        let target = json!({ "targetId": target["targetId"], "flatten": true });
+        browser.session = Some(browser.call("Target.attachToTarget", &target)["sessionId"].take());
+        browser
+    }
+
+    /// Sends a command and returns its result. Messages end with a NUL byte; events in between are skipped.
+    fn call(&mut self, method: &str, params: &Value) -> Value {
+        self.last_id += 1;
+        let mut request = json!({ "id": self.last_id, "method": method, "params": params });
+        if let Some(session) = &self.session {
+            request["sessionId"] = session.clone();
+        }
+
+        write!(self.requests, "{request}\0").unwrap();
+        loop {
+            let mut response = Vec::new();
+            self.responses.read_until(0, &mut response).unwrap();
+            response.pop();
+            let mut response: Value = serde_json::from_slice(&response).unwrap();
+            if response["id"] == self.last_id {
+                assert!(response["error"].is_null(), "{method}: {response}");
+                return response["result"].take();
+            }
+        }
+    }
+
+    pub(crate) fn open(&mut self, url: &str) {
+        // a page with another fragment would not be loaded again
+        self.call("Page.navigate", &json!({ "url": "about:blank" }));
+        self.call("Page.navigate", &json!({ "url": url }));
+    }
+
+    /// Sets the size of the window, in CSS pixels.
+    pub(crate) fn resize(&mut self, width: u32, height: u32) {
+        let size = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
+        self.call("Emulation.setDeviceMetricsOverride", &size);
+    }
+
+    /// Value of an expression or promise in the page.
+    pub(crate) fn evaluate(&mut self, expression: &str) -> Value {
+        let params = json!({ "expression": expression, "awaitPromise": true, "returnByValue": true });
+        let mut result = self.call("Runtime.evaluate", &params);
+        assert!(result["exceptionDetails"].is_null(), "{expression}: {result}");
+        result["result"]["value"].take()
+    }
+
+    /// Waits until the page shows a text, also in tooltips.
+    pub(crate) fn wait_for(&mut self, text: &str) {
+        self.wait_until(&format!("content().includes({})", json!(text)));
+    }
+
+    /// Waits until an expression holds; `content()` in it is the text of the page.
+    pub(crate) fn wait_until(&mut self, condition: &str) {
+        let outcome = self.evaluate(&format!(
+            "new Promise(resolve => {{
+                const end = Date.now() + {WAIT_MILLIS};
+                const titles = () => [...document.querySelectorAll('[title]')].map(node => node.title);
+                const content = () => [document.body?.innerText, ...titles()].join('\\n');
+                const check = () => ({condition}) ? resolve(true)
+                    : Date.now() > end ? resolve(content()) : setTimeout(check, 20);
+                check();
+            }})",
+        ));
+        assert_eq!(outcome, true, "{condition}");
+    }
+}
+
+impl Drop for Browser {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}

@@ -1,0 +1,21 @@
+//! Runs the examples in `docs/commands.md`.
+
+use agencysh::Cluster;
+
+use crate::machine::JQ;
+use crate::requirements::{Test, tests};
+use crate::support::Folder;
+use crate::walkthrough::run_page;
+
+pub(crate) const TESTS: &[Test] = tests! {
+    examples_in_the_documentation_have_the_shown_output: [JQ];
+};
+
+fn examples_in_the_documentation_have_the_shown_output() {
+    let agency = Cluster::embedded(1).unwrap();
+    let folder = Folder::new();
+    let page = include_str!("../../docs/commands.md");
+    let endpoint = &agency.agent_urls().unwrap()[0];
+    run_page(page, &folder, &[("AGENCYSH_ENDPOINT", endpoint.as_str())]);
+    agency.shutdown().unwrap();
+}

@@ -1,0 +1,16 @@
+//! The simulated test that `cargo xtask package` runs with the packaged program.
+
+import "db" as db;
+
+fn cluster() { #{ dbservers: 3, coordinators: 1 } }
+
+fn test_documents_survive_the_loss_of_a_leader() {
+    let orders = db::create("orders", #{ replicationFactor: 2 });
+    orders.insert(#{ _key: "first", coins: 3 });
+    let shard = orders.shard("first");
+
+    shard.leader().kill();
+    shard.wait_for_failover();
+
+    assert::equal(orders.get("first").coins, 3);
+}

@@ -1,0 +1,173 @@
+//! `cargo xtask bench`: measures the program beside its peers, and prints the table of `docs/performance.md`.
+//!
+//! Begin with [`BENCHMARKS`]. Each one returns rows of the table; the scripts that they run are in `benches/`.
+//!
+//! * `programs`: benchmarks that time whole processes
+//! * `agency`: throughput and failover of the agency and of etcd
+//! * `stores`, `http`: these two as servers, and the client that sends the load
+//! * `large_tree`: the agency's tree of a large cluster
+//! * `table`: rounds, medians and their presentation
+
+mod agency;
+mod http;
+mod large_tree;
+mod programs;
+mod stores;
+mod table;
+
+use std::path::{Path, PathBuf};
+use std::thread;
+
+use anyhow::{Context, Result};
+use clap::builder::PossibleValuesParser;
+use table::Row;
+use xshell::{Shell, cmd};
+
+use crate::workspace::{self, Python};
+
+type Benchmark = fn(&Bench) -> Result<Vec<Row>>;
+
+/// In the order of the table.
+const BENCHMARKS: [(&str, Benchmark); 9] = [
+    ("startup", programs::startup),
+    ("scripts", programs::scripts),
+    ("tree", programs::tree),
+    ("doctor", programs::doctor),
+    ("dump", programs::dump),
+    ("requests", programs::requests),
+    ("throughput", agency::throughput),
+    ("failover", agency::failover),
+    ("simulation", programs::simulation),
+];
+
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// The benchmarks to run [default: all]
+    #[arg(value_name = "NAME", value_parser = PossibleValuesParser::new(BENCHMARKS.map(|(name, _)| name)))]
+    names: Vec<String>,
+    /// Measure this program instead of building one with the profile `dist`
+    #[arg(long, value_name = "PATH", value_parser = workspace::parse_program)]
+    program: Option<PathBuf>,
+    /// One short round on a small tree, to test the benchmarks themselves
+    #[arg(long)]
+    quick: bool,
+    #[command(flatten)]
+    python: Python,
+}
+
+/// The state that all benchmarks of a run share.
+struct Bench {
+    sh: Shell,
+    program: PathBuf,
+    /// For generated inputs and the data of servers.
+    folder: PathBuf,
+    size: Size,
+    node: Peer,
+    python: Peer,
+    curl: Peer,
+    etcd: Peer,
+}
+
+/// How much work the benchmarks do.
+struct Size {
+    rounds: usize,
+    /// In the large tree.
+    collections: usize,
+    /// Sent by a script in each round.
+    requests: usize,
+    /// The duration of a round of load.
+    load_seconds: f64,
+}
+
+impl Size {
+    const FULL: Self = Self {
+        rounds: 5,
+        collections: 10_000,
+        requests: 10_000,
+        load_seconds: 2.0,
+    };
+    const QUICK: Self = Self {
+        rounds: 1,
+        collections: 500,
+        requests: 500,
+        load_seconds: 0.3,
+    };
+}
+
+/// Another program that does the same work.
+struct Peer {
+    name: &'static str,
+    program: PathBuf,
+    /// `None` if the program is not installed.
+    version: Option<String>,
+}
+
+impl Peer {
+    fn find(sh: &Shell, name: &'static str, program: impl AsRef<Path>) -> Self {
+        let program = program.as_ref().to_owned();
+        let output = cmd!(sh, "{program} --version")
+            .ignore_stderr()
+            .read()
+            .unwrap_or_default();
+
+        let version = output.split_whitespace().find(|word| word.contains('.'));
+        Self {
+            name,
+            program,
+            version: version.map(|version| version.trim_start_matches('v').to_owned()),
+        }
+    }
+
+    /// The program, if it is installed.
+    fn installed(&self) -> Option<&Path> {
+        self.version.is_some().then_some(&self.program)
+    }
+}
+
+pub(crate) fn run(options: &Options) -> Result<()> {
+    let bench = prepare(options)?;
+
+    println!("{}", table::HEADER);
+    for (name, benchmark) in BENCHMARKS {
+        if options.names.is_empty() || options.names.iter().any(|selected| selected == name) {
+            for row in benchmark(&bench).with_context(|| format!("the benchmark '{name}' failed"))? {
+                println!("{row}");
+            }
+        }
+    }
+
+    let peers = [&bench.node, &bench.python, &bench.curl, &bench.etcd];
+    let versions = peers.map(|peer| format!("{} {}", peer.name, peer.version.as_deref().unwrap_or("not installed")));
+    println!(
+        "\nMeasured on {} cores; {}.",
+        thread::available_parallelism()?,
+        versions.join(", ")
+    );
+
+    // after a failure the folder remains, with the logs of the servers
+    Ok(bench.sh.remove_path(&bench.folder)?)
+}
+
+fn prepare(options: &Options) -> Result<Bench> {
+    let sh = workspace::shell()?;
+    let program = match &options.program {
+        Some(program) => program.clone(),
+        None => workspace::build_program(&sh, "dist")?,
+    };
+
+    // not in the system's temporary folder: that may be in memory, where fsync costs nothing
+    let folder = workspace::target_dir().join("bench");
+    sh.remove_path(&folder)?;
+    sh.create_dir(&folder)?;
+
+    Ok(Bench {
+        program,
+        folder,
+        size: if options.quick { Size::QUICK } else { Size::FULL },
+        node: Peer::find(&sh, "node", "node"),
+        python: Peer::find(&sh, "Python", &options.python.interpreter),
+        curl: Peer::find(&sh, "curl", "curl"),
+        etcd: Peer::find(&sh, "etcd", "etcd"),
+        sh,
+    })
+}

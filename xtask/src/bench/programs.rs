@@ -1,0 +1,173 @@
+//! The benchmarks that time whole processes, start-up included.
+
+use std::time::Instant;
+
+use anyhow::{Result, ensure};
+use xshell::{Cmd, cmd};
+
+use super::stores::{Agency, Store};
+use super::table::{Row, Unit};
+use super::{Bench, large_tree};
+
+/// A start takes milliseconds, so it varies more than other tasks, and more rounds cost little.
+const STARTUP_ROUNDS_FACTOR: usize = 5;
+
+pub(super) fn startup(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, .. } = bench;
+    let rounds = bench.size.rounds * STARTUP_ROUNDS_FACTOR;
+
+    let alone = cmd!(sh, "{program} eval 1");
+    let node = bench.node.installed().map(|node| cmd!(sh, "{node} -e 1"));
+    let with_agents = cmd!(sh, "{program} eval 'agency::current().leader(); 0'");
+
+    Ok(vec![
+        compare_commands("Start, evaluate `1`, exit", rounds, &alone, bench.node.name, node)?,
+        Row::measure(
+            "The same with three embedded agents and their election",
+            Unit::Seconds,
+            rounds,
+            || seconds(&with_agents),
+        )?,
+    ])
+}
+
+pub(super) fn scripts(bench: &Bench) -> Result<Vec<Row>> {
+    Ok(vec![
+        compare_with_python(bench, "Script: a loop of two million steps", "loop", &[])?,
+        compare_with_python(bench, "Script: `map` and `filter` with closures", "closures", &[])?,
+    ])
+}
+
+pub(super) fn tree(bench: &Bench) -> Result<Vec<Row>> {
+    let file = large_tree::file(bench)?;
+    let task = format!(
+        "Script: compare `Plan` and `Current` in {} MB of JSON",
+        file.metadata()?.len() / 1_000_000
+    );
+    let row = compare_with_python(bench, &task, "plan_current", &[&file.to_string_lossy()])?;
+    Ok(vec![row])
+}
+
+pub(super) fn doctor(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, .. } = bench;
+    let file = large_tree::file(bench)?;
+
+    let doctor = cmd!(sh, "{program} doctor --dump {file}");
+    let parse = "import json, sys; json.load(open(sys.argv[1]))";
+    let python = bench
+        .python
+        .installed()
+        .map(|python| cmd!(sh, "{python} -c {parse} {file}"));
+
+    let task = format!("`doctor` on {} collections", bench.size.collections);
+    let row = compare_commands(&task, bench.size.rounds, &doctor, "Python, parsing only", python)?;
+    Ok(vec![row])
+}
+
+pub(super) fn dump(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, .. } = bench;
+    let tree = large_tree::file(bench)?;
+
+    // the servers of the tree do not exist, and the supervision must not start to replace them
+    let options = ["--from", &tree.to_string_lossy(), "--supervision-grace-period", "3600"];
+    let agency = Agency::start(bench, "dump", &options)?;
+    let topology = agency.topology_file();
+
+    let archive = bench.folder.join("dump.zip");
+    let dump = cmd!(sh, "{program} --topology {topology} dump --output {archive}");
+    let requests = dump_requests(bench, &agency)?;
+    let curl = bench.curl.installed().map(|curl| cmd!(sh, "{curl} {requests...}"));
+
+    let row = Row::compare(
+        &format!("`dump` of three agents with {} collections", bench.size.collections),
+        Unit::Seconds,
+        bench.size.rounds,
+        || {
+            sh.remove_path(&archive)?;
+            seconds(&dump)
+        },
+        "curl, download only",
+        curl.map(|curl| move || seconds(&curl)),
+    )?;
+    Ok(vec![row])
+}
+
+/// The arguments with which curl saves what a dump contains: configuration, log and tree of each agent.
+fn dump_requests(bench: &Bench, agency: &Agency) -> Result<Vec<String>> {
+    let leader = agency.leader()?;
+    let mut requests = Vec::new();
+
+    for (index, address) in agency.addresses().iter().enumerate() {
+        // a follower would redirect a read
+        let tree = if index == leader { "read" } else { "stores" };
+
+        for route in ["config", "state", tree] {
+            let file = bench.folder.join(format!("{route}{index}.json"));
+            let mut request = vec![format!("http://{address}/_api/agency/{route}")];
+            request.extend(["--silent", "--fail", "--output", &file.to_string_lossy()].map(String::from));
+            if route == "read" {
+                request.extend(["--data", r#"[["/"]]"#].map(String::from));
+            }
+            requests.push(request);
+        }
+    }
+    Ok(requests.join(&"--next".to_owned()))
+}
+
+pub(super) fn requests(bench: &Bench) -> Result<Vec<Row>> {
+    let agency = Agency::start(bench, "requests", &["--agents", "1"])?;
+    let address = agency.leader_address()?.to_string();
+    let count = bench.size.requests.to_string();
+
+    let task = format!("Script: {count} reads from an agent, one at a time");
+    Ok(vec![compare_with_python(bench, &task, "reads", &[&address, &count])?])
+}
+
+pub(super) fn simulation(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, .. } = bench;
+    let test = "scripts/scenarios/shard_failover_test.rhai";
+
+    let simulated = cmd!(sh, "{program} test --backend simulated {test}");
+    let real = cmd!(sh, "{program} test --backend embedded {test}");
+
+    let task = "A test of a shard's failover, in simulated time";
+    let row = compare_commands(task, bench.size.rounds, &simulated, "real time", Some(real))?;
+    Ok(vec![row])
+}
+
+/// Compares `benches/NAME.rhai` with `benches/NAME.py`, which must print the same.
+fn compare_with_python(bench: &Bench, task: &str, name: &str, arguments: &[&str]) -> Result<Row> {
+    let Bench { sh, program, .. } = bench;
+    let own = cmd!(sh, "{program} run benches/{name}.rhai {arguments...}");
+    let python = bench
+        .python
+        .installed()
+        .map(|python| cmd!(sh, "{python} benches/{name}.py {arguments...}"));
+
+    if let Some(python) = &python {
+        let (actual, expected) = (own.read()?, python.read()?);
+        ensure!(
+            actual == expected,
+            "{name}.rhai prints '{actual}', but {name}.py prints '{expected}'"
+        );
+    }
+    compare_commands(task, bench.size.rounds, &own, bench.python.name, python)
+}
+
+fn compare_commands(task: &str, rounds: usize, own: &Cmd, peer_name: &str, peer: Option<Cmd>) -> Result<Row> {
+    Row::compare(
+        task,
+        Unit::Seconds,
+        rounds,
+        || seconds(own),
+        peer_name,
+        peer.map(|peer| move || seconds(&peer)),
+    )
+}
+
+/// Runs a command, which must succeed, and returns the elapsed time.
+fn seconds(command: &Cmd) -> Result<f64> {
+    let start = Instant::now();
+    command.output()?;
+    Ok(start.elapsed().as_secs_f64())
+}

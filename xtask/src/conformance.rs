@@ -1,0 +1,319 @@
+//! `cargo xtask conformance`: the numbered statements of `docs/spec`, each with the tests that show it.
+//!
+//! `docs/spec/README.md` describes how statements are written and how tests cite them.
+
+use std::fs;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, bail};
+
+const CLUSTER_MODEL: &str = "cluster-model.md";
+
+/// The pages, each with the beginnings of the paths of its tests.
+///
+/// Several pages use the same letters. Of those that have a cited letter, the one with the longest matching path is
+/// meant; a letter that only one page has may be cited anywhere.
+const PAGES: &[(&str, &[&str])] = &[
+    (
+        "agency-protocol.md",
+        &[
+            "crates/agency",
+            "crates/client/src/auth",
+            "crates/client/src/client",
+            "crates/emulator/src/agent",
+            "crates/emulator/src/web",
+            "tests/servers/client_",
+            "tests/servers/protocol",
+        ],
+    ),
+    (
+        CLUSTER_MODEL,
+        &[
+            "crates/cluster",
+            "crates/emulator",
+            "crates/model",
+            "tests/cli/cluster_members",
+            "tests/embedding/backends",
+            "tests/servers/client_operations",
+            "tests/servers/cluster",
+        ],
+    ),
+    ("documents.md", &[]),
+    (
+        "agency-manager.md",
+        &[
+            "crates/cluster",
+            "crates/dump",
+            "crates/testing",
+            "scripts",
+            "tests/cli/testing",
+            "tests/script/cluster",
+            "tests/script/dump",
+            "tests/script/manager_http",
+            "tests/script/stdlib_",
+            "tests/script/waits",
+            "tests/stdlib",
+        ],
+    ),
+    ("host-natives.md", &[""]),
+    ("arangosh-api.md", &[]),
+];
+
+/// The folders that contain tests.
+const TEST_FOLDERS: &[&str] = &["crates", "scripts", "src", "tests"];
+
+struct Page {
+    name: &'static str,
+    test_paths: &'static [&'static str],
+    /// Numbers of the headings, such as `4.11`.
+    sections: Vec<String>,
+    statements: Vec<Statement>,
+}
+
+struct Statement {
+    /// Letters and digits, such as `W41`.
+    number: String,
+    text: String,
+    tests: Vec<String>,
+}
+
+struct Test {
+    path: String,
+    name: String,
+}
+
+/// Prints all statements with their tests, and fails if statements and tests do not match.
+pub(crate) fn run() -> Result<()> {
+    let mut pages = Vec::new();
+    for &(name, test_paths) in PAGES {
+        let markdown = read(&Path::new("docs/spec").join(name))?;
+        pages.push(Page::parse(name, test_paths, &markdown));
+    }
+
+    let mut problems = Vec::new();
+    for test in all_tests()? {
+        if let Err(error) = record_citations(&mut pages, &test) {
+            problems.push(format!("{}: {}: {error}", test.path, test.name));
+        }
+    }
+
+    let mut out = std::io::stdout().lock();
+    writeln!(out, "# Conformance")?;
+    for page in pages.iter().filter(|page| !page.statements.is_empty()) {
+        page.print(&mut out)?;
+        problems.extend(page.problems());
+    }
+
+    if !problems.is_empty() {
+        bail!("statements and tests do not match:\n{}", problems.join("\n"));
+    }
+    Ok(())
+}
+
+impl Page {
+    fn parse(name: &'static str, test_paths: &'static [&'static str], markdown: &str) -> Self {
+        let mut sections = Vec::new();
+        let mut statements = Vec::new();
+
+        let mut lines = markdown.lines().peekable();
+        while let Some(line) = lines.next() {
+            if line.starts_with("##") {
+                let number = line.split(' ').nth(1).unwrap_or_default();
+                sections.push(number.trim_end_matches('.').to_owned());
+            } else if let Some(mut statement) = Statement::parse(line) {
+                while let Some(continuation) = lines.next_if(|next| next.starts_with("  ")) {
+                    statement.text.push(' ');
+                    statement.text.push_str(continuation.trim());
+                }
+                statements.push(statement);
+            }
+        }
+
+        Self {
+            name,
+            test_paths,
+            sections,
+            statements,
+        }
+    }
+
+    fn uses(&self, letters: &str) -> bool {
+        self.statements
+            .iter()
+            .any(|statement| letters_of(&statement.number) == Some(letters))
+    }
+
+    /// The length of the longest of the page's test paths that `path` begins with.
+    fn closeness(&self, path: &str) -> Option<usize> {
+        self.test_paths
+            .iter()
+            .filter(|prefix| path.starts_with(**prefix))
+            .map(|prefix| prefix.len())
+            .max()
+    }
+
+    fn print(&self, out: &mut impl Write) -> Result<()> {
+        let tested = self
+            .statements
+            .iter()
+            .filter(|statement| !statement.tests.is_empty())
+            .count();
+        writeln!(
+            out,
+            "\n## {}\n\n{tested} of {} statements have a test.\n",
+            self.name,
+            self.statements.len()
+        )?;
+
+        for statement in &self.statements {
+            writeln!(out, "- **{}** {}", statement.number, statement.text)?;
+            for test in &statement.tests {
+                writeln!(out, "  - {test}")?;
+            }
+        }
+        Ok(())
+    }
+
+    fn problems(&self) -> Vec<String> {
+        let mut problems = Vec::new();
+        for (index, statement) in self.statements.iter().enumerate() {
+            let earlier = &self.statements[..index];
+            let problem = if earlier.iter().any(|earlier| earlier.number == statement.number) {
+                "exists twice"
+            } else if statement.tests.is_empty() && !statement.is_open() {
+                "has neither a test nor a reason (`Open: …`)"
+            } else if !statement.tests.is_empty() && statement.is_open() {
+                "has a test, but is marked as open"
+            } else {
+                continue;
+            };
+            problems.push(format!("{}: {} {problem}", self.name, statement.number));
+        }
+
+        problems
+    }
+}
+
+impl Statement {
+    /// Parses the first line of a statement: `- **W41** text`.
+    fn parse(line: &str) -> Option<Self> {
+        let (number, text) = line.strip_prefix("- **")?.split_once("** ")?;
+        letters_of(number)?;
+        Some(Self {
+            number: number.to_owned(),
+            text: text.to_owned(),
+            tests: Vec::new(),
+        })
+    }
+
+    fn is_open(&self) -> bool {
+        self.text.contains(" Open: ")
+    }
+}
+
+/// The `W` of `W41`; `None` for a word that has not the form of a statement's number.
+fn letters_of(number: &str) -> Option<&str> {
+    let letters = number.trim_end_matches(|c: char| c.is_ascii_digit());
+    let has_digits = letters.len() < number.len();
+    let has_letters = matches!(letters.len(), 1 | 2) && letters.bytes().all(|byte| byte.is_ascii_uppercase());
+    (has_digits && has_letters).then_some(letters)
+}
+
+/// Adds a test to the statements whose numbers its name begins with.
+fn record_citations(pages: &mut [Page], test: &Test) -> Result<()> {
+    let name = test.name.trim_start_matches("test_").to_uppercase();
+    let mut words = name.split('_').peekable();
+
+    while let Some(number) = words.next() {
+        let Some(letters) = letters_of(number) else { break };
+        let cited = pages
+            .iter_mut()
+            .filter(|page| page.uses(letters) || page.name == CLUSTER_MODEL && letters == "C")
+            .max_by_key(|page| page.closeness(&test.path));
+        // no page has these letters, so this is an ordinary word, such as `utf8` or `u64`
+        let Some(page) = cited else { break };
+
+        // the rules of the cluster model have no numbers of their own: `c4_11_…` cites its §4.11
+        if page.name == CLUSTER_MODEL && letters == "C" {
+            let mut section = number[1..].to_owned();
+            if let Some(subsection) = words.next_if(|word| word.parse::<u32>().is_ok()) {
+                section = format!("{section}.{subsection}");
+            }
+            if !page.sections.contains(&section) {
+                bail!("{} has no §{section}", page.name);
+            }
+            continue;
+        }
+
+        let Some(statement) = page.statements.iter_mut().find(|statement| statement.number == number) else {
+            bail!("{} has no statement {number}", page.name);
+        };
+        statement.tests.push(format!("`{}` ({})", test.name, test.path));
+    }
+    Ok(())
+}
+
+fn all_tests() -> Result<Vec<Test>> {
+    let mut files = Vec::new();
+    for folder in TEST_FOLDERS {
+        collect_files(Path::new(folder), &mut files).with_context(|| format!("cannot list {folder}"))?;
+    }
+    files.sort();
+
+    let mut tests = Vec::new();
+    for file in files {
+        let path = file.display().to_string();
+        let names = if file.extension().is_some_and(|extension| extension == "rs") {
+            rust_tests(&read(&file)?)
+        } else if path.ends_with("_test.rhai") {
+            rhai_tests(&read(&file)?)
+        } else {
+            continue;
+        };
+        tests.extend(names.into_iter().map(|name| Test {
+            path: path.clone(),
+            name,
+        }));
+    }
+    Ok(tests)
+}
+
+fn collect_files(folder: &Path, files: &mut Vec<PathBuf>) -> std::io::Result<()> {
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        if entry.file_type()?.is_dir() {
+            collect_files(&entry.path(), files)?;
+        } else {
+            files.push(entry.path());
+        }
+    }
+    Ok(())
+}
+
+/// The names of the functions that follow `#[test]` or `#[tokio::test]`.
+fn rust_tests(source: &str) -> Vec<String> {
+    let mut lines = source.lines().map(str::trim_start);
+    let mut names = Vec::new();
+    while lines.any(|line| line.starts_with("#[test]") || line.starts_with("#[tokio::test")) {
+        names.extend(lines.find_map(function_name));
+    }
+    names
+}
+
+fn rhai_tests(source: &str) -> Vec<String> {
+    source
+        .lines()
+        .filter_map(function_name)
+        .filter(|name| name.starts_with("test_"))
+        .collect()
+}
+
+fn function_name(line: &str) -> Option<String> {
+    let signature = line.trim_start_matches("async ").strip_prefix("fn ")?;
+    signature.split_once('(').map(|(name, _)| name.to_owned())
+}
+
+fn read(path: &Path) -> Result<String> {
+    fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))
+}

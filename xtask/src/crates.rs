@@ -1,0 +1,110 @@
+//! `cargo xtask crates`: packages the crates as for a registry, and uses them from a new crate.
+
+use std::path::Path;
+
+use anyhow::{Result, ensure};
+use serde::Deserialize;
+use xshell::{Shell, cmd};
+
+use crate::workspace::{self, VERSION};
+
+/// The program of the new crate. It hands an engine of its own `rhai` to agencysh, so both must be the same crate.
+const EXAMPLE: &str = "examples/own_engine.rs";
+const EXPECTED_OUTPUT: &str = "3";
+
+/// The folder of the unpacked packages, within the new crate.
+const PACKAGES: &str = "packages";
+
+/// The output of `cargo metadata`, as far as it is needed.
+#[derive(Deserialize)]
+struct Metadata {
+    packages: Vec<Package>,
+}
+
+#[derive(Deserialize)]
+struct Package {
+    name: String,
+    /// The registries that may have the package; `None` stands for all.
+    publish: Option<Vec<String>>,
+}
+
+pub(crate) fn run() -> Result<()> {
+    let sh = workspace::shell()?;
+    let names = publishable_crates(&sh)?;
+
+    // not verified one by one: the build below compiles them all
+    let selection = names.iter().map(|name| format!("--package={name}"));
+    cmd!(sh, "cargo package --quiet --locked --no-verify --allow-dirty")
+        .args(selection)
+        .quiet()
+        .run()?;
+
+    // outside of the checkout, where no path leads to a file that a package lacks
+    let folder = sh.create_temp_dir()?;
+    unpack(&sh, &names, &folder.path().join(PACKAGES))?;
+
+    sh.change_dir(folder.path());
+    sh.write_file("Cargo.toml", manifest(&names))?;
+    // the versions of the dependencies that the tests have run with
+    sh.copy_file(workspace::root().join("Cargo.lock"), "Cargo.lock")?;
+    sh.create_dir("src")?;
+    sh.copy_file(format!("{PACKAGES}/agencysh-{VERSION}/{EXAMPLE}"), "src/main.rs")?;
+
+    // kept, so that the next run need not build the dependencies
+    sh.set_var("CARGO_TARGET_DIR", workspace::target_dir().join("crates"));
+    let output = cmd!(sh, "cargo run").read()?;
+    ensure!(
+        output == EXPECTED_OUTPUT,
+        "{EXAMPLE} has printed {output:?} instead of {EXPECTED_OUTPUT:?}"
+    );
+
+    println!("a new crate has run {EXAMPLE} with the {} packages", names.len());
+    Ok(())
+}
+
+fn publishable_crates(sh: &Shell) -> Result<Vec<String>> {
+    let metadata = cmd!(sh, "cargo metadata --format-version 1 --no-deps").read()?;
+    let packages = serde_json::from_str::<Metadata>(&metadata)?.packages.into_iter();
+    let publishable = packages.filter(|package| package.publish.is_none());
+    Ok(publishable.map(|package| package.name).collect())
+}
+
+fn unpack(sh: &Shell, names: &[String], folder: &Path) -> Result<()> {
+    sh.create_dir(folder)?;
+    for name in names {
+        let archive = workspace::target_dir().join(format!("package/{name}-{VERSION}.crate"));
+        // `-m`: with the fixed date that all files have in a package, Cargo would take them for unchanged
+        cmd!(sh, "tar -xzmf {archive} -C {folder}").quiet().run()?;
+    }
+    Ok(())
+}
+
+/// The manifest of the new crate, in which the unpacked packages take the place of those of the registry.
+fn manifest(names: &[String]) -> String {
+    let patches: Vec<String> = names
+        .iter()
+        .map(|name| format!(r#"{name} = {{ path = "{PACKAGES}/{name}-{VERSION}" }}"#))
+        .collect();
+    let patches = patches.join("\n");
+
+    format!(
+        r#"[package]
+name = "embedding"
+edition = "2024"
+
+[dependencies]
+agencysh = "{VERSION}"
+rhai = "1"
+
+[workspace]
+exclude = ["{PACKAGES}"]
+
+[profile.dev]
+debug = false
+incremental = false
+
+[patch.crates-io]
+{patches}
+"#
+    )
+}

@@ -1,0 +1,21 @@
+//! `cargo xtask features`: lints library and program with each combination of features.
+
+use anyhow::Result;
+use xshell::cmd;
+
+use crate::workspace;
+
+/// `cli` includes `emulator`, so these are all.
+const COMBINATIONS: [&str; 3] = ["", "emulator", "cli"];
+
+pub(crate) fn run() -> Result<()> {
+    let sh = workspace::shell()?;
+
+    for features in COMBINATIONS {
+        cmd!(sh, "cargo clippy --locked --quiet --package agencysh --lib --bins")
+            .args(["--no-default-features", "--features", features])
+            .args(["--", "-D", "warnings"])
+            .run()?;
+    }
+    Ok(())
+}

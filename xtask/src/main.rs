@@ -1,0 +1,134 @@
+//! The tools of agencysh's developers: `cargo xtask --help` lists them.
+//!
+//! Each task is a module with a function `run`, and runs in the root of the repository. `workspace` and `cluster` have
+//! what several tasks need.
+
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "a command-line tool")]
+
+mod bench;
+mod book;
+mod cluster;
+mod compatibility;
+mod conformance;
+mod crates;
+mod features;
+mod links;
+mod package;
+mod python;
+mod vscode;
+mod width;
+mod workspace;
+
+use std::env;
+use std::ffi::OsString;
+use std::os::unix::process::CommandExt;
+use std::process::{Command, ExitCode};
+
+use anyhow::{Context, Result};
+use clap::Parser;
+
+/// Prefixes of the variables with which `cargo run` describes this package.
+const PACKAGE_VARIABLE_PREFIXES: [&str; 2] = ["CARGO_PKG_", "CARGO_MANIFEST_"];
+
+/// The tools of agencysh's developers
+#[derive(Parser)]
+#[command(bin_name = "cargo xtask")]
+enum Task {
+    /// Lint library and program with each combination of features
+    Features,
+    /// Lint, build and test the Python package in a virtual environment
+    ///
+    /// Needs Python 3.9 or newer and PyPI.
+    Python(python::Options),
+    /// Build the binary packages, and test each one without a Rust toolchain
+    ///
+    /// On Linux it needs a C compiler, glibc 2.34 or newer with its static library, and bubblewrap. On macOS it makes
+    /// only the program and the wheel.
+    Package(package::Options),
+    /// Package the crates as for a registry, and run the embedding example in a new crate that depends on them
+    ///
+    /// Needs crates.io, and publishes nothing. The packages are in target/package.
+    Crates,
+    /// Pack the extension for Visual Studio Code
+    ///
+    /// Needs Node.js 20 or newer with npm.
+    Vscode(vscode::Options),
+    /// Run python-arango and arangojs against an emulated cluster
+    ///
+    /// Needs python3, node, npm, git, PyPI, the npm registry and GitHub.
+    Compatibility(compatibility::Options),
+    /// Print the statements of the specifications with their tests
+    Conformance,
+    /// List the lines that are longer than 120 columns
+    Width,
+    /// Check the relative links of all Markdown files, and that the book has every page of docs/
+    Links,
+    /// Build the book from docs/ into target/book
+    ///
+    /// Needs mdBook 0.5.
+    Book,
+    /// Measure the program, and print the table of docs/performance.md
+    ///
+    /// Takes about four minutes after the build. The peers are node, Python, curl and etcd, as far as they are
+    /// installed.
+    Bench(bench::Options),
+}
+
+fn main() -> ExitCode {
+    if let Err(error) = run() {
+        eprintln!("error: {error:#}");
+        return ExitCode::FAILURE;
+    }
+    ExitCode::SUCCESS
+}
+
+fn run() -> Result<()> {
+    restart_without_package_variables()?;
+
+    // in this order, as paths in arguments are relative to the caller's directory
+    let task = Task::parse();
+    #[allow(clippy::disallowed_methods, reason = "a program owns its working directory")]
+    env::set_current_dir(workspace::root())?;
+
+    match task {
+        Task::Features => features::run(),
+        Task::Python(options) => python::run(&options),
+        Task::Package(options) => package::run(&options),
+        Task::Crates => crates::run(),
+        Task::Vscode(options) => vscode::run(&options),
+        Task::Compatibility(options) => compatibility::run(&options),
+        Task::Conformance => conformance::run(),
+        Task::Width => width::run(),
+        Task::Links => links::run(),
+        Task::Book => book::run(),
+        Task::Bench(options) => bench::run(&options),
+    }
+}
+
+/// Replaces this process with one that lacks the variables of `cargo run`; returns if there are none.
+///
+/// Build scripts such as that of `ring` watch these variables. If a nested Cargo inherited them, it would rebuild
+/// those crates and all that depend on them, and so would the next build outside a task. Removing them in place would
+/// need `unsafe`.
+fn restart_without_package_variables() -> Result<()> {
+    let names: Vec<OsString> = env::vars_os()
+        .map(|(name, _)| name)
+        .filter(is_package_variable)
+        .collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+
+    let mut command = Command::new(env::current_exe()?);
+    command.args(env::args_os().skip(1));
+    for name in names {
+        command.env_remove(name);
+    }
+
+    Err(command.exec()).context("cannot restart xtask")
+}
+
+fn is_package_variable(name: &OsString) -> bool {
+    let name = name.to_string_lossy();
+    PACKAGE_VARIABLE_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
+}

@@ -1,0 +1,275 @@
+//! `cargo xtask package`: builds the binary packages, and tests each one without a Rust toolchain.
+//!
+//! Each [`Part`] has a module. `docs/install.md` describes the packages for their users.
+
+mod debian;
+mod image;
+mod library;
+mod licenses;
+mod platform;
+mod program;
+mod wheel;
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use clap::ValueEnum;
+use xshell::{Cmd, Shell, cmd};
+
+use self::platform::Platform;
+use crate::workspace::{self, Python, VERSION};
+
+const CHECKSUMS_FILE: &str = "SHA256SUMS";
+
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// The packages to make [default: all that the system and the target allow]
+    #[arg(value_name = "PART")]
+    parts: Vec<Part>,
+    /// The folder for the packages and their checksums [default: target/packages]
+    #[arg(long, value_name = "DIR", value_parser = workspace::parse_path)]
+    output: Option<PathBuf>,
+    /// Build for Linux on another processor, such as aarch64-unknown-linux-gnu
+    ///
+    /// Needs Rust's standard library for the target, ARCH-linux-gnu-gcc and qemu-ARCH-static.
+    #[arg(long, value_name = "TRIPLE", value_parser = Platform::from_triple)]
+    target: Option<Platform>,
+    /// Cargo's profile
+    #[arg(long, default_value = "dist")]
+    profile: String,
+    /// Pack this program instead of building one; for Linux it has to be static
+    #[arg(long, value_name = "FILE", value_parser = workspace::parse_path)]
+    program: Option<PathBuf>,
+    #[command(flatten)]
+    python: Python,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
+enum Part {
+    /// An archive with program, manual page and completions; on Linux the program is static
+    Program,
+    /// The same for Debian and Ubuntu; needs dpkg-deb
+    Deb,
+    /// An OCI image with the program; needs skopeo and umoci for its test
+    Image,
+    /// The C library with its header; needs pkg-config
+    Library,
+    /// The Python package; needs Python 3.9 or newer and PyPI
+    Wheel,
+}
+
+impl Part {
+    fn is_available(self, platform: &Platform) -> bool {
+        match self {
+            Self::Program => true,
+            Self::Deb | Self::Image => platform.is_linux(),
+            // the tests of these two run the compiler and the Python of this machine
+            Self::Library => platform.is_linux() && !platform.is_foreign(),
+            Self::Wheel => !platform.is_foreign(),
+        }
+    }
+
+    fn contains_program(self) -> bool {
+        matches!(self, Self::Program | Self::Deb | Self::Image)
+    }
+}
+
+pub(crate) fn run(options: &Options) -> Result<()> {
+    let platform = options.target.map_or_else(Platform::host, Ok)?;
+    let parts = select_parts(&options.parts, &platform)?;
+
+    let sh = workspace::shell()?;
+    let work = sh.create_temp_dir()?;
+    let packager = Packager {
+        sh: &sh,
+        platform,
+        profile: &options.profile,
+        timestamp: source_timestamp(&sh)?,
+        work: work.path(),
+        output: sh.create_dir(options.output.clone().unwrap_or_else(workspace::packages_dir))?,
+    };
+
+    if parts.iter().any(|part| part.contains_program()) {
+        let program = match &options.program {
+            Some(program) => program.clone(),
+            None => program::build(&packager)?,
+        };
+        program::stage(&packager, &program)?;
+    }
+
+    for part in parts {
+        println!("== {part:?}");
+        match part {
+            Part::Program => program::package(&packager)?,
+            Part::Deb => debian::package(&packager)?,
+            Part::Image => image::package(&packager)?,
+            Part::Library => library::package(&packager)?,
+            Part::Wheel => wheel::package(&packager, &options.python.interpreter)?,
+        }
+    }
+
+    packager.write_checksums()?;
+    println!("== Done");
+    Ok(cmd!(sh, "ls -l").arg(&packager.output).quiet().run()?)
+}
+
+/// The requested parts, each once, or all available ones if none is requested.
+fn select_parts(requested: &[Part], platform: &Platform) -> Result<Vec<Part>> {
+    for part in requested {
+        ensure!(
+            part.is_available(platform),
+            "the part {part:?} cannot be made for {platform} on this machine"
+        );
+    }
+
+    let available = Part::value_variants().iter().filter(|part| part.is_available(platform));
+    let selected = available.filter(|part| requested.is_empty() || requested.contains(part));
+    Ok(selected.copied().collect())
+}
+
+/// The modification time of all packed files in Unix seconds. It is not the present, so that packing is reproducible.
+fn source_timestamp(sh: &Shell) -> Result<String> {
+    let commit_time = || cmd!(sh, "git log -1 --format=%ct").read();
+    let timestamp = sh.var("SOURCE_DATE_EPOCH").or_else(|_| commit_time());
+    timestamp.context("outside a git checkout, set SOURCE_DATE_EPOCH")
+}
+
+/// What the modules of the parts share.
+struct Packager<'a> {
+    sh: &'a Shell,
+    platform: Platform,
+    profile: &'a str,
+    timestamp: String,
+    /// A temporary folder.
+    work: &'a Path,
+    output: PathBuf,
+}
+
+impl Packager<'_> {
+    /// The folder for the files of an archive, which is named after it.
+    fn staging_folder(&self, package: &str) -> PathBuf {
+        self.work.join(format!("{package}-{VERSION}-{}", self.platform))
+    }
+
+    /// Packs a staging folder, and returns the path of the archive.
+    fn archive(&self, folder: &Path) -> Result<PathBuf> {
+        let name = folder.strip_prefix(self.work)?;
+        let archive = self.output.join(format!("{}.tar", name.display()));
+        self.reset_modes(folder)?;
+        self.tar(self.work, &archive).arg(name).run()?;
+        self.gzip(&archive)
+    }
+
+    /// Makes the modes of the files in a folder independent of the umask.
+    fn reset_modes(&self, folder: &Path) -> Result<()> {
+        Ok(cmd!(self.sh, "chmod -R u=rwX,go=rX {folder}").quiet().run()?)
+    }
+
+    /// A call of tar that packs files of a folder, still without their names.
+    fn tar(&self, folder: &Path, archive: &Path) -> Cmd<'_> {
+        let tar = cmd!(self.sh, "tar -cf {archive} -C {folder}");
+        if !self.platform.is_linux() {
+            // the tar of macOS lacks the options below, and would add a file `._NAME` for extended attributes
+            return tar.env("COPYFILE_DISABLE", "1");
+        }
+
+        tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner"])
+            .arg(format!("--mtime=@{}", self.timestamp))
+    }
+
+    /// Replaces a file with a compressed one, and returns its path.
+    fn gzip(&self, file: &Path) -> Result<PathBuf> {
+        cmd!(self.sh, "gzip --force --no-name {file}").run()?;
+        Ok(file.with_added_extension("gz"))
+    }
+
+    /// Unpacks an archive into a new folder, and returns its path.
+    fn unpack(&self, archive: &Path, name: &str) -> Result<PathBuf> {
+        let folder = self.sh.create_dir(self.work.join(name))?;
+        cmd!(self.sh, "tar -C {folder} --strip-components 1 -xzf {archive}").run()?;
+        Ok(folder)
+    }
+
+    /// The SHA-256 hash of a file, in hexadecimal.
+    fn sha256(&self, file: &Path) -> Result<String> {
+        let command = if self.platform.is_linux() {
+            cmd!(self.sh, "sha256sum")
+        } else {
+            cmd!(self.sh, "shasum -a 256")
+        };
+        let line = command.stdin(self.sh.read_binary_file(file)?).read()?;
+        Ok(line.split_whitespace().next().context("no hash was printed")?.into())
+    }
+
+    /// Lists all files of the output folder, also those of earlier runs, in the format of `sha256sum --check`.
+    fn write_checksums(&self) -> Result<()> {
+        let mut lines = String::new();
+        for file in self.sh.read_dir(&self.output)? {
+            let name = file.strip_prefix(&self.output)?;
+            if file.is_file() && name != CHECKSUMS_FILE {
+                lines += &format!("{}  {}\n", self.sha256(&file)?, name.display());
+            }
+        }
+        Ok(self.sh.write_file(self.output.join(CHECKSUMS_FILE), lines)?)
+    }
+
+    /// A command that finds only the programs of the system, and nothing of the user's environment.
+    fn isolated(&self, program: impl AsRef<Path>) -> Cmd<'_> {
+        self.sh
+            .cmd(program)
+            .env_clear()
+            .env("HOME", self.work)
+            .env("PATH", "/usr/bin:/bin")
+    }
+
+    /// An isolated command for a program of the target platform.
+    fn on_target(&self, program: &Path) -> Cmd<'_> {
+        match self.platform.qemu() {
+            Some(qemu) => self.isolated(qemu).arg(program),
+            None => self.isolated(program),
+        }
+    }
+
+    /// A command for a program of the target platform that sees only the folder `root`, loopback, and no variables.
+    ///
+    /// `options` are those of bubblewrap; `program` is a path inside the root.
+    fn in_root(&self, root: &Path, options: &[&str], program: &str) -> Cmd<'_> {
+        let mut runner: Vec<OsString> = Vec::new();
+        if let Some(qemu) = self.platform.qemu() {
+            runner.extend(["--ro-bind".into(), qemu.into(), "/qemu".into(), "/qemu".into()]);
+        }
+
+        cmd!(
+            self.sh,
+            "bwrap --unshare-all --die-with-parent --clearenv --bind {root} / {options...} {runner...} {program}"
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn foreign_platform() -> Platform {
+        let mut platforms = Platform::LINUX.into_iter();
+        platforms.find(Platform::is_foreign).expect("two processors")
+    }
+
+    #[test]
+    fn another_processor_gets_the_packages_of_the_program() {
+        let parts = select_parts(&[], &foreign_platform()).expect("no part is requested");
+        assert_eq!(parts, [Part::Program, Part::Deb, Part::Image]);
+    }
+
+    #[test]
+    fn a_part_that_is_requested_twice_is_made_once() {
+        let parts = select_parts(&[Part::Image, Part::Image], &foreign_platform()).expect("an available part");
+        assert_eq!(parts, [Part::Image]);
+    }
+
+    #[test]
+    fn an_unavailable_part_is_an_error() {
+        assert!(select_parts(&[Part::Program, Part::Wheel], &foreign_platform()).is_err());
+    }
+}

@@ -1,0 +1,104 @@
+//! `cargo xtask python`: lints the Python files, installs the package into a virtual environment, and tests it there.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use xshell::{Cmd, Shell, cmd};
+
+use crate::workspace::{self, Python};
+
+/// The folders that contain Python files.
+const SOURCE_FOLDERS: [&str; 3] = ["python", "benches", "tests/compatibility"];
+
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// The virtual environment, created if necessary [default: target/python]
+    #[arg(value_name = "DIR", value_parser = workspace::parse_path)]
+    environment: Option<PathBuf>,
+    /// Cargo's profile; `dev` builds faster
+    #[arg(long, default_value = "release")]
+    profile: String,
+    #[command(flatten)]
+    python: Python,
+}
+
+pub(crate) fn run(options: &Options) -> Result<()> {
+    let sh = workspace::shell()?;
+    let folder = options
+        .environment
+        .clone()
+        .unwrap_or_else(|| workspace::target_dir().join("python"));
+    let environment = VirtualEnvironment::open(&sh, &options.python.interpreter, &folder)?;
+    environment
+        .pip(&sh)
+        .args(["install", "--requirement", "python/requirements-test.txt"])
+        .run()?;
+
+    // before the build, which takes minutes
+    lint(&sh, &environment.python())?;
+
+    environment
+        .pip(&sh)
+        .args(["install", "--force-reinstall", "--no-deps", "./python"])
+        .env("MATURIN_PEP517_ARGS", format!("--profile {}", options.profile))
+        .run()?;
+    test(&sh, &environment.python())
+}
+
+fn lint(sh: &Shell, python: &Path) -> Result<()> {
+    let options = ["--no-cache", "--config", "python/pyproject.toml"];
+    cmd!(sh, "{python} -m ruff format --check {options...} {SOURCE_FOLDERS...}").run()?;
+    cmd!(sh, "{python} -m ruff check {options...} {SOURCE_FOLDERS...}").run()?;
+    Ok(())
+}
+
+/// Runs the tests outside the source folder, so that they import the installed package.
+fn test(sh: &Shell, python: &Path) -> Result<()> {
+    let temporary = sh.create_temp_dir()?;
+    let work = temporary.path();
+    workspace::copy_contents(sh, "python/tests", &work.join("tests"))?;
+    sh.copy_file("python/pyproject.toml", work)?;
+
+    // the examples of these pages are tests
+    sh.copy_file("docs/embedding.md", sh.create_dir(work.join("docs"))?)?;
+    sh.copy_file("README.md", work)?;
+
+    let _directory = sh.push_dir(work);
+    cmd!(sh, "{python} -m pytest -p no:cacheprovider --numprocesses 2 tests").run()?;
+    cmd!(sh, "{python} -m mypy --strict --package agencysh").run()?;
+    cmd!(sh, "{python} -m mypy.stubtest agencysh").run()?;
+    Ok(())
+}
+
+/// A virtual environment of Python.
+pub(crate) struct VirtualEnvironment {
+    folder: PathBuf,
+}
+
+impl VirtualEnvironment {
+    /// Creates the environment, unless it exists.
+    pub(crate) fn open(sh: &Shell, interpreter: &Path, folder: &Path) -> Result<Self> {
+        let environment = Self {
+            folder: folder.to_owned(),
+        };
+        if !environment.python().exists() {
+            cmd!(sh, "{interpreter} -m venv {folder}").run()?;
+        }
+        Ok(environment)
+    }
+
+    /// The path of a program that a package has installed.
+    pub(crate) fn program(&self, name: &str) -> PathBuf {
+        self.folder.join("bin").join(name)
+    }
+
+    pub(crate) fn python(&self) -> PathBuf {
+        self.program("python")
+    }
+
+    /// A call of pip, still without its subcommand.
+    pub(crate) fn pip<'a>(&self, sh: &'a Shell) -> Cmd<'a> {
+        let python = self.python();
+        cmd!(sh, "{python} -m pip --quiet --disable-pip-version-check")
+    }
+}
