@@ -20,6 +20,15 @@ fn indexes(collection: &PlannedCollection) -> Vec<Json> {
     indexes.iter().map(Json::from).collect()
 }
 
+/// The list that a change begins with. With replication version 2 it is that in Target, which is ahead of the Plan.
+fn requested_indexes(tree: &Tree, collection: &PlannedCollection) -> Vec<Json> {
+    let target = tree.get(&paths::target_collection(&collection.database, &collection.id));
+    match target.and_then(|entry| entry.get("indexes")?.as_array()) {
+        Some(requested) => requested.iter().map(Json::from).collect(),
+        None => indexes(collection),
+    }
+}
+
 /// An index with the id that clients use, `COLLECTION/ID`.
 fn to_response(collection: &PlannedCollection, index: &Json) -> Json {
     let mut response = index.clone();
@@ -161,7 +170,7 @@ impl Coordinator {
         let (collection, index, should_exist) = self
             .read_and_write(|tree| {
                 let collection = find_collection(tree, database, name)?;
-                let old = indexes(&collection);
+                let old = requested_indexes(tree, &collection);
                 let mut new = old.clone();
                 let index = change(&mut new)?;
                 let should_exist = contains_index(&new, &index);
@@ -295,5 +304,28 @@ mod tests {
             let (status, ()) = tokio::join!(coordinator.status(request, body), create_another);
             assert_eq!(status, expected, "{request}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_index_that_the_plan_does_not_have_yet_is_kept_when_another_is_created() {
+        let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
+        let coordinator = cluster.coordinator("CRDN-1");
+        cluster.add_database("d", "2");
+        let (plan, target) = (paths::plan_collection("d", "7"), paths::target_collection("d", "7"));
+        cluster.set(&paths::target_group("d", 5), json!({"version": 1}));
+        cluster.set(&plan, json!({"name": "c", "groupId": 5, "indexes": []}));
+        cluster.set(&target, json!({"indexes": [{"id": "1", "name": "by_x"}]}));
+
+        let index = json!({"type": "persistent", "fields": ["y"], "name": "by_y"});
+        let create = coordinator.status("POST /_db/d/_api/index?collection=c", Some(index));
+        let supervise = async {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            cluster.set(&format!("{plan}/indexes"), cluster.json(&format!("{target}/indexes")));
+        };
+        let (status, ()) = tokio::join!(create, supervise);
+
+        let planned = cluster.json(&format!("{plan}/indexes"));
+        assert_eq!(status, 201);
+        assert_eq!([&planned[0]["name"], &planned[1]["name"]], ["by_x", "by_y"]);
     }
 }
