@@ -353,7 +353,7 @@ fn restart_ended(c) {
 /// Options: `roles` (default ["agent", "dbserver", "coordinator"]), `timeout` (default 120 s for each instance). If a
 /// coordinator is running, the supervision is in maintenance mode during the restart, and DB-servers resign their
 /// leaderships before. arangod runs with `--database.auto-upgrade true` and is then restarted; servers of the emulator
-/// are only restarted.
+/// are only restarted. If an instance fails, maintenance mode stays on, so that the supervision moves no shards.
 /// Errors: `cluster.upgrade_failed` with the exit status; `wait.timeout`; those of `instance.restart`.
 /// arangosh equivalent: `instanceManager.upgradeCycleInstance()`.
 ///
