@@ -179,15 +179,22 @@ fn names(envelope) {
 /// assert_eq(keys::absolute_envelope([[#{ "arango/a": 1 }]]), [[#{ "/arango/a": 1 }]]);
 /// ```
 fn absolute_envelope(body) {
-    body.map(|item| item.map(|part| {
-        if type_of(part) != "map" {
-            return part;
-        }
-
-        let absolute = #{};
-        for key in part.keys() {
-            absolute[if key.starts_with("/") { key } else { "/" + key }] = part[key];
-        }
-        absolute
-    }))
+    body.map(|item| {
+        let is_read = type_of(item.get(0)) == "string";
+        item.map(|part| if is_read { from_root(part) } else { with_keys_from_root(part) })
+    })
 }
+
+private fn with_keys_from_root(part) {
+    if type_of(part) != "map" {
+        return part;
+    }
+
+    let absolute = #{};
+    for key in part.keys() {
+        absolute[from_root(key)] = part[key];
+    }
+    absolute
+}
+
+private fn from_root(key) { if key.starts_with("/") { key } else { "/" + key } }

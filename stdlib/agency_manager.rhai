@@ -461,7 +461,13 @@ fn post_op(m, op, body, options) {
         return send_write(m, keys::absolute_envelope(body), options);
     }
 
-    let response = agents::request(m, "/_api/agency/" + op, "POST", body, options);
+    // The response to a raw `transact` would not show that its writes are committed.
+    let response = if op == "transact" {
+        let outcome = calls::agency_of(m, options).transact(keys::absolute_envelope(body));
+        #{ code: outcome.code, body: outcome.results }
+    } else {
+        agents::request(m, "/_api/agency/" + op, "POST", body, options)
+    };
     check_status(response, op);
     response.body
 }

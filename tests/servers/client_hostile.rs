@@ -219,11 +219,14 @@ fn redirects_keep_method_and_body() {
     }
 
     let sent = follower.requests();
-    for (first, second) in sent.iter().zip(leader.requests()) {
+    let mut received = leader.requests();
+    // The inquiry that confirms `transact` goes straight to the leader.
+    assert!(received.remove(3).target.ends_with("/inquire"));
+    for (first, second) in sent.iter().zip(&received) {
         assert_eq!((&first.method, &first.body), (&second.method, &second.body));
         assert_eq!(first.target, second.target, "the query is appended again");
     }
-    assert_eq!(leader.requests().len(), 6);
+    assert_eq!(received.len(), 6);
 }
 
 // writes
@@ -330,13 +333,11 @@ fn a_partially_applied_write_has_an_unknown_outcome_after_the_timeout() {
 
 #[test]
 fn i3_transactions_with_the_same_id_have_an_unknown_outcome() {
-    let server = MockServer::start(|request| {
-        if request.target.ends_with("/inquire") {
-            json(200, r#"{"results":[3,3],"inquired":true}"#)
-        } else {
-            broken()
-        }
-    });
+    let server = MockServer::start(in_order(vec![
+        || json(404, r#"{"results":[0,0],"inquired":true}"#),
+        broken,
+        || json(200, r#"{"results":[3,3],"inquired":true}"#),
+    ]));
 
     let transactions = ["/a", "/b"].map(|path| Transaction::new().operation(path, value!(1)).with_client_id("same"));
     let error = client(&server).write(&transactions).unwrap_err();
@@ -360,8 +361,8 @@ fn empty_client_ids_are_replaced() {
         .transact(&[value!([{"/a": 1}, {}, ""]), value!([{"/a": 1}, {}, 7])])
         .unwrap();
 
-    for request in server.requests() {
-        for element in body(&request).as_array().unwrap() {
+    for request in &server.requests()[..2] {
+        for element in body(request).as_array().unwrap() {
             assert!(element[2].as_str().is_some_and(|id| id.len() > 30), "{element}");
         }
     }

@@ -206,12 +206,14 @@ fn a_write_has_an_unknown_outcome_when_the_inquiry_fails() {
 
 #[test]
 fn a_failed_precondition_is_an_outcome_and_a_failed_operation_an_error() {
-    let server = MockServer::start(|request| match id_of(request).as_str() {
-        "p" => json(412, r#"{"results":[0]}"#),
-        _ => json(200, r#"{"results":[0]}"#),
+    let server = MockServer::start(|request| {
+        let status = if request.body.contains("oldEmpty") { 412 } else { 200 };
+        json(status, r#"{"results":[0]}"#)
     });
     let client = client(&[&server.url]);
-    let transaction = Transaction::new().operation("/a", value!(1)).with_client_id("p");
+    let transaction = Transaction::new()
+        .operation("/a", value!(1))
+        .when("/a", value!({ "oldEmpty": true }));
     assert_eq!(
         client.write(&[transaction]).unwrap().outcome(0),
         Outcome::PreconditionFailed
@@ -361,4 +363,29 @@ fn r3_r4_a_missing_path_is_none_even_if_a_prefix_exists() {
     assert_eq!(client.get("x/y").unwrap(), None);
     assert_eq!(client.get("x").unwrap(), Some(value!({})));
     assert_eq!(server.requests()[0].body, r#"[["/arango/x/y"]]"#);
+}
+
+#[test]
+fn a_subscription_asks_again_for_entries_that_a_poll_has_left_out() {
+    let mocks = Mocks::new();
+    let polls = AtomicUsize::new(0);
+    let server = mocks.agent(move |request| {
+        if request.target.ends_with("/config") {
+            json(200, r#"{"commitIndex":4}"#)
+        } else if request.target.contains("index=5") && polls.fetch_add(1, Ordering::SeqCst) > 0 {
+            json(
+                200,
+                r#"{"result":{"commitIndex":5,"firstIndex":5,"log":[{"index":5,"query":{"/a":1}}]}}"#,
+            )
+        } else {
+            json(200, r#"{"result":{"commitIndex":5,"log":[]}}"#)
+        }
+    });
+
+    let mut changes = mocks.client(&[&server.url]).subscribe(&["/a"]);
+    assert!(
+        changes.wait(default_timeout()).unwrap(),
+        "the first wait returns at once"
+    );
+    assert!(changes.wait(default_timeout()).unwrap());
 }

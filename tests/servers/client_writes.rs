@@ -191,7 +191,7 @@ fn a_failed_precondition_is_the_callers_only_if_the_term_is_the_same() {
 fn a_lost_transact_follows_the_same_rules() {
     let items = [value!([{ "/a": 1 }]), value!(["/a"])];
 
-    let (_server, client) = Agent::losing(2, &["[0]"]).start();
+    let (_server, client) = Agent::losing(2, &["[0]", "[50]"]).start();
     assert_eq!(client.transact(&items).unwrap(), (200, vec![value!(50), value!({})]));
 
     // the result of the read is lost
@@ -200,4 +200,82 @@ fn a_lost_transact_follows_the_same_rules() {
 
     let (_server, client) = Agent::losing(1, &["[43]"]).start();
     assert_eq!(client.transact(&items[..1]).unwrap(), (200, vec![value!(43)]));
+}
+
+#[test]
+fn the_index_of_a_transact_counts_only_if_an_inquiry_confirms_it() {
+    let transact = |inquiries| {
+        let writes = vec![json(200, "[41,{}]")];
+        let (_server, client) = Agent {
+            writes,
+            ..Agent::losing(2, inquiries)
+        }
+        .start();
+        client.transact(&[value!([{ "/a": 1 }]), value!(["/a"])])
+    };
+
+    assert_eq!(transact(&["[41]"]).unwrap().1[0], 41);
+    assert_eq!(transact(&["[0]", "[0]", "[50]"]).unwrap().1[0], 50);
+    assert_unknown(transact(&["null"]));
+}
+
+#[test]
+fn an_earlier_use_of_a_client_id_is_no_proof_of_a_lost_write() {
+    let write = |term, inquiries| {
+        let (_server, client) = Agent::losing(term, inquiries).start();
+        client.write(&[Transaction::new().set("/a", 1).with_client_id("nightly")])
+    };
+
+    // Another client has used the id after index 40, the last one that this client knows.
+    assert_unknown(write(1, &["[42]"]));
+    assert_eq!(write(2, &["[42]"]).unwrap().results, [50]);
+    assert_eq!(write(1, &["[42]", "[44]"]).unwrap().results, [44]);
+    assert_unknown(write(2, &["[0]", "[7]"]));
+}
+
+#[test]
+fn a_request_that_would_harm_a_real_agent_is_not_sent() {
+    let (server, client) = Agent::losing(1, &[]).start();
+    for (item, kind) in [
+        (value!([{}]), "argument.invalid"),
+        (value!([{ "/a": 1 }, {}, "id", 0]), "argument.invalid"),
+        (
+            value!([{ "/a": { "op": "erase", "pos": -1 }, "/b": { "op": 7 } }]),
+            "argument.invalid",
+        ),
+        (value!([{ "/.agency/term": 1 }]), "agency.forbidden"),
+    ] {
+        assert_eq!(client.transact(&[item]).unwrap_err().kind(), kind);
+    }
+
+    let [first, last] = two_writes();
+    let malformed = Transaction::new().set("/c", value!({ "d/e": 1 }));
+    assert_eq!(
+        client.write(&[first, malformed, last]).unwrap_err().kind(),
+        "argument.invalid"
+    );
+    assert!(server.requests().is_empty());
+}
+
+#[test]
+fn a_rejected_request_may_have_applied_its_first_transactions() {
+    let writes = vec![json(400, r#"{"message":"Invalid transaction syntax"}"#)];
+    let (_server, client) = Agent {
+        writes,
+        ..Agent::losing(1, &[])
+    }
+    .start();
+    assert_unknown(client.write(&two_writes()));
+}
+
+#[test]
+fn a_failed_precondition_in_an_early_chunk_determines_the_status() {
+    let writes = vec![json(200, &value!({ "results": Vec::from_iter(0..30) }).to_string())];
+    let (_server, client) = Agent {
+        writes,
+        ..Agent::losing(1, &[])
+    }
+    .start();
+    let transactions = vec![Transaction::new().set("/a", 1).when("/b", value!(1)); 30];
+    assert_eq!(client.write(&transactions).unwrap().status, 412);
 }

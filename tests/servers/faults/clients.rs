@@ -224,21 +224,22 @@ impl Client {
         self.log(key, Operation::Read, result, None, begin);
     }
 
-    /// Increments one key and reads another one in the same request, which is not atomic.
+    /// Reads one key and increments another one in the same request, which is not atomic. The read comes first,
+    /// because only then is it certain to see committed data.
     fn increment_and_read(&mut self, counter: Key, key: Key) {
         let id = self.unique_id();
         let increment = json!([{ counter.path(): request(&Operation::Increment) }, {}, id]);
 
         let begin = self.history.now();
-        let response = self.client.transact(&[increment, json!([key.path()])]);
+        let response = self.client.transact(&[json!([key.path()]), increment]);
         match response {
             Ok((_, results)) => {
                 let result = OperationResult {
                     outcome: Outcome::Applied(None),
-                    index: results[0].as_u64(),
+                    index: results[1].as_u64(),
                 };
                 self.log(counter, Operation::Increment, result, Some(id), begin);
-                let read = self.read_result(key, &results[1]);
+                let read = self.read_result(key, &results[0]);
                 self.log(key, Operation::Read, read, None, begin);
             }
             Err(error) => {

@@ -88,11 +88,14 @@ fn check(store: &Store, preconditions: &Object) -> Result<(), TransactionOutcome
     Err(TransactionOutcome::PreconditionFailed { paths })
 }
 
-/// Returns whether a path begins with `.agency`, optionally after a slash or any other character.
+/// Returns whether one of the operations has a [reserved path](is_reserved_path).
 pub fn has_reserved_path(operations: &Object) -> bool {
-    operations
-        .keys()
-        .any(|path| matches!(path.find(".agency"), Some(0 | 1)))
+    operations.keys().any(|path| is_reserved_path(path))
+}
+
+/// Returns whether a path begins with `.agency`, optionally after a slash or any other character.
+pub fn is_reserved_path(path: &str) -> bool {
+    matches!(path.find(".agency"), Some(0 | 1))
 }
 
 fn structural(message: &str) -> TransactionOutcome {

@@ -103,6 +103,11 @@ impl AsyncAgencyClient {
         self.0.send_write(transactions).await
     }
 
+    /// See [`AgencyClient::transact`].
+    pub async fn transact(&self, items: &[Value]) -> Result<(u16, Vec<Value>)> {
+        self.0.send_transact(items).await
+    }
+
     /// See [`AgencyClient::transient`].
     pub async fn transient(&self, items: &[Value]) -> Result<Vec<Value>> {
         self.0.send_transient(items).await

@@ -83,7 +83,8 @@ impl ChangeSubscription {
         };
 
         let poll = finish(self.client.poll_within(limit, next, wait, WATCH_GRACE))?;
-        if poll.commit_index >= next || poll.first_index.is_some() {
+        // An agent may report a higher commit index without the entries; the next poll asks for them again.
+        if poll.first_index.is_some() {
             self.next = Some(poll.commit_index.saturating_add(1));
         }
 

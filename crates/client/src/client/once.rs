@@ -3,6 +3,8 @@
 //! Agents do not detect a repeated transaction, and a request whose response is missing may only be late. So each write
 //! gets a *fence*: the precondition that the agency is still in the term in which it was sent. Once the agency is in a
 //! later term, that request cannot apply any more, an inquiry about it is final, and the rest can be sent again.
+//!
+//! A leader responds to `transact` with log indices even if it could not commit them, so an inquiry confirms them.
 
 use std::time::Duration;
 
@@ -10,7 +12,7 @@ use agencysh_os::lock;
 use serde_json::{Value, json};
 
 use super::error::unknown_outcome;
-use super::retry::{ApiCall, MIN_ATTEMPT_TIMEOUT, to_json};
+use super::retry::{ApiCall, AttemptError, MIN_ATTEMPT_TIMEOUT, to_json};
 use super::status::CONFIG_PATH;
 use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::write::{log_indices, results};
@@ -37,6 +39,43 @@ pub(super) struct Fence {
 pub(super) enum WriteCall {
     Write,
     Transact,
+}
+
+/// Who has chosen the client ids of a request.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum IdOrigin {
+    /// The client has generated all of them, so that they are new.
+    Client,
+    /// The log may have earlier transactions with these ids, as when a file is sent every night.
+    Caller,
+}
+
+/// A request that has been sent, and what the client knew before.
+struct Sent<'a> {
+    call: WriteCall,
+    items: &'a [Value],
+    fence: Fence,
+    /// The log index that each client id already had; empty if the ids are new.
+    earlier_indices: Vec<u64>,
+}
+
+impl Sent<'_> {
+    /// Replaces by 0 the results of an inquiry that belong to earlier requests. `None` if it cannot be told which
+    /// transaction an index belongs to.
+    fn own_indices(&self, client_ids: &[String], mut indices: Vec<u64>) -> Option<Vec<u64>> {
+        for (index, &earlier) in indices.iter_mut().zip(&self.earlier_indices) {
+            if *index <= earlier {
+                *index = 0;
+            } else if *index <= self.fence.index {
+                // This leader remembers a use of the id that the previous one had forgotten.
+                return None;
+            }
+        }
+
+        // Transactions with the same id share one index.
+        let is_shared = |at: usize| indices[at] > 0 && client_ids[..at].contains(&client_ids[at]);
+        (!(0..indices.len()).any(is_shared)).then_some(indices)
+    }
 }
 
 /// The final results of the first items of a request.
@@ -84,15 +123,19 @@ impl AgencyClient {
         &self,
         call: WriteCall,
         items: &[Value],
-        budget: &RetryBudget<'_>,
+        origin: IdOrigin,
     ) -> Result<(u16, Vec<Value>)> {
+        let budget = self.budget();
         let mut done = Progress {
             status: 200,
             results: Vec::new(),
         };
 
         loop {
-            let step = match self.attempt_once(call, &items[done.results.len()..], budget).await {
+            let step = match self
+                .attempt_once(call, &items[done.results.len()..], origin, &budget)
+                .await
+            {
                 Ok(step) => step,
                 Err(ClientError::UnknownOutcome { source, .. }) => {
                     return Err(unknown_outcome(client_ids(items), *source));
@@ -114,12 +157,23 @@ impl AgencyClient {
     }
 
     /// Sends the items once. Those without a result have certainly not been applied, and never will be.
-    async fn attempt_once(&self, call: WriteCall, items: &[Value], budget: &RetryBudget<'_>) -> Result<Progress> {
+    async fn attempt_once(
+        &self,
+        call: WriteCall,
+        items: &[Value],
+        origin: IdOrigin,
+        budget: &RetryBudget<'_>,
+    ) -> Result<Progress> {
         let mut fence = self.fence(budget).await?;
         let with_fence = fence.term.and_then(|term| fenced(items, term));
         if with_fence.is_none() {
             fence.term = None;
         }
+
+        let earlier_indices = match origin {
+            IdOrigin::Client => Vec::new(),
+            IdOrigin::Caller => self.inquire_with_budget(&client_ids(items), budget).await?,
+        };
 
         let body = to_json(with_fence.as_deref().unwrap_or(items))?;
         let target = match call {
@@ -133,20 +187,51 @@ impl AgencyClient {
 
         let cause = match self.request(&request, budget).await {
             Ok(response) => match parse(call, &response, items.len()) {
+                Ok(received) if call == WriteCall::Transact && !self.is_committed(items, &received, budget).await? => {
+                    // This is what `write` reports when its leader is deposed before the commit.
+                    self.give_up(AttemptError::NoLeader(None), budget)
+                }
                 Ok(received) => return self.without_refused(items, received, fence, budget).await,
                 Err(error @ ClientError::InvalidResponse { .. }) => error,
                 Err(error) => return Err(error),
             },
             Err(ClientError::UnknownOutcome { source, .. }) => *source,
+            // An agent stops at a malformed item, but keeps the effects of those before it.
+            Err(error @ ClientError::Rejected { status: 400, .. }) if items.len() > 1 => {
+                return Err(unknown_outcome(Vec::new(), error));
+            }
             Err(error) => return Err(error),
         };
 
-        match self.after_loss(call, items, fence, &cause, budget).await {
+        let sent = Sent {
+            call,
+            items,
+            fence,
+            earlier_indices,
+        };
+        match self.after_loss(&sent, &cause, budget).await {
             Ok(Some(progress)) if progress.results.len() == items.len() || budget.backoff().await? => Ok(progress),
             Ok(Some(progress)) if progress.results.is_empty() => Err(cause),
             Err(stop @ ClientError::Stopped(_)) => Err(stop),
             // `send_once` adds the client ids
             _ => Err(unknown_outcome(Vec::new(), cause)),
+        }
+    }
+
+    /// Returns whether the log indices in a response are committed. An inquiry waits for that, and the commit of the
+    /// last entry implies that of all before it.
+    async fn is_committed(&self, items: &[Value], received: &Progress, budget: &RetryBudget<'_>) -> Result<bool> {
+        let mut results = items.iter().zip(&received.results);
+        let last = results.rfind(|(_, result)| is_applied(result));
+        let Some((id, index)) = last.and_then(|(item, index)| client_id(item).zip(index.as_u64())) else {
+            return Ok(true);
+        };
+
+        let budget = budget.extended_to(MIN_ATTEMPT_TIMEOUT.min(self.timeout()));
+        match self.inquire_with_budget(&[id.to_owned()], &budget).await {
+            Ok(indices) => Ok(indices == [index]),
+            Err(stop @ ClientError::Stopped(_)) => Err(stop),
+            Err(error) => Err(unknown_outcome(Vec::new(), error)),
         }
     }
 
@@ -184,12 +269,11 @@ impl AgencyClient {
     /// Inquires about a request without a response; `None` if its outcome cannot be known.
     async fn after_loss(
         &self,
-        call: WriteCall,
-        items: &[Value],
-        fence: Fence,
+        sent: &Sent<'_>,
         cause: &ClientError,
         budget: &RetryBudget<'_>,
     ) -> Result<Option<Progress>> {
+        let Sent { call, items, fence, .. } = *sent;
         let ids = client_ids(items);
         // an error object comes from the agent itself, which is done with the request then
         let is_answered = matches!(
@@ -209,12 +293,16 @@ impl AgencyClient {
         let mut waits_since = None;
 
         loop {
-            // before the inquiry, which is final only if the request could no longer apply when it was made
-            let is_final = is_answered || fence.term.is_some() && self.read_term(&budget).await? > fence.term;
-            let indices = self.inquire_with_budget(&ids, &budget).await?;
-            if !is_unambiguous(&ids, &indices) {
+            // An inquiry is final only if the request could no longer apply when it was made, so the term comes first.
+            // The read also waits until a new leader has settled the entries of the old one, which an inquiry does not.
+            let term = match fence.term {
+                Some(_) => self.read_term(&budget).await?,
+                None => None,
+            };
+            let is_final = term > fence.term || is_answered && term == fence.term;
+            let Some(indices) = sent.own_indices(&ids, self.inquire_with_budget(&ids, &budget).await?) else {
                 return Ok(None);
-            }
+            };
 
             let mut results: Vec<Value> = indices.into_iter().map(Value::from).collect();
             results.truncate(decided(&results));
@@ -299,10 +387,4 @@ fn has_failed_write(items: &[Value], results: &[Value]) -> bool {
         .iter()
         .zip(results)
         .any(|(item, result)| client_id(item).is_some() && !is_applied(result))
-}
-
-/// Returns whether the indices identify each applied transaction: those with the same id share one index.
-fn is_unambiguous(client_ids: &[String], indices: &[u64]) -> bool {
-    let is_duplicate = |at: usize| client_ids[..at].contains(&client_ids[at]);
-    (0..client_ids.len()).all(|at| indices[at] == 0 || !is_duplicate(at))
 }

@@ -298,7 +298,7 @@ impl AgencyClient {
     }
 
     /// [`no_response`] from any endpoint.
-    fn give_up(&self, error: AttemptError, budget: &RetryBudget<'_>) -> ClientError {
+    pub(super) fn give_up(&self, error: AttemptError, budget: &RetryBudget<'_>) -> ClientError {
         no_response(error, budget, self.endpoints().join(", "))
     }
 }

@@ -1,39 +1,50 @@
 //! Writes. Every transaction has a client id, so that its outcome can be inquired after a lost response.
 
+use agencysh_agency::store::transaction::is_reserved_path;
+use agencysh_agency::{Object, OperationError, Store};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::once::WriteCall;
-use super::{AgencyClient, Result, RetryBudget, Runtime, Transaction, WRONG_RESULT_COUNT, finish};
+use super::once::{IdOrigin, WriteCall};
+use super::{AgencyClient, ClientError, Result, RetryBudget, Runtime, Transaction, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
 
 pub(super) const WRITE_PATH: &str = "/_api/agency/write";
 pub(super) const TRANSACT_PATH: &str = "/_api/agency/transact";
 pub(super) const INQUIRE_PATH: &str = "/_api/agency/inquire";
 
+/// Agents process a request in chunks of at least this many transactions (agency-protocol.md §3.8).
+const MIN_CHUNK_SIZE: usize = 25;
+
 impl AgencyClient {
     /// Sends transactions in one request and returns their outcomes.
     ///
     /// Each transaction is applied at most once, and none after a later one. After a lost response the client inquires;
     /// it sends a transaction again only if the first request cannot apply any more, as in a later term.
-    /// Client ids given by the caller must be new.
+    /// A client id given by the caller may have been used before, but not by a request that is still under way.
     ///
     /// # Errors
-    /// [`UnknownOutcome`](super::ClientError::UnknownOutcome) if a transaction may have been applied, or may still be;
-    /// [`Stopped`](super::ClientError::Stopped) says nothing about that. After any other error nothing was applied.
+    /// [`UnknownOutcome`](ClientError::UnknownOutcome) if a transaction may have been applied, or may still be;
+    /// [`Stopped`](ClientError::Stopped) says nothing about that. After any other error nothing was applied.
     pub fn write(&self, transactions: &[Transaction]) -> Result<WriteOutcome> {
         finish(self.send_write(transactions))
     }
 
     pub(super) async fn send_write(&self, transactions: &[Transaction]) -> Result<WriteOutcome> {
         self.check_writable()?;
+        // The last transaction merely fails if it is malformed.
+        transactions.iter().rev().skip(1).try_for_each(check_syntax)?;
 
+        let mut origin = IdOrigin::Client;
         let client_ids: Vec<String> = transactions
             .iter()
             .map(|transaction| match transaction.client_id() {
                 // agents do not store empty ids
                 None | Some("") => new_client_id(self.runtime()),
-                Some(id) => id.to_owned(),
+                Some(id) => {
+                    origin = IdOrigin::Caller;
+                    id.to_owned()
+                }
             })
             .collect();
         let items: Vec<Value> = transactions
@@ -42,10 +53,10 @@ impl AgencyClient {
             .map(|(transaction, id)| json!([transaction.operations(), transaction.preconditions(), id]))
             .collect();
 
-        let (status, results) = self.send_once(WriteCall::Write, &items, &self.budget()).await?;
-        let results = results.iter().map(|index| index.as_u64().unwrap_or(0)).collect();
+        let (status, results) = self.send_once(WriteCall::Write, &items, origin).await?;
+        let results: Vec<u64> = results.iter().map(|index| index.as_u64().unwrap_or(0)).collect();
         Ok(WriteOutcome {
-            status,
+            status: status_of_all_chunks(status, transactions, &results),
             results,
             client_ids,
         })
@@ -53,32 +64,43 @@ impl AgencyClient {
 
     /// Runs reads and writes in one request on the leader's newest state; returns status and one result per item.
     ///
-    /// Items are `["/path", …]` or `[operations, preconditions, id]` with absolute paths.
+    /// Items are `["/path", …]` or `[operations, preconditions, id]` with absolute paths. A log index among the results
+    /// is committed, and so is all that the items before it have read. Later reads may see uncommitted writes of others.
     ///
     /// # Errors
     /// As for [`Self::write`]. The outcome is also unknown if the results of reads were lost with the response.
+    /// [`ClientError::Forbidden`] for a write to `/.agency`.
     pub fn transact(&self, items: &[Value]) -> Result<(u16, Vec<Value>)> {
-        let mut items = items.to_vec();
-        let mut has_writes = false;
-        for parts in items.iter_mut().filter_map(Value::as_array_mut) {
-            if parts.first().is_some_and(Value::is_object) {
-                ensure_client_id(parts, self.runtime());
-                has_writes = true;
+        finish(self.send_transact(items))
+    }
+
+    pub(super) async fn send_transact(&self, items: &[Value]) -> Result<(u16, Vec<Value>)> {
+        if !items.iter().all(is_read) {
+            self.check_writable()?;
+
+            let mut items = items.to_vec();
+            let mut origin = IdOrigin::Client;
+            for item in items.iter_mut().filter(|item| !is_read(item)) {
+                if item[2].as_str().is_some_and(|id| !id.is_empty()) {
+                    origin = IdOrigin::Caller;
+                } else if let Value::Array(parts) = item {
+                    // The id is the third element, so missing preconditions become `{}`.
+                    parts.resize(parts.len().max(3), json!({}));
+                    parts[2] = new_client_id(self.runtime()).into();
+                }
+                check_transact_write(item)?;
             }
+            return self.send_once(WriteCall::Transact, &items, origin).await;
         }
 
-        if has_writes {
-            self.check_writable()?;
-            return finish(self.send_once(WriteCall::Transact, &items, &self.budget()));
-        }
-        let response = finish(self.post_json(TRANSACT_PATH, &items, &self.budget()))?;
+        let response = self.post_json(TRANSACT_PATH, items, &self.budget()).await?;
         Ok((response.status, results(&response, items.len())?))
     }
 
     /// Runs reads and writes on the leader's transient store; booleans for writes, trees for reads.
     ///
     /// # Errors
-    /// [`ClientError`](super::ClientError).
+    /// [`ClientError`].
     pub fn transient(&self, items: &[Value]) -> Result<Vec<Value>> {
         finish(self.send_transient(items))
     }
@@ -94,7 +116,7 @@ impl AgencyClient {
     /// Log index of the transaction with each client id; 0 if none was applied.
     ///
     /// # Errors
-    /// [`ClientError`](super::ClientError).
+    /// [`ClientError`].
     pub fn inquire(&self, client_ids: &[String]) -> Result<Vec<u64>> {
         finish(self.inquire_with_budget(client_ids, &self.budget()))
     }
@@ -123,13 +145,48 @@ fn new_client_id(runtime: Runtime<'_>) -> String {
     )
 }
 
-/// Gives a write item a client id if it has none.
-fn ensure_client_id(parts: &mut Vec<Value>, runtime: Runtime<'_>) {
-    if parts.get(2).and_then(Value::as_str).is_none_or(str::is_empty) {
-        // the id is the third element, so missing preconditions become `{}`
-        parts.resize(parts.len().max(3), json!({}));
-        parts[2] = new_client_id(runtime).into();
+/// Rejects a transaction at which an agent would abandon the request. ArangoDB then keeps the transactions before it in
+/// the tree that it checks preconditions on, without logging them (agency-protocol.md §3.2).
+fn check_syntax(transaction: &Transaction) -> Result<()> {
+    for (path, operation) in transaction.operations() {
+        let alone = Object::from_iter([(path.as_str().into(), operation.clone().into())]);
+        if let Err(error @ OperationError::Structural { .. }) = Store::default().apply(&alone) {
+            let reason = format!("the operation on '{path}' is malformed, so nothing was sent: {error}");
+            return Err(ClientError::BadArgument { reason });
+        }
     }
+    Ok(())
+}
+
+/// Rejects what ArangoDB refuses in `write`, but logs in `transact`: empty operations, surplus elements, and changes of
+/// the agency's own configuration (agency-protocol.md §6.1).
+fn check_transact_write(item: &Value) -> Result<()> {
+    check_syntax(&AgencyClient::parse_transaction(item)?)?;
+
+    let mut operations = item[0].as_object().into_iter().flatten();
+    match operations.find(|(path, _)| is_reserved_path(path)) {
+        Some((path, _)) => Err(ClientError::Forbidden { path: path.clone() }),
+        None => Ok(()),
+    }
+}
+
+/// An agent derives the status from the last chunk of a request alone. If there may have been several, a failed
+/// transaction with preconditions is taken to have failed because of them.
+fn status_of_all_chunks(status: u16, transactions: &[Transaction], indices: &[u64]) -> u16 {
+    if transactions.len() <= MIN_CHUNK_SIZE {
+        return status;
+    }
+
+    let mut status = status;
+    for (failed, _) in transactions.iter().zip(indices).filter(|(_, index)| **index == 0) {
+        if failed.operations().keys().any(|path| is_reserved_path(path)) {
+            return 403;
+        }
+        if !failed.preconditions().is_empty() {
+            status = 412;
+        }
+    }
+    status
 }
 
 /// The log indices in `{"results":[…]}`.

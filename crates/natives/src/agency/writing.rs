@@ -30,8 +30,8 @@ pub mod natives {
     ///
     /// `agency.write(transactions: array) -> map`
     ///
-    /// Each transaction is `[operations, preconditions?, client id?]`; client ids are generated if absent and must be
-    /// unique if given. Returns `code` (200; 412 when a precondition failed), `applied` (whether all were), `results`
+    /// Each transaction is `[operations, preconditions?, client id?]`; client ids are generated if absent. Returns
+    /// `code` (200; 412 when a precondition failed), `applied` (whether all were), `results`
     /// (a log index for each, 0 if not applied) and `client_ids`.
     /// Errors: `argument.invalid` (10), `agency.unknown_outcome` (2003), and as for `get`.
     /// arangosh equivalent: `/_api/agency/write`, `writeTransaction`.
@@ -82,8 +82,9 @@ pub mod natives {
     /// `agency.transact(items: array) -> map`
     ///
     /// Each item is an array of paths, or a transaction as for `write`. Returns `code` and `results`, one per item: a
-    /// tree, a log index, or the values that made a precondition fail.
-    /// Errors: as for `write`.
+    /// tree, a log index, or the values that made a precondition fail. A log index is committed, and so is all that
+    /// the items before it have read. Later reads may see writes of other clients that are never committed.
+    /// Errors: `agency.forbidden` (11) for a write to `/.agency`, and as for `write`.
     /// arangosh equivalent: `/_api/agency/transact`.
     ///
     /// ```rhai

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::client::{AsyncAgencyClient, AsyncTransport, ClientOptions, Outcome as WriteOutcome, Transaction};
+use agencysh::client::{AsyncAgencyClient, AsyncTransport, ClientOptions, Transaction};
 use agencysh::cluster::{Cluster, Role};
 use agencysh::emulator::environment::Simulation;
 use agencysh::http::{Endpoint, Request};
@@ -233,9 +233,18 @@ impl Client {
             transaction = transaction.push(APPLIED, &id).with_client_id(&id);
 
             let begin = self.workload.history.now();
-            let (outcome, index) = match agency.write(&[transaction]).await.map(|result| result.outcome(0)) {
-                Ok(WriteOutcome::Applied { index }) => (Outcome::Applied(None), Some(index)),
-                Ok(_) => (Outcome::PreconditionFailed, None),
+            let written = if self.random.random_bool(0.5) {
+                let item = json!([transaction.operations(), transaction.preconditions(), id]);
+                agency
+                    .transact(&[item])
+                    .await
+                    .map(|(_, results)| results[0].as_u64().unwrap_or(0))
+            } else {
+                agency.write(&[transaction]).await.map(|outcome| outcome.results[0])
+            };
+            let (outcome, index) = match written {
+                Ok(0) => (Outcome::PreconditionFailed, None),
+                Ok(index) => (Outcome::Applied(None), Some(index)),
                 Err(error) => (result_of(&error).outcome, None),
             };
             if key == KEYS[1] && index.is_some() {

@@ -87,9 +87,14 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
         agent.wait_for_commit(depends_on_index, Some(term)).await?;
     }
 
-    let status = if results.contains(&TransactionResult::Forbidden) {
+    // As in ArangoDB, only the last chunk determines the status.
+    let last_chunk = results
+        .chunks(agent.config.transactions_per_batch())
+        .next_back()
+        .unwrap_or_default();
+    let status = if last_chunk.contains(&TransactionResult::Forbidden) {
         StatusCode::FORBIDDEN
-    } else if results.contains(&TransactionResult::PreconditionFailed) {
+    } else if last_chunk.contains(&TransactionResult::PreconditionFailed) {
         StatusCode::PRECONDITION_FAILED
     } else {
         StatusCode::OK
@@ -179,7 +184,7 @@ fn writes_reserved_path(element: &Value) -> bool {
 }
 
 /// Runs reads and writes on the speculative tree. A request with writes waits for the commit of
-/// everything that its results depend on.
+/// everything that its results depend on. As in ArangoDB, the response is the same if that wait fails.
 pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let elements = parse_transactions(&mut request).await?;
     let in_progress = agent.writes_in_progress.register(&elements);
@@ -228,7 +233,7 @@ pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResul
     drop(in_progress);
 
     if has_writes {
-        agent.wait_for_commit(depends_on_index, Some(term)).await?;
+        let _ = agent.wait_for_commit(depends_on_index, Some(term)).await;
     }
     Ok(response::value(status, &results.into()))
 }
