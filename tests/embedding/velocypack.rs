@@ -147,7 +147,7 @@ fn all_operations_speak_velocypack_and_give_the_same_results() {
 
         for (path, Message { content_type, body }) in &messages {
             assert_eq!(content_type, VELOCYPACK, "{path}");
-            assert!(vpack::decode_with_max_depth(500, body).is_ok(), "{path}");
+            assert!(vpack::decode_lenient(body).is_ok(), "{path}");
         }
         for name in [
             "read",

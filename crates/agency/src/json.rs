@@ -66,17 +66,17 @@ pub enum LenientParseError {
     Cancelled,
 }
 
-/// Maximum nesting of recorded texts: values of up to 200 levels at paths of any length.
-const MAX_RECORDED_DEPTH: usize = 500;
+/// Maximum nesting of responses and recorded texts: values of up to 200 levels at paths of any length.
+pub(crate) const MAX_LENIENT_DEPTH: usize = 500;
 
-/// Parses a recorded text, which any program may have written: of duplicate keys the last one counts.
+/// Parses a response or a file, which any program may have written: of duplicate keys the last one counts.
 ///
 /// # Errors
 /// [`LenientParseError`].
 pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, LenientParseError> {
     let recent = RecentContainers::default();
     let visitor = ValueVisitor {
-        max_depth: MAX_RECORDED_DEPTH,
+        max_depth: MAX_LENIENT_DEPTH,
         unique_keys: false,
         cancel: Some(cancel),
         recent: Some(&recent),

@@ -28,11 +28,10 @@ pub(super) mod natives {
     /// `vpack::decode(bytes: blob) -> any`
     ///
     /// `bytes` contains one value and nothing after it. Types without a JSON equivalent are rejected: binary data,
-    /// packed decimals, tagged values, custom types, external values, min key and max key. Integers beyond
-    /// 9223372036854775807 become floats; dates are milliseconds since 1970; null and non-finite floats become `()`.
+    /// packed decimals, tagged values, custom types, external values, min key and max key. Integers and repeated keys
+    /// are as for `json::parse`; dates are milliseconds since 1970; null and non-finite floats become `()`.
     /// Errors: number 10: `vpack.truncated`, `vpack.trailing`, `vpack.no_json_form`, `vpack.wrong_length`,
-    /// `vpack.wrong_count`, `vpack.wrong_name`, `vpack.duplicate_name`, `vpack.not_utf8`; `vpack.too_deep` beyond 200
-    /// levels.
+    /// `vpack.wrong_count`, `vpack.wrong_name`, `vpack.not_utf8`; `vpack.too_deep` beyond 500 levels.
     /// arangosh equivalent: `VPACK_TO_V8(buffer)`.
     ///
     /// ```rhai
@@ -40,7 +39,7 @@ pub(super) mod natives {
     /// assert_eq(vpack::decode(bytes).shards, 3);
     /// ```
     fn decode(bytes: Blob) -> Result<Dynamic> {
-        let value = vpack::decode(&bytes)
+        let value = vpack::decode_lenient(&bytes)
             .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
         Ok(from_json(value.into()))
     }

@@ -30,5 +30,5 @@ mod memory_tests;
 mod tests;
 
 pub use error::{VpackError, VpackProblem};
-pub use reader::{decode, decode_with_max_depth};
+pub use reader::{decode, decode_lenient};
 pub use writer::encode;

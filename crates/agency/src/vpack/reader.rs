@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::error::{VpackError, VpackProblem};
 use super::head::{self, MAX_HEADER_BYTES};
-use crate::json::{MAX_DEPTH, MAX_VALUES};
+use crate::json::{MAX_DEPTH, MAX_LENIENT_DEPTH, MAX_VALUES};
 use crate::value::intern;
 use crate::{Object, Value};
 
@@ -17,33 +17,23 @@ pub fn decode(bytes: &[u8]) -> Result<Value> {
     decode_with_max_values(MAX_VALUES, bytes)
 }
 
-/// [`decode`] with another maximum number of levels, for which the caller's stack must be large enough.
+/// Decodes a value that a server has written: of duplicate attributes the last one counts, and it may nest 500 levels
+/// deep.
 ///
 /// # Errors
-/// As [`decode`].
-pub fn decode_with_max_depth(max_depth: usize, bytes: &[u8]) -> Result<Value> {
-    decode_within(max_depth, MAX_VALUES, bytes)
+/// Otherwise as [`decode`].
+pub fn decode_lenient(bytes: &[u8]) -> Result<Value> {
+    let reader = VpackReader {
+        max_depth: MAX_LENIENT_DEPTH,
+        unique_names: false,
+        ..VpackReader::new(bytes, MAX_VALUES)
+    };
+    reader.read_to_end()
 }
 
 /// [`decode`] with another maximum number of values.
 pub(super) fn decode_with_max_values(max_values: usize, bytes: &[u8]) -> Result<Value> {
-    decode_within(MAX_DEPTH, max_values, bytes)
-}
-
-fn decode_within(max_depth: usize, max_values: usize, bytes: &[u8]) -> Result<Value> {
-    let mut reader = VpackReader {
-        bytes,
-        at: 0,
-        depth: 0,
-        max_depth,
-        values_left: max_values,
-    };
-
-    let value = reader.value()?;
-    if reader.at < bytes.len() {
-        return Err(VpackError::Trailing { offset: reader.at });
-    }
-    Ok(value)
+    VpackReader::new(bytes, max_values).read_to_end()
 }
 
 type Result<T> = std::result::Result<T, VpackError>;
@@ -56,6 +46,8 @@ struct VpackReader<'a> {
     /// Number of open arrays and objects.
     depth: usize,
     max_depth: usize,
+    /// True if a duplicate attribute is an error.
+    unique_names: bool,
     /// Number of values that may follow.
     values_left: usize,
 }
@@ -88,6 +80,26 @@ struct Layout {
 }
 
 impl<'a> VpackReader<'a> {
+    fn new(bytes: &'a [u8], max_values: usize) -> Self {
+        Self {
+            bytes,
+            at: 0,
+            depth: 0,
+            max_depth: MAX_DEPTH,
+            unique_names: true,
+            values_left: max_values,
+        }
+    }
+
+    /// Decodes the one value that the input consists of.
+    fn read_to_end(mut self) -> Result<Value> {
+        let value = self.value()?;
+        if self.at < self.bytes.len() {
+            return Err(VpackError::Trailing { offset: self.at });
+        }
+        Ok(value)
+    }
+
     /// Decodes the next value.
     fn value(&mut self) -> Result<Value> {
         self.values_left = self.values_left.checked_sub(1).ok_or(VpackError::TooManyValues)?;
@@ -106,6 +118,9 @@ impl<'a> VpackReader<'a> {
                     let name = reader.name()?;
                     reader.value().map(|value| children.push((name, value)))
                 })?;
+                if !self.unique_names {
+                    return Ok(Value::Object(children.into_iter().collect()));
+                }
                 let object = Object::from_unique(children).map_err(|name| VpackError::DuplicateName {
                     offset: header.offset,
                     name,

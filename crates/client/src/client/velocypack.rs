@@ -2,7 +2,6 @@
 
 use agencysh_agency::{json, vpack};
 
-use super::MAX_RESPONSE_DEPTH;
 use crate::http::{HttpError, Request, Response};
 
 const MEDIA_TYPE: &str = "application/x-velocypack";
@@ -32,7 +31,7 @@ pub(super) fn decode_response(response: Response) -> Result<Response, HttpError>
         return Ok(response);
     }
 
-    let value = vpack::decode_with_max_depth(MAX_RESPONSE_DEPTH, &response.body).map_err(|error| {
+    let value = vpack::decode_lenient(&response.body).map_err(|error| {
         let reason = format!("invalid VelocyPack: {error}");
         HttpError::Protocol {
             endpoint: response.endpoint.to_string(),

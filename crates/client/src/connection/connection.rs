@@ -202,12 +202,11 @@ impl Connection {
 
         // the deadline may pass while a large body is parsed, so that happens on a thread that can be abandoned
         if response.body.len() < LARGE_BODY_BYTES {
-            return Ok(ServerResponse::new(response)?);
+            return ServerResponse::new(response);
         }
-        let parsed = deadline
+        deadline
             .run_detached(|| ServerResponse::new(response))
-            .map_err(HttpError::Stopped)?;
-        Ok(parsed?)
+            .map_err(HttpError::Stopped)?
     }
 }
 
@@ -231,6 +230,14 @@ pub enum ConnectionError {
     /// A new server rejected the check.
     #[error("{text}")]
     Rejected { status: u16, text: String },
+    /// The body of a response is not what its media type says.
+    #[error("the response of '{url}' (status {status}) is not valid {media_type}: {reason}")]
+    InvalidBody {
+        url: String,
+        status: u16,
+        media_type: String,
+        reason: String,
+    },
 }
 
 impl ConnectionError {
@@ -239,6 +246,7 @@ impl ConnectionError {
         match self {
             Self::Http(_) => "arango.unreachable",
             Self::Credentials(_) => "arango.credentials",
+            Self::InvalidBody { .. } => "arango.bad_response",
             Self::Rejected { .. } => "arango.refused",
         }
     }

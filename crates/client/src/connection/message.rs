@@ -1,9 +1,12 @@
 //! Requests and responses: bodies, default headers and error objects.
 
+use std::ops::ControlFlow;
+
 use agencysh_agency::vpack::{self, VpackError};
 use agencysh_agency::{Value, json};
 use serde_json::Value as Json;
 
+use super::ConnectionError;
 use super::settings::SharedConnectionSettings;
 use crate::http::{HttpError, Response};
 
@@ -113,16 +116,16 @@ pub struct ServerResponse {
     pub headers: Vec<(String, String)>,
     /// The unparsed body.
     pub content: ResponseContent,
-    /// The parsed body, if it is valid JSON or VelocyPack.
+    /// The parsed body, if its media type is JSON or VelocyPack.
     pub parsed: Option<Json>,
 }
 
 impl ServerResponse {
-    /// Parses the body. An invalid one stays unparsed.
+    /// Parses the body. ArangoDB repeats keys in some responses, such as the plan of a query; the last one counts.
     ///
     /// # Errors
-    /// [`HttpError::TooManyValues`].
-    pub(super) fn new(mut response: Response) -> Result<Self, HttpError> {
+    /// [`ConnectionError::InvalidBody`], [`HttpError::TooManyValues`].
+    pub(super) fn new(mut response: Response) -> Result<Self, ConnectionError> {
         let bytes = std::mem::take(&mut response.body);
         let media_type = response.header("content-type").unwrap_or_default();
         let media_type = media_type.split(';').next().unwrap_or_default().trim();
@@ -130,18 +133,26 @@ impl ServerResponse {
         let too_many = || HttpError::TooManyValues {
             endpoint: response.endpoint.to_string(),
         };
+        let invalid = |reason: String| ConnectionError::InvalidBody {
+            url: response.url.clone(),
+            status: response.status,
+            media_type: media_type.to_owned(),
+            reason,
+        };
         let (content, parsed) = match media_type.to_ascii_lowercase().as_str() {
             _ if bytes.is_empty() => (ResponseContent::Empty, None),
             name if name == JSON || name.ends_with("+json") => {
                 if json::has_too_many_values(&bytes) {
-                    return Err(too_many());
+                    return Err(too_many().into());
                 }
-                let parsed = json::parse(&bytes).ok().map(Json::from);
-                (text(bytes), parsed)
+                let parsed = json::parse_lenient(&bytes, &|| ControlFlow::Continue(()));
+                let parsed = parsed.map_err(|error| invalid(error.to_string()))?;
+                (text(bytes), Some(parsed.into()))
             }
-            VELOCYPACK => match vpack::decode(&bytes) {
-                Err(VpackError::TooManyValues) => return Err(too_many()),
-                decoded => (ResponseContent::Bytes(bytes), decoded.ok().map(Json::from)),
+            VELOCYPACK => match vpack::decode_lenient(&bytes) {
+                Err(VpackError::TooManyValues) => return Err(too_many().into()),
+                Err(error) => return Err(invalid(error.to_string())),
+                Ok(decoded) => (ResponseContent::Bytes(bytes), Some(decoded.into())),
             },
             name if name.starts_with("text/") => (text(bytes), None),
             _ => (ResponseContent::Bytes(bytes), None),
@@ -183,9 +194,10 @@ impl ServerResponse {
             .unwrap_or_else(|| self.status.into())
     }
 
-    /// `errorMessage` of the body, else the reason phrase.
+    /// `errorMessage` of the body, or the `message` of an agent or a proxy, else the reason phrase.
     pub fn error_message(&self) -> &str {
         self.member("errorMessage")
+            .or_else(|| self.member("message"))
             .and_then(Json::as_str)
             .unwrap_or(&self.reason)
     }

@@ -169,12 +169,17 @@ fn a1_bodies_are_parsed_by_content_type_and_invalid_ones_stay_unchanged() {
             Some(json!([1])),
             ResponseContent::Bytes(packed.clone()),
         ),
-        ("application/json", b"[1", None, text("[1")),
+        (
+            "application/json",
+            br#"{"a":1,"a":2}"#,
+            Some(json!({"a": 2})),
+            text(r#"{"a":1,"a":2}"#),
+        ),
         (
             "application/x-velocypack",
-            b"\x13\x04",
-            None,
-            ResponseContent::Bytes(b"\x13\x04".to_vec()),
+            b"\x14\x09Aa1Aa2\x02",
+            Some(json!({"a": 2})),
+            ResponseContent::Bytes(b"\x14\x09Aa1Aa2\x02".to_vec()),
         ),
         ("text/html", b"<p>", None, text("<p>")),
         ("image/png", b"1", None, ResponseContent::Bytes(b"1".to_vec())),
@@ -184,14 +189,19 @@ fn a1_bodies_are_parsed_by_content_type_and_invalid_ones_stay_unchanged() {
         let parsed = ServerResponse::new(response(200, media_type, body)).unwrap();
         assert_eq!((parsed.parsed, parsed.content), (value, content), "{media_type}");
     }
+}
 
+#[test]
+fn a_body_that_is_not_of_its_media_type_is_an_error() {
     let deep = "[".repeat(1_000_000);
-    assert_eq!(
-        ServerResponse::new(response(200, "application/json", deep.as_bytes()))
-            .unwrap()
-            .parsed,
-        None
-    );
+    for (media_type, body) in [
+        ("application/json", b"[1".as_slice()),
+        ("application/json", deep.as_bytes()),
+        ("application/x-velocypack", b"\x13\x04"),
+    ] {
+        let error = ServerResponse::new(response(200, media_type, body)).unwrap_err();
+        assert_eq!(error.kind(), "arango.bad_response", "{error}");
+    }
 }
 
 #[test]

@@ -49,6 +49,9 @@ pub(super) fn transport_error(error: ConnectionError, path: &str, code: Option<E
             let status = i64::from(status);
             NativeError::arango(error.kind(), code.map_or(status, INT::from), error.to_string()).with_code(status)
         }
+        ConnectionError::InvalidBody { status, .. } => {
+            NativeError::arango(error.kind(), ErrorCode::HttpCorruptedJson, error.to_string()).with_code(status.into())
+        }
         other => NativeError::arango(other.kind(), ErrorCode::BadParameter, with_causes(&other)),
     }
 }

@@ -102,9 +102,11 @@ pub mod natives {
     /// `path` is relative to the current database unless it begins with `/_db/`. The result is the parsed value for
     /// JSON and VelocyPack, else a string or blob, whatever the status. For an empty body it is a map with `code` and
     /// `error`. When the request fails it is a map with `code` 500, `error` true, `error_message` and `error_num`: 408
-    /// timeout, 2001 not connected or closed, 2002 not written, 2003 not read, 2000 other.
+    /// timeout, 2001 not connected or closed, 2002 not written, 2003 not read, 2000 other. If TLS fails, it also has
+    /// `error_kind`, such as `http.tls`.
     /// Errors: `arango.no_connection` (2001); `deadline.script` (36); `argument.invalid` (10) for a body without a JSON
-    /// form; `http.bad_request`, `http.bad_url` for invalid headers and paths.
+    /// form; `http.bad_request`, `http.bad_url` for invalid headers and paths; `arango.bad_response` (600) for a
+    /// response whose JSON or VelocyPack is invalid.
     /// arangosh equivalent: `arango.GET`.
     ///
     /// ```rhai

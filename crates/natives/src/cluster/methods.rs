@@ -44,7 +44,7 @@ fn running_instances(cluster: &Cluster, role: Option<Role>) -> Result<Vec<Instan
 /// Sends a request to an instance and returns the JSON body of the response.
 ///
 /// # Errors
-/// `cluster.refused` for any status but 200.
+/// `cluster.refused` for any status but 200; `json.malformed`.
 pub(super) fn send(instance: &Instance, method: &str, path: &str, body: Option<&Value>, run: &Run) -> Result<Value> {
     run.check_send_to_arangodb(method, path)?;
     let response = instance
@@ -67,7 +67,13 @@ pub(super) fn send(instance: &Instance, method: &str, path: &str, body: Option<&
         ));
     }
 
-    Ok(serde_json::from_slice(&response.body).unwrap_or_default())
+    serde_json::from_slice(&response.body).map_err(|error| {
+        let message = format!(
+            "the response of {} to {method} {path} is not JSON: {error}",
+            instance.name()
+        );
+        NativeError::arango("json.malformed", ErrorCode::MalformedJson, message)
+    })
 }
 
 /// Calls `change` for each instance; returns the results by name.

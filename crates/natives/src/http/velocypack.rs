@@ -27,7 +27,7 @@ pub(super) fn to_json(response: &Response, body: Vec<u8>, deadline: &Deadline) -
 
     let endpoint = response.url.clone();
     let converted = deadline.run_detached(move || {
-        let value = vpack::decode(&body).map_err(|error| error.to_string())?;
+        let value = vpack::decode_lenient(&body).map_err(|error| error.to_string())?;
         serde_json::to_vec(&value).map_err(|error| error.to_string())
     });
 
