@@ -19,7 +19,7 @@ fn segments(key) {
 ///
 /// `agency_keys::find(tree: map, path: string) -> map`
 ///
-/// Returns `exists` and `value`, as from `json::get_exact`.
+/// Returns `exists` and `value`.
 ///
 /// ```rhai
 /// import "agency_keys" as keys;
@@ -36,7 +36,7 @@ fn find(tree, path) {
             return #{ exists: false, value: () };
         }
         // indexing would round an integer beyond the range of `i64`
-        value = json::get_exact(value, [key]);
+        value = value[key];
     }
     #{ exists: true, value: value }
 }

@@ -59,7 +59,7 @@ fn typed_strictly(text) {
     if !(start in ["{", "[", "\""]) { return typed(text); }
 
     try {
-        return parse_exactly(text);
+        return json::parse(text);
     } catch (error) {
         let message = `the value looks like JSON, but is broken: ${error.message}; --string takes it as text`;
         throw errors::of_kind("usage.value", message, #{});
@@ -70,8 +70,6 @@ fn typed_strictly(text) {
 ///
 /// `output::typed(text: string) -> any`
 ///
-/// Large integers stay exact: objects and arrays are trees, as from `json::tree`; see also `json::get_exact`.
-///
 /// ```rhai
 /// import "output" as output;
 /// assert_eq(output::typed("[1, true]"), [1, true]);
@@ -79,14 +77,8 @@ fn typed_strictly(text) {
 /// ```
 fn typed(text) {
     try {
-        return parse_exactly(text);
+        return json::parse(text);
     } catch {
         return text;
     }
-}
-
-private fn parse_exactly(text) {
-    let value = json::tree(text);
-    // an integer beyond the range of `i64` stays exact only as a part of a tree
-    if type_of(value) == "f64" { json::get_exact(json::tree(`[${text}]`), [0]) } else { value }
 }

@@ -21,8 +21,8 @@ const MAX_SHOWN_LOSSES = 5;
 /// ```
 fn change_lines(changes) {
     changes.map(|change| {
-        let before = json::stringify(json::get_exact(change, "before"));
-        let after = json::stringify(json::get_exact(change, "after"));
+        let before = json::stringify(change.before);
+        let after = json::stringify(change.after);
         if after.len > global::MAX_SHOWN_CHARS {
             after = after.sub_string(0, global::MAX_SHOWN_CHARS) + "…";
         }

@@ -37,7 +37,7 @@ fn main(args) {
             term::note(`key not found: '${path}'`);
             code = 1;
         } else if type_of(entry.value) == "map" {
-            for key in entry.value.keys() { rows.push(row(key, json::get_exact(entry.value, [key]))); }
+            for key in entry.value.keys() { rows.push(row(key, entry.value[key])); }
         } else {
             rows.push(row(path, entry.value));
         }

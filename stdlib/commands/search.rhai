@@ -60,7 +60,7 @@ fn below(path, value, text) {
     if type_of(value) == "map" {
         for key in value.keys() {
             let inner = `${path}/${key}`;
-            let item = json::get_exact(value, [key]);
+            let item = value[key];
             if key.to_lower().contains(text) {
                 matches.push(#{ path: inner, value: item });
             } else if may_contain(item, text) {
@@ -69,7 +69,7 @@ fn below(path, value, text) {
         }
     } else if type_of(value) == "array" {
         for index in 0..value.len() {
-            let item = json::get_exact(value, [index]);
+            let item = value[index];
             if may_contain(item, text) { matches += below(`${path}/${index}`, item, text); }
         }
     } else if `${value}`.to_lower().contains(text) {

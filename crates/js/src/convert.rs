@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use agencysh_runtime::LargeInteger;
 use agencysh_runtime::script::Shape;
 use agencysh_runtime::script::sources::Sources;
 use agencysh_runtime::tree::{of_tree, open_tree};
@@ -72,6 +73,10 @@ fn convert(value: Dynamic, part: fn(Dynamic) -> Dynamic) -> Dynamic {
 
     if let Ok(number) = value.as_float() {
         return from_number(number);
+    }
+    // JavaScript has only floats, so arangosh rounds such an integer, too.
+    if let Some(number) = LargeInteger::of(&value) {
+        return from_number(number.to_float());
     }
     value.as_char().map_or(value, |letter| letter.to_string().into())
 }

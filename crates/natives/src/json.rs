@@ -7,7 +7,7 @@ use agencysh_runtime::convert::AsJson;
 use agencysh_runtime::json_path::{path_segments, value_at};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::stop_error;
-use agencysh_runtime::tree::{open_tree, round_large_integer};
+use agencysh_runtime::tree::open_tree;
 use serde::Serialize;
 
 use super::fs;
@@ -112,7 +112,8 @@ pub(super) mod natives {
     ///
     /// `json::parse(text: string) -> any`
     ///
-    /// Integers beyond 9223372036854775807 become floats; null becomes `()`.
+    /// Null becomes `()`, and of repeated keys the last one counts. An integer from 2^63 to 2^64 - 1 is a `LargeInteger`,
+    /// here as in all responses: it can be printed, compared and stored, and `to_float()` rounds it for calculations.
     /// Errors: `json.malformed` (number 37) with line and column, also beyond 200 levels.
     /// arangosh equivalent: `JSON.parse(text)`.
     ///
@@ -240,22 +241,6 @@ pub(super) mod natives {
     /// assert_eq(json::get(#{}, ["x", "y"]), ());
     /// ```
     fn get(value: Dynamic, path: Dynamic) -> Result<Dynamic> {
-        value_at(&value, &path).map(round_large_integer)
-    }
-
-    /// Returns the part of a tree at a path, without rounding a large integer.
-    ///
-    /// `json::get_exact(value: any, path: array | string) -> any`
-    ///
-    /// As `json::get`, but an integer above 9223372036854775807 is a `LargeInteger` and not a float. It can be printed,
-    /// converted to JSON and written to the agency, but not calculated with.
-    /// Errors: as for `json::get`.
-    ///
-    /// ```rhai
-    /// let id = json::get_exact(json::tree(`{"id": 18446744073709551615}`), "id");
-    /// assert_eq(json::stringify([id]), "[18446744073709551615]");
-    /// ```
-    fn get_exact(value: Dynamic, path: Dynamic) -> Result<Dynamic> {
         value_at(&value, &path)
     }
 

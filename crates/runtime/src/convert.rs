@@ -3,10 +3,11 @@
 use std::cell::RefCell;
 
 use serde::ser::Error;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use super::tree::{LargeInteger, of_tree};
+use super::large_integer::LargeInteger;
+use super::tree::{of_tree, to_tree};
 use super::{DataHandle, HandleContent};
 use crate::prelude::*;
 
@@ -29,9 +30,17 @@ pub fn headers_map(headers: Vec<(String, String)>) -> Dynamic {
         .into()
 }
 
-/// Converts JSON to a script value; integers above `i64::MAX` become floats.
+/// Converts JSON to a script value.
 pub fn from_json(value: Value) -> Dynamic {
-    Dynamic::deserialize(value).unwrap_or_default()
+    match value {
+        Value::Array(elements) => elements.into_iter().map(from_json).collect::<Array>().into(),
+        Value::Object(members) => {
+            let members = members.into_iter().map(|(key, value)| (key.into(), from_json(value)));
+            members.collect::<Map>().into()
+        }
+        Value::String(text) => text.into(),
+        scalar => to_tree(&scalar.into()),
+    }
 }
 
 /// Converts a script value to JSON; NaN and infinities become null, blobs arrays of numbers.
@@ -159,13 +168,8 @@ mod tests {
 
     #[test]
     fn json_values_round_trip() {
-        let value = json!({"a": [1, -2.5, null, true], "new": {"op": "set"}, "big": i64::MAX});
+        let value = json!({"a": [1, -2.5, null, true], "new": {"op": "set"}, "big": [i64::MAX, u64::MAX]});
         assert_eq!(to_json(&from_json(value.clone())).unwrap(), value);
-    }
-
-    #[test]
-    fn integers_above_i64_become_floats() {
-        assert!(from_json(json!(u64::MAX)).is_float());
     }
 
     #[test]

@@ -12,7 +12,7 @@ use rhai::{FnNamespace, FuncRegistration, Module, RhaiFunc, Shared, Variant};
 use super::argument::{as_integer, type_id_with_article, type_with_article};
 use super::error::NativeError;
 use super::into_plain;
-use super::tree::open_tree_exactly;
+use super::tree::open_tree;
 use crate::prelude::*;
 
 /// Converts an argument, if given, to `Option<T>`.
@@ -178,7 +178,7 @@ impl Fallback {
 
 /// Converts an argument to a map or an array if it stands for one. The parts of a tree stay trees.
 fn to_argument(value: Dynamic) -> Dynamic {
-    into_plain(open_tree_exactly(value.flatten()))
+    into_plain(open_tree(value.flatten()))
 }
 
 /// Returns whether a parameter of type `expected` accepts `value`.

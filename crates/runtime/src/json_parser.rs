@@ -7,6 +7,7 @@ use agencysh_client::deadline::Deadline;
 use rhai::Identifier;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
+use crate::large_integer::from_unsigned;
 use crate::prelude::*;
 
 /// Arrays and objects between two deadline checks.
@@ -20,7 +21,7 @@ const FIBONACCI_HASH: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// Builds script values from JSON.
 ///
-/// `null` becomes `()`, integers above `i64::MAX` become floats, of duplicate keys the last one counts.
+/// `null` becomes `()`, and of duplicate keys the last one counts.
 pub struct JsonParser<'d> {
     deadline: &'d Deadline,
     /// Maximum nesting of arrays and objects.
@@ -136,8 +137,7 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
     }
 
     fn visit_u64<E>(self, number: u64) -> Result<Dynamic, E> {
-        #[allow(clippy::cast_precision_loss, reason = "scripts have no larger integers")]
-        Ok(i64::try_from(number).map_or_else(|_| (number as f64).into(), Dynamic::from))
+        Ok(from_unsigned(number))
     }
 
     fn visit_f64<E>(self, number: f64) -> Result<Dynamic, E> {

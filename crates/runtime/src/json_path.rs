@@ -1,7 +1,7 @@
 //! Paths of members in JSON values: `a/b/0`, or an array of keys and indexes.
 
 use crate::prelude::*;
-use crate::tree::{of_tree, to_exact};
+use crate::tree::{of_tree, to_tree};
 
 /// Splits a path into keys and indexes.
 pub fn path_segments(path: &Dynamic) -> Result<Vec<ImmutableString>> {
@@ -49,5 +49,5 @@ fn part_at(value: &Dynamic, segments: &[ImmutableString]) -> Option<Dynamic> {
         Some(elements) => elements.get(segment.parse::<usize>().ok()?),
         None => part.get(segment),
     });
-    part.map(to_exact)
+    part.map(to_tree)
 }

@@ -54,6 +54,7 @@ mod engine_error;
 pub mod error;
 mod json_parser;
 pub mod json_path;
+mod large_integer;
 mod limits;
 pub mod link;
 pub mod log;
@@ -85,6 +86,7 @@ pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plai
 pub use engine_error::EngineError;
 pub use error::{ErrorName, MessageAdapter, NativeError, NativeResult, call};
 pub use json_parser::JsonParser;
+pub use large_integer::LargeInteger;
 pub use limits::{Limits, MAX_CALL_DEPTH};
 pub use options::{CallOptions, DeclaredOptions, check_keys};
 pub use permissions::{
@@ -107,6 +109,7 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         bounded_functions::register(&mut module);
         sorting::register(&mut module);
         tree::register(&mut module);
+        large_integer::register(&mut module);
         link::register_functions(&mut module);
         script::operands::register(&mut module);
         module.into()

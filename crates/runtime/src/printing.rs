@@ -7,10 +7,11 @@ use std::sync::Mutex;
 use agencysh_client::deadline::Deadline;
 use agencysh_cluster::Cluster;
 
+use super::LargeInteger;
 use super::cluster::{Instance, Shard};
 use super::error::{format_error, is_error_map};
 use super::link::written_name;
-use super::tree::{LargeInteger, of_tree, top_level};
+use super::tree::{of_tree, top_level};
 use super::{DataHandle, HandleContent};
 use crate::prelude::*;
 

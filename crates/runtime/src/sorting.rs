@@ -11,6 +11,7 @@ use super::argument::as_float;
 use super::bounded_functions::changing;
 use super::tree::expand_trees;
 use super::type_with_article;
+use crate::large_integer::as_integer;
 use crate::prelude::*;
 
 pub(super) fn register(module: &mut Module) {
@@ -112,7 +113,7 @@ struct IncomparableKeys(&'static str, &'static str);
 
 /// Compares two keys, arrays by their first different elements.
 fn compare_keys(a: &Dynamic, b: &Dynamic) -> std::result::Result<Ordering, IncomparableKeys> {
-    if let (Ok(a), Ok(b)) = (a.as_int(), b.as_int()) {
+    if let (Some(a), Some(b)) = (as_integer(a), as_integer(b)) {
         return Ok(a.cmp(&b));
     }
     if let (Ok(a), Ok(b)) = (a.as_immutable_string_ref(), b.as_immutable_string_ref()) {

@@ -10,6 +10,7 @@ use agencysh_agency::{Object, Value, equal};
 use rhai::{EvalAltResult, FuncRegistration, Module, Position, format_map_as_json};
 
 use crate::dispatch::add_function;
+use crate::large_integer::{LargeInteger, from_unsigned};
 use crate::prelude::*;
 use crate::{call, query};
 
@@ -60,31 +61,12 @@ pub fn to_tree(value: &Value) -> Dynamic {
         Value::Null => Dynamic::UNIT,
         Value::Bool(flag) => (*flag).into(),
         Value::Int(number) => (*number).into(),
-        #[allow(clippy::cast_precision_loss, reason = "scripts have no larger integers")]
-        Value::UInt(number) => (*number as f64).into(),
+        Value::UInt(number) => from_unsigned(*number),
         Value::Double(number) => (*number).into(),
         Value::String(text) => (&**text).into(),
         Value::Array(elements) => Dynamic::from(ArrayTree(Arc::clone(elements))),
         Value::Object(members) => Dynamic::from(MapTree(members.clone())),
     }
-}
-
-/// An integer above `i64::MAX`, which scripts can only print and convert to JSON.
-#[derive(Clone, Copy)]
-pub(crate) struct LargeInteger(pub(crate) u64);
-
-/// Like [`to_tree`], but does not round an integer above `i64::MAX` to a float.
-pub(crate) fn to_exact(value: &Value) -> Dynamic {
-    match value {
-        Value::UInt(number) => Dynamic::from(LargeInteger(*number)),
-        other => to_tree(other),
-    }
-}
-
-/// Converts an integer above `i64::MAX` to a float; returns other values as they are.
-pub fn round_large_integer(value: Dynamic) -> Dynamic {
-    let number = value.read_lock::<LargeInteger>().map(|number| number.0);
-    number.map_or(value, |number| to_tree(&Value::UInt(number)))
 }
 
 /// Returns the JSON of a tree, in constant time; `None` for other values.
@@ -120,13 +102,6 @@ pub(crate) fn top_level(value: &Value) -> Dynamic {
 /// Converts a tree to a map or an array of trees; returns other values as they are.
 pub fn open_tree(value: Dynamic) -> Dynamic {
     of_tree(&value).map_or(value, |json| top_level(&json))
-}
-
-/// Like [`open_tree`], but keeps large integers, so that a built-in function can convert them to JSON again.
-pub(crate) fn open_tree_exactly(value: Dynamic) -> Dynamic {
-    let Some(json) = of_tree(&value) else { return value };
-    let Ok(level) = convert_level::<Infallible>(&json, |part| Ok(to_exact(part)));
-    level
 }
 
 /// Converts JSON to maps and arrays. `check` is called for each of these, and can stop the conversion.
@@ -214,11 +189,6 @@ fn reject_change(old: &Dynamic, new: &Dynamic) -> EngineResult<()> {
 
 /// Adds the types and the functions of trees.
 pub(crate) fn register(module: &mut Module) {
-    module.set_custom_type::<LargeInteger>("LargeInteger");
-    for name in ["to_string", "to_debug"] {
-        module.set_native_fn(name, |number: LargeInteger| Ok(number.0.to_string()));
-    }
-
     add_map_functions(module);
     add_array_functions(module);
     for (tree, copy) in [
@@ -254,13 +224,21 @@ fn add_map_functions(module: &mut Module) {
     module.set_native_fn("len", |tree: MapTree| Ok(length(tree.0.len())));
     module.set_native_fn("is_empty", |tree: MapTree| Ok(tree.0.is_empty()));
 
-    module.set_native_fn("to_json", |tree: MapTree| Ok(map_to_json(Dynamic::from(tree))));
-    module.set_native_fn("to_json", |map: Map| Ok(map_to_json(map.into())));
+    module.set_native_fn("to_json", |tree: MapTree| map_to_json(Dynamic::from(tree)));
+    module.set_native_fn("to_json", |map: Map| map_to_json(map.into()));
 }
 
-/// Replaces Rhai's `to_json`, which would write the name of the type for a tree, also inside of a map.
-fn map_to_json(map: Dynamic) -> String {
-    format_map_as_json(&expand_trees(map).cast::<Map>())
+/// Replaces Rhai's `to_json`, which would write the name of the type for a tree or a large integer.
+fn map_to_json(map: Dynamic) -> EngineResult<String> {
+    let mut map = expand_trees(map);
+    let mut has_large_integer = false;
+    map.deep_scan(|part| has_large_integer |= part.is::<LargeInteger>());
+
+    if has_large_integer {
+        let json = to_json(&map).map_err(|error| error.into_engine_error(Position::NONE))?;
+        return Ok(json.to_string());
+    }
+    Ok(format_map_as_json(&map.cast::<Map>()))
 }
 
 fn add_array_functions(module: &mut Module) {

@@ -1,6 +1,6 @@
 //! Conversion to Python objects.
 
-use agencysh::natives::{DataHandle, of_tree, to_plain};
+use agencysh::natives::{DataHandle, LargeInteger, of_tree, to_plain};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString};
@@ -49,6 +49,9 @@ pub(crate) fn from_dynamic<'py>(py: Python<'py>, value: &Dynamic) -> PyResult<Bo
 fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bound<'py, PyAny>> {
     if let Ok(number) = value.as_int() {
         return Ok(PyInt::new(py, number).into_any());
+    }
+    if let Some(number) = LargeInteger::of(value) {
+        return Ok(PyInt::new(py, number.0).into_any());
     }
     if value.is_unit() {
         return Ok(py.None().into_bound(py));

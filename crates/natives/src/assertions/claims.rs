@@ -5,7 +5,6 @@ use std::cmp::Ordering;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::operands::{Comparison, Operands};
-use agencysh_runtime::tree::round_large_integer;
 use agencysh_runtime::{into_plain, nearest, to_plain};
 use rhai::EvalAltResult;
 
@@ -46,7 +45,7 @@ pub(super) fn about(actual: &Dynamic, holds: bool, problem: &str) -> Option<Fail
 
 /// Applies one of Rhai's comparison operators.
 fn apply(ctx: &Call, left: &Dynamic, operator: &str, right: &Dynamic) -> EngineResult<bool> {
-    let [mut left, mut right] = [left, right].map(|value| round_large_integer(to_plain(value)));
+    let [mut left, mut right] = [left, right].map(to_plain);
 
     // Rhai's tolerance for floats makes all comparisons with an infinity false, and NaN equal to 0
     if let (Some(left), Some(right)) = (as_number(&left), as_number(&right))

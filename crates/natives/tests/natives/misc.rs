@@ -113,7 +113,7 @@ fn z2_arguments_keep_their_dashes() {
 }
 
 #[test]
-fn v1_integers_are_exact_and_larger_ones_become_floats() {
+fn v1_integers_of_64_bits_are_exact() {
     let engine = TestEngine::new();
     for number in ["-9223372036854775808", "9223372036854775807", "9007199254740993"] {
         assert_eq!(
@@ -121,7 +121,23 @@ fn v1_integers_are_exact_and_larger_ones_become_floats() {
             number
         );
     }
-    engine.assert_true(r#"type_of(json::parse("18446744073709551615")) == "f64""#);
+
+    for parse in [
+        "json::parse(text)",
+        "json::tree(text)",
+        "vpack::decode(vpack::encode(json::parse(text)))",
+    ] {
+        for claim in [
+            "json::stringify(n) == text && n.to_json() == text",
+            "`${n.b}` == `18446744073709551615`",
+            "n.a < n.b && n.a != n.b && n.a == n.a && n.a > 0 && 1.5 < n.a && n.a.to_float() > 1.8e19",
+            "json::query(n, `.[] | select(. > 18446744073709551614)`) == [n.b]",
+            "[n.b, 1, n.a].order_by(|a, b| if a < b { -1 } else { 1 }) == [1, n.a, n.b]",
+        ] {
+            let text = r#"{"a":18446744073709551614,"b":18446744073709551615}"#;
+            engine.assert_true(&format!("let text = `{text}`; let n = {parse}; {claim}"));
+        }
+    }
 }
 
 #[test]

@@ -112,6 +112,9 @@ impl jaq_core::ValT for JqValue {
         if let Ok(number) = text.parse() {
             return Ok(Self::Integer(number));
         }
+        if let Ok(number) = text.parse() {
+            return Ok(Self::LargeInteger(number));
+        }
         text.parse()
             .map(Self::Float)
             .map_err(|_| Error::str(format!("{text} is not a number")))
@@ -143,9 +146,11 @@ impl jaq_core::ValT for JqValue {
 
     fn index(self, index: &Self) -> Value {
         let part = match (&self, index) {
-            (Self::Null, Self::Null | Self::Integer(_) | Self::Float(_) | Self::Text(_)) => None,
+            (Self::Null, Self::Null | Self::Integer(_) | Self::LargeInteger(_) | Self::Float(_) | Self::Text(_)) => {
+                None
+            }
             (Self::Object(..), Self::Text(key)) => self.member(key),
-            (Self::Array(..), Self::Integer(_) | Self::Float(_)) => {
+            (Self::Array(..), Self::Integer(_) | Self::LargeInteger(_) | Self::Float(_)) => {
                 let index = index.as_index(self.len().unwrap_or_default());
                 index.and_then(|index| self.element(index))
             }
@@ -193,7 +198,7 @@ impl jaq_core::ValT for JqValue {
         // null becomes an object or an array, depending on the index
         let container = match (self, index) {
             (Self::Null, Self::Text(_)) => Self::object(Object::new(), 0),
-            (Self::Null, Self::Integer(_) | Self::Float(_)) => Self::array(Vec::new(), 0),
+            (Self::Null, Self::Integer(_) | Self::LargeInteger(_) | Self::Float(_)) => Self::array(Vec::new(), 0),
             (container, _) => container,
         };
         let depth = container.depth().saturating_sub(1);
@@ -209,7 +214,7 @@ impl jaq_core::ValT for JqValue {
                 };
                 Ok(Self::object(members, depth))
             }
-            (Self::Array(items, _), Self::Integer(_) | Self::Float(_)) => {
+            (Self::Array(items, _), Self::Integer(_) | Self::LargeInteger(_) | Self::Float(_)) => {
                 let mut items = Arc::unwrap_or_clone(items);
                 let length = items.len();
                 let position = index.as_index(length).filter(|at| *at < length + MAX_GAP);

@@ -179,7 +179,7 @@ impl Neg for JqValue {
     fn neg(self) -> Value {
         match self {
             // a multiplication makes a float of `i64::MIN`, which has no opposite
-            Self::Integer(_) | Self::Float(_) => self * Self::Integer(-1),
+            Self::Integer(_) | Self::LargeInteger(_) | Self::Float(_) => self * Self::Integer(-1),
             other => Err(Error::typ(other, "number")),
         }
     }

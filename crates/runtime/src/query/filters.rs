@@ -136,7 +136,7 @@ fn length(value: JqValue) -> Value {
         JqValue::Null => Ok(0_usize.into()),
         JqValue::Text(text) => Ok(text.chars().count().into()),
         JqValue::Integer(number) if *number < 0 => -value,
-        JqValue::Integer(_) => Ok(value),
+        JqValue::Integer(_) | JqValue::LargeInteger(_) => Ok(value),
         JqValue::Float(number) => Ok(number.abs().into()),
         JqValue::Bool(_) => Err(Error::str(format!("{value} has no length"))),
         _ => Ok(value.len().unwrap_or_default().into()),
@@ -146,7 +146,7 @@ fn length(value: JqValue) -> Value {
 fn has(value: JqValue, key: &JqValue) -> Value {
     match (&value, key) {
         (JqValue::Object(..), JqValue::Text(key)) => Ok(value.member(key).is_some().into()),
-        (JqValue::Array(..), JqValue::Integer(_) | JqValue::Float(_)) => {
+        (JqValue::Array(..), JqValue::Integer(_) | JqValue::LargeInteger(_) | JqValue::Float(_)) => {
             let length = value.len().unwrap_or_default();
             Ok(key.as_index(length).is_some_and(|index| index < length).into())
         }

@@ -23,6 +23,8 @@ pub(super) enum JqValue {
     Null,
     Bool(bool),
     Integer(i64),
+    /// Above `i64::MAX`. As in jq, it is exact until a program calculates with it.
+    LargeInteger(u64),
     Float(f64),
     Text(ImmutableString),
     Array(Arc<Vec<Json>>, usize),
@@ -62,8 +64,7 @@ impl JqValue {
             Json::Null => Self::Null,
             Json::Bool(flag) => Self::Bool(flag),
             Json::Int(number) => Self::Integer(number),
-            #[allow(clippy::cast_precision_loss, reason = "scripts have no larger integers")]
-            Json::UInt(number) => Self::Float(number as f64),
+            Json::UInt(number) => Self::LargeInteger(number),
             Json::Double(number) => Self::Float(number),
             Json::String(text) => Self::Text((&*text).into()),
             Json::Array(items) => Self::Array(items, depth),
@@ -104,6 +105,7 @@ impl JqValue {
     pub(super) fn as_float(&self) -> Option<f64> {
         match self {
             Self::Integer(number) => Some(*number as f64),
+            Self::LargeInteger(number) => Some(*number as f64),
             Self::Float(number) => Some(*number),
             _ => None,
         }
@@ -155,7 +157,7 @@ impl JqValue {
             Self::Null => 0,
             Self::Bool(false) => 1,
             Self::Bool(true) => 2,
-            Self::Integer(_) | Self::Float(_) => 3,
+            Self::Integer(_) | Self::LargeInteger(_) | Self::Float(_) => 3,
             Self::Text(_) => 4,
             Self::Array(..) => 5,
             Self::Object(..) => 6,
@@ -171,6 +173,7 @@ impl JqValue {
             Self::Null => Json::Null,
             Self::Bool(flag) => Json::Bool(flag),
             Self::Integer(number) => Json::Int(number),
+            Self::LargeInteger(number) => Json::UInt(number),
             Self::Float(number) => Json::Double(number),
             Self::Text(text) => Json::String(text.as_str().into()),
             Self::Array(items, _) => Json::Array(items),
@@ -223,8 +226,9 @@ fn compare_floats(a: f64, b: f64) -> Ordering {
     clippy::cast_possible_truncation,
     reason = "equal floats are exact"
 )]
-fn compare_with_float(a: i64, b: f64) -> Ordering {
-    compare_floats(a as f64, b).then_with(|| i128::from(a).cmp(&(b as i128)))
+fn compare_with_float(a: impl Into<i128>, b: f64) -> Ordering {
+    let a = a.into();
+    compare_floats(a as f64, b).then_with(|| a.cmp(&(b as i128)))
 }
 
 impl Ord for JqValue {
@@ -234,6 +238,10 @@ impl Ord for JqValue {
             (Self::Float(a), Self::Float(b)) => compare_floats(*a, *b),
             (Self::Integer(a), Self::Float(b)) => compare_with_float(*a, *b),
             (Self::Float(a), Self::Integer(b)) => compare_with_float(*b, *a).reverse(),
+            (Self::LargeInteger(a), Self::LargeInteger(b)) => a.cmp(b),
+            (Self::LargeInteger(_), Self::Integer(_)) => Ordering::Greater,
+            (Self::LargeInteger(a), Self::Float(b)) => compare_with_float(*a, *b),
+            (Self::Integer(_) | Self::Float(_), Self::LargeInteger(_)) => other.cmp(self).reverse(),
             (Self::Text(a), Self::Text(b)) => a.as_str().cmp(b.as_str()),
             (Self::Array(..), Self::Array(..)) => {
                 let values = |list: &Self| list.clone().parts().map(|(_, value)| value);
@@ -282,6 +290,7 @@ impl Serialize for JqValue {
             Self::Null => serializer.serialize_unit(),
             Self::Bool(flag) => serializer.serialize_bool(*flag),
             Self::Integer(number) => serializer.serialize_i64(*number),
+            Self::LargeInteger(number) => serializer.serialize_u64(*number),
             Self::Float(number) => serializer.serialize_f64(*number),
             Self::Text(text) => serializer.serialize_str(text),
             Self::Array(..) => serializer.collect_seq(self.clone().parts().map(|(_, value)| value)),
