@@ -8,10 +8,11 @@ use std::io::{self, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use agencysh_os::atomic_file::{DEFAULT_MODE, StagedFile, sync_parent};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::Value;
-use tempfile::{NamedTempFile, TempDir};
+use tempfile::TempDir;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipArchive, ZipWriter};
 
@@ -79,18 +80,22 @@ impl DumpWriter {
     /// # Errors
     /// `AlreadyExists` for an existing [`DumpDestination::Exactly`].
     pub(super) fn finish(self, parts: Vec<NamedPart>, destination: &DumpDestination) -> io::Result<PathBuf> {
-        let mut file = temporary(0o666).tempfile_in(&self.folder)?;
+        let mut file = StagedFile::new_in(&self.folder, DEFAULT_MODE)?;
         match self.format {
-            DumpFormat::Gzip => write_gzip(parts, file.as_file_mut())?,
-            DumpFormat::Zip | DumpFormat::Folder => write_zip(parts, file.as_file_mut())?,
+            DumpFormat::Gzip => write_gzip(parts, file.file())?,
+            DumpFormat::Zip | DumpFormat::Folder => write_zip(parts, file.file())?,
         }
 
         if self.format != DumpFormat::Folder {
-            return persist_file(file, destination, self.format);
+            return file.commit_new(candidates(destination, self.format));
         }
 
-        let folder = temporary(0o777).tempdir_in(&self.folder)?;
-        ZipArchive::new(file.as_file_mut())?.extract(folder.path())?;
+        let folder = tempfile::Builder::new()
+            .prefix(".agencydump-")
+            // the umask applies, as for any new folder
+            .permissions(Permissions::from_mode(0o777))
+            .tempdir_in(&self.folder)?;
+        ZipArchive::new(file.file())?.extract(folder.path())?;
         persist_folder(folder, destination)
     }
 }
@@ -100,13 +105,6 @@ pub(super) fn finish_part(part: PartWriter) -> io::Result<File> {
     let mut file = part.finish()?.into_inner().map_err(io::IntoInnerError::into_error)?;
     file.seek(SeekFrom::Start(0))?;
     Ok(file)
-}
-
-fn temporary(mode: u32) -> tempfile::Builder<'static, 'static> {
-    let mut builder = tempfile::Builder::new();
-    // the umask applies, as for any new file
-    builder.prefix(".agencydump-").permissions(Permissions::from_mode(mode));
-    builder
 }
 
 fn buffered<W: Write>(file: W) -> BufWriter<W> {
@@ -147,17 +145,6 @@ fn write_gzip(parts: Vec<NamedPart>, file: &mut File) -> io::Result<()> {
     encoder.finish()?.flush()
 }
 
-fn persist_file(mut file: NamedTempFile, destination: &DumpDestination, format: DumpFormat) -> io::Result<PathBuf> {
-    for target in candidates(destination, format) {
-        match file.persist_noclobber(&target) {
-            Ok(_) => return Ok(target),
-            Err(error) if error.error.kind() == ErrorKind::AlreadyExists => file = error.file,
-            Err(error) => return Err(error.error),
-        }
-    }
-    Err(ErrorKind::AlreadyExists.into())
-}
-
 fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<PathBuf> {
     for target in candidates(destination, DumpFormat::Folder) {
         if target.symlink_metadata().is_ok() {
@@ -169,7 +156,7 @@ fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<
             Ok(()) => {
                 // not deleted on drop
                 let _ = folder.keep();
-                return Ok(target);
+                return sync_parent(&target).map(|()| target);
             }
             Err(error) if target.symlink_metadata().is_err() => return Err(error),
             // someone else has taken the name meanwhile

@@ -18,7 +18,6 @@
 use tokio::runtime::{Builder, Runtime};
 
 pub mod agent;
-pub mod atomic_file;
 mod coordinator;
 mod dbserver;
 pub mod directory_lock;

@@ -1,7 +1,8 @@
-//! Threads, processes and memory: what agencysh needs from the operating system beyond `std`.
+//! Files, threads, processes and memory: what agencysh needs from the operating system beyond `std`.
 //!
 //! The modules are independent of each other, except that those about processes read [`proc_stat`].
 
+pub mod atomic_file;
 mod causes;
 pub mod detached;
 pub mod foreign_process;

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
+use agencysh_os::atomic_file;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
@@ -80,7 +81,7 @@ pub(super) fn read_output(path: &Path) -> String {
 /// Creates a file and its folder.
 pub(super) fn create_output(path: &Path) -> Result<File, AnalysisError> {
     let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-    let file = folder.and_then(|()| File::create(path));
+    let file = folder.and_then(|()| atomic_file::open_output(path));
     file.map_err(|error| AnalysisError::Output {
         path: path.to_owned(),
         error,

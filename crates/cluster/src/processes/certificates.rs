@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use agencysh_emulator::atomic_file;
+use agencysh_os::atomic_file;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };

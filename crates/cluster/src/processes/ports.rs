@@ -4,6 +4,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use agencysh_emulator::port_reservation::{PortReservation, loopback};
+use agencysh_os::atomic_file;
 
 use super::options::server_name;
 use super::{ClusterOptions, ProcessClusterError, Result, Role, file_error};
@@ -45,7 +46,7 @@ pub(super) fn fixed_agent_ports(options: &ClusterOptions) -> Result<Option<Vec<u
 pub(super) fn save(data: &Path, ports: &[u16]) -> Result<()> {
     let path = ports_file(data);
     let text = serde_json::to_vec(ports).map_err(io::Error::from);
-    text.and_then(|text| std::fs::write(&path, text))
+    text.and_then(|text| atomic_file::write(&path, &text, 0o644))
         .map_err(file_error(&path))
 }
 

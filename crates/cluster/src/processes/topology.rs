@@ -4,7 +4,8 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use agencysh_emulator::{MemberRole, atomic_file};
+use agencysh_emulator::MemberRole;
+use agencysh_os::atomic_file;
 use serde_json::{Value, json};
 
 use super::{ProcessClusterError, Result, Role, file_error};

@@ -10,6 +10,7 @@ use agencysh_agency::Value;
 use agencysh_model::paths::{self, CURRENT_VERSION, PLAN_VERSION, reboot_id};
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{ServerId, Transaction, Tree};
+use agencysh_os::atomic_file;
 use agencysh_os::proc_stat::physical_memory;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
@@ -18,8 +19,8 @@ use super::{MemberConfig, MemberError, MemberRole, Result};
 use crate::agent::Storage;
 use crate::agent::raft::disk;
 use crate::directory_lock::{DirectoryLock, LOCK_FILE};
+use crate::environment;
 use crate::web::server_info::version_number;
-use crate::{atomic_file, environment};
 
 /// Entry of a member in `Current/ServersRegistered`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -5,6 +5,7 @@ use std::io;
 use std::net::TcpListener as StdListener;
 use std::path::{Path, PathBuf};
 
+use agencysh_os::atomic_file;
 use tokio::sync::watch;
 
 use super::{ServerProcessError, termination_signal, tokio_listener};
@@ -12,7 +13,7 @@ use crate::agent::{
     self, AgentConfig, AgentGuard, PoolMembers, PoolState, Storage, agent_id_or_create, announce_endpoint, discover,
     new_agent_id,
 };
-use crate::{WORKER_THREADS, atomic_file, environment, runtime, supervision};
+use crate::{WORKER_THREADS, environment, runtime, supervision};
 
 /// An agent that finds the other agents, serves clients and ends with a signal.
 #[derive(Debug)]

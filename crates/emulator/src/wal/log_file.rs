@@ -6,9 +6,10 @@ use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
+use agencysh_os::atomic_file;
+
 use super::frame::{self, FrameRead, ZEROS, align};
 use super::{DataDirectoryError, FileFormat, Frame, Result, io_error, read_u64};
-use crate::atomic_file;
 
 /// Bytes before the first frame: a file header with the [`FileSize`].
 const FILE_HEADER_BYTES: usize = 24;

@@ -6,10 +6,11 @@ use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
 use agencysh_client::{Deadline, Stop};
+use agencysh_os::atomic_file::parent_folder;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::temp_directory;
 
-use super::files::{open_non_blocking, parent_directory, run_until_deadline};
+use super::files::{open_non_blocking, run_until_deadline};
 use super::metadata::entry_names;
 use super::{CHUNK_BYTES, entry, fs_error, io_error, not_a_directory, not_a_file, paths, resolve, resolve_no_follow};
 
@@ -83,7 +84,7 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     }
 
     // a copy into itself would never end
-    let real = parent_directory(to).canonicalize().ok().zip(from.canonicalize().ok());
+    let real = parent_folder(to).canonicalize().ok().zip(from.canonicalize().ok());
     if real.is_some_and(|(parent, from)| parent.starts_with(from)) {
         return Err(target_exists("copying to", to, "lies inside the directory to copy"));
     }
@@ -200,7 +201,7 @@ pub(crate) mod natives {
         // an existing file at `to` stays until the copy is complete
         #[expect(clippy::disallowed_methods, reason = "the directory lies beside a permitted file")]
         let staging = tempfile::Builder::new()
-            .tempdir_in(parent_directory(to))
+            .tempdir_in(parent_folder(to))
             .map_err(io_error("moving to", to))?;
         let copy = entry(run, staging.path(), "moved")?;
         super::copy_dir(from, &copy, run)?;

@@ -1,18 +1,18 @@
 //! Files that are read and written until the deadline, and files that appear complete or not at all.
 
-use std::fs::{self, File, OpenOptions, Permissions};
+use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::os::fd::AsFd;
-use std::os::unix::fs::{FileTypeExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{FileTypeExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use agencysh_client::Deadline;
 use agencysh_os::POLL_INTERVAL;
+use agencysh_os::atomic_file::{self, parent_folder};
 use agencysh_os::detached::run_detached;
 use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
-use tempfile::NamedTempFile;
 
 use super::{CHUNK_BYTES, fs_error, io_error, is_stop};
 use crate::poll_files;
@@ -147,9 +147,9 @@ pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], deadline: &Dea
     Ok(())
 }
 
-/// A temporary file next to its target, which it replaces once it is complete. Removed when dropped before.
+/// An [`atomic_file::StagedFile`] for a target that the run may write.
 pub(crate) struct StagedFile {
-    file: NamedTempFile,
+    file: atomic_file::StagedFile,
     target: PathBuf,
 }
 
@@ -158,30 +158,18 @@ impl StagedFile {
     #[expect(clippy::disallowed_methods, reason = "the file lies beside a permitted one")]
     pub(crate) fn create_for(target: &PermittedPath) -> io::Result<Self> {
         let target = target.canonicalize().unwrap_or_else(|_| target.to_path_buf());
-        let existing = fs::metadata(&target).ok();
-        if existing.as_ref().is_some_and(|metadata| !metadata.is_file()) {
-            // a device, for example, must not be replaced
-            return Err(io::Error::new(ErrorKind::InvalidInput, "not a regular file"));
-        }
-
-        let file = tempfile::Builder::new()
-            // before the umask, as for any new file
-            .permissions(Permissions::from_mode(0o666))
-            .tempfile_in(parent_directory(&target))?;
-        if let Some(metadata) = existing {
-            file.as_file().set_permissions(metadata.permissions())?;
-        }
+        let file = atomic_file::StagedFile::beside(&target)?;
         Ok(Self { file, target })
     }
 
     /// The file to write to.
     pub(crate) fn file(&mut self) -> &mut File {
-        self.file.as_file_mut()
+        self.file.file()
     }
 
-    /// Moves the file to its target and replaces what exists there.
-    pub(super) fn persist(self) -> io::Result<()> {
-        self.file.persist(&self.target).map(drop).map_err(|error| error.error)
+    /// Like [`Self::persist_unless_exists`], with the error of the system.
+    pub(super) fn persist(self, overwrite: bool) -> io::Result<()> {
+        self.file.rename(&self.target, overwrite)
     }
 
     /// Moves the file to its target, which must not exist unless `overwrite` is set.
@@ -190,16 +178,7 @@ impl StagedFile {
     /// `fs.exists`, `fs.cannot_write`
     pub(crate) fn persist_unless_exists(self, overwrite: bool, action: &str) -> Result<()> {
         let target = self.target.clone();
-        let persisted = if overwrite {
-            self.persist()
-        } else {
-            self.file
-                .persist_noclobber(&target)
-                .map(drop)
-                .map_err(|error| error.error)
-        };
-
-        persisted.map_err(|error| match error.kind() {
+        self.persist(overwrite).map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists | ErrorKind::IsADirectory => exists(action, &target),
             _ => cannot_write(action, &target)(error),
         })
@@ -207,7 +186,7 @@ impl StagedFile {
 
     #[expect(clippy::disallowed_methods, reason = "the directory of a permitted file")]
     pub(super) fn open_directory(&self) -> io::Result<File> {
-        File::open(parent_directory(&self.target))
+        File::open(parent_folder(&self.target))
     }
 }
 
@@ -226,11 +205,4 @@ pub(crate) fn cannot_write(action: &str, path: &Path) -> impl Fn(io::Error) -> N
             fs_error("cannot_write", ErrorCode::CannotWriteFile, action, path, &message)
         }
     }
-}
-
-/// The directory of a path; the working directory for a bare name.
-pub(super) fn parent_directory(path: &Path) -> &Path {
-    path.parent()
-        .filter(|parent| !parent.as_os_str().is_empty())
-        .unwrap_or(Path::new("."))
 }

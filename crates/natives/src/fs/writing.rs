@@ -6,9 +6,10 @@ use std::io::{self, Write};
 use agencysh_client::Deadline;
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
+use nix::errno::Errno;
 
 use super::files::{StagedFile, is_named_pipe, run_until_deadline, write_to_pipe};
-use super::{CHUNK_BYTES, io_error, resolve};
+use super::{CHUNK_BYTES, io_error, resolve, resolve_no_follow};
 
 /// Resolves a path, which must not be empty.
 fn resolve_non_empty(run: &Run, path: &str) -> Result<PermittedPath> {
@@ -23,13 +24,19 @@ fn resolve_non_empty(run: &Run, path: &str) -> Result<PermittedPath> {
 }
 
 /// Writes a temporary file and renames it, so that no reader sees a part of the content.
-fn write_staged(path: &PermittedPath, content: &[u8], sync: bool, deadline: &Deadline) -> io::Result<()> {
+fn write_staged(
+    path: &PermittedPath,
+    content: &[u8],
+    sync: bool,
+    overwrite: bool,
+    deadline: &Deadline,
+) -> io::Result<()> {
     let mut staged = StagedFile::create_for(path)?;
     write_to(staged.file(), content, sync, deadline)?;
 
     // the rename is on disk only once its directory has been synced
     let directory = if sync { Some(staged.open_directory()?) } else { None };
-    staged.persist()?;
+    staged.persist(overwrite)?;
     directory.map_or(Ok(()), |directory| sync_to_disk(directory, deadline))
 }
 
@@ -56,9 +63,10 @@ pub(crate) mod natives {
     /// `fs::write(path: string, content: string | blob, options?: map) -> ()`
     ///
     /// Options: `sync` (false) waits until the data is on disk; `atomic` (false) replaces the file in one step, so that
-    /// no reader sees a partial one. Symbolic links are followed.
-    /// Errors: `fs.failed` (2); `fs.not_found` (14) when the directory is missing; `argument.type` (TypeError) for an
-    /// empty path; `deadline.script` (36) while a pipe has no reader; `permission.files` (11).
+    /// no reader sees a partial one; `overwrite` (true; false creates the file in one step, unless the path exists,
+    /// even as a broken link). Otherwise symbolic links are followed.
+    /// Errors: `fs.failed` (2); `fs.not_found` (14) when the directory is missing; `fs.exists` (27); `argument.type`
+    /// (TypeError) for an empty path; `deadline.script` (36) while a pipe has no reader; `permission.files` (11).
     /// arangosh equivalent: `SYS_WRITE`, `fs.write(path, content, flush)`.
     ///
     /// ```rhai
@@ -67,10 +75,15 @@ pub(crate) mod natives {
     /// fs::write(path, "new", #{ atomic: true, "sync": true });
     /// assert_eq(fs::read(path), "new");
     /// ```
-    #[options("sync", "atomic")]
+    #[options("sync", "atomic", "overwrite")]
     fn write(run: &Run, path: &str, content: Dynamic, options: CallOptions) -> Result<()> {
         let sync = options.bool("sync", false)?;
         let atomic = options.bool("atomic", false)?;
+        let overwrite = options.bool("overwrite", true)?;
+        if !overwrite && resolve_no_follow(run, path)?.symlink_metadata().is_ok() {
+            return Err(io_error("writing", path.as_ref())(Errno::EEXIST.into()));
+        }
+
         let path = &resolve_non_empty(run, path)?;
         let content = &bytes(&content, "content")?;
         let deadline = &run.deadline;
@@ -79,8 +92,8 @@ pub(crate) mod natives {
             return write_to_pipe(path, content, deadline);
         }
 
-        let written = if atomic {
-            write_staged(path, content, sync, deadline)
+        let written = if atomic || !overwrite {
+            write_staged(path, content, sync, overwrite, deadline)
         } else {
             let file = path.open(OpenOptions::new().write(true).create(true).truncate(true));
             file.and_then(|file| write_to(&file, content, sync, deadline))

@@ -4,10 +4,10 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use agencysh_os::atomic_file;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::atomic_file;
 use crate::wal::{DataDirectoryError, Result, io_error};
 
 /// Advice to the operator for any damaged file of an agent.
