@@ -90,9 +90,7 @@ fn send(agency, transactions, options) {
     }
 
     if options.dry_run { return show(agency.preview(transactions)); }
-    if options.undo != () && fs::exists(options.undo) {
-        throw errors::of_kind("usage.undo", `'${options.undo}' exists already`, #{ path: options.undo });
-    }
+    if options.undo != () && fs::exists(options.undo) { throw undo_file_exists(options.undo); }
 
     let result = ();
     for attempt in 0..MAX_ATTEMPTS {
@@ -142,10 +140,24 @@ private fn check_losses(lost) {
     throw errors::of_kind("usage.force", message, #{});
 }
 
+private fn undo_file_exists(file) {
+    errors::of_kind("usage.undo", `'${file}' exists already`, #{ path: file })
+}
+
+/// Never replaces a file: another run may have created it meanwhile, as the only way back from its change.
+private fn create_undo_file(file, undo) {
+    try {
+        fs::write(file, json::stringify([undo], 2) + "\n", #{ overwrite: false, "sync": true });
+    } catch (error) {
+        if error.kind == "fs.exists" { throw undo_file_exists(file); }
+        throw error;
+    }
+}
+
 /// Saves the undo file first, so that it also exists if the outcome is unknown.
 private fn write(agency, transactions, undo, file) {
     let has_file = file != () && undo != ();
-    if has_file { fs::write(file, json::stringify([undo], 2) + "\n"); }
+    if has_file { create_undo_file(file, undo); }
 
     let result = agency.write(transactions);
     if has_file && result.results.all(|index| index == 0) { fs::remove_file(file); }

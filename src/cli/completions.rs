@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use agencysh_os::atomic_file;
 use clap_complete::{Shell, generate};
 use rhai::Engine;
 
@@ -42,7 +43,7 @@ fn write_files(folder: &Path) -> std::io::Result<usize> {
 
     let mut count = 0;
     for (name, text) in engine.definitions().iter_files() {
-        std::fs::write(folder.join(name), with_script_types(&text))?;
+        atomic_file::replace(&folder.join(name), with_script_types(&text))?;
         count += 1;
     }
     Ok(count)

@@ -3,7 +3,9 @@
 use std::io::{self, IsTerminal, stdin};
 use std::path::{Path, PathBuf};
 
+use agencysh_os::atomic_file;
 use agencysh_runtime::script::read_script_bytes;
+use agencysh_runtime::script::translation::is_javascript;
 use clap::Args;
 use similar::TextDiff;
 
@@ -44,7 +46,16 @@ pub(super) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
     for path in paths {
         match scripts_below(path) {
             _ if path == Path::new(STDIN) => files.push(path.clone()),
-            Ok(scripts) => files.extend(scripts),
+            Ok(scripts) => {
+                for script in scripts {
+                    // A link in somebody else's tree may lead to any file of the user.
+                    if script != *path && script.is_symlink() {
+                        output::note(&format!("note: skipped the symbolic link '{}'", script.display()));
+                    } else {
+                        files.push(script);
+                    }
+                }
+            }
             Err(error) => {
                 let message = format!("cannot read '{}': {error}", path.display());
                 code = options.fail(&message, ExitCode::FAILED);
@@ -69,6 +80,8 @@ enum FmtError {
     Read(String, io::Error),
     #[error("{NO_INPUT}")]
     NoInput,
+    #[error("'{0}' is not a Rhai script (*.rhai), so it is left as it is; `agencysh port` translates JavaScript")]
+    NotRhai(String),
     #[error("{0}: {1}")]
     Syntax(String, agencysh_syntax::FormatError),
     #[error("cannot write '{0}': {1}")]
@@ -99,6 +112,12 @@ fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(
         return Err(FmtError::NoInput);
     }
 
+    // The user has named this file, so a link is followed.
+    let target = file.canonicalize().unwrap_or_else(|_| file.to_owned());
+    if !is_stdin && target.is_file() && !is_rhai(&target, &text) {
+        return Err(FmtError::NotRhai(name.to_string()));
+    }
+
     let formatted = agencysh_syntax::format(&text).map_err(|error| FmtError::Syntax(name.to_string(), error))?;
     if is_stdin && !is_check {
         output::write(&formatted);
@@ -108,7 +127,7 @@ fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(
         return Ok(());
     }
     if !is_check {
-        let written = std::fs::write(file, &formatted);
+        let written = atomic_file::replace(&target, &formatted);
         return written.map_err(|error| FmtError::Write(name.to_string(), error));
     }
 
@@ -116,6 +135,13 @@ fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(
         print_diff(&name, &text, &formatted, options.colors_stdout());
     }
     Err(FmtError::NotFormatted(name.to_string()))
+}
+
+/// Decides by the name or the shebang line: the formatter reads only tokens, and would accept most other languages.
+fn is_rhai(file: &Path, text: &str) -> bool {
+    let first_line = text.lines().next().unwrap_or_default();
+    let has_shebang = first_line.starts_with("#!") && first_line.contains("agencysh");
+    file.extension().is_some_and(|extension| extension == "rhai") || (has_shebang && !is_javascript(file))
 }
 
 /// Prints a unified diff, which `patch -p0` applies.

@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_os::atomic_file;
 use agencysh_ui::{Feed, Model, Server, standalone_page};
 use clap::Args;
 
@@ -64,7 +65,7 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     let (source, model, code) = opened.map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
 
     if let Some(target) = &args.html {
-        let written = standalone_page(&model).and_then(|page| std::fs::write(target, page));
+        let written = standalone_page(&model).and_then(|page| atomic_file::write_output(target, page));
         written.map_err(|error| (format!("'{}': {error}", target.display()), ExitCode::FAILED))?;
         output::write(&format!("{}\n", target.display()));
         return Ok(code);

@@ -80,3 +80,21 @@ fn a_check_of_nothing_does_not_pass() {
         "{result:?}"
     );
 }
+
+#[test]
+fn other_languages_and_links_that_nobody_has_named_are_left_alone() {
+    let folder = Folder::new();
+    let [script, javascript] = ["a.rhai", "tree/b.js"].map(|name| folder.file(name, "f( 1 )"));
+    let link = folder.path().join("tree/link.rhai");
+    std::os::unix::fs::symlink(&script, &link).unwrap();
+    let fmt = |path| output_of(program().current_dir(folder.path()).args(["fmt", path]));
+    let read = |path| std::fs::read_to_string(path).unwrap();
+
+    assert_contains(&fmt("tree").stderr, "skipped the symbolic link");
+    assert_contains(&fmt("tree/b.js").stderr, "is not a Rhai script");
+    assert_eq!([read(&script), read(&javascript)], ["f( 1 )"; 2]);
+
+    assert_eq!(fmt("tree/link.rhai").code, Some(0));
+    assert_eq!(read(&script), "f(1)\n");
+    assert!(link.is_symlink());
+}

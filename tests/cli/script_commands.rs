@@ -308,6 +308,18 @@ fn large_integers_stay_exact() {
 }
 
 #[test]
+fn an_undo_file_is_not_written_through_a_broken_link() {
+    let folder = Folder::new();
+    let [undo, elsewhere] = ["undo", "elsewhere"].map(|name| folder.path().join(name));
+    std::os::unix::fs::symlink(&elsewhere, &undo).unwrap();
+
+    let result = Servers::start(1, 0, 0).run(&["set", "T/n", "1", "--undo", undo.to_str().unwrap()]);
+
+    assert_output(&result, 2, "", "exists already");
+    assert!(!elsewhere.exists());
+}
+
+#[test]
 fn a_version_that_was_changed_alone_is_restored() {
     let servers = Servers::start(1, 0, 0);
     let folder = Folder::new();

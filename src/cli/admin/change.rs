@@ -1,7 +1,5 @@
 //! The one way to change a cluster: read once, decide, show, ask, write the undo file, send one transaction.
 
-use std::fs::File;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -9,6 +7,7 @@ use agencysh_doctor::repair::Decision;
 use agencysh_doctor::words::shown;
 use agencysh_doctor::{Change, Edit, Step};
 use agencysh_model::{Snapshot, Transaction, paths};
+use agencysh_os::atomic_file;
 use clap::Args;
 use serde_json::json;
 
@@ -243,7 +242,8 @@ impl Session<'_> {
     ) -> NativeResult<ChangeOutcome> {
         // The file is written first, so that it exists whatever happens to this process.
         if let Some((undo, path)) = undo {
-            write_undo_file(path, undo).map_err(|error| {
+            let text = format!("{:#}\n", json!([undo.to_value()]));
+            atomic_file::create(path, text).map_err(|error| {
                 let problem = format!("cannot write '{}': {error}", path.display());
                 usage_error(
                     "undo",
@@ -290,12 +290,6 @@ pub(in crate::cli) fn send(client: &AgencyClient, transaction: &Transaction) -> 
             reason: "the agency has rejected the transaction".to_owned(),
         }),
     }
-}
-
-fn write_undo_file(path: &Path, undo: &Transaction) -> std::io::Result<()> {
-    let mut file = File::create_new(path)?;
-    file.write_all(format!("{:#}\n", json!([undo.to_value()])).as_bytes())?;
-    file.sync_all()
 }
 
 /// The line of a changed path in the preview.

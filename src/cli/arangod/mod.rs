@@ -15,6 +15,7 @@ use std::fmt::Display;
 use std::net::TcpListener;
 use std::time::Duration;
 
+use agencysh_os::atomic_file;
 use clap::ColorChoice;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use options::ArangodOptions;
@@ -189,7 +190,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
 
     privileges::switch_user(options.uid.as_deref(), options.gid.as_deref())?;
     if let Some(path) = &options.pid_file {
-        let written = std::fs::write(path, format!("{}\n", std::process::id()));
+        let written = atomic_file::write_output(path, format!("{}\n", std::process::id()));
         written.map_err(context(format!("cannot write --pid-file '{}'", path.display())))?;
     }
     if !ignored.is_empty() {

@@ -1,9 +1,9 @@
 //! `init`: the first files of a project of tests.
 
-use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
+use agencysh_os::atomic_file;
 use clap::Args;
 
 use super::{ExitCode, GlobalOptions, output};
@@ -26,7 +26,7 @@ pub(super) fn run(options: &GlobalOptions, args: &InitArgs) -> ExitCode {
 
     for (name, text) in FILES {
         let path = folder.join(name);
-        match create(&path, text) {
+        match create(&folder, Path::new(name), text) {
             Ok(true) => output::write_line(&format!("created {}", path.display())),
             Ok(false) => output::write_line(&format!("kept    {}, which exists", path.display())),
             Err(error) => {
@@ -45,14 +45,12 @@ pub(super) fn run(options: &GlobalOptions, args: &InitArgs) -> ExitCode {
 }
 
 /// Writes a new file, and creates its folders. Returns false if the path exists, even as a broken link.
-fn create(path: &Path, text: &str) -> io::Result<bool> {
-    if let Some(folder) = path.parent() {
-        std::fs::create_dir_all(folder)?;
+fn create(project: &Path, name: &Path, text: &str) -> io::Result<bool> {
+    if project.join(name).symlink_metadata().is_ok() {
+        return Ok(false);
     }
 
-    match File::create_new(path) {
-        Ok(mut file) => file.write_all(text.as_bytes()).map(|()| true),
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(false),
-        Err(error) => Err(error),
-    }
+    let path = atomic_file::path_below(project, name)?;
+    std::fs::create_dir_all(atomic_file::parent_folder(&path))?;
+    atomic_file::create(&path, text).map(|()| true)
 }

@@ -15,8 +15,8 @@ pub(super) enum PortError {
     Translate(#[from] TranslateError),
     #[error("its script is outside of --output; name a folder that contains this module, too")]
     OutsideOfOutput,
-    #[error("'{}' is a symbolic link, which may lead out of --output; remove it", .0.display())]
-    SymbolicLink(PathBuf),
+    #[error(transparent)]
+    SymbolicLink(io::Error),
     #[error("'{}' is the script of '{}' already", .path.display(), .other.display())]
     PathTaken { path: PathBuf, other: PathBuf },
     #[error("'{}' exists already; --force overwrites it", .0.display())]

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use agencysh_os::atomic_file;
 use agencysh_port::script_path;
 
 use super::error::PortError;
@@ -48,7 +49,8 @@ impl Layout {
             Some(output) => {
                 let bases = [&self.folders[..], module_path, &self.parents];
                 let relative = bases.iter().find_map(|folders| relative_to(folders, &script));
-                below(output, relative.ok_or(PortError::OutsideOfOutput)?)?
+                let relative = relative.ok_or(PortError::OutsideOfOutput)?;
+                atomic_file::path_below(output, relative).map_err(PortError::SymbolicLink)?
             }
         };
 
@@ -73,16 +75,4 @@ impl Layout {
 /// Returns a path relative to the first folder that contains it.
 fn relative_to<'a>(folders: &[PathBuf], path: &'a Path) -> Option<&'a Path> {
     folders.iter().find_map(|folder| path.strip_prefix(folder).ok())
-}
-
-/// Joins the paths, unless a link could lead out of `output`: the names of modules come from the sources.
-fn below(output: &Path, relative: &Path) -> Result<PathBuf, PortError> {
-    let mut path = output.to_owned();
-    for name in relative {
-        path.push(name);
-        if path.is_symlink() {
-            return Err(PortError::SymbolicLink(path));
-        }
-    }
-    Ok(path)
 }

@@ -14,6 +14,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use agencysh_os::atomic_file;
 use agencysh_port::{Finding, TranslatedFile, Translation};
 use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
@@ -201,17 +202,19 @@ fn write_script(
         return kept_script(source, path, translation);
     }
 
-    match write_with_folders(&path, &translation.text) {
+    match write_with_folders(&path, &translation.text, may_replace) {
         Ok(()) => Ok(new_script(Some(path), translation)),
         Err(error) => Err(PortError::Io { path, error }),
     }
 }
 
-fn write_with_folders(path: &Path, text: &str) -> std::io::Result<()> {
-    if let Some(folder) = path.parent().filter(|folder| *folder != Path::new("")) {
-        fs::create_dir_all(folder)?;
+fn write_with_folders(path: &Path, text: &str, may_replace: bool) -> std::io::Result<()> {
+    fs::create_dir_all(atomic_file::parent_folder(path))?;
+    if may_replace {
+        atomic_file::replace(path, text)
+    } else {
+        atomic_file::create(path, text)
     }
-    fs::write(path, text)
 }
 
 fn new_script(path: Option<PathBuf>, translation: Translation) -> (Script, Vec<Finding>) {

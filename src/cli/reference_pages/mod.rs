@@ -10,6 +10,7 @@ mod page;
 use std::io;
 use std::path::Path;
 
+use agencysh_os::atomic_file;
 use agencysh_runtime::ErrorCode;
 use page::{Page, escape_plain};
 
@@ -72,7 +73,7 @@ pub(super) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
 fn write_files(pages: &[Page], folder: &Path) -> io::Result<()> {
     std::fs::create_dir_all(folder.join(functions::FOLDER))?;
     for page in pages {
-        std::fs::write(folder.join(&page.path), &page.text)?;
+        atomic_file::replace(&atomic_file::path_below(folder, page.path.as_ref())?, &page.text)?;
     }
     Ok(())
 }

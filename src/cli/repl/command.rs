@@ -1,9 +1,9 @@
 //! Commands of the REPL, such as `:load`.
 
-use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
+use agencysh_os::atomic_file;
 use agencysh_runtime::nearest;
 
 use super::in_home;
@@ -218,7 +218,7 @@ fn argument<'a>(before: &'a str, actions: &[Action]) -> Option<&'a str> {
 
 /// Writes the entries into a new script; fails if the file exists.
 pub(super) fn save_entries(entries: &[String], path: &Path) -> io::Result<()> {
-    File::create_new(path)?.write_all(script(entries).as_bytes())?;
+    atomic_file::create(path, script(entries))?;
     output::eprintln(&format!("saved {} entries to '{}'", entries.len(), path.display()));
 
     let count = entries.iter().filter(|entry| uses_last_value(entry)).count();

@@ -1,7 +1,7 @@
 //! History of the entered lines: a file readable by the owner only, without secrets.
 
 use std::fs::{File, Permissions};
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{FileTypeExt, OpenOptionsExt, PermissionsExt};
 use std::path::PathBuf;
 
 use rustyline::Editor;
@@ -37,6 +37,8 @@ impl History {
         file: Option<PathBuf>,
         secrets: Vec<String>,
     ) -> Self {
+        // `/dev/null` turns the history off, and must not get the mode of a history file.
+        let file = file.filter(|file| !file.metadata().is_ok_and(|data| data.file_type().is_char_device()));
         if let Some(file) = &file {
             // created here, so that parallel sessions append instead of overwriting each other's first entry;
             // an error is reported with the first entry
