@@ -314,7 +314,7 @@ fn take_value(option: &str, rest: &mut VecDeque<OsString>, command: &clap::Comma
 }
 
 /// Splits `NAME=VALUE` or `NAME`.
-fn split_option(text: &str) -> (&str, Option<&str>) {
+pub(super) fn split_option(text: &str) -> (&str, Option<&str>) {
     text.split_once('=')
         .map_or((text, None), |(name, value)| (name, Some(value)))
 }

@@ -9,11 +9,12 @@ use clap::Args;
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 
 use super::seconds::parse_seconds;
+use super::secrets::without_credentials;
 use super::{CommandResult, UsageError, output};
 use crate::cluster::{BackendKind, LaunchOptions, Topology};
 use crate::environment::random_seed;
 use crate::host::{HostSettings, SettingsError, Target};
-use crate::http::Endpoint;
+use crate::http::{Endpoint, TlsOptions};
 use crate::natives::with_causes;
 
 /// The server that arangosh connects to without `--server.endpoint`.
@@ -79,9 +80,15 @@ pub(super) struct ConnectionArgs {
     /// The password that was read from the terminal
     #[arg(skip)]
     typed_password: OnceLock<Option<String>>,
-    /// CA certificates to trust instead of the public ones, as PEM
+    /// CA or self-signed certificates to trust instead of the public CAs, as PEM
     #[arg(long, value_name = "FILE", env = "AGENCYSH_CA_FILE", alias = "ssl.cafile")]
     ca_file: Option<PathBuf>,
+    /// Client certificate for servers that require one, as PEM; the file may contain the key, too
+    #[arg(long, value_name = "FILE", env = "AGENCYSH_CLIENT_CERT")]
+    client_cert: Option<PathBuf>,
+    /// Private key of --client-cert, as PEM
+    #[arg(long, value_name = "FILE", env = "AGENCYSH_CLIENT_KEY")]
+    client_key: Option<PathBuf>,
     /// Accept any certificate
     #[arg(long, env = "AGENCYSH_INSECURE")]
     insecure: bool,
@@ -163,9 +170,10 @@ impl ConnectionArgs {
         if self.is_explicit() {
             return None;
         }
-        ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"]
-            .into_iter()
-            .find_map(|name| Some(format!("{name}={}", variable(name)?)))
+        ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"].into_iter().find_map(|name| {
+            let shown = without_credentials(&variable(name)?, name == "AGENCYSH_ENDPOINT");
+            Some(format!("{name}={shown}"))
+        })
     }
 
     /// Names a target from the environment on stderr, once: an `export` is easily forgotten.
@@ -175,9 +183,13 @@ impl ConnectionArgs {
         }
     }
 
-    /// The file of --ca-file, unless --insecure turns verification off.
-    pub(super) fn effective_ca_file(&self) -> Option<PathBuf> {
-        self.ca_file.clone().filter(|_| !self.insecure)
+    pub(super) fn tls_options(&self) -> TlsOptions {
+        TlsOptions {
+            insecure: self.insecure,
+            ca_file: self.ca_file.clone().filter(|_| !self.insecure),
+            client_cert: self.client_cert.clone(),
+            client_key: self.client_key.clone(),
+        }
     }
 
     /// The seed of the simulation that --simulated selects.
@@ -431,6 +443,8 @@ impl ConnectionArgs {
             jwt_token: self.jwt_token.clone(),
             jwt_secret_file: self.jwt_secret_file.clone(),
             ca_file: self.ca_file.clone(),
+            client_cert: self.client_cert.clone(),
+            client_key: self.client_key.clone(),
             insecure: self.insecure,
             timeout: self.timeout.as_ref().map(Duration::as_secs_f64),
             connect_timeout: self.connect_timeout.as_ref().map(Duration::as_secs_f64),
@@ -441,6 +455,7 @@ impl ConnectionArgs {
             SettingsError::Endpoint { source, .. } => UsageError::option(option, source),
             SettingsError::Topology { .. } => UsageError::option(option, with_causes(&error)),
             SettingsError::JwtSecret(_) => UsageError::option("--jwt-secret-file", with_causes(&error)),
+            SettingsError::ClientCert(source) => UsageError::option("--client-cert", with_causes(source)),
             _ => UsageError::option("--ca-file", with_causes(&error)),
         })
     }

@@ -37,6 +37,7 @@ mod run;
 mod script_commands;
 mod script_files;
 mod seconds;
+mod secrets;
 mod session;
 mod test;
 mod ui;
@@ -364,6 +365,15 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
 
 /// Runs scripts in order, until one fails.
 fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> ExitCode {
+    // A script must not replace a later one by a link. Invalid permissions are reported by the first step.
+    for step in steps {
+        if let ScriptAction::RunFile(file) | ScriptAction::CheckFile(file) = step
+            && let Ok(permissions) = options.permissions()
+        {
+            permissions.pin_script(file);
+        }
+    }
+
     for step in steps {
         let result = match step {
             ScriptAction::RunFile(file) => run::run_file(options, file, arguments),

@@ -14,7 +14,7 @@ use super::report::Reporter;
 use super::restrictions::Restrictions;
 use super::seconds::parse_seconds;
 use super::{CommandResult, UsageError};
-use crate::host::{Host, HostBuilder, Target};
+use crate::host::{Host, HostBuilder, Permissions, Target};
 
 const SHORT_FORMAT: &str = "short_format";
 const JSON: &str = "json";
@@ -206,15 +206,20 @@ impl GlobalOptions {
             .deadline(self.deadline))
     }
 
+    /// The permissions of all scripts of this command.
+    pub(super) fn permissions(&self) -> CommandResult<Permissions> {
+        self.restrictions.permissions()
+    }
+
     /// A builder with all options except target, deadline and output.
     pub(super) fn builder(&self) -> CommandResult<HostBuilder> {
         let mut builder = Host::builder()
             .use_cli_option_names()
-            .permissions(self.restrictions.permissions()?)
+            .permissions(self.permissions()?)
             .limits(self.restrictions.limits())
             .options(self.to_json())
             .force_json(self.connection.force_json)
-            .ca_file(self.connection.effective_ca_file())
+            .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
         if let Some(seed) = self.connection.seed {
             builder = builder.seed(seed);

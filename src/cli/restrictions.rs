@@ -1,6 +1,7 @@
 //! Options that restrict scripts; without them scripts may do everything.
 
 use std::num::{NonZeroU64, NonZeroUsize};
+use std::sync::OnceLock;
 
 use clap::Args;
 
@@ -60,14 +61,21 @@ pub(super) struct Restrictions {
     /// [default: a quarter of the available memory, at most 4 GiB]
     #[arg(long, value_name = "BYTES", env = "AGENCYSH_MAX_MEMORY")]
     max_memory: Option<u64>,
+    /// The permissions of the first host
+    #[arg(skip)]
+    permissions: OnceLock<Permissions>,
 }
 
 impl Restrictions {
-    /// Permissions of scripts.
+    /// Permissions of scripts. All hosts get the same: an earlier script may have replaced a folder by a link.
     ///
     /// # Errors
     /// A folder does not exist, or the name of a host or variable is invalid.
     pub(super) fn permissions(&self) -> CommandResult<Permissions> {
+        if let Some(permissions) = self.permissions.get() {
+            return Ok(permissions.clone());
+        }
+
         let network = if self.no_net {
             AllowList::Any(false)
         } else {
@@ -82,14 +90,15 @@ impl Restrictions {
             read_only: self.read_only,
         };
 
-        PermissionSettings::Some(granted).permissions().map_err(|error| {
+        let permissions = PermissionSettings::Some(granted).permissions().map_err(|error| {
             let option = match error {
                 PermissionError::Folder { .. } => "--fs-root",
                 PermissionError::Host(_) => "--net",
                 _ => "--env",
             };
             UsageError::option(option, with_causes(&error))
-        })
+        })?;
+        Ok(self.permissions.get_or_init(|| permissions).clone())
     }
 
     /// Resource limits of scripts.

@@ -330,7 +330,7 @@ pub(super) fn exit_code(
 }
 
 /// The named files, and the scripts and suites in JavaScript below the named folders or the working directory.
-fn files_to_check(paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
+fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
     let working_directory = [PathBuf::from(".")];
     let paths = if paths.is_empty() { &working_directory } else { paths };
 
@@ -361,12 +361,13 @@ fn files_to_check(paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
         );
     }
 
+    options.permissions()?.pin_found_scripts(paths, &files);
     Ok(files)
 }
 
 /// Reports all findings in all files and folders; those of readable files as data if `--format` requests it.
 pub(super) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult {
-    let files = files_to_check(paths)?;
+    let files = files_to_check(options, paths)?;
     let hosts = ProjectHosts::new(options.target_builder()?);
     let reporter = options.reporter();
     let mut code = ExitCode::OK;

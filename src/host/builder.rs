@@ -119,10 +119,10 @@ impl HostBuilder {
         self
     }
 
-    /// CA certificates for `arango::reconnect`, unless the target is running agents, which have their own options.
+    /// TLS options of `arango::reconnect`, unless the target is running agents, which have their own options.
     #[cfg(feature = "cli")]
-    pub(crate) fn ca_file(mut self, file: Option<PathBuf>) -> Self {
-        self.target_settings.ca_file = file;
+    pub(crate) fn tls(mut self, options: crate::http::TlsOptions) -> Self {
+        self.target_settings.tls = options;
         self
     }
 
@@ -132,10 +132,20 @@ impl HostBuilder {
         self
     }
 
+    /// The permissions of scripts, in which the folders of this builder are pinned from now on.
+    pub(super) fn pinned_permissions(&self) -> Permissions {
+        let permissions = self.context.permissions.clone().unwrap_or_else(Permissions::none);
+        for folder in self.module_folders.iter().chain(&self.temp_dir) {
+            permissions.pin(folder);
+        }
+        permissions
+    }
+
     /// A context for checking permissions before there is a host.
     pub(crate) fn restrictions(&self) -> Arc<NativeContext> {
-        let permissions = self.context.permissions.clone().unwrap_or_else(Permissions::none);
-        let temporary = self.temp_dir.clone().map(TempDirectory::persistent).unwrap_or_default();
+        let permissions = self.pinned_permissions();
+        let temporary = self.temp_dir.as_ref().map(|folder| permissions.pin(folder));
+        let temporary = temporary.map(TempDirectory::persistent).unwrap_or_default();
         NativeContext::builder()
             .permissions(permissions)
             .extension(Arc::new(temporary))
@@ -330,15 +340,15 @@ impl HostBuilder {
         self.target.check()?;
         self.check_names()?;
 
+        let permissions = self.pinned_permissions();
         // the host keeps its configuration for the hosts of its test runs
-        let builder = self.clone();
+        let builder = self.clone().permissions(permissions.clone());
         let exit = ExitRequest::default();
         let deadline = Deadline::in_environment(self.target.environment(self.context.seed)?);
         if let Some(hook) = self.while_waiting {
             deadline.set_wait_hook(hook);
         }
 
-        let permissions = self.context.permissions.unwrap_or_else(Permissions::none);
         let adapt_message: Option<fn(&str, &mut String)> = if self.uses_cli_option_names {
             None
         } else {
@@ -358,7 +368,7 @@ impl HostBuilder {
             ..self.context
         };
         if let Some(folder) = self.temp_dir {
-            context = context.extension(Arc::new(TempDirectory::persistent(folder)));
+            context = context.extension(Arc::new(TempDirectory::persistent(permissions.pin(&folder))));
         }
 
         let settings = SharedTargetSettings {

@@ -134,6 +134,7 @@ impl Host {
         }
 
         let files = testing::find_files(paths)?;
+        self.builder.pinned_permissions().pin_found_scripts(paths, &files);
         let target = TestTarget::from_target(&self.builder.target);
         let runner = TestRunner::new(self.builder.clone(), target, settings);
         let cancel = runner.cancel_handle();

@@ -120,6 +120,9 @@ impl Host {
         #[cfg(feature = "cli")]
         self.translator.clear();
 
+        let permitted = self.context.check_script_path(path);
+        permitted.map_err(|error| self.script_error(error.into()))?;
+
         // a missing file has the same error in both languages
         if path.exists() {
             let translated = self.interpreter.resolver.translate(path, Some(path));

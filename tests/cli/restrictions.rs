@@ -324,3 +324,54 @@ fn a_test_that_runs_out_of_memory_fails_alone() {
     assert_contains(&result.stdout, "error[limit.memory]");
     assert_contains(&result.stdout, "2 passed, 1 failed");
 }
+
+/// A folder `box`, and beside it a file whose syntax error would show its text.
+fn box_beside_a_secret() -> Folder {
+    let folder = Folder::new();
+    folder.file("private/b_test.rhai", "password: hunter2");
+    folder.file("box/sub/b_test.rhai", "fn test_b() {}");
+    folder
+}
+
+fn assert_stays_in_box(folder: &Folder, args: &str) {
+    let args = format!("--endpoint none --fs-root box {args}");
+    let result = output_of(program().current_dir(folder.path()).args(args.split(' ')));
+    let output = [result.stdout, result.stderr].concat();
+    assert!(
+        output.contains("is not allowed") && !output.contains("hunter2"),
+        "{args}: {output}"
+    );
+}
+
+#[test]
+fn the_permitted_folders_are_those_at_the_start() {
+    let replace = r#"fs::rename("box/sub", "box/old"); fs::symlink("../private", "box/sub");"#;
+    let import = r#"let name = "b_test"; import name as b;"#;
+    let then = "--javascript.execute box/a.rhai --javascript.execute";
+    for args in [
+        "run box/sub/own.rhai",
+        "test --jobs 1 box",
+        &format!("{then} box/sub/b_test.rhai"),
+        &format!("--module-path box/sub {then} box/import.rhai"),
+        &format!("--temp-dir box/sub {then} box/read.rhai"),
+        &format!("--fs-root box/sub {then} box/read.rhai"),
+    ] {
+        let folder = box_beside_a_secret();
+        folder.file("box/a.rhai", replace);
+        folder.file("box/a_test.rhai", format!("fn test_a() {{ {replace} }}"));
+        folder.file("box/sub/own.rhai", format!("{replace} {import}"));
+        folder.file("box/sub/b_test.rhai", format!("fn test_b() {{ {import} }}"));
+        folder.file("box/import.rhai", import);
+        folder.file("box/read.rhai", r#"print(fs::read("private/b_test.rhai"));"#);
+        assert_stays_in_box(&folder, args);
+    }
+}
+
+#[test]
+fn a_link_that_is_found_in_a_folder_does_not_leave_the_root() {
+    let folder = box_beside_a_secret();
+    std::os::unix::fs::symlink("../private/b_test.rhai", folder.path().join("box/a_test.rhai")).unwrap();
+    for args in ["test box", "test --list box", "check box"] {
+        assert_stays_in_box(&folder, args);
+    }
+}

@@ -204,3 +204,25 @@ fn run_rejects_a_test_file_but_no_script() {
         );
     }
 }
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
+fn a_report_that_is_not_written_fails_the_run() {
+    let folder = Folder::new();
+    let occupy = r#"for name in fs::list("r") { fs::remove_file("r/" + name); fs::create_dir("r/" + name); }"#;
+    folder.file(
+        "a_test.rhai",
+        format!(r#"fn test_a() {{ if fs::exists("r") {{ {occupy} }} }}"#),
+    );
+
+    for report in [
+        "--report=jsonl=/dev/full",
+        "--report=tap=/dev/full",
+        "--legacy-reports=r",
+    ] {
+        let result = test(&folder, &["--endpoint", "none", report]);
+        assert_eq!(result.code, Some(1), "{result:?}");
+        assert!(result.stdout.contains("1 passed"), "{result:?}");
+        assert!(result.stderr.contains("error: cannot write a report"), "{result:?}");
+    }
+}

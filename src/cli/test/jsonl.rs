@@ -1,51 +1,70 @@
 //! JSON lines: an object per event, written immediately.
 
 use std::fs::File;
-use std::io::Write;
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::sync::Mutex;
 
+use agencysh_os::{atomic_file, lock};
 use agencysh_testing::reports::jsonl;
 
-use super::report::{ReportError, ReportOption, checked_path};
+use super::report::{ReportError, ReportOption, create_folder_of};
 use crate::cli::output;
 use crate::host::testing::{Event, Observer, TestRun};
 use crate::natives::NativeContext;
 
 /// Writes events to a file or stdout.
+#[derive(Default)]
 pub(super) struct JsonLines {
     /// `None` for stdout.
-    file: Option<File>,
+    file: Option<(PathBuf, File)>,
+    /// The first failed write. No line follows it, so that a report with a gap does not end like a complete one.
+    error: Mutex<Option<io::Error>>,
 }
 
 impl JsonLines {
     /// Creates the file of the option.
     pub(super) fn open(option: &ReportOption, restrictions: &NativeContext) -> Result<Self, ReportError> {
         let Some(path) = &option.file else {
-            return Ok(Self { file: None });
+            return Ok(Self::default());
         };
 
-        let file = checked_path(path, restrictions).and_then(|path| {
-            path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
-            File::create(path)
-        });
+        let file = create_folder_of(path, restrictions).and_then(|()| atomic_file::open_output(path));
         let file = file.map_err(|error| ReportError::File {
             path: path.clone(),
             error,
         })?;
-        Ok(Self { file: Some(file) })
+        Ok(Self {
+            file: Some((path.clone(), file)),
+            error: Mutex::default(),
+        })
     }
 
     fn write(&self, text: &str) {
-        let Some(mut file) = self.file.as_ref() else {
+        let Some(mut file) = self.file.as_ref().map(|(_, file)| file) else {
             return output::write(text);
         };
-        if let Err(error) = file.write_all(text.as_bytes()) {
-            output::eprintln(&format!("warning: cannot write a line of the report: {error}"));
+
+        let mut error = lock(&self.error);
+        if error.is_none() {
+            *error = file.write_all(text.as_bytes()).err();
         }
     }
 
-    /// Writes the last line, with the totals.
-    pub(super) fn end(&self, run: &TestRun) {
+    /// Writes the last line, with the totals. Fails if any line could not be written.
+    pub(super) fn end(&self, run: &TestRun) -> Result<(), ReportError> {
         self.write(&jsonl::last_line(run));
+        let Some((path, file)) = &self.file else { return Ok(()) };
+
+        let written = match lock(&self.error).take() {
+            Some(error) => Err(error),
+            None if file.metadata().is_ok_and(|metadata| metadata.is_file()) => file.sync_all(),
+            None => Ok(()),
+        };
+        written.map_err(|error| ReportError::File {
+            path: path.clone(),
+            error,
+        })
     }
 }
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
-use super::report::{checked_path, write_file};
+use super::report::{check_path, write_file};
 use crate::cli::UsageError;
 use crate::host::testing::{TestRun, Verdict};
 use crate::natives::NativeContext;
@@ -37,7 +37,7 @@ pub(super) fn read(folder: &Path) -> Result<BTreeSet<String>, UsageError> {
 
 /// Records the results of this run; other tests keep their state.
 pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext) -> io::Result<()> {
-    checked_path(&path(folder), restrictions)?;
+    check_path(&path(folder), restrictions)?;
 
     let last = load(folder);
     let existed = last.is_ok();

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 use super::project::Project;
 use super::watch::FileWatch;
-use super::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
+use super::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output, secrets};
 use crate::host::HostBuilder;
 use crate::host::testing::{
     Event, FileResult, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget,
@@ -28,7 +28,7 @@ use crate::natives::{NativeContext, with_causes};
 use jsonl::JsonLines;
 use paths::TestPaths;
 use repeat::RepeatCommand;
-use report::ReportFormat;
+use report::{ReportError, ReportFormat};
 use text::TextReport;
 
 pub(super) use options::TestArgs;
@@ -50,7 +50,8 @@ impl Observer for LiveReports {
 
 pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
     let paths = TestPaths::parse(&args.paths)?;
-    let mut files = paths.files()?;
+    let permissions = options.permissions()?;
+    let mut files = paths.files(&permissions)?;
     let failed = args.last_failed()?;
     let servers = args.servers(options)?;
     if !args.watch {
@@ -72,7 +73,7 @@ pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
         run_files(options, args, &paths, builder, servers.clone(), &files, &selection)?;
 
         // the folder may have been removed
-        match watch.wait(|| paths.files().unwrap_or_default()) {
+        match watch.wait(|| paths.files(&permissions).unwrap_or_default()) {
             Some(changed) => files = changed,
             None => return Ok(ExitCode::INTERRUPTED),
         }
@@ -120,15 +121,12 @@ fn run_files(
     let reports = begin_reports(options, args, paths, restrictions)?;
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 
-    for report in &reports.jsonl {
-        report.end(&run);
-    }
-    let problems = write_reports(args, &run, restrictions);
+    let problems = write_reports(args, &reports.jsonl, &run, restrictions);
     let updated = last_failed::update(&args.output_directory, &run, restrictions);
 
     reports.text.summary(&run);
     for problem in &problems {
-        output::eprintln(&format!("error: cannot write a report: {problem}"));
+        output::eprintln(&format!("error: cannot write a report: {}", with_causes(problem)));
     }
     if let Err(error) = updated {
         let message = "cannot save the list of failed tests for --failed";
@@ -138,6 +136,7 @@ fn run_files(
 
     keep::wait(&run, ends_at);
     Ok(match exit_code(&run) {
+        ExitCode::FAILED => connection_exit_code(options, &run).unwrap_or(ExitCode::FAILED),
         ExitCode::OK if has_missing_tests => ExitCode::NO_TESTS,
         ExitCode::OK if !problems.is_empty() => ExitCode::FAILED,
         code => code,
@@ -151,8 +150,8 @@ fn begin_reports(
     paths: &TestPaths,
     restrictions: &NativeContext,
 ) -> CommandResult<LiveReports> {
+    let argv = secrets::masked_arguments();
     if let Some(folder) = &args.legacy_reports {
-        let argv: Vec<String> = std::env::args().skip(1).collect();
         report::write_initial_legacy(folder, &argv.join(" "), restrictions)
             .map_err(|error| UsageError::option("--legacy-reports", format!("'{}': {error}", folder.display())))?;
     }
@@ -163,23 +162,24 @@ fn begin_reports(
 
     // a report on stdout must not be mixed with readable text
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
-    let repeat = RepeatCommand::new(args, args.failed || paths.names_tests(), options.connection.seed);
+    let repeat = RepeatCommand::new(argv, args, args.failed || paths.names_tests(), options.connection.seed);
     let text = TextReport::new(options, args, repeat, to_stderr);
     Ok(LiveReports { text, jsonl })
 }
 
-/// Writes the reports of a finished run, and returns a message for each that fails.
-fn write_reports(args: &TestArgs, run: &TestRun, restrictions: &NativeContext) -> Vec<String> {
-    let mut problems = Vec::new();
-    for report in &args.report {
-        if let Err(error) = report.write(run, restrictions) {
-            problems.push(with_causes(&error));
-        }
-    }
-    if let Some(folder) = &args.legacy_reports
-        && let Err(error) = report::write_legacy(folder, run, restrictions)
-    {
-        problems.push(error.to_string());
+/// Writes the reports of a finished run, and returns an error for each that fails.
+fn write_reports(
+    args: &TestArgs,
+    jsonl: &[JsonLines],
+    run: &TestRun,
+    restrictions: &NativeContext,
+) -> Vec<ReportError> {
+    let ended = jsonl.iter().map(|report| report.end(run));
+    let written = args.report.iter().map(|report| report.write(run, restrictions));
+    let mut problems: Vec<ReportError> = ended.chain(written).filter_map(Result::err).collect();
+
+    if let Some(folder) = &args.legacy_reports {
+        problems.extend(report::write_legacy(folder, run, restrictions));
     }
     problems
 }
@@ -221,6 +221,26 @@ fn file_settings(options: &GlobalOptions, builder: &HostBuilder, file: &Path) ->
         builder: modules.apply(builder.clone()),
         cluster,
     })
+}
+
+/// The code of a run that has failed only for lack of a connection to running servers, or of valid credentials.
+fn connection_exit_code(options: &GlobalOptions, run: &TestRun) -> Option<ExitCode> {
+    // with servers of its own, a lost connection is a result of the test
+    if !matches!(
+        options.connection.existing_target(),
+        Ok(Some(crate::host::Target::Running { .. }))
+    ) {
+        return None;
+    }
+
+    let mut codes = Vec::new();
+    for file in &run.files {
+        let of_tests = file.tests.iter().filter_map(|test| test.failures.first());
+        for failure in file.failures.first().into_iter().chain(of_tests) {
+            codes.push(ExitCode::of_connection_error(&failure.error)?);
+        }
+    }
+    codes.first().copied()
 }
 
 fn exit_code(run: &TestRun) -> ExitCode {

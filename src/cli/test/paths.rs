@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use agencysh_runtime::nearest;
 
 use crate::cli::{CommandResult, UsageError};
+use crate::host::Permissions;
 use crate::host::testing::{FileResult, find_files, list_tests};
 use crate::natives::with_causes;
 
@@ -34,10 +35,12 @@ impl TestPaths {
         Ok(Self { entries })
     }
 
-    /// The test files.
-    pub(super) fn files(&self) -> CommandResult<Vec<PathBuf>> {
+    /// Finds the test files, and pins them in the permissions of the run.
+    pub(super) fn files(&self, permissions: &Permissions) -> CommandResult<Vec<PathBuf>> {
         let paths: Vec<PathBuf> = self.entries.iter().map(|(path, _)| path.clone()).collect();
-        find_files(&paths).map_err(|error| UsageError::option("PATH", with_causes(&error)))
+        let files = find_files(&paths).map_err(|error| UsageError::option("PATH", with_causes(&error)))?;
+        permissions.pin_found_scripts(&paths, &files);
+        Ok(files)
     }
 
     /// The files that were not found in a folder.

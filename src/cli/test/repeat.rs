@@ -17,12 +17,6 @@ const PATH_LIKE_OPTIONS: [&str; 7] = [
     "--only",
 ];
 
-/// Options whose value must not get into the log of a CI system.
-const SECRET_OPTIONS: [&str; 3] = ["--server.password", "--jwt-token", "--server.jwt-token"];
-
-/// Stands for a secret in a command.
-const MASK: &str = "SECRET";
-
 /// A file with more failed tests gets one command for all its tests.
 const MAX_COMMANDS_PER_FILE: usize = 5;
 
@@ -36,22 +30,17 @@ pub(super) struct RepeatCommand {
 }
 
 impl RepeatCommand {
-    pub(super) fn new(args: &TestArgs, names_tests: bool, seed: Option<u64>) -> Self {
+    /// `argv` has the arguments of the program, with their secrets masked.
+    pub(super) fn new(argv: Vec<String>, args: &TestArgs, names_tests: bool, seed: Option<u64>) -> Self {
         let mut words = vec!["agencysh".to_owned()];
-        let mut arguments = std::env::args_os()
-            .skip(1)
-            .map(|argument| argument.to_string_lossy().into_owned());
+        let mut arguments = argv.into_iter();
 
         while let Some(argument) = arguments.next() {
             let option = argument.split('=').next().unwrap_or_default();
-            let is_secret = SECRET_OPTIONS.contains(&option);
-            if is_secret || SELECTING_OPTIONS.contains(&option) || (option == "--filter" && names_tests) {
+            if SELECTING_OPTIONS.contains(&option) || (option == "--filter" && names_tests) {
                 // without `=`, the value is the next argument
                 if option == argument {
                     arguments.next();
-                }
-                if is_secret {
-                    words.extend([option.to_owned(), MASK.to_owned()]);
                 }
                 continue;
             }
@@ -63,7 +52,7 @@ impl RepeatCommand {
             let is_path = args.paths.iter().any(|path| path.as_os_str() == argument.as_str());
             let is_path = is_path && !is_value && words.iter().any(|word| word == "test");
             if !matches!(option, "--watch" | "--failed") && !is_path {
-                words.push(without_credentials(argument));
+                words.push(argument);
             }
         }
 
@@ -125,18 +114,6 @@ impl RepeatCommand {
         }
         shlex::try_join(self.words.iter().chain(&own).map(String::as_str)).unwrap_or_default()
     }
-}
-
-/// Masks user and password in an argument such as `http://root:secret@localhost:8529`.
-fn without_credentials(argument: String) -> String {
-    let Some((scheme, rest)) = argument.split_once("://") else {
-        return argument;
-    };
-    let authority = rest.split('/').next().unwrap_or_default();
-    let Some(at) = authority.rfind('@') else {
-        return argument;
-    };
-    format!("{scheme}://{MASK}{}", &rest[at..])
 }
 
 /// A heading and its commands, each once; empty if there are none.

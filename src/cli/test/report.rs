@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use agencysh_os::atomic_file;
 use agencysh_testing::reports::{github, junit, legacy, tap};
 use clap::ValueEnum;
 
@@ -79,7 +80,8 @@ impl ReportOption {
             return Ok(());
         };
 
-        write_file(file, &text, restrictions).map_err(|error| ReportError::File {
+        let written = create_folder_of(file, restrictions).and_then(|()| atomic_file::write_output(file, text));
+        written.map_err(|error| ReportError::File {
             path: file.clone(),
             error,
         })
@@ -94,19 +96,19 @@ pub(super) fn write_initial_legacy(folder: &Path, options: &str, restrictions: &
         .try_for_each(|(name, text)| write_file(&folder.join(name), text, restrictions))
 }
 
-/// Writes the results as arangosh's test framework does.
-pub(super) fn write_legacy(folder: &Path, run: &TestRun, restrictions: &NativeContext) -> io::Result<()> {
-    for (name, text) in legacy::summary_files(run, render) {
-        write_file(&folder.join(name), &text, restrictions)?;
-    }
+/// Writes the results as arangosh's test framework does, and returns an error for each file that is not written.
+pub(super) fn write_legacy(folder: &Path, run: &TestRun, restrictions: &NativeContext) -> Vec<ReportError> {
+    let summaries = legacy::summary_files(run, render).map(|(name, text)| (name.to_owned(), text));
+    let details = run.files.iter().map(|file| legacy::xml_file(file, render));
 
-    for (name, text) in run.files.iter().map(|file| legacy::xml_file(file, render)) {
-        // a missing file must not prevent the others
-        if let Err(error) = write_file(&folder.join(&name), &text, restrictions) {
-            output::eprintln(&format!("warning: cannot write the report '{name}': {error}"));
+    let mut errors = Vec::new();
+    for (name, text) in details.chain(summaries) {
+        let path = folder.join(name);
+        if let Err(error) = write_file(&path, &text, restrictions) {
+            errors.push(ReportError::File { path, error });
         }
     }
-    Ok(())
+    errors
 }
 
 /// An error without colours.
@@ -114,19 +116,22 @@ fn render(error: &ScriptError) -> String {
     Reporter::new(false).render(error)
 }
 
-/// Returns the path to use for a file of the runner.
-pub(super) fn checked_path(file: &Path, restrictions: &NativeContext) -> io::Result<PathBuf> {
+/// Fails if a restricted test has put a link to elsewhere in the path of a file of the runner.
+pub(super) fn check_path(file: &Path, restrictions: &NativeContext) -> io::Result<()> {
     let checked = restrictions.permitted_host_path(file);
     checked
-        .map(PathBuf::from)
+        .map(drop)
         .map_err(|error| io::Error::other(error.message().to_owned()))
 }
 
-/// Writes a file; creates missing folders. Fails if a restricted test has put a link to elsewhere in its place.
+/// Creates the missing folders of a file that passes [`check_path`].
+pub(super) fn create_folder_of(file: &Path, restrictions: &NativeContext) -> io::Result<()> {
+    check_path(file, restrictions)?;
+    std::fs::create_dir_all(atomic_file::parent_folder(file))
+}
+
+/// Writes a file whose name the runner has chosen.
 pub(super) fn write_file(file: &Path, text: &str, restrictions: &NativeContext) -> io::Result<()> {
-    let file = checked_path(file, restrictions)?;
-    if let Some(folder) = file.parent() {
-        std::fs::create_dir_all(folder)?;
-    }
-    std::fs::write(file, text)
+    create_folder_of(file, restrictions)?;
+    atomic_file::replace(file, text)
 }

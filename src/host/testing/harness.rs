@@ -158,8 +158,12 @@ impl Harness {
     /// All tests with their files. A file that cannot be read is listed with an empty name of the test.
     fn find(&self) -> Result<Vec<(PathBuf, String)>, HostError> {
         let hosts = TestRunner::new(self.builder.clone(), TestTarget::default(), self.settings.clone());
+        let folders = std::slice::from_ref(&self.folder);
+        let files = find_files(folders)?;
+        self.builder.pinned_permissions().pin_found_scripts(folders, &files);
+
         let mut all = Vec::new();
-        for file in find_files(std::slice::from_ref(&self.folder))? {
+        for file in files {
             match hosts.runner().test_names(&file) {
                 Ok(tests) => all.extend(tests.into_iter().map(|test| (file.clone(), test))),
                 Err(_) => all.push((file, String::new())),

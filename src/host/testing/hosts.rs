@@ -28,7 +28,7 @@ pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>>
 
 impl HostFactory for TestRunner {
     fn create(&self, file: &Path, servers: Option<ServerRequest<'_>>) -> HostResult<Box<dyn ScriptHost>> {
-        let builder = self.file_settings.get(file).map_or(&self.builder, |own| &own.builder);
+        let builder = self.builder_of(file);
         let target = match servers {
             Some(request) => self.target.target(request, &builder.restrictions()),
             None => Ok(Target::None),

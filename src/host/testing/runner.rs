@@ -1,7 +1,7 @@
 //! Runs test files in hosts.
 
 use std::collections::HashMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use agencysh_testing::{Observer, Runner, Selection, TestRun, TestSettings};
 use serde_json::{Map, Value};
@@ -57,12 +57,25 @@ impl TestRunner {
 
     /// Runs the selected tests of these files: files concurrently, the tests of a file one after the other.
     pub fn run(&self, files: &[PathBuf], selection: &Selection, observer: &dyn Observer) -> TestRun {
+        self.pin(files);
         self.runner().run(files, selection, observer)
     }
 
     /// The selected tests of these files, without running them: see [`Runner::list`].
     pub fn list(&self, files: &[PathBuf], selection: &Selection) -> Vec<super::FileResult> {
+        self.pin(files);
         self.runner().list(files, selection)
+    }
+
+    /// Pins the paths of all files before the first one can replace those of another by links.
+    fn pin(&self, files: &[PathBuf]) {
+        for file in files {
+            self.builder_of(file).pinned_permissions().pin_script(file);
+        }
+    }
+
+    pub(super) fn builder_of(&self, file: &Path) -> &HostBuilder {
+        self.file_settings.get(file).map_or(&self.builder, |own| &own.builder)
     }
 
     pub(super) fn runner(&self) -> Runner<'_> {

@@ -5,6 +5,7 @@
 
 mod directories;
 mod permitted_path;
+mod pinned_paths;
 mod temp_directory;
 
 use std::collections::BTreeSet;
@@ -18,6 +19,7 @@ use agencysh_client::is_read_only_request;
 use crate::NativeContext;
 use crate::prelude::*;
 use directories::resolve_symlinks;
+use pinned_paths::PinnedPaths;
 
 pub use directories::FinalSymlink;
 pub use permitted_path::PermittedPath;
@@ -131,6 +133,7 @@ pub struct Permissions {
     network: Option<Arc<AllowedHosts>>,
     /// Names, or beginnings of names that end with `*`.
     environment: Option<Arc<Vec<String>>>,
+    pinned: PinnedPaths,
 }
 
 /// An invalid permission.
@@ -169,6 +172,7 @@ impl Permissions {
             files: None,
             network: None,
             environment: None,
+            pinned: PinnedPaths::default(),
         }
     }
 

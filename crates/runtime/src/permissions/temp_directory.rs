@@ -7,7 +7,6 @@ use std::sync::{Mutex, Once, PoisonError};
 
 use agencysh_os::process_identity::{has_ended, own_identity};
 
-use super::resolve_symlinks;
 use crate::prelude::*;
 
 /// Beginning of the directory's name; the identity of the process and `_` follow.
@@ -24,9 +23,8 @@ pub struct TempDirectory {
 impl TempDirectory {
     /// Uses `directory`, which is created on demand and not removed.
     ///
-    /// Its real path is determined now, as a script could replace the directory by a link.
+    /// It has to be a real path that was determined before any script could replace the directory by a link.
     pub fn persistent(directory: PathBuf) -> Self {
-        let directory = resolve_symlinks(&directory, FinalSymlink::Follow).unwrap_or(directory);
         Self {
             configured: Some(directory),
             created: Mutex::default(),

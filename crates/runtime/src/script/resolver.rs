@@ -7,6 +7,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
+use agencysh_os::atomic_file::parent_folder;
 use rhai::{
     AST, Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared,
 };
@@ -18,7 +19,7 @@ use super::sources::Sources;
 use super::translation::{Translator, is_javascript};
 use super::{script_text, stdlib};
 use crate::link::Linker;
-use crate::{ErrorName, FinalSymlink, NativeContext, NativeError, lock, with_causes};
+use crate::{ErrorName, NativeContext, NativeError, lock, with_causes};
 
 pub use require::require;
 
@@ -138,6 +139,10 @@ impl Resolver {
 
     /// Starts a run. The script counts as being loaded, so that importing it is a cycle.
     pub fn begin_run(&self, script: Option<&Path>) {
+        if let Some(script) = script {
+            self.context.permissions.pin_script(script);
+        }
+
         let mut loading = lock(&self.loading);
         loading.clear();
         loading.extend(script.map(|path| ModuleSource::file(path.to_owned())));
@@ -296,21 +301,10 @@ impl Resolver {
 
     /// Allows modules beside the running `script`, in module folders, and where the run has file access.
     fn check_readable(&self, file: &Path, script: Option<&Path>) -> Result<(), NativeError> {
-        let beside = script.map(|script| match script.parent() {
-            Some(folder) if folder != Path::new("") => folder,
-            _ => Path::new("."),
-        });
-        let mut folders = beside
-            .into_iter()
-            .chain(self.search.folders.iter().map(PathBuf::as_path));
-
-        // real paths are compared, so that a link cannot lead out of a folder
-        let real = file.canonicalize().unwrap_or_else(|_| file.to_owned());
-        if folders.any(|folder| folder.canonicalize().is_ok_and(|folder| real.starts_with(folder))) {
-            return Ok(());
-        }
-
-        self.context.permitted_path(file, FinalSymlink::Follow).map(drop)
+        let module_folders = self.search.folders.iter().map(PathBuf::as_path);
+        let folders = script.map(parent_folder).into_iter().chain(module_folders);
+        let pinned = folders.map(|folder| self.context.permissions.pin(folder));
+        self.context.check_source_path(file, pinned)
     }
 
     #[expect(clippy::disallowed_methods, reason = "`locate` has checked the file")]

@@ -1,0 +1,119 @@
+//! Paths that scripts may use because the host has named them: a script, its folder, module folders and the temporary
+//! folder.
+//!
+//! A script could replace such a path by a link, for itself or for a later script. So the path is *pinned* before any
+//! script runs: it is resolved once, and keeps that meaning for all hosts with clones of the same [`Permissions`].
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+
+use agencysh_os::atomic_file::parent_folder;
+
+use super::{FinalSymlink, Permissions, resolve_symlinks};
+use crate::{NativeContext, NativeError, lock};
+
+/// The real path for each pinned absolute path.
+#[derive(Debug, Clone, Default)]
+pub(super) struct PinnedPaths(Arc<Mutex<HashMap<PathBuf, PathBuf>>>);
+
+/// Permissions are compared by their settings, not by what has run with them.
+impl PartialEq for PinnedPaths {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for PinnedPaths {}
+
+#[doc(hidden)]
+impl Permissions {
+    /// Returns the real path that `path` had when it was first pinned.
+    pub fn pin(&self, path: &Path) -> PathBuf {
+        let mut pinned = lock(&self.pinned.0);
+        if let Some(real) = pinned.get(&absolute(path)) {
+            return real.clone();
+        }
+
+        // Other scripts either cannot create links or may read everything, so their host is free to change its links.
+        let real = real_path(path);
+        if self.files.is_some() {
+            pinned.insert(absolute(path), real.clone());
+        }
+        real
+    }
+
+    /// Pins a script and its folder, and returns both.
+    pub fn pin_script(&self, script: &Path) -> [PathBuf; 2] {
+        [script, parent_folder(script)].map(|path| self.pin(path))
+    }
+
+    /// Pins the scripts that a search of the `named` files and folders has found. Nobody has named a link among them,
+    /// so it does not permit a target outside of its own folder.
+    pub fn pin_found_scripts(&self, named: &[PathBuf], found: &[PathBuf]) {
+        let searched: Vec<PathBuf> = named.iter().map(|path| self.pin(path)).collect();
+        let Some(substitute) = searched.first() else { return };
+
+        for script in found {
+            if named.contains(script) {
+                self.pin_script(script);
+                continue;
+            }
+
+            // This happens when a folder is searched again after a script has replaced it.
+            let folder = parent_folder(script);
+            let real = real_path(folder);
+            if !searched.iter().any(|searched| real.starts_with(searched)) {
+                self.pin_as(folder, substitute.clone());
+            }
+
+            let folder = self.pin(folder);
+            if real_path(script).starts_with(&folder) {
+                self.pin(script);
+            } else {
+                self.pin_as(script, folder);
+            }
+        }
+    }
+
+    /// Gives a path a meaning that is permitted anyway, so that it cannot be pinned to the target of a link later.
+    fn pin_as(&self, path: &Path, real: PathBuf) {
+        lock(&self.pinned.0).entry(absolute(path)).or_insert(real);
+    }
+}
+
+impl NativeContext {
+    /// Checks that a script may be read: it is where it was pinned, or the run has file access to where it leads now.
+    ///
+    /// # Errors
+    /// Number 11.
+    #[doc(hidden)]
+    pub fn check_script_path(&self, script: &Path) -> Result<(), NativeError> {
+        self.check_source_path(script, self.permissions.pin_script(script))
+    }
+
+    /// Allows a source file at or below one of the `pinned` paths, and where the run has file access.
+    pub(crate) fn check_source_path(
+        &self,
+        file: &Path,
+        pinned: impl IntoIterator<Item = PathBuf>,
+    ) -> Result<(), NativeError> {
+        let real = real_path(file);
+        if pinned.into_iter().any(|path| real.starts_with(path)) {
+            return Ok(());
+        }
+        self.permitted_path(file, FinalSymlink::Follow).map(drop)
+    }
+}
+
+fn absolute(path: &Path) -> PathBuf {
+    // An empty path would be a prefix of all others.
+    let path = Path::new(".").join(path);
+    std::path::absolute(&path).unwrap_or(path)
+}
+
+/// A path that cannot be resolved, such as a loop of links, cannot be opened either.
+fn real_path(path: &Path) -> PathBuf {
+    let path = absolute(path);
+    resolve_symlinks(&path, FinalSymlink::Follow).unwrap_or(path)
+}
