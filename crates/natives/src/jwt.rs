@@ -88,10 +88,10 @@ impl Key {
         }
     }
 
-    fn verifying(&self) -> Result<DecodingKey> {
+    fn verifying(&self) -> Result<Vec<DecodingKey>> {
         match self {
-            Self::Secret(secret) => check_secret(secret).map(|()| DecodingKey::from_secret(secret)),
-            Self::Pem(key) => Ok(key.verifying().clone()),
+            Self::Secret(secret) => check_secret(secret).map(|()| vec![DecodingKey::from_secret(secret)]),
+            Self::Pem(key) => Ok(key.verifying(key.algorithm()).cloned().collect()),
         }
     }
 }
@@ -225,8 +225,9 @@ pub(super) mod natives {
         let genuine = match signed_with {
             None => token.signature.is_empty(),
             Some(algorithm) => {
-                let (key, content) = (key.verifying()?, token.content.as_bytes());
-                jsonwebtoken::crypto::verify(token.signature, content, &key, algorithm).unwrap_or(false)
+                let (keys, content) = (key.verifying()?, token.content.as_bytes());
+                keys.iter()
+                    .any(|key| jsonwebtoken::crypto::verify(token.signature, content, key, algorithm).unwrap_or(false))
             }
         };
         if !genuine {

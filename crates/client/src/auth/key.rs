@@ -25,14 +25,16 @@ pub struct JwtKey {
     pub(super) algorithm: Algorithm,
     pub(super) verifying: DecodingKey,
     pub(super) signing: Option<EncodingKey>,
+    /// Further keys of the same file, which only verify.
+    others: Vec<JwtKey>,
 }
 
 /// An unusable PEM key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
-    /// Not exactly one key of a supported type.
-    #[error("expected one key in PEM: an EC key on P-256, or an RSA key, private or public")]
+    /// No key, or one of an unsupported type.
+    #[error("expected unencrypted keys in PEM: EC keys on P-256 or RSA keys, private or public")]
     Unsupported,
     /// An RSA key with less than 2048 bits.
     #[error("an RSA key must have at least 2048 bits")]
@@ -58,10 +60,13 @@ impl JwtKey {
             algorithm: Algorithm::HS256,
             verifying: DecodingKey::from_secret(secret),
             signing: Some(EncodingKey::from_secret(secret)),
+            others: Vec::new(),
         }
     }
 
-    /// Parses a PEM key. The key alone determines the algorithm, never the token.
+    /// Parses PEM keys: the first private one signs, and all verify.
+    ///
+    /// A key alone determines the algorithm, never the token.
     ///
     /// # Errors
     /// [`KeyError`].
@@ -71,20 +76,35 @@ impl JwtKey {
         }
 
         let sections: Result<Vec<(SectionKind, Vec<u8>)>, _> = PemObject::pem_slice_iter(pem).collect();
-        match sections.map_err(|_| KeyError::Unsupported)?.as_slice() {
-            [(SectionKind::EcPrivateKey, der)] => {
+        let mut keys = Vec::new();
+        for (kind, der) in sections.map_err(|_| KeyError::Unsupported)? {
+            if kind != SectionKind::Certificate {
+                keys.push(Self::from_section(kind, &der)?);
+            }
+        }
+        if keys.is_empty() {
+            return Err(KeyError::Unsupported);
+        }
+
+        let main = keys.remove(keys.iter().position(|key| key.signing.is_some()).unwrap_or(0));
+        Ok(Self { others: keys, ..main })
+    }
+
+    fn from_section(kind: SectionKind, der: &[u8]) -> Result<Self, KeyError> {
+        match kind {
+            SectionKind::EcPrivateKey => {
                 Self::from_ec(&p256::SecretKey::from_sec1_der(der).map_err(|_| KeyError::Unsupported)?)
             }
-            [(SectionKind::RsaPrivateKey, der)] => {
+            SectionKind::RsaPrivateKey => {
                 Self::from_rsa(&RsaPrivateKey::from_pkcs1_der(der).map_err(|_| KeyError::Unsupported)?)
             }
-            [(SectionKind::PrivateKey, der)] => {
+            SectionKind::PrivateKey => {
                 if let Ok(key) = p256::SecretKey::from_pkcs8_der(der) {
                     return Self::from_ec(&key);
                 }
                 Self::from_rsa(&RsaPrivateKey::from_pkcs8_der(der).map_err(|_| KeyError::Unsupported)?)
             }
-            [(SectionKind::PublicKey, der)] => {
+            SectionKind::PublicKey => {
                 if let Ok(key) = p256::PublicKey::from_public_key_der(der) {
                     return Ok(Self::from_ec_public(&key));
                 }
@@ -94,14 +114,16 @@ impl JwtKey {
         }
     }
 
-    /// The only algorithm of this key.
+    /// The algorithm of the key that signs, or else of the first one.
     pub fn algorithm(&self) -> Algorithm {
         self.algorithm
     }
 
-    /// The key that verifies signatures.
-    pub fn verifying(&self) -> &DecodingKey {
-        &self.verifying
+    /// The keys that verify signatures of this algorithm.
+    pub fn verifying(&self, algorithm: Algorithm) -> impl Iterator<Item = &DecodingKey> {
+        let keys = std::iter::once(self).chain(&self.others);
+        keys.filter(move |key| key.algorithm == algorithm)
+            .map(|key| &key.verifying)
     }
 
     /// The key that signs; `None` for a public key.
@@ -124,6 +146,7 @@ impl JwtKey {
             algorithm: Algorithm::ES256,
             verifying,
             signing: None,
+            others: Vec::new(),
         }
     }
 
@@ -147,6 +170,7 @@ impl JwtKey {
             algorithm: Algorithm::RS256,
             verifying,
             signing: None,
+            others: Vec::new(),
         })
     }
 }

@@ -160,11 +160,8 @@ fn decode(token: &str, secrets: &[JwtSecret]) -> Result<Map<String, Value>, Toke
 
     let claims = secrets
         .iter()
-        .filter(|secret| secret.key.algorithm == header.alg)
-        .find_map(|secret| {
-            let key = &secret.key.verifying;
-            jsonwebtoken::decode::<Map<String, Value>>(token, key, &validation).ok()
-        })
+        .flat_map(|secret| secret.key.verifying(header.alg))
+        .find_map(|key| jsonwebtoken::decode::<Map<String, Value>>(token, key, &validation).ok())
         .ok_or(TokenError::Invalid)?
         .claims;
     if claims.get("iss").and_then(Value::as_str) != Some(ISSUER) {

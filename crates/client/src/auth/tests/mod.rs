@@ -117,7 +117,6 @@ fn other_keys_are_rejected_and_never_used_as_shared_secret() {
     for pem in [
         include_bytes!("ec-p384.pem").as_slice(),
         include_bytes!("ed25519.pem"),
-        &[EC, RSA].concat(),
         b"-----BEGIN PUBLIC KEY-----",
         b"-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n",
         &[b" \n-----BEGIN".as_slice(), &[b'x'; 1 << 20]].concat(),
@@ -127,4 +126,19 @@ fn other_keys_are_rejected_and_never_used_as_shared_secret() {
 
     assert_eq!(key_error(include_bytes!("rsa-1024.pem")), KeyError::TooShort);
     assert!(!format!("{:?}", secret(EC)).contains("BEGIN"));
+}
+
+#[test]
+fn of_several_keys_in_a_file_the_first_private_one_signs_and_all_verify() {
+    let of_rsa = sign(&secret(RSA), "me", None).unwrap();
+    for keys in [
+        [EC, EC_PUBLIC, RSA_PUBLIC],
+        [RSA_PUBLIC, EC_PUBLIC, EC_SEC1],
+        [EC_PUBLIC, EC, RSA],
+    ] {
+        let bundle = secret(&keys.concat());
+        let token = sign(&bundle, "me", None).unwrap();
+        assert!(verify(&token, &[secret(EC_PUBLIC)]).is_ok());
+        assert!(verify(&of_rsa, &[bundle]).is_ok());
+    }
 }
