@@ -2,6 +2,7 @@
 
 use crate::deadline::Stop;
 use crate::host::{HostError, ScriptError, ScriptOutcome};
+use crate::http::HttpError;
 
 /// Exit code of the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,18 +78,43 @@ impl ExitCode {
         if let Some(stop) = &error.stop {
             return Self::of_stop(stop);
         }
+        if error.kind.starts_with("usage.") {
+            return Self::USAGE;
+        }
+        Self::of_connection_error(error).unwrap_or(Self::FAILED)
+    }
+
+    /// The code for an error that says that a server is unavailable or refuses the client; `None` for other errors.
+    pub(super) fn of_connection_error(error: &ScriptError) -> Option<Self> {
         match error.kind.as_str() {
             "agency.unreachable"
             | "agency.no_leader"
             | "agency.leader_out_of_reach"
             | "agency.timeout"
             | "agency.reset"
-            | "agency.redirect_loop" => Self::UNREACHABLE,
-            "agency.unauthorized" | "http.tls" | "http.no_tls" | "http.tls_only" | "http.plaintext_auth" => {
-                Self::UNAUTHORIZED
-            }
-            kind if kind.starts_with("usage.") => Self::USAGE,
-            _ => Self::FAILED,
+            | "agency.redirect_loop"
+            | "arango.unreachable"
+            | "arango.timeout"
+            | "arango.not_written"
+            | "arango.not_read"
+            | "http.resolve"
+            | "http.unreachable"
+            | "http.timeout"
+            | "http.closed"
+            | "http.truncated"
+            | "http.broken" => Some(Self::UNREACHABLE),
+            "agency.unauthorized" => Some(Self::UNAUTHORIZED),
+            kind if HttpError::TLS_KINDS.contains(&kind) => Some(Self::UNAUTHORIZED),
+            // its status is that of its cause, but the write must not look as if it could simply be repeated
+            "agency.unknown_outcome" => None,
+            // an `ArangoError` of JavaScript has no kind, only the status and number of the response
+            kind => match (error.code?, error.error_num?) {
+                (401, _) => Some(Self::UNAUTHORIZED),
+                // a server that is starting, or a proxy without a server; other numbers are about one operation
+                (502..=504, 502..=504) => Some(Self::UNREACHABLE),
+                (502..=504, _) if kind == "arango.refused" => Some(Self::UNREACHABLE),
+                _ => None,
+            },
         }
     }
 }

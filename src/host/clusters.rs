@@ -63,7 +63,12 @@ impl ClusterLauncher for SharedTargetSettings {
         };
 
         check_servers(run, &attachment.servers)?;
-        let files = [&mut attachment.jwt_secret_file, &mut attachment.tls.ca_file];
+        let files = [
+            &mut attachment.jwt_secret_file,
+            &mut attachment.tls.ca_file,
+            &mut attachment.tls.client_cert,
+            &mut attachment.tls.client_key,
+        ];
         for file in files.into_iter().flatten() {
             *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
         }
@@ -153,10 +158,18 @@ pub(super) fn clusters_of_run(current: Option<Cluster>, settings: &SharedTargetS
 }
 
 /// The clusters of a run whose target is the cluster of a topology file.
-pub(super) fn attached_clusters(topology: &Path, settings: &SharedTargetSettings, deadline: &Deadline) -> Clusters {
+pub(super) fn attached_clusters(
+    topology: &Path,
+    tls: &TlsOptions,
+    settings: &SharedTargetSettings,
+    deadline: &Deadline,
+) -> Clusters {
     // without the file the agents can still be used, but not the cluster
     let attached = Attachment::from_topology(topology)
-        .and_then(|attachment| attachment.attach(deadline.clone()))
+        .and_then(|mut attachment| {
+            attachment.tls = tls.clone();
+            attachment.attach(deadline.clone())
+        })
         .ok();
     clusters_of_run(
         attached.map(|cluster| cluster.with_operation_timeout(settings.operation_timeout)),
@@ -177,10 +190,7 @@ pub(super) fn register(
         let cluster = cluster.clone();
         move |_: &_| {
             // the run has started this server itself, so the user's CA has not signed its certificate
-            let tls = TlsOptions {
-                insecure: true,
-                ca_file: None,
-            };
+            let tls = TlsOptions::INSECURE;
             let server = first_server(&cluster)?;
             Ok(settings.with_database(ConnectionOptions { tls, ..server }))
         }

@@ -250,6 +250,9 @@ pub enum SettingsError {
     /// The certificates in `ca_file` cannot be read.
     #[error("cannot use ca_file")]
     Authorities(#[source] crate::http::HttpError),
+    /// The client certificate or its key cannot be read.
+    #[error("invalid client certificate")]
+    ClientCert(#[source] crate::http::HttpError),
     /// A permission is invalid.
     #[error("invalid permissions")]
     Permission(#[from] PermissionError),

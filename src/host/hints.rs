@@ -47,6 +47,7 @@ fn advice_for(kind: &str) -> Option<&'static str> {
         "limit.size" | "limit.memory" => "the `limits` of the host can be raised",
         "agency.unreachable" => "is an agent running there?",
         "agency.unauthorized" => "give the host the JWT secret of the agents",
+        "http.tls_client" => "give the host a client certificate that the server trusts",
         "http.tls" => "give the host the trusted CA certificate, or let it accept any certificate",
         "http.plaintext_auth" => "to trust an agent without TLS, name it among the endpoints of the target, too",
         "agency.no_target" => "give the host a target, or use agency::connect(#{ endpoints: [...] })",

@@ -97,9 +97,10 @@ impl Target {
         let context = match &self {
             Self::Running {
                 topology: Some(topology),
+                agency,
                 ..
             } => {
-                let clusters = clusters::attached_clusters(topology, &settings, &context.deadline);
+                let clusters = clusters::attached_clusters(topology, &agency.tls, &settings, &context.deadline);
                 context.extension(Arc::new(clusters))
             }
             Self::None | Self::Running { .. } => {

@@ -27,8 +27,8 @@ pub(super) struct SharedTargetSettings {
     pub(super) database: Option<String>,
     /// True if `arango` sends JSON instead of VelocyPack.
     pub(super) force_json: bool,
-    /// CA certificates for `arango::reconnect`, unless the target is running agents, which have their own options.
-    pub(super) ca_file: Option<PathBuf>,
+    /// TLS options of `arango::reconnect`, unless the target is running agents, which have their own options.
+    pub(super) tls: TlsOptions,
     /// Servers besides the target that scripts may connect to; `None` means all.
     pub(super) hosts: Option<Arc<AllowedHosts>>,
     /// Receives the trace of Raft from agents in this process.
@@ -47,7 +47,7 @@ impl SharedTargetSettings {
 
     /// Certificate verification of `arango::reconnect`, unless the target is running agents.
     pub(super) fn reconnect_tls(&self) -> TlsOptions {
-        ArangoTarget::tls_options(self.ca_file.clone())
+        ArangoTarget::tls_options(self.tls.clone())
     }
 
     pub(super) fn with_database(&self, connection: ConnectionOptions) -> ConnectionOptions {

@@ -40,7 +40,7 @@ fn options(given, known) {
 }
 
 private fn arango_error(error) {
-    errors::make(error.errorNum, error.errorMessage) + #{ kind: "arango.error", code: error.code }
+    errors::make(error.errorNum, error.errorMessage) + #{ kind: error.kind ?? "arango.error", code: error.code }
 }
 
 private fn capitalized(word) { word.sub_string(0, 1).to_upper() + word.sub_string(1) }

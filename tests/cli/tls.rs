@@ -344,3 +344,36 @@ fn scripts_can_use_their_own_ca() {
     assert_eq!(result.code, Some(0), "{}", result.stderr);
     assert_eq!(result.stdout, "1\nhttp.tls\n200\n200\ntls\n");
 }
+
+#[test]
+fn every_kind_of_script_has_the_exit_codes_of_failed_connections() {
+    let folder = Folder::new();
+    let secret = folder.file("secret", "s3cret");
+    let secure = Secure(RunningCluster::start(&[
+        "--agents",
+        "1",
+        "--tls",
+        "--jwt-secret-file",
+        &secret,
+    ]));
+    let endpoint = secure.endpoint();
+    let javascript = folder.file("version.js", "db._version();");
+    let test = folder.file("version_test.rhai", "fn test_version() { arango::version(); }");
+
+    for (options, code) in [
+        (["--endpoint", "tcp://127.0.0.1:1", "--connect-timeout=0.05"], 3),
+        // the certificate is not trusted
+        (["--endpoint", &endpoint, "--jwt-token=wrong"], 4),
+        // there are no credentials
+        (["--endpoint", &endpoint, "--insecure"], 4),
+    ] {
+        for command in [
+            ["eval", r#"import "db" as db; db::create("orders")"#],
+            ["run", &javascript],
+            ["test", &test],
+        ] {
+            let result = output_of(program().current_dir(folder.path()).args(options).args(command));
+            assert_eq!(result.code, Some(code), "{options:?} {command:?}: {}", result.stderr);
+        }
+    }
+}

@@ -94,6 +94,34 @@ fn no_leader_before_the_timeout_is_an_error_with_the_endpoints() {
 }
 
 #[test]
+fn an_error_has_the_message_of_the_server() {
+    for (status, body) in [
+        (503, r#"{"error":true,"errorNum":503,"errorMessage":"in maintenance"}"#),
+        (401, r#"{"message":"in maintenance"}"#),
+        (404, "in maintenance"),
+    ] {
+        let mocks = Mocks::new();
+        let server = mocks.agent(move |_| json(status, body));
+        let error = mocks.client(&[&server.url]).get("x").unwrap_err();
+        assert!(error.to_string().contains("in maintenance"), "{error}");
+    }
+}
+
+#[test]
+fn the_paths_of_endpoints_and_redirects_precede_each_request() {
+    let proxy = MockServer::start(|request| match request.target.strip_prefix("/agent1") {
+        Some(path) => redirect(307, &format!("http://{}/agent2{path}", request.header("host").unwrap())),
+        None => json(200, "[{}]"),
+    });
+    let client = client(&[&format!("{}/agent1", proxy.url)]);
+
+    client.get("x").unwrap();
+    client.get("x").unwrap();
+    let expected = [1, 2, 2].map(|number| format!("/agent{number}/_api/agency/read"));
+    assert_eq!(targets(&proxy.requests()), expected);
+}
+
+#[test]
 fn an_unreachable_leader_is_reported_as_such() {
     let mocks = Mocks::new();
     let follower = mocks.agent(|request| redirect(307, &format!("{CLOSED_PORT}{}", request.target)));

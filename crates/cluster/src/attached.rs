@@ -40,6 +40,8 @@ struct ClusterDescription {
     coordinators: Vec<ServerDescription>,
     jwt_secret_file: Option<PathBuf>,
     ca_file: Option<PathBuf>,
+    client_cert: Option<PathBuf>,
+    client_key: Option<PathBuf>,
     #[serde(default)]
     insecure: bool,
 }
@@ -93,14 +95,14 @@ impl Attachment {
             topology: topology.control.map(|_| path.to_owned()),
             jwt_secret_file: topology.jwt_secret_file,
             tls: TlsOptions {
-                insecure: false,
                 ca_file: topology.ca_file,
+                ..TlsOptions::default()
             },
         })
     }
 
-    /// Reads an object with `agents`, and optionally `dbservers`, `coordinators`, `jwt_secret_file`, `ca_file` and
-    /// `insecure`.
+    /// Reads an object with `agents`, and optionally `dbservers`, `coordinators`, `jwt_secret_file`, `ca_file`,
+    /// `client_cert`, `client_key` and `insecure`.
     ///
     /// # Errors
     /// It has another shape, or no agent.
@@ -111,6 +113,8 @@ impl Attachment {
             coordinators,
             jwt_secret_file,
             ca_file,
+            client_cert,
+            client_key,
             insecure,
         } = serde_json::from_value(description.clone().into()).map_err(ClusterError::Description)?;
         if agents.is_empty() {
@@ -128,7 +132,12 @@ impl Attachment {
         Ok(Self {
             servers,
             jwt_secret_file,
-            tls: TlsOptions { insecure, ca_file },
+            tls: TlsOptions {
+                insecure,
+                ca_file,
+                client_cert,
+                client_key,
+            },
             topology: None,
         })
     }

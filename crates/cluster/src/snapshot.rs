@@ -99,10 +99,7 @@ impl Cluster {
         // a snapshot does not contain the certificate of the authority
         let access = ServerAccess {
             auth,
-            tls: TlsOptions {
-                insecure: true,
-                ca_file: None,
-            },
+            tls: TlsOptions::INSECURE,
         };
 
         let number = snapshot.instance_count;

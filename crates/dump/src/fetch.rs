@@ -250,10 +250,11 @@ impl Fetcher<'_> {
         let packed = self.archive.write_part(&self.mask(format!("{text:#}\n").as_bytes())?)?;
         fetched.add_file(format!("{file}.error.json"), true, packed, body.len() as u64);
 
+        let server_message = value.get("errorMessage").unwrap_or(&value["message"]);
         let reason = match response.header("location") {
             Some(_) if matches!(response.status, 300..=399) => "a redirect, which is not followed",
             _ if response.status == 401 => self.auth.rejection_reason(),
-            _ => &response.message,
+            _ => server_message.as_str().unwrap_or(&response.message),
         };
         let message = format!("status {}: {reason}", response.status);
         fetched.add_error(file, "agency.refused", Some(response.status), message);

@@ -1,8 +1,35 @@
-//! Transport errors as scripts see them, with the messages of arangosh that ported scripts expect.
+//! TLS options and transport errors of scripts, with the messages of arangosh that ported scripts expect.
+
+use std::path::PathBuf;
 
 use agencysh_client::ClientError;
-use agencysh_client::http::{HttpError, HttpPhase};
+use agencysh_client::http::{HttpError, HttpPhase, TlsOptions};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::resolve;
+
+/// Reads the options `ca_file`, `client_cert` and `client_key`.
+pub(crate) fn read_tls_options(run: &Run, options: &CallOptions, insecure: bool) -> Result<TlsOptions> {
+    Ok(TlsOptions {
+        insecure,
+        ca_file: pem_file(run, options, "ca_file", "http.ca_file")?,
+        client_cert: pem_file(run, options, "client_cert", "http.client_cert")?,
+        client_key: pem_file(run, options, "client_key", "http.client_cert")?,
+    })
+}
+
+/// Resolves the path in an option. Only regular files: reading a pipe could block forever.
+fn pem_file(run: &Run, options: &CallOptions, name: &'static str, error_kind: &'static str) -> Result<Option<PathBuf>> {
+    let Some(file) = options.string(name)? else {
+        return Ok(None);
+    };
+
+    let path = resolve(run, &file)?;
+    if path.exists() && !path.is_file() {
+        let message = format!("cannot use '{file}' as {name}: not a regular file");
+        return Err(NativeError::arango(error_kind, ErrorCode::BadParameter, message).with_context("path", file));
+    }
+    Ok(Some(path.into()))
+}
 
 /// Replaces the response of a request that failed.
 pub struct TransportError {
@@ -59,6 +86,7 @@ impl TransportError {
                 ("connect", connect_message(&endpoint, &detail))
             }
             HttpError::Tls { endpoint, reason } => ("tls", connect_message(&endpoint, &format!("SSL: {reason}"))),
+            HttpError::ClientCertRejected { .. } => ("tls", error.to_string()),
             HttpError::PlaintextAuth { .. } => ("tls", format!("{error}; the redirect must lead to https://")),
             HttpError::NoTls { endpoint } => ("tls", connect_message(&endpoint, "SSL: the server does not speak TLS")),
             HttpError::Timeout {
@@ -104,6 +132,7 @@ fn error_code(error: &HttpError) -> ErrorCode {
         HttpError::Resolve { .. }
         | HttpError::Unreachable { .. }
         | HttpError::Tls { .. }
+        | HttpError::ClientCertRejected { .. }
         | HttpError::PlaintextAuth { .. }
         | HttpError::NoTls { .. }
         | HttpError::Closed { .. } => ErrorCode::SimpleClientCouldNotConnect,

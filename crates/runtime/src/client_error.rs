@@ -121,7 +121,7 @@ fn error_num(error: &ClientError) -> i64 {
         ClientError::CasExhausted { .. } => ErrorCode::HttpPreconditionFailed,
         ClientError::Unreachable { .. } => ErrorCode::SimpleClientCouldNotConnect,
         ClientError::ConnectionReset { .. } | ClientError::UnknownOutcome { .. } => ErrorCode::SimpleClientCouldNotRead,
-        ClientError::Http(HttpError::CaFile { .. }) => ErrorCode::BadParameter,
+        ClientError::Http(HttpError::CaFile { .. } | HttpError::ClientCert(_)) => ErrorCode::BadParameter,
         ClientError::Http(HttpError::OutsideSimulation { .. }) => ErrorCode::NotImplemented,
         ClientError::Http(_) => ErrorCode::SimpleClientUnknownError,
         ClientError::NotAnAgent { .. } => ErrorCode::NotImplemented,

@@ -17,7 +17,7 @@ use crate::client::{ClientAuth, ClientOptions};
 #[cfg(feature = "emulator")]
 use crate::cluster::LaunchOptions;
 use crate::cluster::{Topology, TopologyEndpoint};
-use crate::http::{Endpoint, TlsOptions};
+use crate::http::{Endpoint, HttpError, TlsOptions};
 use crate::natives::NativeContextBuilder;
 use crate::natives::log::LogLevels;
 
@@ -64,6 +64,10 @@ pub struct HostSettings {
     pub password: Option<String>,
     /// CA certificates to verify the servers.
     pub ca_file: Option<PathBuf>,
+    /// Certificate for servers that ask for one, as PEM.
+    pub client_cert: Option<PathBuf>,
+    /// Private key of `client_cert`, unless that file contains it.
+    pub client_key: Option<PathBuf>,
     /// True if certificates are not verified.
     pub insecure: bool,
     /// Time limit of each run; none by default.
@@ -219,6 +223,8 @@ impl HostSettings {
 
         let mut for_agents = self.credentials().into_iter().chain([
             ("ca_file", self.ca_file.is_some()),
+            ("client_cert", self.client_cert.is_some()),
+            ("client_key", self.client_key.is_some()),
             ("insecure", self.insecure),
             ("connect_timeout", self.connect_timeout.is_some()),
         ]);
@@ -265,8 +271,13 @@ impl HostSettings {
         let tls = TlsOptions {
             insecure: self.insecure,
             ca_file,
+            client_cert: self.client_cert.clone(),
+            client_key: self.client_key.clone(),
         };
-        tls.check().map_err(SettingsError::Authorities)?;
+        tls.client_config().map_err(|error| match error {
+            HttpError::ClientCert(_) => SettingsError::ClientCert(error),
+            _ => SettingsError::Authorities(error),
+        })?;
 
         let defaults = ClientOptions::default();
         let connect = self

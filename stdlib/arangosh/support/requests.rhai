@@ -67,7 +67,8 @@ fn checked(result) {
         return result;
     }
     if js::truthy(result.error) {
-        let has_error_body = js::truthy(js::get(result, "parsedBody.error"));
+        // the error object of a proxy has neither number nor status
+        let has_error_body = js::truthy(js::get(result, "parsedBody.errorNum"));
         throw js::arango_error(if has_error_body { result.parsedBody } else { result });
     }
 

@@ -6,14 +6,9 @@ use agencysh::http::{Auth, HttpClient, HttpError, HttpOptions, Request, TlsOptio
 use super::*;
 use crate::tls::start_tls;
 
-const INSECURE: TlsOptions = TlsOptions {
-    insecure: true,
-    ca_file: None,
-};
-
 fn http() -> HttpClient {
     HttpClient::new(HttpOptions {
-        tls: INSECURE,
+        tls: TlsOptions::INSECURE,
         ..HttpOptions::default()
     })
     .unwrap()
@@ -77,7 +72,7 @@ fn connect(urls: &[&str]) -> AgencyClient {
     let options = ClientOptions {
         endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
         auth: ClientAuth::Token("T".to_owned()),
-        tls: INSECURE,
+        tls: TlsOptions::INSECURE,
         ..ClientOptions::default()
     };
     AgencyClient::new(options, Deadline::default()).unwrap()

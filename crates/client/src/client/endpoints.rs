@@ -64,20 +64,27 @@ impl Endpoints {
         list.insert(0, leader);
     }
 
-    /// The known endpoint with the scheme, host and port of `location`. Loopback names are equivalent if only one
-    /// endpoint has that port.
+    /// The known endpoint with the scheme, host and port of `location`. If only one endpoint has that port, loopback
+    /// names are equivalent, and `location` may lack the prefix, which agents do not know.
     pub(super) fn find(&self, location: &Endpoint) -> Option<Endpoint> {
         let list = lock(&self.list);
         if list.contains(location) {
             return Some(location.clone());
         }
-        let Endpoint::Tcp { host, port, tls } = location else {
+        let Endpoint::Tcp {
+            host,
+            port,
+            tls,
+            prefix,
+        } = location
+        else {
             return None;
         };
 
         let same_port: Vec<&Endpoint> = list
             .iter()
             .filter(|known| matches!(known, Endpoint::Tcp { port: known_port, .. } if known_port == port))
+            .filter(|known| prefix.is_empty() || matches!(known, Endpoint::Tcp { prefix: own, .. } if own == prefix))
             .collect();
         let [
             known @ Endpoint::Tcp {
@@ -89,7 +96,7 @@ impl Endpoints {
         else {
             return None;
         };
-        let is_same_server = known_tls == tls && is_loopback(known_host) && is_loopback(host);
+        let is_same_server = known_tls == tls && (known_host == host || (is_loopback(known_host) && is_loopback(host)));
         is_same_server.then(|| known.clone())
     }
 }
@@ -146,6 +153,8 @@ mod tests {
         assert_eq!(known(&["tcp://h:40010"], "http://h:4001"), None);
         assert_eq!(known(&["tcp://h:4001"], "http://h:40010"), None);
         assert_eq!(known(&["tcp://h:4001"], "https://h:4001"), None);
+        assert_eq!(known(&["tcp://h:1/a"], "http://h:1").unwrap(), "http://h:1/a");
+        assert_eq!(known(&["tcp://h:1/a"], "http://h:1/b"), None);
         assert_eq!(known(&["tcp://a.b:1"], "http://axb:1"), None);
         assert_eq!(known(&["tcp://[2001:db8::1]:1"], "http://[2001:db8::2]:1"), None);
         assert_eq!(known(&["tcp://h:4001"], "http://h:4001").unwrap(), "http://h:4001");

@@ -95,14 +95,23 @@ pub enum ClientError {
     #[error("no agent '{id}' in the agency's pool")]
     UnknownAgent { id: String },
     /// The agent rejects token or secret.
-    #[error("authentication failed at '{endpoint}': {reason}")]
-    Unauthorized { endpoint: String, reason: &'static str },
+    #[error("authentication failed at '{endpoint}': {reason}{}", server_says(.message.as_deref()))]
+    Unauthorized {
+        endpoint: String,
+        reason: &'static str,
+        message: Option<String>,
+    },
     /// The server is not an agent.
     #[error(
         "'{endpoint}' is not an agent (status {status}); a coordinator will do for reading the tree, \
-         but a change needs the endpoint of an agent"
+         but a change needs the endpoint of an agent{}",
+        server_says(.message.as_deref())
     )]
-    NotAnAgent { endpoint: String, status: u16 },
+    NotAnAgent {
+        endpoint: String,
+        status: u16,
+        message: Option<String>,
+    },
     /// The agent rejected the request.
     #[error("'{endpoint}' rejected the request with status {status}: {message}")]
     Rejected {
@@ -126,6 +135,10 @@ pub enum ClientError {
     /// The client belongs to the parent process.
     #[error(transparent)]
     Forked(#[from] ForkedError),
+}
+
+fn server_says(message: Option<&str>) -> String {
+    message.map_or_else(String::new, |message| format!("; the server says: {message}"))
 }
 
 impl ClientError {

@@ -74,16 +74,21 @@ impl Response {
     }
 
     fn rejection(&self) -> ClientError {
-        let object = self.error_object();
-        let text = object.get("errorMessage").or_else(|| object.get("message"));
-        let text = text
-            .and_then(Value::as_str)
-            .map(|text| truncated(text, MAX_MESSAGE_CHARS));
         ClientError::Rejected {
             endpoint: self.endpoint.url(),
             status: self.status,
-            error_num: object.get("errorNum").and_then(Value::as_i64),
-            message: text.unwrap_or_else(|| excerpt(&self.body)),
+            error_num: self.error_object().get("errorNum").and_then(Value::as_i64),
+            message: self.server_message().unwrap_or_else(|| excerpt(&self.body)),
+        }
+    }
+
+    /// The message of an error object, or the beginning of any other body.
+    fn server_message(&self) -> Option<String> {
+        let object = self.error_object();
+        let text = object.get("errorMessage").or_else(|| object.get("message"));
+        match text.and_then(Value::as_str) {
+            Some(text) => Some(truncated(text, MAX_MESSAGE_CHARS)),
+            None => (!self.body.is_empty()).then(|| excerpt(&self.body)),
         }
     }
 
@@ -143,17 +148,34 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
         }
         401 => {
             let reason = auth.rejection_reason();
-            Attempt::Rejected(ClientError::Unauthorized { endpoint, reason })
+            Attempt::Rejected(ClientError::Unauthorized {
+                endpoint,
+                reason,
+                message: response.server_message(),
+            })
         }
-        404 | 501 => Attempt::Rejected(ClientError::NotAnAgent { endpoint, status }),
+        404 | 501 => {
+            // ArangoDB only says that it does not know the path; a proxy may say more
+            let message = response.server_message().filter(|_| !response.has("errorNum"));
+            Attempt::Rejected(ClientError::NotAnAgent {
+                endpoint,
+                status,
+                message,
+            })
+        }
         // a gateway may send another message after it has passed the request on
         503 if response.error_object()["message"] == "No leader" => Attempt::Retry(AttemptError::NoLeader(None)),
         408 | 500 | 502..=599 => Attempt::MaybeExecuted(match response.rejection() {
-            // an agent that is starting, or has lost its leadership
+            // an agent that has lost its leadership
             ClientError::Rejected {
                 error_num: Some(number),
+                message,
                 ..
-            } if number == i64::from(ErrorCode::HttpServiceUnavailable) => AttemptError::NoLeader(None),
+            } if number == i64::from(ErrorCode::HttpServiceUnavailable)
+                && message.eq_ignore_ascii_case("no leader") =>
+            {
+                AttemptError::NoLeader(None)
+            }
             other => AttemptError::Status(other),
         }),
         _ => Attempt::Rejected(response.rejection()),
@@ -165,7 +187,7 @@ fn leader(location: &str) -> Option<Endpoint> {
     if !location.contains("://") {
         return None;
     }
-    let (leader, _) = Endpoint::split_url(location).ok()?;
+    let leader = Endpoint::of_api_url(location).ok()?;
     matches!(leader, Endpoint::Tcp { .. }).then_some(leader)
 }
 

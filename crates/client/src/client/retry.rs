@@ -281,7 +281,11 @@ impl AgencyClient {
         };
 
         Ok(match result {
-            Ok(response) => classify(call, &self.inner.options.auth, response),
+            Ok(mut response) => {
+                // the HTTP client cannot tell the prefix from the rest of the path
+                response.endpoint = endpoint.clone();
+                classify(call, &self.inner.options.auth, response)
+            }
             Err(HttpError::Stopped(stop)) => return Err(stop.into()),
             Err(error) if error.is_permanent() => Attempt::Rejected(error.into()),
             Err(error @ (HttpError::Protocol { .. } | HttpError::TooLarge { .. })) if call.is_idempotent => {

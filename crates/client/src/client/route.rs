@@ -297,7 +297,11 @@ impl AgencyClient {
     /// agent's own copy with a gap.
     pub fn read_best_copy(&self, paths: &[&str]) -> Result<(Value, Option<Gap>)> {
         let error = match self.read_value(paths) {
-            Err(error @ (ClientError::NoLeader { .. } | ClientError::LeaderOutOfReach { .. })) => error,
+            Err(
+                error @ (ClientError::NoLeader { .. }
+                | ClientError::LeaderOutOfReach { .. }
+                | ClientError::Rejected { status: 503, .. }),
+            ) => error,
             read => return Ok((read?, None)),
         };
 
@@ -324,6 +328,7 @@ impl AgencyClient {
             return Err(ClientError::NotAnAgent {
                 endpoint: endpoint.clone(),
                 status: *status,
+                message: None,
             });
         }
         result

@@ -8,12 +8,12 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use ureq::Agent;
 use ureq::config::Config;
 use ureq::http::{self, HeaderValue, header};
-use ureq::unversioned::transport::{Connector, RustlsConnector};
+use ureq::unversioned::transport::Connector;
 
 use super::current_request::CurrentRequest;
 use super::{
     AllowedHosts, Auth, Endpoint, HttpError, HttpOptions, HttpPhase, LazyResolver, PollingConnector, Request, Response,
-    Result, current_request, options,
+    Result, current_request, tls,
 };
 use crate::Deadline;
 
@@ -40,7 +40,7 @@ impl HttpClient {
     /// Creates a client with its own connection pool.
     ///
     /// # Errors
-    /// [`HttpError::CaFile`].
+    /// [`HttpError::CaFile`], [`HttpError::ClientCert`].
     pub fn new(options: HttpOptions) -> Result<Self> {
         let config = Config::builder()
             .http_status_as_error(false)
@@ -52,9 +52,9 @@ impl HttpClient {
             .max_idle_connections(MAX_IDLE_CONNECTIONS)
             .max_idle_connections_per_host(MAX_IDLE_CONNECTIONS_PER_HOST)
             .user_agent(concat!("agencysh/", env!("CARGO_PKG_VERSION")))
-            .tls_config(options::ureq_config(&options.tls)?)
             .build();
-        let agent = Agent::with_parts(config, PollingConnector.chain(RustlsConnector::default()), LazyResolver);
+        let tls = tls::TlsConnector(options.tls.client_config()?.into());
+        let agent = Agent::with_parts(config, PollingConnector.chain(tls), LazyResolver);
         Ok(Self {
             agent,
             options: options.into(),
@@ -184,7 +184,7 @@ impl HttpClient {
 
     fn may_authenticate_to(&self, endpoint: &Endpoint) -> bool {
         let plaintext = self.options.plaintext_auth.as_ref();
-        endpoint.is_tls() || plaintext.is_none_or(|allowed| allowed.contains(endpoint))
+        endpoint.is_tls() || plaintext.is_none_or(|allowed| allowed.iter().any(|known| known.origin() == *endpoint))
     }
 
     /// Sends a request to one server, real or simulated; the body of the response is not read yet.
@@ -403,7 +403,7 @@ fn translate(error: ureq::Error, url: &str) -> HttpError {
             reason: reason.to_string(),
         },
         ureq::Error::BodyExceedsLimit(limit) => HttpError::TooLarge { endpoint, limit },
-        ureq::Error::Rustls(error) => options::error_from_rustls(&error, endpoint),
+        ureq::Error::Rustls(error) => tls::error_from_rustls(&error, endpoint),
         ureq::Error::Tls(reason) => HttpError::Tls {
             endpoint,
             reason: reason.to_owned(),
@@ -419,7 +419,7 @@ fn translate(error: ureq::Error, url: &str) -> HttpError {
 fn translate_io(source: std::io::Error, endpoint: String) -> HttpError {
     use std::io::ErrorKind;
     if let Some(error) = source.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
-        return options::error_from_rustls(error, endpoint);
+        return tls::error_from_rustls(error, endpoint);
     }
 
     match source.kind() {

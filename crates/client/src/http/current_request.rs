@@ -6,7 +6,7 @@
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
-use super::{Endpoint, HttpError, HttpPhase, Result, options};
+use super::{Endpoint, HttpError, HttpPhase, Result, tls};
 use crate::{Deadline, Stop};
 
 thread_local! {
@@ -63,7 +63,7 @@ pub(super) fn has_received() -> bool {
 pub(super) fn is_tls_only() -> bool {
     current(|request| {
         matches!(request.endpoint, Endpoint::Tcp { tls: false, .. })
-            && request.first_byte == Some(options::ALERT_RECORD_TYPE)
+            && request.first_byte == Some(tls::ALERT_RECORD_TYPE)
     })
     .unwrap_or_default()
 }

@@ -11,9 +11,15 @@ const DEFAULT_PORT: u16 = 8529;
 #[derive(Debug, Clone, PartialEq, Eq, Hash, derive_more::Display)]
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum Endpoint {
-    /// TCP, encrypted with `tls`. The host is a name or an IP address, IPv6 in brackets.
-    #[display("http+{}://{host}:{port}", if *tls { "ssl" } else { "tcp" })]
-    Tcp { host: String, port: u16, tls: bool },
+    /// TCP, encrypted with `tls`. The host is a name or an IP address, IPv6 in brackets. The prefix precedes the
+    /// path of each request: it is empty, or a path such as `/graphs` below which a proxy offers the server.
+    #[display("http+{}://{host}:{port}{prefix}", if *tls { "ssl" } else { "tcp" })]
+    Tcp {
+        host: String,
+        port: u16,
+        tls: bool,
+        prefix: String,
+    },
     /// A Unix socket.
     #[display("http+unix://{}", path.display())]
     Unix { path: PathBuf },
@@ -30,6 +36,12 @@ pub enum EndpointError {
     /// Missing or invalid host or port.
     #[error("'{text}' has no valid host and port")]
     Address { text: String },
+    /// A path that cannot be the prefix of requests.
+    #[error(
+        "the path '{path}' cannot be part of an endpoint; give only the prefix that a proxy needs, of letters, digits \
+         and -._~:, without ArangoDB's own paths such as /_db/NAME"
+    )]
+    Path { path: String },
     /// A wildcard address such as `0.0.0.0`.
     #[error("'{text}' is an address to listen on, not to connect to")]
     AnyAddress { text: String },
@@ -46,7 +58,7 @@ impl Endpoint {
     /// Parses `SCHEME://HOST:PORT` or `HOST:PORT`. Schemes are `http`, `https`, `tcp`, `ssl` and `unix`, optionally
     /// with prefix `http+` or `h2+`; the protocol is always HTTP/1.1.
     ///
-    /// The default port is 8529; one trailing `/` is ignored.
+    /// The default port is 8529. A path after it is the prefix of all requests; one trailing `/` is ignored.
     ///
     /// # Errors
     /// [`EndpointError`].
@@ -94,27 +106,68 @@ impl Endpoint {
             _ => return Err(EndpointError::Scheme { text: text.to_owned() }),
         };
 
-        let address = parse_address(rest.strip_suffix('/').unwrap_or(rest));
+        let rest = rest.strip_suffix('/').unwrap_or(rest);
+        let (address, prefix) = match rest.find('/').map(|at| rest.split_at(at)) {
+            // otherwise the slash may be part of a password
+            Some((authority, path)) if parse_address(authority).is_some() => (parse_address(authority), path),
+            _ => (parse_address(rest), ""),
+        };
+        if !prefix.split('/').skip(1).all(is_prefix_segment) {
+            return Err(EndpointError::Path {
+                path: prefix.to_owned(),
+            });
+        }
+
         match address.map(|(host, port)| (host, port.unwrap_or(default_port))) {
             None | Some((_, 0)) => Err(EndpointError::Address { text: text.to_owned() }),
             Some((host, _)) if host == "0.0.0.0" || host == "[::]" => {
                 Err(EndpointError::AnyAddress { text: text.to_owned() })
             }
-            Some((host, port)) => Ok(Self::Tcp { host, port, tls }),
+            Some((host, port)) => Ok(Self::Tcp {
+                host,
+                port,
+                tls,
+                prefix: prefix.to_owned(),
+            }),
         }
     }
 
     /// Base URL of the server, such as `http://127.0.0.1:8531`.
     pub fn url(&self) -> String {
         match self {
-            Self::Tcp { host, port, tls: false } => format!("http://{host}:{port}"),
-            Self::Tcp { host, port, tls: true } => format!("https://{host}:{port}"),
+            Self::Tcp {
+                host,
+                port,
+                tls,
+                prefix,
+            } => {
+                let scheme = if *tls { "https" } else { "http" };
+                format!("{scheme}://{host}:{port}{prefix}")
+            }
             Self::Unix { path } => {
                 format!(
                     "http://{}{UNIX_SUFFIX}",
                     hex::encode(path.as_os_str().as_encoded_bytes())
                 )
             }
+        }
+    }
+
+    /// The endpoint without its prefix.
+    pub(crate) fn origin(&self) -> Self {
+        let mut origin = self.clone();
+        if let Self::Tcp { prefix, .. } = &mut origin {
+            prefix.clear();
+        }
+        origin
+    }
+
+    /// The endpoint, with its prefix, in the URL of one of ArangoDB's APIs.
+    pub(crate) fn of_api_url(url: &str) -> Result<Self, EndpointError> {
+        let (origin, path) = Self::split_url(url)?;
+        match path.split_once("/_") {
+            Some((prefix, _)) if matches!(origin, Self::Tcp { .. }) => Self::parse(&format!("{origin}{prefix}")),
+            _ => Ok(origin),
         }
     }
 
@@ -128,6 +181,15 @@ impl Endpoint {
         let bytes = hex::decode(host.strip_suffix(UNIX_SUFFIX)?).ok()?;
         String::from_utf8(bytes).ok().map(PathBuf::from)
     }
+}
+
+/// Permissions are checked on the path of a request, so a prefix must not be able to select one of ArangoDB's APIs.
+/// Those begin with an underscore.
+fn is_prefix_segment(segment: &str) -> bool {
+    let is_plain = segment
+        .bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || b"-._~:".contains(&byte));
+    is_plain && !segment.starts_with('_') && !matches!(segment, "" | "." | "..")
 }
 
 /// Suffix of URL hosts that encode the path of a Unix socket; `.invalid` never resolves.
@@ -162,6 +224,7 @@ mod tests {
             ("h2+tcp://h:3", "http://h:3"),
             ("H2+SSL://h:3", "https://h:3"),
             ("tcp://localhost:1", "http://localhost:1"),
+            ("ssl://u:p@H:1/Graphs/db:8529/", "https://h:1/Graphs/db:8529"),
             ("h", "http://h:8529"),
             ("localhost.example:7", "http://localhost.example:7"),
             ("tcp://[::1]:8531", "http://[::1]:8531"),
@@ -198,6 +261,11 @@ mod tests {
             "tcp://h:0",
             "a b:1",
             "srv://h",
+            "h:1/_admin",
+            "h:1/%5Fadmin",
+            "h:1/a/..",
+            "h:1/a?b",
+            "h:1/@other",
             "h2+http+tcp://h:1",
             "unix://",
         ] {

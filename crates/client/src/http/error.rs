@@ -51,9 +51,15 @@ pub enum HttpError {
     /// The file with trusted certificate authorities is invalid.
     #[error("cannot use the CA file '{}': {reason}", .path.display())]
     CaFile { path: std::path::PathBuf, reason: String },
+    /// The client certificate or its key is invalid.
+    #[error(transparent)]
+    ClientCert(Box<super::KeyFileError>),
     /// The TLS handshake failed.
     #[error("could not connect to '{endpoint}': SSL: {reason}")]
     Tls { endpoint: String, reason: String },
+    /// The server requires a client certificate, or another one.
+    #[error("could not connect to '{endpoint}': SSL: the server requires a valid client certificate ({reason})")]
+    ClientCertRejected { endpoint: String, reason: String },
     /// The server responded to a TLS handshake with something else.
     #[error("could not connect to '{endpoint}': SSL: the server does not speak TLS")]
     NoTls { endpoint: String },
@@ -107,6 +113,15 @@ pub enum HttpError {
 }
 
 impl HttpError {
+    /// The kinds of errors that mean that there is no secure connection to a server that responds.
+    pub const TLS_KINDS: [&str; 5] = [
+        "http.tls",
+        "http.tls_client",
+        "http.no_tls",
+        "http.tls_only",
+        "http.plaintext_auth",
+    ];
+
     /// Stable dotted name.
     pub fn kind(&self) -> &'static str {
         match self {
@@ -118,6 +133,8 @@ impl HttpError {
             Self::Resolve { .. } => "http.resolve",
             Self::Unreachable { .. } => "http.unreachable",
             Self::CaFile { .. } => "http.ca_file",
+            Self::ClientCert(_) => "http.client_cert",
+            Self::ClientCertRejected { .. } => "http.tls_client",
             Self::Tls { .. } => "http.tls",
             Self::NoTls { .. } => "http.no_tls",
             Self::TlsOnly { .. } => "http.tls_only",
@@ -143,6 +160,8 @@ impl HttpError {
                 | Self::HostNotAllowed { .. }
                 | Self::PlaintextAuth { .. }
                 | Self::OutsideSimulation { .. }
+                | Self::ClientCert(_)
+                | Self::ClientCertRejected { .. }
                 | Self::Tls { .. }
                 | Self::NoTls { .. }
                 | Self::TlsOnly { .. }

@@ -13,9 +13,11 @@ mod hosts;
 mod message;
 mod options;
 mod pem;
+mod tls;
 mod transport;
 
 use connect::{LazyResolver, PollingConnector};
+use pem::PemError;
 use transport::{PollingTransport, to_ureq_error};
 
 pub use client::HttpClient;
@@ -23,8 +25,8 @@ pub use endpoint::{Endpoint, EndpointError};
 pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use message::{Auth, MAX_BODY_BYTES, Request, Response};
-pub use options::{HttpOptions, TlsOptions};
-pub use pem::PemError;
+pub use options::HttpOptions;
+pub use tls::{KeyFileError, TlsOptions, read_certified_key};
 
 /// Result of this module's functions, by default with [`HttpError`].
 type Result<T, E = HttpError> = std::result::Result<T, E>;

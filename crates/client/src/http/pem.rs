@@ -6,7 +6,7 @@ use rustls::pki_types::pem;
 
 /// A malformed PEM file. Shows the offending line as text, where [`pem::Error`] shows a list of bytes.
 #[derive(Debug)]
-pub struct PemError(pub pem::Error);
+pub(super) struct PemError(pub(super) pem::Error);
 
 impl fmt::Display for PemError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

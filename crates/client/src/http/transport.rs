@@ -12,10 +12,10 @@ use ureq::unversioned::transport::{Buffers, LazyBuffers, NextTimeout, Transport}
 use super::{HttpError, HttpPhase, UreqResult, current_request};
 
 /// Size of the input buffer, which limits the length of the response's head.
-const INPUT_BYTES: usize = 128 * 1024;
+pub(super) const INPUT_BYTES: usize = 128 * 1024;
 
 /// Output from this size on is sent before the end of the request.
-const OUTPUT_BYTES: usize = 64 * 1024;
+pub(super) const OUTPUT_BYTES: usize = 64 * 1024;
 
 /// A connection of the pool.
 #[derive(Debug)]
@@ -127,7 +127,7 @@ fn ignore_poll_timeout(error: std::io::Error, phase: HttpPhase) -> UreqResult<()
     }
 }
 
-fn broken(phase: HttpPhase, source: std::io::Error) -> ureq::Error {
+pub(super) fn broken(phase: HttpPhase, source: std::io::Error) -> ureq::Error {
     to_ureq_error(HttpError::Broken {
         endpoint: current_request::endpoint_name(),
         phase,

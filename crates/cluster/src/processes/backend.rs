@@ -186,8 +186,8 @@ impl Backend for Processes {
             .as_ref()
             .and_then(|running| running.cluster().topology().ca_file);
         let tls = TlsOptions {
-            insecure: false,
             ca_file,
+            ..TlsOptions::default()
         };
         Ok(ServerAccess {
             auth: secret.transpose()?.map_or(ClientAuth::None, ClientAuth::secret),

@@ -333,8 +333,8 @@ impl ProcessCluster {
 
     fn tls(&self) -> TlsOptions {
         TlsOptions {
-            insecure: false,
             ca_file: self.ca_file(),
+            ..TlsOptions::default()
         }
     }
 

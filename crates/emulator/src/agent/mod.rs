@@ -47,8 +47,7 @@ use spearhead::{PATH_TOO_DEEP, Spearhead, TransactionResult, WritesInProgress, c
 pub use agencysh_agency::store;
 
 pub use super::web::{
-    JwtSecrets, KeyFileError, LogControl, LogLevel, LogLevelError, LogMessages, ServerCertificate, ServerLimits,
-    TopicLevels,
+    JwtSecrets, LogControl, LogLevel, LogLevelError, LogMessages, ServerCertificate, ServerLimits, TopicLevels,
 };
 pub use crate::wal::DataDirectoryError;
 pub use config::{AgentConfig, SupervisionConfig};

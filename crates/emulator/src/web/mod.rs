@@ -47,7 +47,7 @@ pub(crate) use response::ApiResult;
 pub(crate) use routes::Routes;
 pub(crate) use service::ApiRequest;
 pub use service::to_url;
-pub use tls::{KeyFileError, ServerCertificate};
+pub use tls::ServerCertificate;
 
 /// A boxed future, for object-safe async methods.
 pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

@@ -2,11 +2,13 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret, JwtSecretError};
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::{NativeContext, resolve};
+
+use crate::transport::read_tls_options;
 
 /// Log topic of redirects.
 const TOPIC: &str = "agency";
@@ -21,6 +23,8 @@ pub(super) const CONNECT_OPTIONS: &[&str] = &[
     "timeout",
     "connect_timeout",
     "ca_file",
+    "client_cert",
+    "client_key",
     "insecure",
     "learn_leaders",
     "velocypack",
@@ -68,11 +72,6 @@ fn with_permissions(run: &Arc<NativeContext>, client: AgencyClient) -> AgencyCli
 pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> {
     let hosts = run.hosts()?;
     let endpoints = endpoints(options)?;
-    let ca_file = options
-        .string("ca_file")?
-        .map(|path| resolve(run, &path))
-        .transpose()?
-        .map(Into::into);
 
     let defaults = ClientOptions::default();
     let client_options = ClientOptions {
@@ -80,10 +79,7 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
         auth: auth(run, options)?,
         timeout: options.duration("timeout")?.unwrap_or(defaults.timeout),
         connect_timeout: options.duration("connect_timeout")?.unwrap_or(defaults.connect_timeout),
-        tls: TlsOptions {
-            insecure: options.bool("insecure", false)?,
-            ca_file,
-        },
+        tls: read_tls_options(run, options, options.bool("insecure", false)?)?,
         learn_leaders: options.bool("learn_leaders", true)?,
         hosts,
         ..defaults

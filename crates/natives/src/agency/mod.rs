@@ -61,9 +61,10 @@ pub mod natives {
     /// first file is used) or `jwt_token`; `username`, `password`; `timeout` (30, seconds for one operation with all
     /// its retries); `connect_timeout` (5, seconds); `ca_file`; `insecure` (false); `learn_leaders` (true; otherwise a
     /// leader that is not among the endpoints is an error); `velocypack` (false; see `agency.with_velocypack`).
+    /// `client_cert` and `client_key` are PEM files for servers that require a client certificate.
     /// Errors: `argument.invalid`, `argument.type`, `agency.no_endpoints`, `endpoint.invalid`, `auth.empty_secret`,
-    /// `auth.secret_too_long`, `auth.secret_unreadable`, `http.ca_file` (all 10); `permission.network`,
-    /// `permission.files` (11).
+    /// `auth.secret_too_long`, `auth.secret_unreadable`, `http.ca_file`, `http.client_cert` (all 10);
+    /// `permission.network`, `permission.files` (11).
     ///
     /// ```rhai
     /// let agency = agency::connect(#{ endpoints: ["tcp://127.0.0.1:8531"], jwt_secret: "secret", timeout: 5 });

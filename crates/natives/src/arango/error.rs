@@ -18,6 +18,14 @@ fn transport_kind(error_num: i64) -> Option<&'static str> {
     }
 }
 
+/// The kind of an error of TLS, which has no number of its own.
+pub(super) fn tls_kind(error: &ConnectionError) -> Option<&'static str> {
+    match error {
+        ConnectionError::Http(error) if HttpError::TLS_KINDS.contains(&error.kind()) => Some(error.kind()),
+        _ => None,
+    }
+}
+
 /// Converts the error of a request to the error number and message in its result.
 ///
 /// # Errors
@@ -34,13 +42,14 @@ pub(super) fn transport_failure(error: ConnectionError, path: &str) -> Result<(I
 
 /// Converts an error to one that is raised, with its own number unless a `code` is given.
 pub(super) fn transport_error(error: ConnectionError, path: &str, code: Option<ErrorCode>) -> NativeError {
+    let tls_kind = tls_kind(&error);
     match error {
-        ConnectionError::Http(HttpError::CaFile { .. }) => {
-            NativeError::arango("http.ca_file", ErrorCode::BadParameter, error.to_string())
+        ConnectionError::Http(error @ (HttpError::CaFile { .. } | HttpError::ClientCert(_))) => {
+            NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error))
         }
         ConnectionError::Http(_) => match transport_failure(error, path) {
             Ok((error_num, message)) => {
-                let kind = transport_kind(error_num).unwrap_or("arango.transport");
+                let kind = tls_kind.or(transport_kind(error_num)).unwrap_or("arango.transport");
                 NativeError::arango(kind, code.map_or(error_num, INT::from), message)
             }
             Err(raised) => raised,
@@ -80,15 +89,19 @@ pub(super) fn to_error(map: &Map) -> NativeError {
         .or_else(|| int_member(source, "error_num"))
         .unwrap_or(ErrorCode::Failed.into());
     let message = string_member(source, "errorMessage")
-        .or_else(|| string_member(source, "error_message"))
+        .or_else(|| string_member(map, "error_message"))
         .unwrap_or_else(|| "the server reports an error without a message".to_owned());
     let code = int_member(source, "code").or_else(|| int_member(map, "code"));
 
     let error = if error_num == INT::from(ErrorCode::TypeError) {
         NativeError::without_number("arango.type", ErrorName::TypeError, message)
     } else {
+        let given_kind = string_member(map, "error_kind").unwrap_or_default();
+        let tls_kind = HttpError::TLS_KINDS.into_iter().find(|kind| *kind == given_kind);
         // a number that the server has sent is no transport error of this request
-        let kind = transport_kind(error_num).filter(|_| server_error_num.is_none());
+        let kind = tls_kind
+            .or(transport_kind(error_num))
+            .filter(|_| server_error_num.is_none());
         NativeError::arango(kind.unwrap_or("arango.error"), error_num, message)
     };
 

@@ -9,7 +9,6 @@ mod error;
 #[doc(hidden)]
 pub mod requests;
 
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::Deadline;
@@ -35,16 +34,19 @@ pub struct ArangoTarget {
 
 impl Default for ArangoTarget {
     fn default() -> Self {
-        Self::none(SharedConnectionSettings::default(), Self::tls_options(None))
+        Self::none(
+            SharedConnectionSettings::default(),
+            Self::tls_options(TlsOptions::default()),
+        )
     }
 }
 
 impl ArangoTarget {
     /// Verifies certificates against `ca_file`; without one it accepts any certificate, as arangosh does.
-    pub fn tls_options(ca_file: Option<PathBuf>) -> TlsOptions {
+    pub fn tls_options(given: TlsOptions) -> TlsOptions {
         TlsOptions {
-            insecure: ca_file.is_none(),
-            ca_file,
+            insecure: given.insecure || given.ca_file.is_none(),
+            ..given
         }
     }
 

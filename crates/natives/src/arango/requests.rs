@@ -3,6 +3,7 @@
 use agencysh_client::connection::{RequestBody, ResponseContent, ServerRequest, ServerResponse};
 use agencysh_runtime::prelude::*;
 
+use super::error::tls_kind;
 use super::{ArangoTarget, transport_failure};
 
 type Headers = Option<Map>;
@@ -39,8 +40,12 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
         Ok(response) if response.is_large() => Ok(run.deadline.run_detached(move || to_map(response))?),
         Ok(response) => Ok(to_map(response)),
         Err(error) => {
+            let kind = tls_kind(&error);
             let (error_num, message) = transport_failure(error, path)?;
             let mut map = error_map(0, error_num, &message);
+            if let Some(kind) = kind {
+                map.insert("error_kind".into(), kind.into());
+            }
             map.insert("headers".into(), Map::new().into());
             Ok(map)
         }

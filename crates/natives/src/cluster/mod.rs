@@ -120,9 +120,9 @@ pub mod natives {
     ///
     /// `source` is the topology file of a `cluster up`, which also allows to control its servers; or a map with
     /// `agents`, and optionally `dbservers` and `coordinators`: arrays of endpoints, or of maps as in a topology file,
-    /// and `jwt_secret_file`, `ca_file`, `insecure`; or a snapshot (see `cluster.snapshot`), whose processes can be
-    /// suspended and stopped. Servers known by endpoint only cannot be suspended, stopped or started. No request is
-    /// sent before the cluster is used.
+    /// and `jwt_secret_file`, `ca_file`, `client_cert`, `client_key`, `insecure`; or a snapshot (see
+    /// `cluster.snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
+    /// suspended, stopped or started. No request is sent before the cluster is used.
     /// Errors: `cluster.topology` and `cluster.no_topology` (10); `argument.type` (10); `permission.processes`,
     /// `permission.network` and `permission.files` (11).
     /// arangosh equivalent: `instanceManager.setFromStructure(structure)`.

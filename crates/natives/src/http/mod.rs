@@ -26,12 +26,14 @@ pub(super) mod natives {
     /// then gets no credentials. Options: `body` (string or blob), `json` (any value), `headers`, `query` (maps),
     /// `timeout` (10 s, at most what the deadline leaves), `follow_redirects` (true), `max_redirects` (5),
     /// `body_on_error` (true), `as_blob` (false), `jwt`, `username`, `password`, `verify_certificates` (false),
-    /// `verify_depth` (10), `min_tls` ("1.2", the only value), `ca_file`, `user_agent`. Returns `code`, `message`,
-    /// `headers`, `body` (at most 1 GiB; VelocyPack is converted to JSON), `url`, `transport_error`. If the server is
-    /// unreachable or does not respond, `code` is 500 and `transport_error` is set.
+    /// `verify_depth` (10), `min_tls` ("1.2", the only value), `ca_file`, `client_cert` and `client_key` (PEM files;
+    /// by default those of the run), `user_agent`. Returns `code`, `message`, `headers`, `body` (at most 1 GiB;
+    /// VelocyPack is converted to JSON), `url`, `transport_error`. If the server is unreachable or does not respond,
+    /// `code` is 500 and `transport_error` is set.
     /// Errors: `http.bad_url` (SyntaxError); `argument.invalid`, `argument.type` and `http.bad_request` (number 10);
-    /// `http.ca_file` (10); `http.too_many_redirects` and `http.bad_redirect` (4); `arango.no_connection` (2001) for a
-    /// path in a run without a current server; `deadline.script` (36); `permission.network` (11).
+    /// `http.ca_file` and `http.client_cert` (10); `http.too_many_redirects` and `http.bad_redirect` (4);
+    /// `arango.no_connection` (2001) for a path in a run without a current server; `deadline.script` (36);
+    /// `permission.network` (11).
     /// arangosh equivalent: `SYS_DOWNLOAD`, `internal.download(url, body, options)`, `require("@arangodb/request")`.
     ///
     /// ```rhai

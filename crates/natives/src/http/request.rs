@@ -1,6 +1,5 @@
 //! Builds and sends the requests of `http`, and converts the responses.
 
-use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -11,9 +10,8 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 
 use super::velocypack;
 use crate::arango::ArangoTarget;
-use crate::fs::resolve;
 use crate::response::{lossy_string, response_map, to_map};
-use crate::transport::TransportError;
+use crate::transport::{TransportError, read_tls_options};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 const DEFAULT_MAX_REDIRECTS: INT = 5;
@@ -33,6 +31,8 @@ pub(super) const COMMON_OPTIONS: &[&str] = &[
     "verify_depth",
     "min_tls",
     "ca_file",
+    "client_cert",
+    "client_key",
     "user_agent",
 ];
 /// Options of all functions but `http::download`.
@@ -58,7 +58,7 @@ fn client(run: &Run, tls: TlsOptions) -> Result<HttpClient> {
         ..HttpOptions::default()
     };
     let client = HttpClient::new(options)
-        .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
+        .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error)))?;
     clients.push((tls, client.clone()));
     Ok(client)
 }
@@ -115,23 +115,13 @@ fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
         "option 'min_tls' must be \"1.2\": TLS 1.2 and 1.3 are supported"
     );
 
-    let ca_file = options
-        .string("ca_file")?
-        .map(|file| resolve_ca_file(run, &file))
-        .transpose()?;
-    let insecure = !options.bool("verify_certificates", false)?;
-    Ok(TlsOptions { insecure, ca_file })
-}
-
-/// Resolves a CA file. Only regular files: reading a pipe could block forever.
-fn resolve_ca_file(run: &Run, file: &str) -> Result<PathBuf> {
-    let path = resolve(run, file)?;
-    if path.exists() && !path.is_file() {
-        let message = format!("cannot use the CA file '{file}': not a regular file");
-        let error = NativeError::arango("http.ca_file", ErrorCode::BadParameter, message);
-        return Err(error.with_context("path", file.to_owned()));
+    let mut tls = read_tls_options(run, options, !options.bool("verify_certificates", false)?)?;
+    if tls.client_cert.is_none() && tls.client_key.is_none() {
+        let target = run.extension::<ArangoTarget>();
+        tls.client_cert.clone_from(&target.tls.client_cert);
+        tls.client_key.clone_from(&target.tls.client_key);
     }
-    Ok(path.into())
+    Ok(tls)
 }
 
 fn bad_url(url: &str, reason: &str) -> NativeError {

@@ -1,0 +1,106 @@
+//! TLS of clients: whom they trust, and the certificate that they present.
+
+mod certificate;
+mod key_file;
+#[cfg(test)]
+mod tests;
+mod transport;
+mod verifier;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use rustls::sign::SingleCertAndKey;
+use rustls::{AlertDescription, CertificateError, ClientConfig};
+
+use super::{HttpError, Result};
+pub use key_file::{KeyFileError, read_certified_key};
+pub(super) use transport::TlsConnector;
+use verifier::ServerVerifier;
+
+/// First byte of a TLS alert, the response of a TLS server to plain HTTP.
+pub(super) const ALERT_RECORD_TYPE: u8 = 21;
+
+/// Options of connections to `https` servers; by default public certificate authorities are trusted.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub struct TlsOptions {
+    /// Accept any certificate.
+    pub insecure: bool,
+    /// PEM file that replaces the public certificate authorities: with other ones, or the servers' own certificates.
+    pub ca_file: Option<PathBuf>,
+    /// PEM file with the certificate for servers that ask for one, and its chain.
+    pub client_cert: Option<PathBuf>,
+    /// PEM file with the private key of `client_cert`, unless that file contains it.
+    pub client_key: Option<PathBuf>,
+}
+
+impl TlsOptions {
+    /// Accepts any certificate, and presents none.
+    pub const INSECURE: Self = Self {
+        insecure: true,
+        ca_file: None,
+        client_cert: None,
+        client_key: None,
+    };
+
+    /// Reads the files, and returns the configuration of rustls.
+    ///
+    /// # Errors
+    /// [`HttpError::CaFile`], [`HttpError::ClientCert`].
+    pub fn client_config(&self) -> Result<ClientConfig> {
+        let provider = rustls::crypto::ring::default_provider();
+        let verifier = ServerVerifier::new(self, provider.signature_verification_algorithms)?;
+        let builder = ClientConfig::builder_with_provider(provider.into())
+            .with_safe_default_protocol_versions()
+            .expect("the provider has cipher suites for both versions")
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(verifier));
+
+        // a key alone is reported as a file without a certificate
+        let Some(certificate) = self.client_cert.as_ref().or(self.client_key.as_ref()) else {
+            return Ok(builder.with_no_client_auth());
+        };
+        let key = read_certified_key(certificate, self.client_key.as_ref().unwrap_or(certificate))
+            .map_err(|error| HttpError::ClientCert(error.into()))?;
+        Ok(builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key))))
+    }
+}
+
+/// Converts an error of the handshake.
+pub(super) fn error_from_rustls(error: &rustls::Error, endpoint: String) -> HttpError {
+    let reason = error.to_string();
+    let explanation = match error {
+        rustls::Error::InvalidMessage(_) => return HttpError::NoTls { endpoint },
+        _ if rejects_client(error) => return HttpError::ClientCertRejected { endpoint, reason },
+        // TLS 1.2 has no alert for a missing certificate
+        rustls::Error::AlertReceived(AlertDescription::HandshakeFailure) => {
+            "; the server may require a client certificate"
+        }
+        rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer) => {
+            "; neither the certificate nor its issuer is trusted"
+        }
+        _ => "",
+    };
+    HttpError::Tls {
+        endpoint,
+        reason: reason + explanation,
+    }
+}
+
+/// Returns whether the server has refused the client's certificate, or the lack of one.
+fn rejects_client(error: &rustls::Error) -> bool {
+    matches!(
+        error,
+        rustls::Error::AlertReceived(
+            AlertDescription::AccessDenied
+                | AlertDescription::BadCertificate
+                | AlertDescription::CertificateExpired
+                | AlertDescription::CertificateRequired
+                | AlertDescription::CertificateRevoked
+                | AlertDescription::CertificateUnknown
+                | AlertDescription::DecryptError
+                | AlertDescription::UnknownCA
+                | AlertDescription::UnsupportedCertificate
+        )
+    )
+}
