@@ -1,5 +1,7 @@
 //! The command line without its secrets, for output that ends up in the log of a CI system.
 
+use agencysh_client::http::mask_credentials;
+
 use super::argv::split_option;
 use super::config_file::ConfigFiles;
 
@@ -66,16 +68,10 @@ fn is_arangosh_option(word: &str) -> bool {
 
 /// Masks user and password in a word such as `http://root:secret@localhost:8529`.
 pub(super) fn without_credentials(word: &str, is_endpoint: bool) -> String {
-    // A password may contain `/` and `@` without escapes, so it ends only at the last `@`.
-    let Some((before, host)) = word.rsplit_once('@') else {
-        return word.to_owned();
-    };
-    match before.split_once("://") {
-        Some((scheme, _)) if !scheme.ends_with("file") && !scheme.ends_with("unix") => {
-            format!("{scheme}://{MASK}@{host}")
-        }
-        None if is_endpoint => format!("{MASK}@{host}"),
-        _ => word.to_owned(),
+    if is_endpoint || word.contains("://") {
+        mask_credentials(word)
+    } else {
+        word.to_owned()
     }
 }
 

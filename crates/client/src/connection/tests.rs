@@ -152,7 +152,7 @@ fn headers_of_the_caller_win_in_any_case() {
 }
 
 #[test]
-fn a1_bodies_are_parsed_by_content_type_and_invalid_ones_stay_unchanged() {
+fn a1_bodies_are_parsed_by_content_type() {
     let packed = agencysh_agency::vpack::encode(&json!([1]).into());
     let text = |text: &str| ResponseContent::Text(text.to_owned());
     for (media_type, body, value, content) in [
@@ -245,5 +245,17 @@ fn a_token_of_a_login_is_reused_until_shortly_before_it_expires() {
         assert_eq!(login.current().as_ref(), Some(&user));
         login.forget();
         assert_eq!(login.current(), None);
+    }
+}
+
+#[test]
+fn the_error_about_an_endpoint_does_not_show_its_password() {
+    for text in [
+        "ftp://root:hunter2@h",
+        "http://root:12/hunter2@h:0",
+        "root:hunter2@0.0.0.0:1",
+    ] {
+        let error = ConnectionOptions::parse(text).unwrap_err().to_string();
+        assert!(error.contains("SECRET@") && !error.contains("hunter2"), "{error}");
     }
 }

@@ -54,6 +54,19 @@ impl EndpointError {
     }
 }
 
+/// Replaces user and password by `SECRET` in an endpoint or URL such as `http://root:pw@localhost:8529`.
+pub fn mask_credentials(text: &str) -> String {
+    // A password may contain `/` and `@` without escapes, so it ends only at the last `@`.
+    let Some((before, host)) = text.rsplit_once('@') else {
+        return text.to_owned();
+    };
+    match before.split_once("://") {
+        Some((scheme, _)) if scheme.ends_with("file") || scheme.ends_with("unix") => text.to_owned(),
+        Some((scheme, _)) => format!("{scheme}://SECRET@{host}"),
+        None => format!("SECRET@{host}"),
+    }
+}
+
 impl Endpoint {
     /// Parses `SCHEME://HOST:PORT` or `HOST:PORT`. Schemes are `http`, `https`, `tcp`, `ssl` and `unix`, optionally
     /// with prefix `http+` or `h2+`; the protocol is always HTTP/1.1.
@@ -102,14 +115,22 @@ impl Endpoint {
             "http" | "tcp" | "h2" => (plain_port, false),
             "https" | "ssl" | "h2s" => (tls_port, true),
             "unix" if !rest.is_empty() => return Ok(Self::Unix { path: rest.into() }),
-            "unix" => return Err(EndpointError::Address { text: text.to_owned() }),
-            _ => return Err(EndpointError::Scheme { text: text.to_owned() }),
+            "unix" => {
+                return Err(EndpointError::Address {
+                    text: mask_credentials(text),
+                });
+            }
+            _ => {
+                return Err(EndpointError::Scheme {
+                    text: mask_credentials(text),
+                });
+            }
         };
 
         let rest = rest.strip_suffix('/').unwrap_or(rest);
         let (address, prefix) = match rest.find('/').map(|at| rest.split_at(at)) {
-            // otherwise the slash may be part of a password
-            Some((authority, path)) if parse_address(authority).is_some() => (parse_address(authority), path),
+            // A slash before an `@` is part of a password.
+            Some((authority, path)) if !path.contains('@') => (parse_address(authority), path),
             _ => (parse_address(rest), ""),
         };
         if !prefix.split('/').skip(1).all(is_prefix_segment) {
@@ -119,10 +140,12 @@ impl Endpoint {
         }
 
         match address.map(|(host, port)| (host, port.unwrap_or(default_port))) {
-            None | Some((_, 0)) => Err(EndpointError::Address { text: text.to_owned() }),
-            Some((host, _)) if host == "0.0.0.0" || host == "[::]" => {
-                Err(EndpointError::AnyAddress { text: text.to_owned() })
-            }
+            None | Some((_, 0)) => Err(EndpointError::Address {
+                text: mask_credentials(text),
+            }),
+            Some((host, _)) if host == "0.0.0.0" || host == "[::]" => Err(EndpointError::AnyAddress {
+                text: mask_credentials(text),
+            }),
             Some((host, port)) => Ok(Self::Tcp {
                 host,
                 port,
