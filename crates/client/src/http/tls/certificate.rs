@@ -8,6 +8,9 @@ use rustls::pki_types::{SignatureVerificationAlgorithm, UnixTime};
 
 const COMMON_NAME: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.4.3");
 const SUBJECT_ALT_NAME: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.29.17");
+const BASIC_CONSTRAINTS: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.29.19");
+/// The basic constraints `CA:FALSE`: an empty sequence, as DER omits defaults.
+const NO_AUTHORITY: &[u8] = &[0x30, 0];
 /// The tag `[3]` of the extensions.
 const EXTENSIONS_TAG: u8 = 0xa3;
 
@@ -16,6 +19,7 @@ pub(super) struct Certificate<'a> {
     pub(super) not_before: UnixTime,
     pub(super) not_after: UnixTime,
     pub(super) is_self_issued: bool,
+    pub(super) may_issue: bool,
     pub(super) common_name: Option<&'a [u8]>,
     pub(super) has_alternative_names: bool,
     /// `SubjectPublicKeyInfo` in DER.
@@ -54,6 +58,7 @@ impl<'a> Certificate<'a> {
             not_before: time(not_before)?,
             not_after: time(not_after)?,
             is_self_issued: issuer == subject,
+            may_issue: value_of(&extensions, BASIC_CONSTRAINTS) != Some(NO_AUTHORITY),
             common_name: value_of(&attributes?.concat(), COMMON_NAME),
             has_alternative_names: value_of(&extensions, SUBJECT_ALT_NAME).is_some(),
             key_info: key_info.to_der().ok()?,

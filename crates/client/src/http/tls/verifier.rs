@@ -33,7 +33,11 @@ impl ServerVerifier {
         let mut pinned = Vec::new();
         if let Some(path) = &options.ca_file {
             pinned = read_ca_file(path)?;
-            authorities.add_parsable_certificates(pinned.clone());
+            // rustls would let the certificate of one server vouch for any other.
+            let issuers = pinned
+                .iter()
+                .filter(|der| Certificate::parse(der).is_none_or(|parsed| parsed.may_issue));
+            authorities.add_parsable_certificates(issuers.cloned());
         } else {
             authorities.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
         }
