@@ -295,11 +295,15 @@ impl AgencyClient {
         loop {
             // An inquiry is final only if the request could no longer apply when it was made, so the term comes first.
             // The read also waits until a new leader has settled the entries of the old one, which an inquiry does not.
-            let term = match fence.term {
-                Some(_) => self.read_term(&budget).await?,
-                None => None,
+            let term = if self.inner.options.fence_writes {
+                self.read_term(&budget).await?
+            } else {
+                None
             };
-            let is_final = term > fence.term || is_answered && term == fence.term;
+            let is_final = match fence.term {
+                Some(_) => term > fence.term || is_answered && term == fence.term,
+                None => is_answered,
+            };
             let Some(indices) = sent.own_indices(&ids, self.inquire_with_budget(&ids, &budget).await?) else {
                 return Ok(None);
             };
