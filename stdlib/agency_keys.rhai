@@ -35,7 +35,6 @@ fn find(tree, path) {
         if type_of(value) != "map" || !(key in value) {
             return #{ exists: false, value: () };
         }
-        // indexing would round an integer beyond the range of `i64`
         value = value[key];
     }
     #{ exists: true, value: value }

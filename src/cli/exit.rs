@@ -112,7 +112,7 @@ impl ExitCode {
                 (401, _) => Some(Self::UNAUTHORIZED),
                 // a server that is starting, or a proxy without a server; other numbers are about one operation
                 (502..=504, 502..=504) => Some(Self::UNREACHABLE),
-                (502..=504, _) if kind == "arango.refused" => Some(Self::UNREACHABLE),
+                (502..=504, _) if matches!(kind, "arango.refused" | "arango.bad_response") => Some(Self::UNREACHABLE),
                 _ => None,
             },
         }

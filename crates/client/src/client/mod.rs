@@ -63,6 +63,7 @@ pub use error::ClientError;
 pub use options::{ClientAuth, ClientOptions};
 pub use preview::Preview;
 pub use request::{AgencyRequest, is_read_only_request};
+pub(crate) use response::excerpt;
 pub use response::{MAX_RESPONSE_DEPTH, truncated};
 pub use route::{Route, agents_of_pool};
 pub use status::{Agent, AgentHealth, Health, MAX_AGENTS, parse_agents};

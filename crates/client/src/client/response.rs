@@ -200,7 +200,7 @@ pub fn truncated(text: &str, max_chars: usize) -> String {
 }
 
 /// The beginning of a body, quoted for messages.
-fn excerpt(body: &[u8]) -> String {
+pub(crate) fn excerpt(body: &[u8]) -> String {
     if body.is_empty() {
         return "an empty body".to_owned();
     }

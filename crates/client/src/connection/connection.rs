@@ -231,7 +231,7 @@ pub enum ConnectionError {
     #[error("{text}")]
     Rejected { status: u16, text: String },
     /// The body of a response is not what its media type says.
-    #[error("the response of '{url}' (status {status}) is not valid {media_type}: {reason}")]
+    #[error("the response of '{url}' (status {status}) cannot be parsed as {media_type}: {reason}")]
     InvalidBody {
         url: String,
         status: u16,

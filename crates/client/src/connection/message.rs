@@ -8,6 +8,7 @@ use serde_json::Value as Json;
 
 use super::ConnectionError;
 use super::settings::SharedConnectionSettings;
+use crate::client::excerpt;
 use crate::http::{HttpError, Response};
 
 const JSON: &str = "application/json";
@@ -146,7 +147,7 @@ impl ServerResponse {
                     return Err(too_many().into());
                 }
                 let parsed = json::parse_lenient(&bytes, &|| ControlFlow::Continue(()));
-                let parsed = parsed.map_err(|error| invalid(error.to_string()))?;
+                let parsed = parsed.map_err(|error| invalid(format!("{error} in {}", excerpt(&bytes))))?;
                 (text(bytes), Some(parsed.into()))
             }
             VELOCYPACK => match vpack::decode_lenient(&bytes) {
