@@ -252,11 +252,11 @@ fn report(results, options) {
     let directory = options.directory;
     fs::create_dir_all(directory);
     if is_complete {
-        fs::write(fs::join(directory, "UNITTEST_RESULT.json"), json::stringify(tree, 2) + "\n");
+        write_report_file(directory, "UNITTEST_RESULT.json", json::stringify(tree, 2) + "\n");
     }
-    fs::write(fs::join(directory, "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), `${suite.status}` + "\n");
-    fs::write(fs::join(directory, "UNITTEST_RESULT_CRASHED.json"), `${!is_complete}` + "\n");
-    fs::write(fs::join(directory, "testfailures.txt"), failures);
+    write_report_file(directory, "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json", `${suite.status}` + "\n");
+    write_report_file(directory, "UNITTEST_RESULT_CRASHED.json", `${!is_complete}` + "\n");
+    write_report_file(directory, "testfailures.txt", failures);
     tree
 }
 
@@ -319,4 +319,11 @@ private fn failure_text(suite, result) {
 
 private fn milliseconds(seconds) {
     (seconds * 1000.0).to_int()
+}
+
+/// Replaces a file in one step. A link in its place is removed, so that nothing is written outside of the directory.
+private fn write_report_file(directory, name, text) {
+    let path = fs::join(directory, name);
+    if fs::is_symlink(path) { fs::remove_file(path); }
+    fs::write(path, text, #{ atomic: true, "sync": true });
 }

@@ -96,6 +96,9 @@ impl DumpWriter {
             .permissions(Permissions::from_mode(0o777))
             .tempdir_in(&self.folder)?;
         ZipArchive::new(file.file())?.extract(folder.path())?;
+        for entry in std::fs::read_dir(folder.path())? {
+            File::open(entry?.path())?.sync_all()?;
+        }
         persist_folder(folder, destination)
     }
 }

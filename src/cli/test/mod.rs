@@ -118,6 +118,14 @@ fn run_files(
         });
     }
 
+    // A checkout could contain a link `out` that leads anywhere.
+    if args.output_directory == Path::new("out") && args.output_directory.is_symlink() {
+        output::eprintln(
+            "error: 'out' is a symbolic link; name the directory that it leads to with --output-directory",
+        );
+        return Ok(ExitCode::FAILED);
+    }
+
     let reports = begin_reports(options, args, paths, restrictions)?;
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 

@@ -103,6 +103,11 @@ pub(super) fn write_legacy(folder: &Path, run: &TestRun, restrictions: &NativeCo
 
     let mut errors = Vec::new();
     for (name, text) in details.chain(summaries) {
+        // The run fails without all of its reports, so the initial verdict `false` has to stay.
+        if name == legacy::VERDICT_FILE && !errors.is_empty() {
+            continue;
+        }
+
         let path = folder.join(name);
         if let Err(error) = write_file(&path, &text, restrictions) {
             errors.push(ReportError::File { path, error });

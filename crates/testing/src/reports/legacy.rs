@@ -8,13 +8,16 @@ use serde_json::{Value, json};
 use super::{RenderError, failure_text, failures_text};
 use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 
+/// The file that says whether the run has succeeded. It is the last of [`summary_files`].
+pub const VERDICT_FILE: &str = "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json";
+
 /// Name of the test suite with all files.
 const SUITE: &str = "agencysh";
 
 /// Names and texts of files that report a crash. They are written first, and remain if the run does not finish.
 pub fn initial_files(options: &str) -> [(&'static str, String); 3] {
     [
-        ("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json", "false\n".to_owned()),
+        (VERDICT_FILE, "false\n".to_owned()),
         ("UNITTEST_RESULT_CRASHED.json", "true\n".to_owned()),
         ("testfailures.txt", format!("incomplete test run with: {options}\n")),
     ]
@@ -25,12 +28,9 @@ pub fn summary_files(run: &TestRun, render: RenderError) -> [(&'static str, Stri
     let tree = result_tree(run, render);
     [
         ("UNITTEST_RESULT.json", format!("{tree:#}\n")),
-        (
-            "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json",
-            format!("{}\n", run.succeeded()),
-        ),
         ("UNITTEST_RESULT_CRASHED.json", format!("{}\n", tree["crashed"])),
         ("testfailures.txt", failures(run, render)),
+        (VERDICT_FILE, format!("{}\n", run.succeeded())),
     ]
 }
 
