@@ -37,6 +37,11 @@ fn main(args) {
     let rows = [];
     for (index, position) in response.results {
         let applied = index > 0;
+        if !applied {
+            for path in agency.preview([transactions[position]]).failed {
+                term::note(`transaction ${position + 1}: precondition failed: ${term::escape(path)}`);
+            }
+        }
         rows.push(#{
             transaction: position + 1,
             applied: applied,

@@ -671,7 +671,9 @@ fn suggested_fixes_of_doctor_can_be_applied() {
         let result = servers.run(&["txn", &file]);
         assert_eq!(result.code, Some(0), "{result:?}");
         // the precondition fails the second time, as the value has changed
-        assert_eq!(servers.run(&["txn", &file]).code, Some(6));
+        let again = servers.run(&["txn", &file]);
+        assert_eq!(again.code, Some(6));
+        assert!(again.stderr.contains(finding["path"].as_str().unwrap()), "{again:?}");
     }
     assert_eq!(servers.run(&["doctor"]).code, Some(0));
 
