@@ -238,6 +238,9 @@ fn servers_are_emptied_and_filled_again() {
     totals.sort_unstable();
     // the nine system collections move as one
     assert_eq!(totals, [12, 15, 15]);
+    // only now can the new replicas take over leaderships
+    cluster.done("shard rebalance --parallel 8 --yes");
+    assert!(cluster.replicas().iter().all(|(led, _)| *led > 0));
     assert!(
         cluster
             .done("shard rebalance")

@@ -41,7 +41,7 @@ pub(in crate::cli) enum ShardCommand {
         #[command(flatten)]
         change: ChangeOptions,
     },
-    /// Move replicas until all DB-servers have about the same number
+    /// Move replicas and leaderships until all DB-servers have about the same number
     ///
     /// Leaves out servers in maintenance, and shards that are being created or changed, are not in sync, or have
     /// replicated logs. Ctrl-C stops: moves that have begun are completed, and the same command resumes.
@@ -241,7 +241,13 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
         moved: 0,
         failed: 0,
     };
-    note_if_stopped(session, queue.carry_out(args.parallel.get()))
+    let code = note_if_stopped(session, queue.carry_out(args.parallel.get()))?;
+
+    // A new replica can take over a leadership only once its move has ended.
+    if code == ExitCode::OK && !rebalance::plan(&client.snapshot_of_tree()?, 1).moves.is_empty() {
+        session.note("further moves would improve the balance now: run the command again");
+    }
+    Ok(code)
 }
 
 /// The moves of a rebalancing. Each is decided anew when its turn comes, as a change of its own.

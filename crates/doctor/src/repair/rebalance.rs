@@ -1,4 +1,4 @@
-//! Moves that give each DB-server about the same number of replicas.
+//! Moves that give each DB-server about the same number of replicas, and of leaders.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -7,9 +7,10 @@ use agencysh_model::{Job, JobKind, Role, Shard, Snapshot};
 use serde::Serialize;
 
 use super::job::CREATOR;
+use super::server::Replicas;
 use super::shard::describe;
 
-/// A move of a replica, and of those that are distributed like it.
+/// A move of a replica or of its leadership, and of those that are distributed like it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Move {
     /// The name of the shard.
@@ -29,7 +30,7 @@ pub struct Rebalancing {
     pub replicas: BTreeMap<String, usize>,
     /// The ids of the jobs of an earlier rebalancing that have not ended.
     pub running: Vec<String>,
-    /// The new moves, the most effective first.
+    /// The new moves, the most effective first: those of replicas, then those of leaderships.
     pub moves: Vec<Move>,
 }
 
@@ -55,6 +56,7 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
         .filter_map(|job| Some((job.string("shard")?, job)))
         .collect();
 
+    let mut leaders = HashMap::new();
     let mut movable = Vec::new();
     for shard in tree.shards().filter(takes_part) {
         let (group, job) = (shard.group(), job_of.get(shard.name).copied());
@@ -62,6 +64,7 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
         for id in servers_after(&shard, job) {
             loads.entry(id).and_modify(|load| *load += weight);
         }
+        leaders.extend(leader_after(&shard, job).map(|leader| (shard.name, (leader, weight))));
 
         let is_settled = group.shards().iter().all(is_ready) && group.complete_copies() == shard.planned();
         let has_leader = shard.leader().is_some_and(|leader| loads.contains_key(leader));
@@ -75,9 +78,22 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
         .iter()
         .filter(|job| job.kind() == Some(JobKind::MoveShard) && job.string("creator") == Some(CREATOR));
     let running = own_moves.map(|job| job.id.clone()).collect();
-    let moves = std::iter::from_fn(|| next_move(&mut loads, &mut movable))
+    let mut moves: Vec<Move> = std::iter::from_fn(|| next_move(&mut loads, &mut movable, Replicas::All))
         .take(limit)
         .collect();
+
+    // A leader that moves stays the leader. What is uneven after that is evened out among the other shards.
+    let mut led: BTreeMap<&str, usize> = loads.keys().map(|id| (*id, 0)).collect();
+    let move_of: HashMap<&str, &Move> = moves.iter().map(|planned| (&*planned.shard, planned)).collect();
+    for (shard, (leader, weight)) in leaders {
+        let moved = move_of.get(shard).filter(|planned| planned.from == leader);
+        if let Some(load) = led.get_mut(moved.map_or(leader, |planned| &*planned.to)) {
+            *load += weight;
+        }
+    }
+    let remaining = limit - moves.len();
+    moves.extend(std::iter::from_fn(|| next_move(&mut led, &mut movable, Replicas::Leaders)).take(remaining));
+
     Rebalancing {
         replicas,
         running,
@@ -112,12 +128,22 @@ fn servers_after<'a>(shard: &Shard<'a>, job: Option<&'a Job>) -> HashSet<&'a str
     servers
 }
 
+/// The leader of a shard after the job that is queued or running for it.
+fn leader_after<'a>(shard: &Shard<'a>, job: Option<&'a Job>) -> Option<&'a str> {
+    let handover = job.filter(|job| job.string("fromServer") == shard.leader());
+    handover.and_then(|job| job.string("toServer")).or(shard.leader())
+}
+
 /// The position of a shard to move between two servers whose loads differ by `difference`.
-fn best_candidate(movable: &[Movable<'_>], from: &str, to: &str, difference: usize) -> Option<usize> {
+fn best_candidate(movable: &[Movable<'_>], from: &str, to: &str, difference: usize, which: Replicas) -> Option<usize> {
     // a move narrows the difference by twice its weight, and must not overshoot
     let fits = |candidate: &Movable<'_>| {
         let servers = &candidate.shard.servers;
-        2 * candidate.weight <= difference && servers.contains(&from) && !servers.contains(&to)
+        let is_possible = match which {
+            Replicas::All => servers.contains(&from) && !servers.contains(&to),
+            Replicas::Leaders => servers.first() == Some(&from) && servers.contains(&to),
+        };
+        is_possible && 2 * candidate.weight <= difference
     };
 
     // A follower moves without an interruption.
@@ -128,7 +154,7 @@ fn best_candidate(movable: &[Movable<'_>], from: &str, to: &str, difference: usi
 }
 
 /// Finds a move from a full server to an empty one, and counts it as done. Each shard moves at most once.
-fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>) -> Option<Move> {
+fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>, which: Replicas) -> Option<Move> {
     let mut by_load: Vec<(&str, usize)> = loads.iter().map(|(id, load)| (*id, *load)).collect();
     by_load.sort_by_key(|(_, load)| *load);
 
@@ -139,7 +165,7 @@ fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>) 
         .flat_map(|from| by_load.iter().map(move |to| (*from, *to)));
     let (position, from, to) = pairs.find_map(|((from, from_load), (to, to_load))| {
         let difference = from_load.checked_sub(to_load).filter(|difference| *difference > 1)?;
-        Some((best_candidate(movable, from, to, difference)?, from, to))
+        Some((best_candidate(movable, from, to, difference, which)?, from, to))
     })?;
 
     let Movable { shard, weight } = movable.remove(position);
@@ -147,7 +173,12 @@ fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>) 
     loads.entry(to).and_modify(|load| *load += weight);
 
     let [from_name, to_name] = [from, to].map(|id| shard.tree().server(id).name());
-    let action = format!("move {} from {from_name} to {to_name}", describe(&shard.group()));
+    let part = if which == Replicas::Leaders {
+        "the leadership of "
+    } else {
+        ""
+    };
+    let action = format!("move {part}{} from {from_name} to {to_name}", describe(&shard.group()));
     Some(Move {
         shard: shard.name.to_owned(),
         from: from.to_owned(),
