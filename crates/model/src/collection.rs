@@ -44,7 +44,7 @@ pub const SHARDING_STRATEGIES: [&str; 7] = [
 ];
 
 /// `type` of edge collections.
-const EDGE_COLLECTION: u64 = 3;
+pub const EDGE_COLLECTION: u64 = 3;
 
 /// The entry of a collection: `Target|Plan/Collections/<database>/<id>`.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]

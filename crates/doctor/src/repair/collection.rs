@@ -1,6 +1,6 @@
 //! Settings of the collections of a database.
 
-use agencysh_model::collection::SHARDING_STRATEGIES;
+use agencysh_model::collection::{EDGE_COLLECTION, SHARDING_STRATEGIES};
 use agencysh_model::{Collection, Node, Role, Shard, Snapshot};
 use serde_json::Value as Json;
 
@@ -17,7 +17,7 @@ pub struct Settings {
     pub write_concern: Option<u64>,
     /// System collections get it only if they are named.
     pub wait_for_sync: Option<bool>,
-    /// Only collections that have none get it.
+    /// Only collections that have none get it, if it suits their kind.
     pub sharding_strategy: Option<String>,
 }
 
@@ -37,7 +37,7 @@ impl Settings {
 /// Changes settings of collections. With replication version 2, it changes their collection groups.
 ///
 /// # Errors
-/// A name is unknown, or no collection can have the write concern.
+/// A name is unknown, or no collection can have the write concern or the sharding strategy.
 pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision {
     let plan = snapshot.tree.node("Plan/Databases").child(database);
     if !plan.is_object() || plan.at("isBuilding").is_true() {
@@ -80,7 +80,7 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
         }
     }
     if let Some(strategy) = &settings.sharding_strategy {
-        step = set_missing_strategy(step, &collections, strategy);
+        step = set_missing_strategy(step, &collections, strategy)?;
     }
     Ok(step)
 }
@@ -90,38 +90,57 @@ fn is_user_collection(collection: &Collection<'_>) -> bool {
     collection.plan.at("isSmartChild").is_true() || !collection.name().is_some_and(|name| name.starts_with('_'))
 }
 
-fn set_missing_strategy(mut step: Step, collections: &[Collection<'_>], strategy: &str) -> Step {
-    let missing: Vec<_> = collections
+fn set_missing_strategy(mut step: Step, collections: &[Collection<'_>], strategy: &str) -> Decision {
+    let (suited, others): (Vec<_>, Vec<_>) = collections
         .iter()
-        .filter(|collection| !collection.has_logs())
-        .map(|collection| collection.plan.at("shardingStrategy"))
-        .filter(|node| node.non_null().is_none())
-        .collect();
+        .filter(|collection| !collection.has_logs() && collection.plan.at("shardingStrategy").non_null().is_none())
+        .partition(|collection| suits(strategy, collection));
 
-    if !missing.is_empty() {
+    if !others.is_empty() {
+        let mismatch = format!(
+            "{strategy} does not suit {}: smart edge collections need a strategy such as \
+             enterprise-smart-edge-compat, and the smart strategies are only for their own kind of collection",
+            listed(others.iter().map(|collection| collection.full_name()))
+        );
+        if suited.is_empty() {
+            refuse!("{mismatch}");
+        }
+        step = step.warn(format!("some are left as they are, as {mismatch}"));
+    }
+
+    if !suited.is_empty() {
         step = step.warn("with another strategy than the one that they were written with, documents are not found");
     }
-    missing.iter().fold(step, |step, node| step.set(node, strategy))
+    let nodes = suited.iter().map(|collection| collection.plan.at("shardingStrategy"));
+    Ok(nodes.fold(step, |step, node| step.set(&node, strategy)))
+}
+
+/// Returns whether a collection of this kind can have a sharding strategy.
+fn suits(strategy: &str, collection: &Collection<'_>) -> bool {
+    let is_smart = collection.plan.at("isSmart").is_true();
+    let is_smart_edge = is_smart && collection.plan.at("type").number() == Some(EDGE_COLLECTION);
+    is_smart_edge == strategy.contains("smart-edge") && (is_smart || !strategy.contains("smart"))
 }
 
 /// The collections with these names, or all, except those that are being created.
 fn selected<'a>(snapshot: &'a Snapshot, database: &'a str, names: &[String]) -> Result<Vec<Collection<'a>>, Refusal> {
     let tree = &snapshot.tree;
+    // Only what is read of the selected collections becomes a precondition, so that others may come and go.
+    let plans = tree.node("Plan/Collections").unrecorded().child(database);
     let is_named =
-        |collection: &Collection<'_>| names.is_empty() || names.iter().any(|name| collection.name() == Some(name));
+        |plan: &Node<'_>| names.is_empty() || names.iter().any(|name| plan.at("name").string() == Some(name));
 
     // The shards of a smart edge collection are in hidden collections.
-    let parts: Vec<String> = tree
-        .collections_of(database)
-        .filter(is_named)
-        .flat_map(|collection| collection.plan.at("shadowCollections").elements())
+    let parts: Vec<String> = plans
+        .children()
+        .filter(|(_, plan)| is_named(plan))
+        .flat_map(|(_, plan)| plan.at("shadowCollections").elements())
         .map(|id| plain(Some(id)))
         .collect();
-    let collections: Vec<_> = tree
-        .collections_of(database)
-        .filter(|collection| is_named(collection) || parts.iter().any(|id| id == collection.id))
-        // `collections_of` only searches; looked up by id, what is read of a collection becomes a precondition
-        .filter_map(|collection| tree.collection(database, collection.id))
+    let collections: Vec<_> = plans
+        .children()
+        .filter(|(id, plan)| is_named(plan) || parts.iter().any(|part| part == id))
+        .filter_map(|(id, _)| tree.collection(database, id))
         .filter(|collection| collection.name().is_some() && !collection.is_building())
         .collect();
 
@@ -136,17 +155,26 @@ fn selected<'a>(snapshot: &'a Snapshot, database: &'a str, names: &[String]) -> 
     Ok(collections)
 }
 
+/// The entry of a collection's group in Target. That in the Plan follows it, and so must not become a precondition.
+fn target_group<'a>(collection: &Collection<'a>) -> Option<Node<'a>> {
+    let id = collection.plan.at("groupId").number()?;
+    let groups = collection.tree().node("Target/CollectionGroups");
+    Some(groups.child(collection.database).child(id.to_string()))
+}
+
+fn requested_replication_factor(collection: &Collection<'_>) -> Option<u64> {
+    match target_group(collection) {
+        Some(group) => group.at("attributes/mutable/replicationFactor").number(),
+        None => collection.replication_factor(),
+    }
+}
+
 /// Sets an attribute of a collection, or of its group.
 fn set_attribute(step: Step, collection: &Collection<'_>, key: &'static str, value: Json) -> Step {
-    let Some(id) = collection.plan.at("groupId").number() else {
+    let Some(group) = target_group(collection) else {
         return step.set(&collection.plan.at(key), value);
     };
 
-    let group = collection
-        .tree()
-        .node("Target/CollectionGroups")
-        .child(collection.database)
-        .child(id.to_string());
     let node = group.at("attributes/mutable").at(key);
     match node.value() {
         Some(present) if Json::from(present) != value => step.set(&node, value).raise(&group.at("version")),
@@ -154,13 +182,19 @@ fn set_attribute(step: Step, collection: &Collection<'_>, key: &'static str, val
     }
 }
 
-/// The number of replicas that are in sync on servers that are not lost.
-fn running_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> u64 {
-    shard
-        .in_sync()
+/// The number of shards that have too few running replicas in sync for a raised write concern. It only serves a
+/// warning, and so adds no preconditions.
+fn shards_below(collection: &Collection<'_>, write_concern: u64) -> usize {
+    let tree = collection.tree().without_recording();
+    let raised = tree
+        .collection(collection.database, collection.id)
+        .filter(|collection| write_concern > collection.write_concern());
+    let running = |shard: &Shard<'_>| shard.in_sync().iter().filter(|id| !tree.server(id).is_lost()).count() as u64;
+    raised
         .iter()
-        .filter(|id| !snapshot.tree.server(id).is_lost())
-        .count() as u64
+        .flat_map(Collection::shards)
+        .filter(|shard| running(shard) < write_concern)
+        .count()
 }
 
 /// Sets the write concern where the replication factor allows it; `default` is the database, if it is meant, too.
@@ -178,11 +212,17 @@ fn set_write_concern(
 
     let (fitting, others): (Vec<_>, Vec<_>) = collections
         .iter()
-        .partition(|collection| collection.replication_factor() >= Some(write_concern));
+        .partition(|collection| requested_replication_factor(collection) >= Some(write_concern));
     let mut skipped: Vec<String> = others.iter().map(|collection| collection.full_name()).collect();
     let fits = |database: &&Node<'_>| database.at("replicationFactor").number().unwrap_or(1) >= write_concern;
     match default.filter(fits) {
-        Some(database) => step = step.set(&database.at("writeConcern"), write_concern),
+        Some(database) => {
+            let node = database.at("writeConcern");
+            if node.number() != Some(write_concern) {
+                step = step.warn("a coordinator uses the new default for new collections only after its restart");
+            }
+            step = step.set(&node, write_concern);
+        }
         None if fitting.is_empty() => {
             refuse!("the write concern {write_concern} is higher than the replicationFactor")
         }
@@ -198,13 +238,7 @@ fn set_write_concern(
 
     let mut read_only = 0;
     for collection in fitting {
-        if write_concern > collection.write_concern() {
-            read_only += collection
-                .shards()
-                .filter(|shard| running_in_sync(snapshot, shard) < write_concern)
-                .count();
-        }
-
+        read_only += shards_below(collection, write_concern);
         step = set_attribute(step, collection, "writeConcern", write_concern.into());
         let former_name = collection.plan.at("minReplicationFactor");
         if former_name.exists() && !collection.has_logs() {
@@ -214,7 +248,7 @@ fn set_write_concern(
 
     if read_only > 0 {
         step = step.warn(format!(
-            "{} would be read-only until more replicas are in sync",
+            "{} may be read-only until more replicas are in sync",
             count(read_only, "shard")
         ));
     }
