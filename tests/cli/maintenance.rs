@@ -311,6 +311,8 @@ fn maintenance_is_reported_as_done_when_the_supervision_has_acted() {
 
     cluster.done("maintenance on --yes");
     assert_eq!(cluster.get("Supervision/State/Mode"), "Maintenance");
+    let delayed = cluster.done("server maintenance DBServer0001 on --yes");
+    assert!(delayed.contains("takes effect only after"), "{delayed}");
     cluster.done("maintenance off --yes");
     assert_eq!(cluster.get("Supervision/State/Mode"), "Normal");
     assert_eq!(cluster.done("maintenance off --yes"), "nothing to change\n");

@@ -734,8 +734,6 @@ fn doctor_finds_only_the_edited_entries_of_recorded_dumps() {
         summaries,
         [
             "job-malformed Target/ToDo/955430 3",
-            "replication-factor-unmet Plan/Collections/_system/10011/shards/s10022 1",
-            "distribute-shards-like-mismatch Plan/Collections/_system/10011/replicationFactor 1",
             "jobs-failed Target/Failed/955412 1",
         ]
     );

@@ -146,6 +146,8 @@ impl<'a> Server<'a> {
         registered
             .string()
             .or_else(|| self.health().at("Endpoint").unrecorded().string())
+            // An orderly shutdown leaves an empty string in the health record.
+            .filter(|endpoint| !endpoint.is_empty())
     }
 
     /// Its role: according to the Plan, or else to its id.

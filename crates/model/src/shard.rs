@@ -186,8 +186,13 @@ impl<'a> Collection<'a> {
     }
 
     /// The number of replicas of each shard; 0 for satellite collections, which have one on each DB-server.
+    ///
+    /// With `distributeShardsLike` it is that of the prototype, as arangod writes a new factor only there.
     pub fn replication_factor(&self) -> Option<u64> {
-        let factor = self.attributes().at("replicationFactor");
+        let prototype = self
+            .distribute_shards_like()
+            .and_then(|id| self.tree().collection(self.database, id));
+        let factor = prototype.as_ref().unwrap_or(self).attributes().at("replicationFactor");
         factor
             .number()
             .or_else(|| (factor.string() == Some("satellite")).then_some(0))

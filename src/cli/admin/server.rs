@@ -1,5 +1,6 @@
 //! `server clean-out`, `server resign`, `server remove` and `server maintenance`.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use agencysh_doctor::Change;
@@ -133,13 +134,23 @@ fn set_maintenance(
         paths::SHORT_IDS,
     ];
 
+    // A supervision that is in maintenance itself acts later, as the preview says, so there is nothing to wait for.
+    let is_delayed = Cell::new(false);
     session.change(
         options,
-        |snapshot| match mode {
-            Switch::On => maintenance::start_for_server(snapshot, name, duration),
-            Switch::Off => maintenance::stop_for_server(snapshot, name),
+        |snapshot| {
+            is_delayed.set(snapshot.tree.without_recording().maintenance(snapshot.now).is_active());
+            match mode {
+                Switch::On => maintenance::start_for_server(snapshot, name, duration),
+                Switch::Off => maintenance::stop_for_server(snapshot, name),
+            }
         },
-        |client| wait_for_supervision(session, client, &watched, |tree| is_in_mode(tree, name, mode)),
+        |client| {
+            if is_delayed.get() {
+                return Ok(true);
+            }
+            wait_for_supervision(session, client, &watched, |tree| is_in_mode(tree, name, mode))
+        },
     )
 }
 

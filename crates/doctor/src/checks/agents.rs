@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use agencysh_model::{AgentState, Node, Snapshot, Tree};
 
-use crate::Impact::{Blocked, Degraded};
+use crate::Impact::{Blocked, Degraded, Note};
 use crate::finding::Problem;
 use crate::words::{count, listed, shown};
 
@@ -150,7 +150,7 @@ fn agent_lagging(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
                 "{} has the log up to index {index}, {behind} entries behind the leader",
                 agent.id
             );
-            problems.push(Degraded.at(&location(tree, agent), consequence, cause));
+            problems.push(Note.at(&location(tree, agent), consequence, cause));
         }
     }
     problems
@@ -163,7 +163,7 @@ fn agent_term_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
         let (term, leaders_term) = agent.term.zip(leader.term).filter(|(own, leaders)| own != leaders)?;
 
         let cause = format!("the term of {} is {term}, that of the leader {leaders_term}", agent.id);
-        Some(Degraded.at(&location(tree, agent), ONE_AGENT_LESS, cause))
+        Some(Note.at(&location(tree, agent), ONE_AGENT_LESS, cause))
     });
     problems.collect()
 }
@@ -182,19 +182,19 @@ fn overdue_compaction(tree: &Tree, agent: &AgentState) -> Option<Problem> {
         return None;
     }
 
-    let consequence = "the log of an agent fills its disk, and a restart takes long";
+    let consequence = "the log of an agent may fill its disk";
     let cause = format!(
         "{} should have compacted its log at index {due}, and is at {index}",
         agent.id
     );
-    Some(Degraded.at(&location(tree, agent), consequence, cause))
+    Some(Note.at(&location(tree, agent), consequence, cause))
 }
 
 fn agent_settings_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let Some(leader) = reference(snapshot) else {
         return Vec::new();
     };
-    let consequence = "the agency changes its behaviour with its leader";
+    let consequence = "the agency may change its behaviour with its leader";
 
     let mut problems = Vec::new();
     for agent in configured(snapshot) {
@@ -206,7 +206,7 @@ fn agent_settings_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
                 leader.id,
                 differing.join(", ")
             );
-            problems.push(Degraded.at(&location(tree, agent), consequence, cause));
+            problems.push(Note.at(&location(tree, agent), consequence, cause));
         }
     }
     problems
@@ -246,15 +246,15 @@ fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
         };
         if ids.contains(&id) {
             let cause = format!("several agents have the id {id}, as after a copy of the data directory");
-            problems.push(Blocked.at(&location(tree, agent), "the agency may lose writes", cause));
+            problems.push(Note.at(&location(tree, agent), "the agency may lose writes", cause));
         }
         ids.push(id);
     }
 
     for agent in configured(snapshot) {
-        let consequence = format!("{} cannot reach all agents, for elections or as the leader", agent.id);
+        let consequence = format!("{} may not reach all agents, for elections or as the leader", agent.id);
         let differences = pool_differences(agent, &endpoints).into_iter();
-        problems.extend(differences.map(|cause| Blocked.at(&location(tree, agent), &consequence, cause)));
+        problems.extend(differences.map(|cause| Note.at(&location(tree, agent), &consequence, cause)));
 
         let known = pool(agent).len() as u64;
         let active = settings(agent).at("active").strings().len() as u64;
@@ -265,7 +265,7 @@ fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
                 "the agency size is {size}, but {} has {known} in its pool, {active} active",
                 agent.id
             );
-            problems.push(Degraded.at(&location(tree, agent), "the agency tolerates fewer failures", cause));
+            problems.push(Note.at(&location(tree, agent), "the agency may tolerate fewer failures", cause));
         }
     }
     problems
@@ -317,7 +317,7 @@ fn agent_timeouts_invalid(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
 
     let consequence = "an election of the agency's leader may never end";
     let cause = format!("\"min ping\" of {} is {min} s, \"max ping\" {max} s", leader.id);
-    Some(Blocked.at(&tree.node("/_api/agency/config"), consequence, cause))
+    Some(Note.at(&tree.node("/_api/agency/config"), consequence, cause))
 }
 
 /// A duration in the settings of an agent; `None` if it is missing or not a number.

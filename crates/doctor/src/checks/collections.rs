@@ -6,7 +6,7 @@ use agencysh_agency::Value;
 use agencysh_model::{Collection, Node, Shard, Snapshot, Tree, is_creator_running};
 
 use super::{Entry, IN_USE_AT_ONCE, NO_ACCESS};
-use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
+use crate::Impact::{self, Blocked, Degraded, Leftover, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
 use crate::words::{count, plain, shown, word};
@@ -28,80 +28,27 @@ checks! {
     "shard-leftover": Collections => shard_leftover;
 }
 
-const NOT_LOADED: &str = "cannot be loaded by coordinators";
+const NOT_LOADED: &str = "may be ignored by coordinators";
 const WRONG_JOINS: &str = "may give wrong results in joins and graph traversals";
 
-/// The cause, if a database or collection is under construction, and no coordinator will complete it.
-pub(super) fn creator_gone(tree: &Tree, entry: &Node<'_>) -> Option<String> {
+/// The problem of a database or collection that is under construction, while no coordinator will complete it.
+pub(super) fn abandoned_creation(tree: &Tree, entry: &Node<'_>) -> Option<Problem> {
     if !entry.at("isBuilding").is_true() || is_creator_running(tree, entry.value()?) {
         return None;
     }
 
-    Some(match entry.at("coordinator").string() {
-        Some(id) => {
-            format!("it has isBuilding, but {id}, which was creating it, has failed or restarted")
-        }
-        None => "it has isBuilding, but no coordinator is creating it".to_owned(),
-    })
-}
-
-/// The step that makes a database or collection visible.
-pub(super) fn completion(name: String, entry: &Node<'_>) -> Step {
-    let step = Step::new("complete", format!("the creation of {name}")).irreversible(IN_USE_AT_ONCE);
-    ["isBuilding", "coordinator", "coordinatorRebootId"]
-        .iter()
-        .fold(step, |step, key| step.delete(&entry.at(key)))
-}
-
-/// Returns whether the planned leaders have created all shards of a collection.
-pub(super) fn is_created(collection: &Collection<'_>) -> bool {
-    let planned = collection.shard_names().len();
-    planned > 0 && collection.shards().filter(is_ready).count() == planned
-}
-
-fn is_ready(shard: &Shard<'_>) -> bool {
-    shard.is_led_as_planned() && !shard.current().at("error").is_true()
-}
-
-/// Returns whether another collection may depend on this one, as its prototype or as a part of a smart edge collection.
-fn may_be_needed(tree: &Tree, entry: &Entry<'_>) -> bool {
-    tree.collections_of(entry.database).any(|collection| {
-        collection.distribute_shards_like() == Some(entry.key)
-            || !collection.plan.at("shadowCollections").elements().is_empty()
-    })
+    let cause = match entry.at("coordinator").string() {
+        Some(id) => format!("it has isBuilding, but {id}, which was creating it, has failed or restarted"),
+        None => "it has isBuilding, and names no coordinator that is creating it".to_owned(),
+    };
+    Some(Note.at(entry, "can neither be used nor be created again for now", cause))
 }
 
 fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    let tree = &snapshot.tree;
-    let cause = creator_gone(tree, &entry.node)?;
-    let collection = tree.collection(entry.database, entry.key)?;
-
-    let fix = if collection.has_logs() {
-        None
-    } else if is_created(&collection) {
-        // Its client may have tried again, or dropped the prototype.
-        let is_namesake = |other: Collection<'_>| other.id != entry.key && other.name() == collection.name();
-        let has_prototype = collection
-            .distribute_shards_like()
-            .is_none_or(|id| tree.collection(entry.database, id).is_some());
-        let fits = has_prototype && !tree.collections_of(entry.database).any(is_namesake);
-        fits.then(|| completion(collection.full_name(), &entry.node))
-    } else if collection.current.is_empty() && !may_be_needed(tree, entry) {
-        let step = Step::removal(
-            format!("{}, of which no shard exists", collection.full_name()),
-            &entry.node,
-        );
-        Some(step.irreversible("its client was told that the creation has failed"))
-    } else {
-        None
-    };
-
-    Some(
-        Blocked
-            .at(&entry.node, "can neither be used nor be created again", cause)
-            .of_collection(&collection)
-            .fix(fix),
-    )
+    let problem = abandoned_creation(&snapshot.tree, &entry.node)?;
+    let collection = snapshot.tree.collection(entry.database, entry.key)?;
+    // With replication version 2, the supervision creates collections.
+    (!collection.has_logs()).then(|| problem.of_collection(&collection))
 }
 
 fn member_missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -131,9 +78,8 @@ fn lacks_member(plan: &Node<'_>, key: &'static str) -> bool {
 fn missing_member(collection: &Collection<'_>, key: &str) -> Problem {
     let cause = format!("{key} is missing");
     if key != "shardingStrategy" {
-        return Unavailable
-            .at(&collection.plan, NOT_LOADED, cause)
-            .of_collection(collection);
+        let impact = if matches!(key, "name" | "id") { Degraded } else { Note };
+        return impact.at(&collection.plan, NOT_LOADED, cause).of_collection(collection);
     }
 
     let consequence = "may not find documents, as the default depends on the edition";
@@ -213,8 +159,7 @@ fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
         let node = collection.plan.at("shadowCollections");
         let cause = format!("the part {id} of this smart edge collection does not exist");
         problems.push(
-            Unavailable
-                .at(&node, "cannot return all edges", cause)
+            Note.at(&node, "may not return all edges", cause)
                 .of_collection(collection),
         );
     }
@@ -225,19 +170,14 @@ fn deleted(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("deleted");
     let cause = "the collection is marked as deleted, but still planned";
     node.is_true()
-        .then(|| Degraded.at(&node, "may be invisible", cause).of_collection(collection))
+        .then(|| Note.at(&node, "may be invisible", cause).of_collection(collection))
 }
 
 fn id_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("id");
     let id = node.non_null().filter(|id| id.as_str() != Some(collection.id))?;
     let cause = format!("its id is {}, but its key {}", shown(Some(id)), collection.id);
-    Some(
-        Unavailable
-            .at(&node, NOT_LOADED, cause)
-            .of_collection(collection)
-            .fix(Step::replacement(&node, collection.id)),
-    )
+    Some(Note.at(&node, NOT_LOADED, cause).of_collection(collection))
 }
 
 fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -255,7 +195,7 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
                 "database {other} has a collection or view with the same id, {}",
                 collection.id
             );
-            let problem = Unavailable.at(
+            let problem = Degraded.at(
                 &collection.plan.at("id"),
                 "may not get the requests meant for it",
                 cause,
@@ -267,7 +207,7 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
             if let Some(other) = collections.insert(name, collection.id) {
                 let node = collection.plan.at("shards").child(name);
                 let consequence = format!("may mix its data with that of collection {other}");
-                let problem = Unavailable.at(&node, consequence, format!("both have a shard {name}"));
+                let problem = Degraded.at(&node, consequence, format!("both have a shard {name}"));
                 problems.push(problem.of_collection(&collection));
             }
         }
@@ -289,7 +229,7 @@ fn name_not_unique(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         let earlier = owners.insert(name, id)?;
         let cause = format!("the collections or views {earlier} and {id} have the same name");
         let consequence = format!("requests to {}/{name} may reach the wrong data", entry.key);
-        Some(Unavailable.at(&plan.at("name"), consequence, cause))
+        Some(Degraded.at(&plan.at("name"), consequence, cause))
     });
     problems.collect()
 }
@@ -307,8 +247,7 @@ fn number_of_shards_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Optio
         count(shards, "shard")
     );
     Some(
-        Unavailable
-            .at(&node, "may not find documents", cause)
+        Note.at(&node, "may not find documents", cause)
             .of_collection(collection),
     )
 }
@@ -322,7 +261,7 @@ fn satellite_replication_factor(_: &Snapshot, collection: &Collection<'_>) -> Op
     let fix = Step::replacement(&node, "satellite").irreversible("with 0 the supervision removes replicas");
     let cause = "replicationFactor is 0 instead of \"satellite\"";
     Some(
-        Blocked
+        Degraded
             .at(&node, "may lose replicas, which the supervision removes", cause)
             .of_collection(collection)
             .fix(fix),
@@ -347,10 +286,10 @@ fn write_concern_too_high(_: &Snapshot, collection: &Collection<'_>) -> Option<P
             .fold(step, |step, key| step.set(key, factor))
     });
 
-    let cause = format!("writeConcern {write_concern} is higher than replicationFactor {factor}, which is read-only");
+    let cause = format!("writeConcern {write_concern} is higher than replicationFactor {factor}");
     Some(
-        Unavailable
-            .at(&node, "cannot be written", cause)
+        Degraded
+            .at(&node, "may be read-only, or become so", cause)
             .of_collection(collection)
             .fix(fix),
     )
@@ -365,28 +304,35 @@ fn write_concern_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<P
 
     let [former_text, present_text] = [former, present].map(|value| shown(Some(value)));
     let cause = format!("writeConcern is {present_text}, but minReplicationFactor, its former name, {former_text}");
-    let problem = Degraded.at(&node, "may be written with either write concern", cause);
-    Some(problem.of_collection(collection).fix(Step::replacement(&node, present)))
+    let problem = Note.at(&node, "may be written with either write concern", cause);
+    Some(problem.of_collection(collection))
 }
 
 fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    // With replication version 2, the collection group decides on the servers.
     let Some(id) = collection
         .distribute_shards_like()
-        .filter(|_| parts(collection).is_empty())
+        .filter(|_| parts(collection).is_empty() && !collection.has_logs())
     else {
         return Vec::new();
     };
 
     let link = collection.plan.at("distributeShardsLike");
-    let stuck = |cause: String| {
-        Blocked
-            .at(&link, "can neither move nor fail over", cause)
+    let stuck = |impact: Impact, cause: String| {
+        impact
+            .at(&link, "may neither move nor fail over", cause)
             .of_collection(collection)
     };
 
     let Some(prototype) = snapshot.tree.collection(collection.database, id) else {
         let fix = Step::removal(format!("distributeShardsLike of {}", collection.full_name()), &link);
-        return vec![stuck(format!("the prototype {id} in distributeShardsLike does not exist")).fix(fix)];
+        return vec![
+            stuck(
+                Blocked,
+                format!("the prototype {id} in distributeShardsLike does not exist"),
+            )
+            .fix(fix),
+        ];
     };
     if let Some(next_id) = prototype.distribute_shards_like() {
         // The supervision overwrites the servers of a collection with those of its prototype, so they must be the same.
@@ -395,26 +341,23 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
             .filter(|root| can_follow(collection, root))
             .map(|_| Step::replacement(&link, next_id));
         return vec![
-            stuck(format!(
-                "the prototype {id} has distributeShardsLike itself, on {next_id}"
-            ))
+            stuck(
+                Note,
+                format!("the prototype {id} has distributeShardsLike itself, on {next_id}"),
+            )
             .fix(fix),
         ];
     }
 
-    let problems = differing_attributes(collection, &prototype);
-    if !problems.is_empty() {
-        return problems;
-    }
-
+    let mut problems = differing_attributes(collection, &prototype);
     let idle = differing_shards(collection, &prototype)
         .into_iter()
         .filter(|shard| shard.running_job().is_none());
-    idle.map(|shard| {
+    problems.extend(idle.map(|shard| {
         let cause = format!("the servers differ from those of the prototype {id} in distributeShardsLike");
-        Unavailable.at(&shard.plan(), WRONG_JOINS, cause).of_shard(&shard)
-    })
-    .collect()
+        Degraded.at(&shard.plan(), WRONG_JOINS, cause).of_shard(&shard)
+    }));
+    problems
 }
 
 /// Returns whether a collection can get this prototype without a change of its servers.
@@ -429,7 +372,7 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
     let is_simple = |node: &Node<'_>| matches!(node.string(), Some("hash" | "community-compat" | "enterprise-compat"));
 
     let mut problems = Vec::new();
-    for key in ["replicationFactor", "numberOfShards", "shardKeys", "shardingStrategy"] {
+    for key in ["numberOfShards", "shardKeys", "shardingStrategy"] {
         let (own, theirs) = (collection.plan.at(key), prototype.plan.at(key));
         let differs = match key {
             _ if own.value() == theirs.value() => false,
@@ -446,16 +389,7 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
             "{key} is {own_text}, but {their_text} in the prototype {} in distributeShardsLike",
             prototype.id
         );
-        let problem = match key {
-            "replicationFactor" => {
-                let fix = theirs.non_null().map(|factor| Step::replacement(&own, factor));
-                Degraded
-                    .at(&own, "cannot get the replicas that it asks for", cause)
-                    .fix(fix)
-            }
-            _ => Unavailable.at(&own, WRONG_JOINS, cause),
-        };
-        problems.push(problem.of_collection(collection));
+        problems.push(Note.at(&own, WRONG_JOINS, cause).of_collection(collection));
     }
     problems
 }
@@ -485,17 +419,12 @@ fn shard_leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
         return Vec::new();
     }
 
-    // If the Plan has lost a shard, the report is the last hint at where its data is.
-    let is_plan_complete = collection.plan.at("numberOfShards").number() == Some(planned.keys().len() as u64);
-
     let mut problems = Vec::new();
     for name in reported {
         let node = collection.current.child(name);
-        let fix =
-            is_plan_complete.then(|| Step::removal(format!("the report about the unplanned shard {name}"), &node));
         let cause = format!("the shard {name} is reported, but not planned");
         let problem = Leftover.at(&node, "may use more disk space than needed", cause);
-        problems.push(problem.of_collection(collection).fix(fix));
+        problems.push(problem.of_collection(collection));
     }
     problems
 }

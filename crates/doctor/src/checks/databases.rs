@@ -7,9 +7,9 @@ use agencysh_model::collection::system_collection_names;
 use agencysh_model::{Node, Role, Server, Snapshot, Tree, child_str, is_creator_running};
 use serde_json::json;
 
-use super::collections::{completion, creator_gone, is_created};
+use super::collections::abandoned_creation;
 use super::{Entry, IN_USE_AT_ONCE};
-use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
+use crate::Impact::{self, Blocked, Degraded, Leftover, Note};
 use crate::Step;
 use crate::finding::Problem;
 use crate::words::plain;
@@ -38,7 +38,7 @@ checks! {
 }
 
 const SYSTEM_DATABASE: &str = "_system";
-const NO_REQUESTS: &str = "cannot be used";
+const UNUSABLE: &str = "may be unusable";
 const DROPPED: &str = "what is dropped must not return";
 
 fn subject(name: &str) -> String {
@@ -55,20 +55,16 @@ fn has_entries(tree: &Tree, parent: &'static str, database: &str) -> bool {
     }
 }
 
-/// Returns whether the Plan has shards or logs of a database that DB-servers report, so that there may be data.
+/// Returns whether the Plan has shards of a database that DB-servers report, so that there may be data.
 fn may_have_data(tree: &Tree, name: &str) -> bool {
     has_entries(tree, "Plan/Collections", name) && has_entries(tree, "Current/Collections", name)
-        || has_entries(tree, "Plan/ReplicatedLogs", name) && has_entries(tree, "Current/ReplicatedLogs", name)
 }
 
 /// Returns whether a database has lost its entry in the Plan, but still exists: a drop removes its collections, too.
 fn is_lost(tree: &Tree, name: &str) -> bool {
     !tree.node("Plan/Databases").child(name).exists()
         && has_entries(tree, "Current/Databases", name)
-        && (name == SYSTEM_DATABASE
-            || ["Plan/Collections", "Plan/ReplicatedLogs"]
-                .iter()
-                .any(|parent| has_entries(tree, parent, name)))
+        && (name == SYSTEM_DATABASE || has_entries(tree, "Plan/Collections", name))
 }
 
 /// The id of a database according to the DB-servers, if they agree.
@@ -99,7 +95,7 @@ fn missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     });
 
     let cause = "it is not planned, though it has collections and DB-servers report it";
-    Some(Unavailable.at(&node, NO_REQUESTS, cause).about(subject(name)).fix(fix))
+    Some(Blocked.at(&node, UNUSABLE, cause).about(subject(name)).fix(fix))
 }
 
 /// The step that drops a database whose creation did not end; `None` unless it is certain to have no data.
@@ -127,25 +123,8 @@ fn deletion(tree: &Tree, entry: &Entry<'_>) -> Option<Step> {
     Some(nodes.iter().fold(step, Step::delete))
 }
 
-/// Returns whether a database has its system collections, and all its collections are ready for use.
-fn is_complete(tree: &Tree, name: &str) -> bool {
-    let names: Vec<_> = tree
-        .collections_of(name)
-        .filter_map(|collection| collection.name())
-        .collect();
-    system_collection_names(name).all(|required| names.contains(&required))
-        && tree
-            .collections_of(name)
-            .all(|collection| !collection.is_building() && is_created(&collection))
-}
-
 fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    let (tree, name) = (&snapshot.tree, entry.key);
-    let cause = creator_gone(tree, &entry.node)?;
-
-    let fix = deletion(tree, entry).or_else(|| is_complete(tree, name).then(|| completion(subject(name), &entry.node)));
-    let problem = Blocked.at(&entry.node, "can neither be used nor be created again", cause);
-    Some(problem.about(subject(name)).fix(fix))
+    Some(abandoned_creation(&snapshot.tree, &entry.node)?.about(subject(entry.key)))
 }
 
 /// Returns whether any database has collections, as none has before the first coordinator has started.
@@ -162,8 +141,8 @@ fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem
 
     let cause = "it has no collections, not even system collections, as its creation did not end";
     Some(
-        Unavailable
-            .at(&entry.node, NO_REQUESTS, cause)
+        Degraded
+            .at(&entry.node, UNUSABLE, cause)
             .about(subject(entry.key))
             .fix(deletion(tree, entry)),
     )
@@ -172,7 +151,8 @@ fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem
 fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let (tree, name) = (&snapshot.tree, entry.key);
     let present: Vec<_> = tree.collections_of(name).map(|collection| collection.name()).collect();
-    let required = system_collection_names(name);
+    // `_frontend` only keeps the settings of the web interface.
+    let required = system_collection_names(name).filter(|required| *required != "_frontend");
     let missing: Vec<_> = required.filter(|required| !present.contains(&Some(required))).collect();
     // a database without any collection is a finding of its own
     if missing.is_empty() || present.is_empty() || !tree.node("SystemCollectionsCreated").is_true() {
@@ -181,7 +161,7 @@ fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
 
     let cause = format!("system collections are missing: {}", missing.join(", "));
     let node = tree.node("Plan/Collections").child(name);
-    let problem = Unavailable.at(
+    let problem = Degraded.at(
         &node,
         "cannot serve the features that need them, such as graphs or Foxx",
         cause,
@@ -209,7 +189,7 @@ fn missing_on_server(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (server, report) in reports(tree, entry.key) {
         if !report.is_object() && server.is_good() {
-            let problem = unusable_on(&server, &report, "the server has not created the database");
+            let problem = unusable_on(Note, &server, &report, "the server has not created the database yet");
             problems.push(problem.about(subject(entry.key)));
         }
     }
@@ -217,8 +197,8 @@ fn missing_on_server(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
 }
 
 /// The problem of a database that one DB-server does not have.
-fn unusable_on(server: &Server<'_>, report: &Node<'_>, cause: &str) -> Problem {
-    Blocked.at(report, format!("cannot have shards on {}", server.name()), cause)
+fn unusable_on(impact: Impact, server: &Server<'_>, report: &Node<'_>, cause: &str) -> Problem {
+    impact.at(report, format!("cannot have shards on {}", server.name()), cause)
 }
 
 fn error(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
@@ -228,7 +208,7 @@ fn error(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     for (server, report) in failed {
         let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
         let cause = format!("the server could not create the database: error {number}, {message}");
-        problems.push(unusable_on(&server, &report, &cause).about(subject(entry.key)));
+        problems.push(unusable_on(Blocked, &server, &report, &cause).about(subject(entry.key)));
     }
     problems
 }
@@ -246,10 +226,7 @@ fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         let node = entry.node.at(key);
         if expected.is_some() && node.value() != expected {
             let cause = format!("its {key} is {}, expected {}", plain(node.value()), plain(expected));
-            let problem = Unavailable
-                .at(&node, "cannot be loaded by coordinators", cause)
-                .about(subject(name));
-            problems.push(problem.fix(Step::replacement(&node, expected)));
+            problems.push(Note.at(&node, UNUSABLE, cause).about(subject(name)));
         }
     }
 
@@ -258,7 +235,7 @@ fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         if id.is_some() && reported.exists() && reported.value() != id {
             let [reported_id, id] = [reported.value(), id].map(plain);
             let cause = format!("the server still has an older one with id {reported_id}, planned is {id}");
-            problems.push(unusable_on(&server, &reported, &cause).about(subject(name)));
+            problems.push(unusable_on(Note, &server, &reported, &cause).about(subject(name)));
         }
     }
     problems
@@ -270,7 +247,7 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
         let id = plain(Some(plan.at("id").non_null()?));
         let earlier = owners.insert(id.clone(), name)?;
         let cause = format!("databases {earlier} and {name} have the same id, {id}");
-        Some(Unavailable.at(&plan.at("id"), "requests may reach the wrong database", cause))
+        Some(Degraded.at(&plan.at("id"), "requests may reach the wrong database", cause))
     });
     problems.collect()
 }
@@ -284,7 +261,7 @@ fn write_concern_too_high(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     }
 
     let cause = format!("its writeConcern {write_concern} is higher than its replicationFactor {factor}");
-    let problem = Degraded.at(&node, "would get new collections that are read-only", cause);
+    let problem = Degraded.at(&node, "cannot get new collections with default settings", cause);
     Some(problem.about(subject(entry.key)).fix(Step::replacement(&node, factor)))
 }
 
@@ -309,13 +286,12 @@ fn analyzer_revision_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
         return None;
     }
 
-    let fix = Step::replacement(&node, json!({ "revision": 0, "buildingRevision": 0 }));
-    let problem = Unavailable.at(
+    let problem = Note.at(
         &node,
-        "cannot run queries with analyzers",
+        "will get a new analyzer revision with the next analyzer",
         "the analyzer revision is missing",
     );
-    Some(problem.about(subject(entry.key)).fix(fix))
+    Some(problem.about(subject(entry.key)))
 }
 
 fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -325,27 +301,22 @@ fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Pro
         return None;
     }
 
-    let fix = revision.map(|last| Step::replacement(&node, json!({ "revision": last, "buildingRevision": last })));
     let cause = format!(
         "analyzer revision {} is being built, but by no running coordinator",
         plain(building)
     );
     Some(
-        Blocked
-            .at(&node, "cannot get or lose analyzers", cause)
-            .about(subject(entry.key))
-            .fix(fix),
+        Note.at(&node, "cannot get or lose analyzers for now", cause)
+            .about(subject(entry.key)),
     )
 }
 
 fn view_without_name(_: &Snapshot, view: &Entry<'_>) -> Option<Problem> {
     let name = view.node.at("name");
     let subject = format!("view {}/{}", view.database, view.key);
-    name.string().is_none().then(|| {
-        Unavailable
-            .at(&name, "cannot be loaded", "it has no name")
-            .about(subject)
-    })
+    name.string()
+        .is_none()
+        .then(|| Note.at(&name, UNUSABLE, "it has no name").about(subject))
 }
 
 fn view_index_missing(snapshot: &Snapshot, view: &Entry<'_>) -> Vec<Problem> {
@@ -360,7 +331,7 @@ fn view_index_missing(snapshot: &Snapshot, view: &Entry<'_>) -> Vec<Problem> {
 
         let name = view.node.at("name").string().unwrap_or(view.key);
         let cause = format!("it uses the index {index}, which does not exist");
-        let problem = Unavailable.at(&node, format!("cannot find documents of {collection}"), cause);
+        let problem = Note.at(&node, format!("cannot find documents of {collection}"), cause);
         problems.push(problem.about(format!("view {}/{name}", view.database)));
     }
     problems
@@ -384,28 +355,33 @@ fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     }
 
     if may_have_data(tree, name) {
-        let consequence = format!("the collections of {} cannot be read or written", subject(name));
+        let consequence = format!("the collections of {} {UNUSABLE}", subject(name));
         let cause = "the database does not exist, but its shards are still planned and reported";
-        return Some(Unavailable.at(&entry.node, consequence, cause));
+        return Some(Blocked.at(&entry.node, consequence, cause));
     }
 
-    let fix = Step::removal(entry.node.short_path(), &entry.node).irreversible(DROPPED);
+    // A drop removes these entries together with the database. The others go later, one by one.
+    let stays = entry.parent == "Plan/Analyzers" || entry.parent == "Plan/Collections" && !entry.node.is_empty();
     let cause = format!("{} does not exist, but has entries", subject(name));
-    let problem = if entry.parent.starts_with("Current") {
-        Leftover.at(
+    if !stays {
+        return Some(Leftover.at(
             &entry.node,
             "data of a dropped database may still use disk space",
             cause,
-        )
-    } else {
-        Degraded.at(&entry.node, format!("a database named {name} cannot be created"), cause)
-    };
-    Some(problem.fix(fix))
+        ));
+    }
+
+    let problem = Degraded.at(
+        &entry.node,
+        format!("the creation of a database named {name} may fail"),
+        cause,
+    );
+    Some(problem.fix(Step::removal(entry.node.short_path(), &entry.node).irreversible(DROPPED)))
 }
 
 fn collection_leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
-    // If the Plan has lost all collections of the database, the reports are the last hint at where their data is.
+    // A database that has lost all its collections is a finding of its own.
     let planned = tree.node("Plan/Collections").child(entry.database);
     if !planned.is_object()
         || planned.child(entry.key).exists()
@@ -415,14 +391,10 @@ fn collection_leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem
     }
 
     let subject = format!("{}/{}", entry.database, entry.key);
-    let fix = Step::removal(
-        format!("the report about the dropped collection {subject}"),
-        &entry.node,
-    );
     let problem = Leftover.at(
         &entry.node,
         "may still use disk space",
         "the collection was dropped, but is still reported",
     );
-    Some(problem.about(subject).fix(fix))
+    Some(problem.about(subject))
 }

@@ -1,11 +1,11 @@
 //! Indexes: those that a collection must have, and those that its shards report.
 
 use agencysh_agency::Value;
-use agencysh_model::collection::{index_id, indexes, is_true};
+use agencysh_model::collection::{EDGE_COLLECTION, index_id, indexes, is_true};
 use agencysh_model::{Collection, Snapshot, child_str, is_creator_running};
 use serde_json::json;
 
-use crate::Impact::{self, Degraded, Leftover, Unavailable};
+use crate::Impact::{self, Degraded, Leftover, Note};
 use crate::Step;
 use crate::finding::Problem;
 use crate::words::plain;
@@ -23,9 +23,11 @@ checks! {
     "index-leftover": Collections => leftover;
 }
 
-// the values of a collection's `type`
-const DOCUMENTS: u64 = 2;
-const EDGES: u64 = 3;
+/// `type` of document collections.
+const DOCUMENT_COLLECTION: u64 = 2;
+
+/// The id and the field of the two indexes of an edge collection. arangod gives both the name `edge`.
+const EDGE_INDEXES: [(&str, &str); 2] = [("1", "_from"), ("2", "_to")];
 
 fn planned<'a>(collection: &Collection<'a>) -> &'a [Value] {
     collection.plan.at("indexes").elements()
@@ -55,74 +57,53 @@ fn find_index<'a>(collection: &Collection<'a>, wanted: &str, field: &str) -> Opt
         .find(|index| is_index_on(index, wanted, field))
 }
 
-/// The problem of a collection that lacks one of the indexes of a type, which are given by id, name and field.
-fn built_in_missing(collection: &Collection<'_>, wanted: &str, required: &[[&str; 3]], lost: &str) -> Option<Problem> {
-    let [_, _, field] = required
-        .iter()
-        .find(|[_, _, field]| find_index(collection, wanted, field).is_none())
-        .filter(|_| has_shards(collection))?;
-
-    let own = required.iter().map(|[id, name, field]| {
-        let index = json!({
-            "id": id, "type": wanted, "name": name, "fields": [field], "unique": wanted == "primary", "sparse": false,
-        });
-        find_index(collection, wanted, field)
-            .cloned()
-            .unwrap_or_else(|| index.into())
-    });
-    let others = planned(collection)
-        .iter()
-        .filter(|index| kind(index) != Some(wanted))
-        .cloned();
-    let mut repaired: Vec<Value> = own.chain(others).collect();
-    // the primary index first, then the edge indexes
-    repaired.sort_by_key(|index| (kind(index) != Some("primary"), kind(index) != Some("edge")));
-
-    let node = collection.plan.at("indexes");
-    let fix = Step::new("restore", format!("the {wanted} index of {}", collection.full_name())).set(&node, repaired);
-    let problem = Unavailable.at(
-        &node,
-        format!("cannot find {lost}"),
-        format!("there is no {wanted} index on {field}"),
-    );
-    Some(
-        problem
-            .of_collection(collection)
-            .fix((!collection.has_logs()).then_some(fix)),
-    )
-}
-
 fn primary_index_missing(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
-    built_in_missing(collection, "primary", &[["0", "primary", "_key"]], "documents")
+    if find_index(collection, "primary", "_key").is_some() || !has_shards(collection) {
+        return None;
+    }
+
+    let cause = "the Plan has no primary index on _key";
+    let problem = Note.at(&collection.plan.at("indexes"), "may be slow in lookups by key", cause);
+    Some(problem.of_collection(collection))
 }
 
 fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     // The hidden parts of a smart edge collection have one edge index each.
-    if collection.plan.at("type").number() != Some(EDGES) || collection.plan.at("isSmartChild").is_true() {
+    if collection.plan.at("type").number() != Some(EDGE_COLLECTION) || collection.plan.at("isSmartChild").is_true() {
         return None;
     }
-    built_in_missing(
-        collection,
-        "edge",
-        &[["1", "edge_from", "_from"], ["2", "edge_to", "_to"]],
-        "edges",
-    )
+    let (_, field) = EDGE_INDEXES
+        .into_iter()
+        .find(|(_, field)| find_index(collection, "edge", field).is_none())
+        .filter(|_| has_shards(collection))?;
+
+    let edge_indexes = EDGE_INDEXES.into_iter().map(|(id, field)| {
+        json!({ "id": id, "type": "edge", "name": "edge", "fields": [field], "unique": false, "sparse": false }).into()
+    });
+    let others = planned(collection).iter().filter(|index| kind(index) != Some("edge"));
+    let mut repaired: Vec<Value> = edge_indexes.chain(others.cloned()).collect();
+    repaired.sort_by_key(|index| kind(index) != Some("primary"));
+
+    let node = collection.plan.at("indexes");
+    let fix = Step::new("restore", format!("the edge index of {}", collection.full_name())).set(&node, repaired);
+    let cause = format!("there is no edge index on {field}");
+    let problem = Degraded
+        .at(&node, "may fail in graph queries", cause)
+        .of_collection(collection);
+    Some(problem.fix((!collection.has_logs()).then_some(fix)))
 }
 
 fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("type");
     let has_edge_index = planned(collection).iter().any(|index| kind(index) == Some("edge"));
-    if !has_edge_index || node.number() != Some(DOCUMENTS) {
+    if !has_edge_index || node.number() != Some(DOCUMENT_COLLECTION) {
         return None;
     }
 
     let cause = "the type is 2, for documents, but there are edge indexes";
-    let fix = (!collection.has_logs()).then(|| Step::replacement(&node, EDGES));
     Some(
-        Unavailable
-            .at(&node, "cannot be used in graphs", cause)
-            .of_collection(collection)
-            .fix(fix),
+        Note.at(&node, "may be unusable in graphs", cause)
+            .of_collection(collection),
     )
 }
 
@@ -133,40 +114,28 @@ fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     for key in ["id", "name"] {
         if let Some(repeated) = first_repeated(indexes, key) {
             let cause = format!("several indexes have the {key} {}", plain(Some(repeated)));
-            let problem = Unavailable.at(&collection.plan.at("indexes"), "may use the wrong index", cause);
-            problems.push(problem.of_collection(collection));
+            let problem = Degraded.at(&collection.plan.at("indexes"), "may use the wrong index", cause);
+            problems.push(
+                problem
+                    .of_collection(collection)
+                    .next("drop one of these indexes, and create it again"),
+            );
         }
     }
     problems
 }
 
-/// The first value of an attribute that an earlier index has, too.
+/// The first value of an attribute that an earlier index has, too, except for the name of the edge indexes.
 fn first_repeated<'a>(indexes: &'a [Value], key: &str) -> Option<&'a Value> {
     indexes.iter().enumerate().find_map(|(position, index)| {
-        let value = index.get(key)?;
+        let value = index
+            .get(key)
+            .filter(|_| key != "name" || kind(index) != Some("edge"))?;
         let is_repeated = indexes[..position]
             .iter()
             .any(|earlier| earlier.get(key) == Some(value));
         is_repeated.then_some(value)
     })
-}
-
-/// The problem of a planned index whose fix is to drop it.
-fn useless(collection: &Collection<'_>, index: &Value, consequence: &str, cause: String) -> Problem {
-    let node = collection.plan.at("indexes");
-    let fix = (!collection.has_logs()).then(|| {
-        let step = Step::new(
-            "remove",
-            format!("the index {} of {}", label(index), collection.full_name()),
-        );
-        step.erase(&node, index)
-            .irreversible("the DB-servers drop the index at once")
-    });
-
-    Degraded
-        .at(&node, consequence, cause)
-        .of_collection(collection)
-        .fix(fix)
 }
 
 fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -181,12 +150,9 @@ fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
         };
         if !view_exists(snapshot, collection.database, view) {
             let cause = format!("the index {} links the view {view}, which does not exist", label(link));
-            problems.push(useless(
-                collection,
-                link,
-                "may maintain a search index that nothing uses",
-                cause,
-            ));
+            let consequence = "may maintain a search index that nothing uses";
+            let problem = Leftover.at(&collection.plan.at("indexes"), consequence, cause);
+            problems.push(problem.of_collection(collection));
         }
     }
     problems
@@ -204,9 +170,16 @@ fn creation_stuck(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Probl
 
     let mut problems = Vec::new();
     for index in planned(collection) {
-        if is_true(index, "isBuilding") && !is_creator_running(&snapshot.tree, index) {
-            let consequence = format!("cannot use the index {}", label(index));
-            problems.push(useless(collection, index, &consequence, cause.to_owned()));
+        // With replication version 2, and in older versions, an index that is being built names no coordinator.
+        let has_creator = child_str(index, "coordinator").is_some();
+        if is_true(index, "isBuilding") && has_creator && !is_creator_running(&snapshot.tree, index) {
+            let consequence = format!("cannot use the index {} yet", label(index));
+            let problem = Note.at(&collection.plan.at("indexes"), consequence, cause);
+            problems.push(
+                problem
+                    .of_collection(collection)
+                    .next("wait until the supervision completes or drops it"),
+            );
         }
     }
     problems
@@ -262,13 +235,12 @@ fn compare_reports(
 }
 
 fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    compare_reports(collection, Unavailable, |planned, reported| {
-        let failed = reported.filter(|index| is_true(index, "error"))?;
+    compare_reports(collection, Degraded, |planned, reported| {
+        // While an index is being built, its client gets the error, and the coordinator takes the index back.
+        let planned = planned.filter(|index| !is_true(index, "isBuilding"))?;
+        let failed = reported.filter(|index| is_true(index, "error") && training_state(index).is_none())?;
         let [id, number, message] = ["id", "errorNum", "errorMessage"].map(|key| plain(failed.get(key)));
-        let consequence = format!(
-            "cannot run queries that use the index {}",
-            label(planned.unwrap_or(failed))
-        );
+        let consequence = format!("may fail in queries that use the index {}", label(planned));
         Some((
             consequence,
             format!("index {id} could not be created: error {number}, {message}"),
@@ -276,19 +248,30 @@ fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     })
 }
 
+/// The state of a vector index that is not ready.
+fn training_state(reported: &Value) -> Option<&str> {
+    child_str(reported, "trainingState").filter(|state| *state != "ready")
+}
+
 fn missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    compare_reports(collection, Degraded, |planned, reported| {
-        let index = planned.filter(|index| reported.is_none() && !is_true(index, "isBuilding"))?;
-        let consequence = format!("may fail in queries that use the index {}", label(index));
-        Some((
-            consequence,
-            "the index is planned, but missing on the leader".to_owned(),
-        ))
+    compare_reports(collection, Note, |planned, reported| {
+        let index = planned.filter(|index| !is_true(index, "isBuilding"))?;
+        let cause = match reported {
+            None => "the index is planned, but the leader has not reported it".to_owned(),
+            Some(reported) => match training_state(reported)? {
+                "unusable" => {
+                    let reason = child_str(reported, "errorMessage").unwrap_or("its trainingState is unusable");
+                    format!("the vector index waits for documents that it can be trained on: {reason}")
+                }
+                state => format!("the vector index is still {state}"),
+            },
+        };
+        Some((format!("cannot use the index {} yet", label(index)), cause))
     })
 }
 
 fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    compare_reports(collection, Unavailable, |planned, reported| {
+    compare_reports(collection, Note, |planned, reported| {
         let (planned, reported) = (planned?, reported?);
         let differs = |key: &str| {
             planned

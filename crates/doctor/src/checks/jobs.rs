@@ -7,7 +7,7 @@ use agencysh_agency::Value;
 use agencysh_model::{Job, JobKind, JobState, Lock, Node, Role, Server, Snapshot, Tree, child_str};
 
 use super::Entry;
-use crate::Impact::{self, Blocked, Degraded, Leftover};
+use crate::Impact::{self, Degraded, Leftover, Note};
 use crate::finding::Problem;
 use crate::waiting::why_waiting;
 use crate::words::{collection_of_job, count, duration, listed, names, plain, word};
@@ -68,15 +68,8 @@ fn shard_entry<'a>(tree: &'a Tree, job: &'a Job) -> Option<Node<'a>> {
     Some(collection.at("shards").child(job.string("shard")?))
 }
 
-/// The step that removes a job and its locks; `None` if it is half-way through a change that it must end or take back.
-fn removal(tree: &Tree, job: &Job) -> Option<Step> {
-    if job.state == JobState::Pending && !job.blocks_all_jobs() {
-        let has_parts = Job::all_open(tree).any(|other| other.parent() == Some(&job.id));
-        if has_parts || shard_entry(tree, job).is_some_and(|shard| shard.exists()) {
-            return None;
-        }
-    }
-
+/// The step that removes a job and its locks.
+fn removal(tree: &Tree, job: &Job) -> Step {
     let mut step = Step::removal(format!("job {}", job.id), &tree.node(job.path()));
     let id = Value::from(&*job.id);
     for table in ["Supervision/DBServers", "Supervision/Shards"].map(|table| tree.node(table)) {
@@ -95,7 +88,7 @@ fn removal(tree: &Tree, job: &Job) -> Option<Step> {
             }
         }
     }
-    Some(step)
+    step
 }
 
 /// The attributes that a job needs, besides `type` and `jobId`.
@@ -116,8 +109,12 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     if job.blocks_all_jobs() {
         let key = if job.string("type").is_none() { "type" } else { "jobId" };
         let fault = job.get(key).map_or("missing", |_| "not a string");
-        let cause = format!("the {key} of a job is {fault}, which stops the supervision");
-        let problem = Blocked.at(&tree.node(job.path()), "nothing fails over, and no job runs", cause);
+        let cause = format!("the {key} of a job is {fault}, so that the supervision cannot read it");
+        let problem = Note.at(
+            &tree.node(job.path()),
+            "failovers and all other jobs may be held up",
+            cause,
+        );
         return Some(problem.fix(removal(tree, job)));
     }
 
@@ -133,8 +130,8 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     } else if required.is_none() {
         // A newer version may know the type.
         let cause = format!("its type {} is unknown", job.type_name());
-        let fix = removal(tree, job).filter(|_| job.state == JobState::ToDo);
-        return Some(problem(tree, Degraded, job, "may never start", cause).fix(fix));
+        let fix = (job.state == JobState::ToDo).then(|| removal(tree, job));
+        return Some(problem(tree, Note, job, "may never start", cause).fix(fix));
     } else if !missing.is_empty() {
         format!("a {} job needs {}", job.type_name(), listed(missing))
     } else if job.kind() == Some(JobKind::ReconfigureReplicatedLog) && !matches!(job.get("logId"), Some(Value::Int(_)))
@@ -143,7 +140,7 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     } else {
         return None;
     };
-    Some(problem(tree, Degraded, job, CANNOT_SUCCEED, cause).fix(removal(tree, job)))
+    Some(problem(tree, Note, job, CANNOT_SUCCEED, cause))
 }
 
 fn of_unknown_server(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
@@ -151,11 +148,8 @@ fn of_unknown_server(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let unknown = named_servers(job)
         .into_iter()
         .find(|id| tree.server(id).is_removed(Role::DbServer))?;
-    // A failover away from a server that is gone is just what its shards need.
-    let is_failover = matches!(job.kind(), Some(JobKind::FailedLeader | JobKind::FailedFollower))
-        && job.string("fromServer") == Some(unknown);
     let cause = format!("{unknown} is not a DB-server of this cluster");
-    Some(problem(tree, Blocked, job, "may never end", cause).fix(removal(tree, job).filter(|_| !is_failover)))
+    Some(problem(tree, Note, job, "may fail", cause))
 }
 
 fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
@@ -190,8 +184,7 @@ fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
             names(snapshot, [from])
         )
     };
-    let problem = problem(tree, Degraded, job, CANNOT_SUCCEED, cause).servers(job.string("fromServer"));
-    Some(problem.fix(removal(tree, job)))
+    Some(problem(tree, Note, job, CANNOT_SUCCEED, cause).servers(job.string("fromServer")))
 }
 
 fn return_subject_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -216,8 +209,7 @@ fn return_subject_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Prob
     };
 
     let consequence = format!("the leadership of {} does not return after a restart", entry.key);
-    let problem = Leftover.at(&entry.node, consequence, format!("{missing} does not exist"));
-    Some(problem.fix(Step::removal(entry.node.short_path(), &entry.node)))
+    Some(Leftover.at(&entry.node, consequence, format!("{missing} does not exist")))
 }
 
 fn string_or_empty(job: &Node<'_>, key: &'static str) -> String {
@@ -231,14 +223,14 @@ fn in_several_states(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         .filter(|state| tree.node(state.path()).child(&job.id).exists());
     let states: Vec<String> = states.map(|state| state.to_string()).collect();
     let cause = format!("it is in {} at the same time", listed(&states));
-    (states.len() > 1).then(|| problem(tree, Blocked, job, "may run twice", cause))
+    (states.len() > 1).then(|| problem(tree, Note, job, "may run twice", cause))
 }
 
 fn without_parent(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
     let parent = job.parent().filter(|parent| Job::find_open(tree, parent).is_none())?;
     let cause = format!("its parent, job {parent}, is neither in ToDo nor in Pending");
-    Some(problem(tree, Degraded, job, "may do what is no longer wanted", cause))
+    Some(problem(tree, Note, job, "may do what is no longer wanted", cause))
 }
 
 fn without_lock(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
@@ -260,7 +252,7 @@ fn without_lock(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         lock.short_path()
     );
     let is_held = Lock::read(&lock).holders().contains(&&*job.id);
-    (!is_held).then(|| problem(tree, Degraded, job, "may collide with another job", cause))
+    (!is_held).then(|| problem(tree, Note, job, "may collide with another job", cause))
 }
 
 fn running_parent(tree: &Tree, job: &Job) -> Option<Job> {
@@ -274,7 +266,7 @@ fn part_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 
     let server = tree.server(parent.string("server").unwrap_or("its server"));
     let consequence = format!(
-        "{} {} will not be complete: do not remove {}",
+        "{} {} may not be complete: do not remove {}",
         parent.type_name(),
         parent.id,
         server.name()
@@ -286,7 +278,13 @@ fn part_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         job.id,
         job.type_name()
     );
-    let problem = Blocked.at(&entry.node, consequence, cause).servers([server.id]);
+    // The parts of a failover fail routinely, as when the server returns.
+    let impact = if parent.kind() == Some(JobKind::CleanOutServer) {
+        Degraded
+    } else {
+        Note
+    };
+    let problem = impact.at(&entry.node, consequence, cause).servers([server.id]);
     Some(problem.next(format!("agencysh jobs {}", word(&job.id))))
 }
 

@@ -3,10 +3,9 @@
 use agencysh_agency::Value;
 use agencysh_model::collection::{SHARDING_STRATEGIES, index_id};
 use agencysh_model::{JobState, Log, Node, Role, SECTIONS, Snapshot, Tree, is_valid_key};
-use serde_json::json;
 
 use super::Entry;
-use crate::Impact::{Blocked, Degraded};
+use crate::Impact::{Blocked, Degraded, Note};
 use crate::Step;
 use crate::finding::Problem;
 use crate::words::{plain, shown};
@@ -27,6 +26,9 @@ checks! {
     "log-unreadable": Logs => unreadable_log_plan;
     "log-unreadable": DatabaseEntries["Target/ReplicatedLogs"] => unreadable_log_target;
 }
+
+/// The first version of ArangoDB for which the required attributes of a planned log are known.
+const LOG_FORMAT_VERSION: u64 = 31200;
 
 /// Servers reserve ids in blocks of this size, so that those above the highest one in use may be taken, too.
 const ID_BLOCK_SIZE: u64 = 1_000_000;
@@ -75,15 +77,12 @@ fn version_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
 fn missing_counter(counter: &Node<'_>) -> Problem {
     let path = counter.short_path();
-    let cause = format!("{path} is missing");
-
-    // no fix: a counter that starts anew would give out ids a second time
-    if path == "Sync/LatestID" {
-        return Blocked.at(counter, "nothing can be created", cause);
-    }
-    Blocked
-        .at(counter, "servers do not notice changes", cause)
-        .fix(Step::replacement(counter, 1))
+    let consequence = if path == "Sync/LatestID" {
+        "servers may get no new ids"
+    } else {
+        "servers may not notice changes"
+    };
+    Note.at(counter, consequence, format!("{path} is missing"))
 }
 
 fn key_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -95,30 +94,29 @@ fn key_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
     let mut problems = Vec::new();
     if !initialized.is_true() {
-        let problem = Blocked.at(&initialized, "servers that start wait forever", "InitDone is not true");
-        problems.push(problem.fix(Step::replacement(&initialized, true)));
+        let problem = Note.at(
+            &initialized,
+            "servers that start may wait forever",
+            "InitDone is not true",
+        );
+        problems.push(problem);
     }
     if !tree.node("Cluster").exists() {
         let consequence = "tools cannot tell this cluster from another";
-        problems.push(Degraded.at(&tree.node("Cluster"), consequence, "the id of the cluster is missing"));
+        problems.push(Note.at(&tree.node("Cluster"), consequence, "the id of the cluster is missing"));
     }
 
     let missing = standard_keys(tree).filter(|(node, key_type)| *key_type != KeyType::Counter && is_missing(node));
-    for (node, key_type) in missing {
+    for (node, _) in missing {
         let path = node.short_path();
-        // An empty list of databases or collections is an order to the DB-servers to delete theirs.
-        let is_safe = !matches!(&*path, "Plan/Databases" | "Plan/Collections");
-        let empty = if key_type == KeyType::List {
-            json!([])
-        } else {
-            json!({})
-        };
-        let problem = Blocked.at(
+        let has_lost_data = matches!(&*path, "Plan/Databases" | "Plan/Collections");
+        let impact = if has_lost_data { Blocked } else { Note };
+        let problem = impact.at(
             &node,
             "the supervision and the servers may not work",
             format!("{path} is missing"),
         );
-        problems.push(problem.fix(is_safe.then(|| Step::replacement(&node, empty))));
+        problems.push(problem);
     }
     problems
 }
@@ -181,9 +179,20 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
         step.irreversible("a lower Sync/LatestID would give out ids a second time")
     });
 
+    // Clients may choose the ids of jobs and logs, for example. Only those of shards always come from the counter.
+    let unrecorded = tree.without_recording();
+    let mut shard_ids = unrecorded
+        .shards()
+        .filter_map(|shard| shard.name.strip_prefix('s')?.parse::<u64>().ok());
+    let impact = if shard_ids.any(|id| id > latest) {
+        Degraded
+    } else {
+        Note
+    };
+
     let cause = format!("id {id} is in use, but Sync/LatestID is {latest}");
     Some(
-        Blocked
+        impact
             .at(&node, "new collections may get the id of an existing one", cause)
             .fix(fix),
     )
@@ -211,13 +220,13 @@ fn short_id_counter_too_low(tree: &Tree, role: Role, path: &'static str) -> Opti
     let latest = counter.number().filter(|latest| *latest < highest)?;
 
     let cause = format!("a server has number {highest}, but {path} is {latest}");
-    let problem = Degraded.at(&counter, "a new server would get the short name of another", cause);
+    let problem = Note.at(&counter, "a new server would get the short name of another", cause);
     Some(problem.fix(Step::replacement(&counter, highest)))
 }
 
 fn ill_typed(node: &Node<'_>, expected: &str) -> Problem {
     let cause = format!("the value is {}, expected {expected}", shown(node.value()));
-    Blocked.at(node, format!("servers cannot read {}", node.short_path()), cause)
+    Note.at(node, format!("servers may fail to read {}", node.short_path()), cause)
 }
 
 /// The problem of a key that exists, with a value that is not valid.
@@ -325,8 +334,8 @@ fn ill_typed_id(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     }
 }
 
-/// The problems of an object in a log's entry. `optional` is `None` where any further attribute is allowed.
-fn attributes(object: &Node<'_>, required: &[&'static str], optional: Option<&[&str]>) -> Vec<Problem> {
+/// The problems of an object in the Target of a log.
+fn attributes(object: &Node<'_>, required: &[&'static str], optional: &[&str]) -> Vec<Problem> {
     if !object.is_object() {
         return Vec::new();
     }
@@ -336,26 +345,45 @@ fn attributes(object: &Node<'_>, required: &[&'static str], optional: Option<&[&
         .copied()
         .filter(|key| object.at(key).non_null().is_none())
         .map(|key| (key, "missing"));
-    let is_unknown = |key: &&str| optional.is_some_and(|optional| !optional.contains(key) && !required.contains(key));
+    let is_unknown = |key: &&str| !optional.contains(key) && !required.contains(key);
     let unknown = object.keys().into_iter().filter(is_unknown).map(|key| (key, "unknown"));
 
     let mut problems = Vec::new();
     for (key, reason) in missing.chain(unknown) {
         let cause = format!("it cannot read the log, whose attribute {key} is {reason}");
-        problems.push(Blocked.at(&object.child(key), "the supervision ignores a replicated log", cause));
+        problems.push(Note.at(&object.child(key), "the supervision may ignore a replicated log", cause));
     }
     problems
 }
 
-fn unreadable_log_plan(_: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
-    let config = log.plan.at("participantsConfig");
-    let mut problems = attributes(&config, &["generation", "config", "participants"], None);
-    problems.extend(attributes(
-        &config.at("config"),
-        &["effectiveWriteConcern", "waitForSync"],
-        None,
-    ));
-    problems
+fn unreadable_log_plan(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let version = snapshot.tree.node("ClusterUpgradeVersion").unrecorded().number();
+    if version.is_some_and(|version| version < LOG_FORMAT_VERSION) {
+        return None;
+    }
+
+    let participants = log.plan.at("participantsConfig");
+    let required: [(&Node<'_>, &[&'static str]); 3] = [
+        (&log.plan, &["id", "participantsConfig", "properties"]),
+        (&participants, &["generation", "config", "participants"]),
+        (&participants.at("config"), &["effectiveWriteConcern", "waitForSync"]),
+    ];
+    let mut missing: Vec<&str> = Vec::new();
+    for (object, keys) in required.into_iter().filter(|(object, _)| object.is_object()) {
+        missing.extend(keys.iter().filter(|key| !object.at(key).is_set()));
+    }
+    if missing.is_empty() {
+        return None;
+    }
+
+    let consequence = "servers cannot load the Plan, so that changes in any database may not take effect";
+    let cause = format!(
+        "the entry of replicated log {}/{} is missing {}",
+        log.database,
+        log.id,
+        missing.join(", ")
+    );
+    Some(Blocked.at(&log.plan, consequence, cause))
 }
 
 fn unreadable_log_target(_: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
@@ -364,20 +392,20 @@ fn unreadable_log_target(_: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         attributes(
             target,
             &["id", "participants", "config", "properties"],
-            Some(&["version", "leader", "owner", "supervision"]),
+            &["version", "leader", "owner", "supervision"],
         ),
         attributes(
             &target.at("config"),
             &["writeConcern", "waitForSync"],
-            Some(&["softWriteConcern"]),
+            &["softWriteConcern"],
         ),
-        attributes(&target.at("properties"), &["implementation"], Some(&[])),
-        attributes(&target.at("supervision"), &[], Some(&["maxActionsTraceLength"])),
+        attributes(&target.at("properties"), &["implementation"], &[]),
+        attributes(&target.at("supervision"), &[], &["maxActionsTraceLength"]),
     ];
 
     let flags = ["forced", "allowedInQuorum", "allowedAsLeader"];
     for (_, participant) in target.at("participants").children() {
-        problems.push(attributes(&participant, &[], Some(&flags)));
+        problems.push(attributes(&participant, &[], &flags));
     }
     problems.into_iter().flatten().collect()
 }

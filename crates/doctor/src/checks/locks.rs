@@ -1,6 +1,6 @@
 //! Locks, maintenance, hot backups, and other states that hold the cluster.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use agencysh_agency::Value;
 use agencysh_model::{Job, Lease, Node, Snapshot, Tree, paths};
@@ -9,6 +9,7 @@ use super::Entry;
 use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
+use crate::repair::server::{START_FAILOVER, has_missed_failover};
 use crate::words::{duration, listed, plain, shown, word};
 
 // Ids that the overview refers to.
@@ -18,6 +19,7 @@ pub(crate) const LOCK_STALE: &str = "lock-stale";
 
 checks! {
     "cluster-read-only": Cluster => read_only;
+    "licence-expired": Cluster => licence_expired;
     "cluster-shutdown": Cluster => shutdown;
     SUPERVISION_MAINTENANCE: Cluster => supervision_maintenance, HealthUncertain;
     "supervision-stopped": Cluster => supervision_stopped, HealthUncertain;
@@ -35,8 +37,11 @@ const MAX_BACKUP_DURATION: Duration = Duration::from_secs(3600);
 /// Time that the supervision gets to remove an expired lock.
 const CLEANUP_DELAY: Duration = Duration::from_secs(60);
 
+/// Time after the end of a licence for which older versions still accept writes.
+const LICENCE_GRACE_PERIOD: Duration = Duration::from_secs(14 * 86_400);
+
 const NO_FAILOVER: &str = "nothing fails over, and no job runs";
-const NO_TRANSFER: &str = "a hot backup cannot be uploaded or downloaded again";
+const NO_TRANSFER: &str = "a hot backup may not be transferred again for now";
 
 fn read_only(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let node = tree.node("Readonly");
@@ -56,8 +61,23 @@ fn read_only(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     Some(
         Unavailable
             .at(&node, "no data can be written", "the cluster is in read-only mode")
+            .of_cluster()
             .fix(fix),
     )
+}
+
+fn licence_expired(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let node = tree.node(".license/features/expires");
+    let seconds = node.number().filter(|seconds| *seconds > 0)?;
+    let ago = snapshot.since(SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(seconds)))?;
+
+    let cause = format!("the licence expired {} ago", duration(ago));
+    let problem = if ago > LICENCE_GRACE_PERIOD {
+        Unavailable.at(&node, "no data can be written", cause).of_cluster()
+    } else {
+        Degraded.at(&node, "the cluster may be read-only, or become so soon", cause)
+    };
+    Some(problem.next("check GET /_admin/license on a coordinator, and install a new licence"))
 }
 
 fn shutdown(_: &Snapshot, tree: &Tree) -> Option<Problem> {
@@ -66,12 +86,11 @@ fn shutdown(_: &Snapshot, tree: &Tree) -> Option<Problem> {
         return None;
     }
 
-    let problem = Unavailable.at(
+    Some(Note.at(
         &node,
         "servers that start end again",
         "a shutdown of the cluster is requested",
-    );
-    Some(problem.fix(Step::removal("the request to shut down", &node)))
+    ))
 }
 
 fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
@@ -85,8 +104,7 @@ fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> 
                 .map(|ago| format!(" {} ago", duration(ago)))
                 .unwrap_or_default();
             let cause = format!("the maintenance of the supervision expired{ago}, and its key still exists");
-            let problem = Leftover.at(&node, "tools may show a maintenance that is over", cause);
-            return Some(problem.fix(Step::removal("the expired maintenance", &node)));
+            return Some(Leftover.at(&node, "tools may show a maintenance that is over", cause));
         }
     };
 
@@ -112,10 +130,10 @@ fn supervision_stopped(_: &Snapshot, tree: &Tree) -> Option<Problem> {
         .value()
         .filter(|mode| mode.as_str() != Some("Normal") && !tree.has(paths::MAINTENANCE))?;
     let cause = format!(
-        "the supervision does not run: its mode is {}, but there is no maintenance",
+        "the supervision has not resumed yet: its mode is {}, but there is no maintenance",
         shown(Some(mode))
     );
-    Some(Blocked.at(&node, NO_FAILOVER, cause))
+    Some(Note.at(&node, NO_FAILOVER, cause))
 }
 
 fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -126,28 +144,22 @@ fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem>
     }
 
     let (name, end) = (server.name(), entry.node.at("Until"));
-    let fix = Step::new("end", format!("the maintenance of {name}")).delete(&entry.node);
+    let is_requested = entry.parent.starts_with("Target");
+    if !is_requested || snapshot.since(end.time()).is_some() {
+        let cause = format!("the maintenance of {name} has ended or expired, and its entry still exists");
+        return Some(Leftover.at(&entry.node, "tools may show a maintenance that is over", cause));
+    }
 
-    if let Some(ago) = snapshot.since(end.time()) {
-        let cause = format!(
-            "the maintenance of {name} expired {} ago, and its entry still exists",
-            duration(ago)
-        );
-        return Some(
-            Leftover
-                .at(&entry.node, "tools may show a maintenance that is over", cause)
-                .fix(fix),
-        );
+    let mut next_step = format!("agencysh server maintenance {} off", word(name));
+    if has_missed_failover(&snapshot.tree, &server) {
+        next_step = format!("start {name} again; or, for a failover: {next_step}; and then: {START_FAILOVER}");
     }
 
     let cause = format!("it is in maintenance until {}", end.string().unwrap_or("that is ended"));
     let problem = Degraded.at(&entry.node, format!("the shards of {name} do not fail over"), cause);
-    // While the server is down as planned, the end of its maintenance would start the failover that it should prevent.
-    Some(
-        problem
-            .fix(server.is_good().then_some(fix))
-            .next(format!("agencysh server maintenance {} off", word(name))),
-    )
+    // While the server is down, only its operator knows whether it is about to return.
+    let fix = Step::new("end", format!("the maintenance of {name}")).delete(&entry.node);
+    Some(problem.fix(server.is_good().then_some(fix)).next(next_step))
 }
 
 fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -220,7 +232,7 @@ fn section_lock(tree: &Tree, section: &'static str) -> Option<Problem> {
     let lock = node.non_null().filter(|lock| lock.as_str() != Some("UNLOCKED"))?;
 
     let cause = format!("its lock is {}, expected UNLOCKED", shown(Some(lock)));
-    let problem = Degraded.at(&node, format!("old tools cannot change {section}"), cause);
+    let problem = Leftover.at(&node, format!("old tools cannot change {section}"), cause);
     Some(problem.fix(Step::replacement(&node, "UNLOCKED")))
 }
 
@@ -296,12 +308,7 @@ fn transfer_stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
             "transfer {} does not end, as {name} has failed or restarted since it began",
             entry.key
         );
-        let fix = Step::new("end", format!("the part of {name} in transfer {}", entry.key));
-        problems.push(
-            Degraded
-                .at(&part, NO_TRANSFER, cause)
-                .fix(fix.set(&part.at("Status"), "FAILED")),
-        );
+        problems.push(Note.at(&part, NO_TRANSFER, cause));
     }
     problems
 }
@@ -318,8 +325,7 @@ fn transfer_lock_stale(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (kind, locks) in backup.at("Transfers").children().filter(|(_, locks)| has_leaf(locks)) {
         let cause = format!("there are locks below Transfers/{kind}, but no transfer is running");
-        let fix = Step::removal(format!("the locks below {}", locks.short_path()), &locks);
-        problems.push(Degraded.at(&locks, NO_TRANSFER, cause).fix(fix));
+        problems.push(Note.at(&locks, NO_TRANSFER, cause));
     }
     problems
 }

@@ -1,6 +1,8 @@
 //! The checks: a function for each finding, and a table in each file that says what it looks at.
 //!
 //! A check looks at one entry, such as a shard, and returns its problems. `findings.md` explains each finding to users.
+//! A warning or an error needs evidence of harm, which that page names. What ArangoDB is in the middle of, or mends by
+//! itself, is a notice without a fix.
 
 /// Builds a table of checks: the id of the finding, its [`Scope`] with an optional condition, a function that
 /// returns any number of problems, and its [`Tag`]s.
@@ -233,7 +235,9 @@ fn satellite_replicas(tree: &Tree) -> u64 {
 
 /// Consequences that several checks share.
 pub(crate) const NO_ACCESS: &str = "cannot be read or written";
+pub(crate) const NO_WRITES: &str = "cannot be written";
+const NOT_AS_REQUESTED: &str = "may not be in the requested state yet";
 const REPLICA_LESS: &str = "can survive one failure less than intended";
 
-/// The reason why the completion of a database or collection cannot be undone.
+/// The reason why the restoration of a database or collection cannot be undone.
 const IN_USE_AT_ONCE: &str = "clients may write to it at once, and taking it back would delete their data";

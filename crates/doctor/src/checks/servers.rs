@@ -1,6 +1,7 @@
 //! DB-servers and coordinators: their health, their registration and their versions.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use agencysh_agency::Value;
@@ -8,16 +9,16 @@ use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::{
     BOOTSTRAP_DONE_SUFFIX, HealthStatus, Job, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot, Tree,
 };
-use serde_json::json;
 
 use super::Entry;
-use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
+use crate::Impact::{Blocked, Degraded, Leftover, Note};
 use crate::finding::Problem;
 use crate::words::{collection_of_job, duration, listed, server_with_state, shown, word};
 use crate::{Step, repair};
 
 checks! {
     "server-failed": Servers => failed;
+    "failover-not-started": Servers => failover_not_started;
     "server-silent": Servers => silent, HealthUncertain;
     "server-without-health": Servers => without_health, HealthUncertain;
     "coordinator-zombie": Servers => coordinator_zombie;
@@ -26,6 +27,7 @@ checks! {
     "server-not-serving": Servers => not_serving;
     "server-without-short-name": Servers => without_short_name, HealthUncertain;
     "server-record-mismatch": Servers => record_mismatch;
+    "server-endpoint-unusable": Servers => endpoint_unusable;
     "server-endpoint-not-unique": Cluster => endpoint_not_unique;
     "server-short-name-not-unique": Cluster => short_name_not_unique;
     "server-not-failed": Entries["Target/FailedServers"] => not_failed;
@@ -62,11 +64,6 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     }
 
     let mut cause = format!("{} sends no heartbeats", server_with_state(snapshot, server.id));
-    let has_list = snapshot.tree.node("Target/FailedServers").unrecorded().exists();
-    if has_list && !server.is_listed_as_failed() && !server.has_maintenance(snapshot.now) {
-        cause += "; it is not in Target/FailedServers, so that no failover has begun";
-    }
-
     let collections = failed_over_collections(&snapshot.tree.without_recording(), server);
     if !collections.is_empty() {
         cause += &format!("; its followers have become leaders in {}", listed(collections));
@@ -81,6 +78,17 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
             .at(&server.health(), "the cluster has one DB-server less", cause)
             .next(next_step),
     )
+}
+
+fn failover_not_started(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    if !repair::server::has_missed_failover(&snapshot.tree, server) || server.has_maintenance(snapshot.now) {
+        return None;
+    }
+
+    let consequence = format!("the shards of {} do not fail over", server.name());
+    let cause = "it is FAILED, but not in Target/FailedServers, as after a failure during its maintenance";
+    let problem = Blocked.at(&server.entry("Target/FailedServers"), consequence, cause);
+    Some(problem.fix(repair::server::start_failover(snapshot, server).ok()))
 }
 
 /// The collections with a shard that has got another leader since a server failed; the users' own come first.
@@ -104,18 +112,21 @@ fn silent(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
         return None;
     }
 
-    let cause = format!(
-        "the heartbeats of {} are overdue",
-        server_with_state(snapshot, server.id)
-    );
+    let cause = match server.silence() {
+        Some(evidence) => format!("{} {evidence}", server.name()),
+        None => format!(
+            "the heartbeats of {} are overdue",
+            server_with_state(snapshot, server.id)
+        ),
+    };
     let consequence = format!("requests that need {} may hang", server.name());
     Some(Degraded.at(&server.health(), consequence, cause))
 }
 
 fn without_health(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let (node, name) = (server.plan_entry(server.role()?), server.name());
-    let consequence = format!("{name} gets no shards or tasks, and its failure is not noticed");
-    (!server.health().at("Status").exists()).then(|| Degraded.at(&node, consequence, "it has no health record"))
+    let consequence = format!("{name} is not monitored yet");
+    (!server.health().at("Status").exists()).then(|| Note.at(&node, consequence, "it has no health record"))
 }
 
 fn coordinator_zombie(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -140,13 +151,11 @@ fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         return None;
     }
 
-    let fix = Step::new("add", format!("{} to the Plan", server.name())).set(&node, "none");
     let consequence = format!(
         "{} gets no shards or tasks, and its failure is not noticed",
         server.name()
     );
-    let problem = Blocked.at(&node, consequence, "it is registered, but not planned");
-    Some(problem.fix(fix.irreversible("it may get shards at once")))
+    Some(Note.at(&node, consequence, "it is registered, but not planned"))
 }
 
 fn not_registered(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -161,7 +170,9 @@ fn not_registered(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
 
     let paths = listed(missing.iter().map(|entry| entry.short_path()));
     let cause = format!("it was shut down, or its registration is incomplete; missing: {paths}");
-    Some(Degraded.at(first, format!("other servers may not find {}", server.name()), cause))
+    // A server that joins the cluster writes these entries one by one, before it gets a health record.
+    let impact = if server.health().exists() { Degraded } else { Note };
+    Some(impact.at(first, format!("other servers may not find {}", server.name()), cause))
 }
 
 fn not_serving(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -170,7 +181,7 @@ fn not_serving(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
         .string()
         .filter(|state| *state != STATUS_SERVING && server.is_good())?;
     let cause = format!("it sends heartbeats, but its state is {state}");
-    Some(Degraded.at(&node, format!("{} does not serve requests", server.name()), cause))
+    Some(Note.at(&node, format!("{} does not serve requests", server.name()), cause))
 }
 
 fn without_short_name(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -181,32 +192,11 @@ fn without_short_name(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
     }
 
     let consequence = format!("a failure of {} would not be noticed", server.name());
-    let problem = Blocked.at(
+    Some(Note.at(
         &node,
         consequence,
         "it has no short name, so that the supervision skips it",
-    );
-
-    // the health record keeps a copy of the short name
-    let recorded = server.health().at("ShortName").string();
-    Some(problem.fix(recorded.and_then(|name| restore_short_name(&short_names, &node, name))))
-}
-
-/// The step that writes a short name to `node`; `None` if the name is malformed, or another server has it.
-fn restore_short_name(short_names: &Node<'_>, node: &Node<'_>, name: &str) -> Option<Step> {
-    let digits = name
-        .strip_prefix("DBServer")
-        .or_else(|| name.strip_prefix("Coordinator"))?;
-    let number: u64 = digits.parse().ok()?;
-    if short_names
-        .children()
-        .any(|(_, entry)| entry.at("ShortName").string() == Some(name))
-    {
-        return None;
-    }
-
-    let entry = json!({ "ShortName": name, "TransactionID": number });
-    Some(Step::new("restore", format!("the short name {name}")).set(node, entry))
+    ))
 }
 
 fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
@@ -221,15 +211,56 @@ fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (key, registered) in pairs {
         let recorded = server.health().at(key);
+        // A shutdown empties the strings of the record, and a coordinator gets a new short name at each start.
+        if recorded.string() == Some("") || key == "ShortName" && server.role() == Some(Role::Coordinator) {
+            continue;
+        }
+
         let is_expected = registered.exists() || key == "Endpoint" && registration.exists();
         if is_expected && recorded.exists() && recorded.value() != registered.value() {
             let [recorded_value, registered] = [&recorded, &registered].map(|node| shown(node.value()));
             let cause = format!("its {key} is {recorded_value}, but the server has registered {registered}");
-            let consequence = format!("the health record of {} cannot be trusted", server.name());
-            problems.push(Degraded.at(&recorded, consequence, cause));
+            let consequence = format!("the health record of {} is out of date", server.name());
+            problems.push(Note.at(&recorded, consequence, cause));
         }
     }
     problems
+}
+
+/// The host in an endpoint such as `tcp://db1:8530` or `ssl://[::1]:8530`.
+fn host_of(endpoint: &str) -> &str {
+    let address = endpoint.split_once("://").map_or(endpoint, |(_, address)| address);
+    let (host, end) = address.strip_prefix('[').map_or((address, ':'), |host| (host, ']'));
+    host.split(end).next().unwrap_or_default()
+}
+
+/// Returns whether an endpoint leads to no other machine than that of the caller.
+fn is_local(endpoint: &str) -> bool {
+    let host = host_of(endpoint);
+    matches!(host, "" | "localhost")
+        || host
+            .parse()
+            .is_ok_and(|ip: IpAddr| ip.is_loopback() || ip.is_unspecified())
+}
+
+fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    let node = server.entry("Current/ServersRegistered").at("endpoint");
+    let endpoint = node.string().filter(|endpoint| is_local(endpoint))?;
+
+    let fault = if host_of(endpoint).is_empty() {
+        "names no machine".to_owned()
+    } else {
+        // This does no harm if all servers are on one machine, which their addresses do not rule out.
+        let remote = all_planned(&snapshot.tree)
+            .filter_map(|other| other.endpoint())
+            .find(|other| !is_local(other))?;
+        format!("works only on its own machine, while another server is at {remote}")
+    };
+
+    let name = server.name();
+    let cause = format!("it has registered the endpoint {endpoint}, which {fault}");
+    let problem = Note.at(&node, format!("other servers may not reach {name}"), cause);
+    Some(problem.next(format!("restart {name} with the right --cluster.my-address")))
 }
 
 /// Problems of servers that have the same string as another one at a key of their entries.
@@ -243,7 +274,7 @@ fn repeated(tree: &Tree, parent: &'static str, key: &'static str) -> Vec<Problem
         };
         if let Some(earlier) = owners.insert(value, server.id) {
             let cause = format!("{earlier} and {} both have the {key} {value}", server.id);
-            problems.push(Unavailable.at(&node, "requests may reach the wrong server", cause));
+            problems.push(Note.at(&node, "requests may reach the wrong server", cause));
         }
     }
     problems
@@ -263,19 +294,15 @@ fn not_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         return None;
     }
 
-    let consequence = format!(
-        "{} gets no shards, and its next failure starts no failover",
-        server.name()
-    );
+    let consequence = format!("{} may get no shards, and no failover", server.name());
     let fix = Step::removal(format!("{} from Target/FailedServers", server.name()), &entry.node);
     Some(
-        Blocked
-            .at(
-                &entry.node,
-                consequence,
-                "it is GOOD, but still in Target/FailedServers",
-            )
-            .fix(fix),
+        Note.at(
+            &entry.node,
+            consequence,
+            "it is GOOD, but still in Target/FailedServers",
+        )
+        .fix(fix),
     )
 }
 
@@ -297,8 +324,7 @@ fn cleanout_abandoned(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
     let fix = Step::new("remove", format!("{name} from Target/ToBeCleanedServers")).erase(&list, &server.id.into());
     let consequence = format!("{name} gets no shards, and keeps those that it has");
     Some(
-        Degraded
-            .at(&list, consequence, "it is to be cleaned out, but no job does it")
+        Note.at(&list, consequence, "it is to be cleaned out, but no job does it")
             .servers([server.id])
             .fix(fix),
     )
@@ -316,8 +342,7 @@ fn number_too_low(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     }
 
     let cause = format!("Target/NumberOfDBServers is {wanted}, but there are {usable}");
-    let problem = Degraded.at(&node, "the supervision cleans out DB-servers", cause);
-    Some(problem.fix(Step::replacement(&node, usable)))
+    Some(Note.at(&node, "the supervision cleans out DB-servers", cause))
 }
 
 fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -326,7 +351,9 @@ fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
         let mut servers: BTreeMap<&str, Vec<Server<'_>>> = BTreeMap::new();
         for server in all_planned(tree) {
             let value = server.entry("Current/ServersRegistered").at(registered).string();
-            if let Some(value) = value.or_else(|| server.health().at(recorded).string()) {
+            let value = value.or_else(|| server.health().at(recorded).string());
+            // After a shutdown, the health record has empty strings.
+            if let Some(value) = value.filter(|value| !value.is_empty()) {
                 servers.entry(value).or_default().push(server);
             }
         }
@@ -335,10 +362,10 @@ fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
         };
 
         for (value, outliers) in servers.iter().filter(|(value, _)| *value != usual) {
-            let cause = format!("the {property} is {value}, that of most servers {usual}, as only an upgrade allows");
+            let cause = format!("the {property} is {value}, that of most servers {usual}, as during an upgrade");
             for server in outliers {
                 let node = server.entry("Current/ServersRegistered").at(registered);
-                let problem = Degraded.at(&node, "may not work with the other servers", cause.clone());
+                let problem = Note.at(&node, "may not work with the other servers", cause.clone());
                 problems.push(problem.about(server.name()));
             }
         }
@@ -370,7 +397,7 @@ fn upgrade_missing(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     }
 
     let cause = format!("the cluster was upgraded to version {upgraded}, but all servers run at least {lowest}");
-    let problem = Degraded.at(
+    let problem = Note.at(
         &tree.node("ClusterUpgradeVersion"),
         "system collections may be missing",
         cause,
@@ -386,7 +413,7 @@ fn downgraded(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
     let consequence = "the servers may misread their data after a downgrade";
     let cause = format!("the cluster was upgraded to version {upgraded}, but all servers run at most {highest}");
-    Some(Blocked.at(&tree.node("ClusterUpgradeVersion"), consequence, cause))
+    Some(Degraded.at(&tree.node("ClusterUpgradeVersion"), consequence, cause))
 }
 
 fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -410,12 +437,7 @@ fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
         }
 
         let cause = format!("the responsible coordinator is {}", server_with_state(snapshot, id));
-        problems.push(
-            Degraded
-                .at(&node, consequence, cause)
-                .servers([id])
-                .fix(Step::removal(path, &node)),
-        );
+        problems.push(Note.at(&node, consequence, cause).servers([id]));
     }
     problems
 }
@@ -433,7 +455,7 @@ fn clock_skew(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
         server.name(),
         duration(skew)
     );
-    (skew >= MAX_CLOCK_SKEW && server.is_good()).then(|| Degraded.at(&node, CLOCK_CONSEQUENCE, cause))
+    (skew >= MAX_CLOCK_SKEW && server.is_good()).then(|| Note.at(&node, CLOCK_CONSEQUENCE, cause))
 }
 
 fn timestamp_ahead(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
@@ -445,7 +467,7 @@ fn timestamp_ahead(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
                 "{key} is {} in the future, so that the clock of a server is wrong",
                 duration(ahead)
             );
-            problems.push(Degraded.at(&node, CLOCK_CONSEQUENCE, cause));
+            problems.push(Note.at(&node, CLOCK_CONSEQUENCE, cause));
         }
     }
     problems

@@ -6,7 +6,7 @@ use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Lease, Role, Snapshot, paths};
 use serde_json::json;
 
-use super::server::{Replicas, replicas_on};
+use super::server::{Replicas, START_FAILOVER, has_missed_failover, replicas_on};
 use super::{Decision, find_server, refuse};
 use crate::words::{self, count, names, server_with_state, word};
 use crate::{Refusal, Step};
@@ -73,6 +73,14 @@ pub fn stop(snapshot: &Snapshot, force: bool) -> Decision {
     }
 }
 
+/// Warns if the supervision will not act on a request for now.
+fn warn_of_delay(snapshot: &Snapshot, step: Step) -> Step {
+    if !snapshot.tree.without_recording().maintenance(snapshot.now).is_active() {
+        return step;
+    }
+    step.warn("the supervision is in maintenance, so that this takes effect only after: agencysh maintenance off")
+}
+
 /// Puts a DB-server into maintenance, so that it can be down for a time without a failover.
 ///
 /// # Errors
@@ -95,7 +103,7 @@ pub fn start_for_server(snapshot: &Snapshot, name: &str, duration: Duration) -> 
             words::duration(duration)
         ),
     );
-    let step = step.set(&server.entry("Target/MaintenanceDBServers"), entry);
+    let step = warn_of_delay(snapshot, step).set(&server.entry("Target/MaintenanceDBServers"), entry);
 
     match replicas_on(&snapshot.tree.without_recording(), server.id, Replicas::Leaders).len() {
         0 => Ok(step),
@@ -114,6 +122,12 @@ pub fn start_for_server(snapshot: &Snapshot, name: &str, duration: Duration) -> 
 pub fn stop_for_server(snapshot: &Snapshot, name: &str) -> Decision {
     let server = find_server(snapshot, name, Some(Role::DbServer))?;
     let step = Step::new("end", format!("the maintenance of {}", server.name()));
+    let mut step = warn_of_delay(snapshot, step);
+    if has_missed_failover(&snapshot.tree, &server) {
+        step = step.warn(format!(
+            "it is FAILED already, so that this starts no failover; afterwards: {START_FAILOVER}"
+        ));
+    }
 
     // The supervision makes Current follow Target; an entry in Current alone is left over from one that did not run.
     let request = server.entry("Target/MaintenanceDBServers");

@@ -42,7 +42,12 @@ pub fn find_server<'a>(snapshot: &'a Snapshot, name: &str, role: Option<Role>) -
     } else {
         "server"
     };
+    let hint = if name.contains("://") {
+        "; a server that was shut down has no endpoint in the agency, so use its name"
+    } else {
+        ""
+    };
     Err(Refusal::UnknownName(format!(
-        "unknown {kind} '{name}'; the cluster has {known}"
+        "unknown {kind} '{name}'; the cluster has {known}{hint}"
     )))
 }

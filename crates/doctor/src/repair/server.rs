@@ -1,4 +1,4 @@
-//! Clean-out, resignation and removal of servers.
+//! Clean-out, resignation, failover and removal of servers.
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
@@ -25,6 +25,9 @@ const SERVER_ENTRIES: [&str; 11] = [
     "Target/MaintenanceDBServers",
 ];
 
+/// The command for a server that [has missed its failover](has_missed_failover).
+pub(crate) const START_FAILOVER: &str = "agencysh doctor --fix failover-not-started";
+
 /// Which replicas on a server are meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Replicas {
@@ -41,7 +44,11 @@ pub fn replicas_on(tree: &Tree, id: &str, which: Replicas) -> Vec<String> {
         Replicas::All => leader == Some(id) || all.contains(&id),
         Replicas::Leaders => leader == Some(id),
     };
-    let shards = tree.shards().filter(|shard| is_on(shard.leader(), shard.planned()));
+    // With replication version 2, a shard's list in the Plan follows its log only some time after a job has ended.
+    let shards = tree.shards().filter(|shard| match shard.log() {
+        Some(log) => is_on(log.leader(), log.participants()),
+        None => is_on(shard.leader(), shard.planned()),
+    });
     let shards = shards.filter(|shard| shard.leader() == Some(id) || !shard.collection.is_satellite());
     let logs = tree.logs().filter(|log| is_on(log.leader(), log.participants()));
 
@@ -181,6 +188,29 @@ pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
             listed(staying)
         )))
     })
+}
+
+/// Returns whether a `FAILED` DB-server has shards whose failover will not begin by itself. The supervision starts it
+/// only at the moment at which the server becomes `FAILED`, and not if the server is in maintenance then.
+pub(crate) fn has_missed_failover(tree: &Tree, server: &Server<'_>) -> bool {
+    if !server.is_failed() || !server.is_planned() || server.is_listed_as_failed() {
+        return false;
+    }
+
+    // The job looks at the shards for itself, so that they are no preconditions.
+    let tree = tree.without_recording();
+    let has_job = Job::all_open(&tree)
+        .any(|job| job.kind() == Some(JobKind::FailedServer) && job.string("server") == Some(server.id));
+    let mut replicated = tree.shards().filter(|shard| shard.servers.len() > 1);
+    !has_job && replicated.any(|shard| shard.planned().contains(&server.id) && !shard.collection.has_logs())
+}
+
+/// Writes what the supervision writes when a DB-server becomes `FAILED`.
+pub(crate) fn start_failover(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
+    let step = Step::new("start", format!("the failover of {}", server.name()));
+    let step = step.set(&server.entry("Target/FailedServers"), json!([]));
+    let parameters = [("server", json!(server.id)), ("failedLeaderAddsFollower", json!(true))];
+    job::create(snapshot, step, JobKind::FailedServer, parameters)
 }
 
 /// Removes a `FAILED` DB-server or coordinator that nothing is planned on. If it returns, it registers again.

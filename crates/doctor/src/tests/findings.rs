@@ -72,15 +72,17 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
         ("shard-on-cleaned-server", STAYS, json!({"Target/CleanedServers": ids("C")})),
         ("shard-without-servers", STAYS, at(plan, "shards/s31", json!([]))),
         ("shard-leader-resigned", FIXED, at(plan, "shards/s31", json!(["_PRMR-B", "PRMR-C"]))),
+        ("shard-leader-resigned", FIXED, json!({"Plan/Collections/d/30/shards/s31": ["_PRMR-B", "PRMR-C"],
+            "Current/Collections/d/30/s31/servers": ["_PRMR-B", "PRMR-C"]})),
         ("shard-server-repeated", FIXED, at(plan, "shards/s31", json!(ids("BCB")))),
         ("shard-missing-in-current", STAYS, json!({report: null})),
         ("shard-error", STAYS, at(report, "error", json!(true))),
         ("shard-leader-mismatch", STAYS, at(report, "servers", json!(ids("CB")))),
-        ("write-concern-unmet", STAYS, json!({"Current/Collections/r/51/s52/servers": ids("A")})),
+        ("write-concern-unmet", STAYS, at(plan, "writeConcern", json!(3))),
         ("shard-follower-not-in-sync", STAYS, at(report, "servers", json!(ids("B")))),
         ("replication-factor-unmet", STAYS, at(plan, "replicationFactor", json!(3))),
         ("replication-factor-unmet", STAYS, json!({"Plan/Databases/d/replicationFactor": 5})),
-        ("shard-failover-candidate-missing", FIXED, at(report, "failoverCandidates", json!(ids("B")))),
+        ("shard-failover-candidate-missing", STAYS, at(report, "failoverCandidates", json!(ids("B")))),
         ("shard-unplanned-server", FIXED, at(report, "failoverCandidates", json!(ids("BCD")))),
         ("log-without-leader", STAYS, at(log, "currentTerm/leader", Json::Null)),
         ("log-leader-gone", STAYS, json!({"Current/ServersKnown/PRMR-A/rebootId": 2})),
@@ -96,29 +98,35 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
         ("log-not-planned", STAYS, json!({log: null})),
         ("log-leftover", FIXED, json!({"Current/ReplicatedLogs/r/54": {}})),
         ("log-leftover", STAYS, json!({target: null})),
+        ("log-unreadable", STAYS, at(log, "properties", Json::Null)),
         ("log-unreadable", STAYS, at(target, "config/replicationFactor", json!(3))),
         ("server-failed", STAYS, json!({"Supervision/Health/PRMR-D/Status": "FAILED"})),
+        ("failover-not-started", FIXED, json!({"Supervision/Health/PRMR-C/Status": "FAILED"})),
+        ("server-endpoint-unusable", STAYS, json!({"Current/ServersRegistered/PRMR-D/endpoint": "tcp://:8530"})),
+        ("server-endpoint-unusable", STAYS, json!({"Current/ServersRegistered/PRMR-D/endpoint": "ssl://[::]:8530"})),
+        ("licence-expired", STAYS, json!({".license/features/expires": 1_600_000_000})),
         ("server-silent", STAYS, json!({"Supervision/Health/PRMR-D/Status": "BAD"})),
         ("server-without-health", STAYS, json!({"Supervision/Health/PRMR-D": null})),
+        ("coordinators-down", STAYS, json!({"Supervision/Health/CRDN-1/Status": "FAILED"})),
         ("coordinator-zombie", FIXED, json!({"Supervision/Health/CRDN-1/Status": "FAILED"})),
-        ("server-not-planned", FIXED, json!({"Plan/DBServers/PRMR-D": null})),
+        ("server-not-planned", STAYS, json!({"Plan/DBServers/PRMR-D": null})),
         ("server-not-registered", STAYS, json!({"Current/DBServers/PRMR-D": null})),
         ("server-not-serving", STAYS, json!({"Supervision/Health/PRMR-D/SyncStatus": "STARTUP"})),
-        ("server-without-short-name", FIXED, json!({"Target/MapUniqueToShortID/PRMR-D": null})),
+        ("server-without-short-name", STAYS, json!({"Target/MapUniqueToShortID/PRMR-D": null})),
         ("server-record-mismatch", STAYS, json!({"Supervision/Health/PRMR-D/Endpoint": "tcp://old:1"})),
         ("server-endpoint-not-unique", STAYS, json!({"Current/ServersRegistered/PRMR-D/endpoint": "tcp://PRMR-A:1"})),
         ("server-short-name-not-unique", STAYS, json!({"Target/MapUniqueToShortID/PRMR-D/ShortName": "DBServer0001"})),
         ("server-not-failed", FIXED, json!({"Target/FailedServers/PRMR-D": []})),
         ("server-cleanout-abandoned", FIXED, json!({"Target/ToBeCleanedServers": ids("CD")})),
-        ("server-number-too-low", FIXED, json!({"Target/NumberOfDBServers": 2})),
+        ("server-number-too-low", STAYS, json!({"Target/NumberOfDBServers": 2})),
         ("server-version-mismatch", STAYS, json!({"Current/ServersRegistered/PRMR-A/versionString": "3.11.1"})),
         ("cluster-upgrade-missing", STAYS, json!({"ClusterUpgradeVersion": 31100})),
         ("cluster-downgraded", STAYS, json!({"ClusterUpgradeVersion": 31300})),
-        ("coordinator-role-vacant", FIXED, json!({"Current/Foxxmaster": "CRDN-9"})),
+        ("coordinator-role-vacant", STAYS, json!({"Current/Foxxmaster": "CRDN-9"})),
         ("clock-skew", STAYS, json!({"Current/ServersRegistered/PRMR-A/timestamp": FUTURE})),
         ("server-leftover", FIXED, json!({"Current/Databases/d/PRMR-X": {}, "Target/CleanedServers": ids("XY")})),
         ("cluster-read-only", FIXED, json!({"Readonly": true})),
-        ("cluster-shutdown", FIXED, json!({"Shutdown": true})),
+        ("cluster-shutdown", STAYS, json!({"Shutdown": true})),
         ("supervision-maintenance", FIXED, json!({"Supervision/Maintenance": "on"})),
         ("supervision-stopped", STAYS, json!({"Supervision/State/Mode": "Maintenance"})),
         ("server-maintenance", FIXED, json!({"Target/MaintenanceDBServers/PRMR-D/Until": FUTURE})),
@@ -128,44 +136,45 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
         ("hot-backup-lock", FIXED, json!({"Target/HotBackup/Create": PAST})),
         ("hot-backup-lock", FIXED, json!({"Target/HotBackup/Create": FUTURE})),
         ("hot-backup-lock", STAYS, json!({"Target/HotBackup/Create": FUTURE, "Supervision/Maintenance": FUTURE})),
-        ("hot-backup-transfer-stale", FIXED, json!({"Target/HotBackup": {"Transfers": {"Upload": {"s3": {"b": "1"}}},
+        ("hot-backup-transfer-stale", STAYS, json!({"Target/HotBackup": {"Transfers": {"Upload": {"s3": {"b": "1"}}},
             "TransferJobs": {"1": {"DBServers": {"PRMR-A": {"Status": "STARTED", "rebootId": 0}}}}}})),
         ("database-missing", FIXED, json!({"Plan/Databases/d": null})),
-        ("database-creation-stuck", FIXED, json!({"Plan/Databases/e": {"name": "e", "isBuilding": true}})),
+        ("database-creation-stuck", STAYS, json!({"Plan/Databases/e": {"name": "e", "isBuilding": true}})),
         ("database-creation-stuck", STAYS, json!({"Plan/Databases/d/isBuilding": true})),
         ("database-without-collections", FIXED, json!({"Plan/Databases/e": {"name": "e"}})),
         ("system-collection-missing", STAYS, json!({"SystemCollectionsCreated": true})),
         ("database-missing-on-server", STAYS, json!({"Current/Databases/d/PRMR-A": null})),
         ("database-error", STAYS, json!({"Current/Databases/d/PRMR-A/error": true})),
-        ("database-leftover", FIXED, json!({"Plan/Analyzers/e": {}, "Current/Databases/e": {}})),
+        ("database-leftover", FIXED, json!({"Plan/Analyzers/e": {}})),
         ("database-leftover", STAYS, json!({"Plan/Databases/d": null, "Current/Databases/d": null})),
-        ("analyzer-revision-missing", FIXED, json!({"Plan/Analyzers/d": null})),
-        ("analyzer-revision-stuck", FIXED, json!({"Plan/Analyzers/d/buildingRevision": 1})),
+        ("analyzer-revision-missing", STAYS, json!({"Plan/Analyzers/d": null})),
+        ("analyzer-revision-stuck", STAYS, json!({"Plan/Analyzers/d/buildingRevision": 1})),
         ("view-without-name", STAYS, json!({"Plan/Views/d/40/id": "40"})),
         ("view-index-missing", STAYS, json!({"Plan/Views/d/40/indexes": [{"collection": "c10", "index": "i"}]})),
-        ("view-missing", FIXED,
+        ("view-missing", STAYS,
             at(plan, "indexes", json!([primary, {"id": "8", "type": "arangosearch", "view": "h/4"}]))),
-        ("collection-creation-stuck", FIXED, at(plan, "isBuilding", json!(true))),
+        ("collection-creation-stuck", STAYS, at(plan, "isBuilding", json!(true))),
         ("collection-member-missing", STAYS, at(plan, "name", Json::Null)),
         ("collection-without-shards", FIXED, at(plan, "shards", json!({}))),
         ("collection-part-missing", STAYS,
             json!({"Plan/Collections/d/40": {"isSmart": true, "shadowCollections": [41]}})),
         ("collection-deleted", STAYS, at(plan, "deleted", json!(true))),
-        ("collection-leftover", FIXED, json!({plan: null})),
-        ("shard-leftover", FIXED, json!({"Current/Collections/d/30/s32": {}})),
+        ("collection-leftover", STAYS, json!({plan: null})),
+        ("shard-leftover", STAYS, json!({"Current/Collections/d/30/s32": {}})),
         ("number-of-shards-mismatch", STAYS, at(plan, "numberOfShards", json!(2))),
         ("satellite-replication-factor", FIXED, at(plan, "replicationFactor", json!(0))),
         ("write-concern-too-high", FIXED, at(plan, "writeConcern", json!(3))),
         ("write-concern-too-high", FIXED, json!({"Plan/Databases/d/writeConcern": 4})),
-        ("write-concern-mismatch", FIXED, at(plan, "minReplicationFactor", json!(2))),
+        ("write-concern-mismatch", STAYS, at(plan, "minReplicationFactor", json!(2))),
         ("distribute-shards-like-mismatch", FIXED, at(plan, "distributeShardsLike", json!("99"))),
         ("distribute-shards-like-mismatch", STAYS, at(plan, "distributeShardsLike", json!("10"))),
         ("distribute-shards-like-mismatch", STAYS, at(plan, "distributeShardsLike", json!("20"))),
-        ("primary-index-missing", FIXED, at(plan, "indexes", json!([]))),
+        ("primary-index-missing", STAYS, at(plan, "indexes", json!([]))),
         ("edge-index-broken", FIXED, at(plan, "type", json!(3))),
-        ("collection-type-mismatch", FIXED, at(plan, "indexes", json!([primary, {"id": "1", "type": "edge"}]))),
-        ("index-creation-stuck", FIXED, at(plan, "indexes", json!([primary, {"id": "9", "isBuilding": true}]))),
-        ("index-creation-failed", STAYS, at(report, "indexes", json!([primary, {"id": "9", "error": true}]))),
+        ("collection-type-mismatch", STAYS, at(plan, "indexes", json!([primary, {"id": "1", "type": "edge"}]))),
+        ("index-creation-stuck", STAYS,
+            at(plan, "indexes", json!([primary, {"id": "9", "isBuilding": true, "coordinator": "CRDN-9"}]))),
+        ("index-creation-failed", STAYS, at(report, "indexes", json!([{"id": "0", "error": true}]))),
         ("index-missing", STAYS, at(plan, "indexes", json!([primary, index]))),
         ("index-mismatch", STAYS, at(report, "indexes", json!([{"id": "0", "fields": ["other"]}]))),
         ("index-leftover", STAYS, at(report, "indexes", json!([primary, index]))),
@@ -177,11 +186,11 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
         ("collection-not-planned", STAYS, json!({"Target/Collections/r/51/name": "other"})),
         ("collection-name-mismatch", FIXED, json!({"Target/CollectionNames/r": {"other": {}}})),
         ("job-malformed", FIXED, json!({"Target/ToDo/7": 17})),
-        ("job-of-unknown-server", FIXED, json!({"Target/ToDo/7": clean_out, "Target/ToDo/7/server": "PRMR-X"})),
+        ("job-of-unknown-server", STAYS, json!({"Target/ToDo/7": clean_out, "Target/ToDo/7/server": "PRMR-X"})),
         ("job-of-unknown-server", STAYS,
             json!({"Target/Pending/7": move_of_s11(), "Target/Pending/7/toServer": "PRMR-X"})),
-        ("job-subject-missing", FIXED, json!({"Target/ToDo/7": move_of_s11(), "Target/ToDo/7/shard": "s9"})),
-        ("job-subject-missing", FIXED, json!({"Target/ReturnLeadership/s9/moveShard/database": "d"})),
+        ("job-subject-missing", STAYS, json!({"Target/ToDo/7": move_of_s11(), "Target/ToDo/7/shard": "s9"})),
+        ("job-subject-missing", STAYS, json!({"Target/ReturnLeadership/s9/moveShard/database": "d"})),
         ("job-in-several-states", STAYS, json!({"Target/ToDo/7": clean_out, "Target/Finished/7": clean_out})),
         ("job-without-parent", STAYS, json!({"Target/ToDo/6-0": move_of_s11()})),
         ("job-without-lock", STAYS, json!({"Target/Pending/7": move_of_s11()})),
@@ -192,14 +201,12 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
             "Target/Pending/7/timeStarted": PAST, "Plan/Collections/d/10/shards/s11": ["_PRMR-A", "PRMR-B"]})),
         ("jobs-failed", FIXED, json!({"Target/Failed/7": clean_out})),
         ("database-missing", FIXED, json!({"Plan/Databases/d": null, "Current/Collections/d": null})),
-        ("collection-creation-stuck", STAYS,
-            json!({"Plan/Collections/d/30/isBuilding": true, "Plan/Collections/d/30/name": "c10"})),
         ("shard-on-unknown-server", STAYS, json!({"Plan/DBServers/PRMR-C": null, "Current/DBServers/PRMR-C": null})),
-        ("version-missing", FIXED, json!({"Plan/Version": null})),
-        ("key-missing", FIXED, json!({"Target/ToDo": null, "InitDone": false})),
+        ("version-missing", STAYS, json!({"Plan/Version": null})),
+        ("key-missing", STAYS, json!({"Target/ToDo": null, "InitDone": false})),
         ("key-missing", STAYS, json!({"Plan/Collections": null})),
         ("key-ill-typed", STAYS, at(plan, "shards/s31", json!("PRMR-B"))),
-        ("id-mismatch", FIXED, at(plan, "id", json!("31"))),
+        ("id-mismatch", STAYS, at(plan, "id", json!("31"))),
         ("id-not-unique", STAYS, at(plan, "shards/s11", json!(ids("BC")))),
         ("name-not-unique", STAYS, at(plan, "name", json!("c10"))),
         ("id-above-latest", FIXED, json!({"Sync/LatestID": 20})),
@@ -245,9 +252,77 @@ fn each_finding_has_a_fault_and_an_explanation() {
             "{id}"
         );
     }
-    for (id, ..) in faults().iter().filter(|(_, is_fixed, _)| *is_fixed) {
-        assert!(!explain(id).unwrap().ends_with("Fix: None."), "{id}");
+}
+
+#[test]
+fn each_explanation_ends_with_evidence_for_its_severity_and_its_fix() {
+    for (id, is_fixed, fault) in faults() {
+        let (text, last_paragraph) = explain(id).unwrap().rsplit_once("\n\n").unwrap();
+        let evidence = last_paragraph.replace('\n', " ");
+        assert!(evidence.starts_with("Evidence: "), "{id}");
+
+        let has_fix = !text.contains("\nFix: None");
+        assert!(has_fix || !is_fixed, "{id}");
+        assert_eq!(evidence.contains("applied on a real cluster"), has_fix, "{id}");
+
+        if evidence.starts_with("Evidence: No harm is confirmed") {
+            let findings = diagnose(&healthy().with(fault).snapshot(), &[id]);
+            assert!(findings.iter().all(|finding| finding.impact >= Impact::Note), "{id}");
+        }
     }
+}
+
+#[test]
+fn what_the_cluster_completes_by_itself_is_a_notice_without_a_fix() {
+    let primary = json!({"id": "0", "type": "primary", "fields": ["_key"]});
+    let with_index = |planned: Json, reported: Json| {
+        json!({"Plan/Collections/d/30/indexes": [primary, planned],
+            "Current/Collections/d/30/s31/indexes": [primary, reported]})
+    };
+    let orphan = json!({"id": "9", "isBuilding": true, "coordinator": "CRDN-1", "coordinatorRebootId": 0});
+    let untrained = json!({"id": "9", "error": true, "trainingState": "unusable"});
+
+    for (changes, cause) in [
+        (with_index(orphan, json!({"id": "9"})), "has failed or restarted"),
+        (with_index(json!({"id": "9"}), untrained), "waits for documents"),
+        (json!({"Plan/DBServers/PRMR-E": "none"}), "no health record"),
+        (
+            json!({"Current/Databases/e/PRMR-A": {}, "Plan/Views/e": {}}),
+            "does not exist",
+        ),
+        (
+            json!({"Current/MaintenanceDBServers/PRMR-D/Until": FUTURE}),
+            "has ended",
+        ),
+    ] {
+        let findings = findings_with(changes);
+        assert!(findings[0].cause.contains(cause), "{findings:?}");
+        for finding in findings {
+            assert!(
+                finding.impact >= Impact::Note && finding.transaction.is_none(),
+                "{finding:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_server_that_was_shut_down_has_no_other_version() {
+    let findings = findings_with(json!({"Current/ServersRegistered/PRMR-D": null,
+        "Supervision/Health/PRMR-D/Version": "", "Supervision/Health/PRMR-D/Endpoint": ""}));
+    let ids: Vec<_> = findings.iter().map(|finding| finding.id).collect();
+    assert_eq!(ids, ["server-not-registered"]);
+}
+
+#[test]
+fn both_edge_indexes_are_named_edge() {
+    let mut cluster = healthy();
+    cluster.set("Plan/Collections/d/30/type", json!(3));
+    cluster.apply(&fix(&cluster.snapshot(), &["edge-index-broken"]).transaction().unwrap());
+
+    let indexes = cluster.get("Plan/Collections/d/30/indexes");
+    assert_eq!([0, 1, 2].map(|at| &indexes[at]["name"]), ["primary", "edge", "edge"]);
+    assert!(diagnose(&cluster.snapshot(), &["id-not-unique"]).is_empty());
 }
 
 #[test]
@@ -260,6 +335,10 @@ fn states_that_are_intended_or_pass_are_no_problems() {
             "Supervision/DBServers/PRMR-C": ["7"], "Plan/Collections/d/10/shards/s11": ["_PRMR-A", "PRMR-B", "PRMR-C"],
             "Plan/Collections/d/20/shards/s21": ["_PRMR-A", "PRMR-B", "PRMR-C"]}),
         json!({"Plan/Collections/d/40": {"isBuilding": true, "coordinator": "CRDN-1", "coordinatorRebootId": 1}}),
+        json!({"Plan/Collections/d/20/replicationFactor": 1}),
+        json!({"Plan/Collections/d/30/indexes": [indexes[0], {"id": "9", "isBuilding": true}]}),
+        json!({"Supervision/Health/CRDN-1/ShortName": "Coordinator0001"}),
+        json!({".license/features/expires": 1_800_000_000}),
         json!({"Plan/Views/d/40": {"id": "40", "name": "v", "globallyUniqueId": "h5F4E/77"},
             "Plan/Collections/d/30/indexes": indexes, "Current/Collections/d/30/s31/indexes": indexes}),
         json!({"Target/HotBackup": {"Transfers": {"Upload": {"s3": {"b": "1"}}},
@@ -461,7 +540,7 @@ fn no_value_at_any_path_causes_a_panic() {
     for (path, value) in all.iter().zip(rubbish.iter().cycle()) {
         let snapshot = cluster.clone().set(path, value.clone()).snapshot();
         crate::overview(&snapshot, &[]);
-        crate::can_restart(&snapshot, &["PRMR-A"], &[]);
+        crate::can_restart(&snapshot, &["PRMR-A"]);
         crate::repair::rebalance::plan(&snapshot, 10);
     }
 }

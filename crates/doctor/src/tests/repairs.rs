@@ -119,28 +119,6 @@ fn a_fix_promotes_only_a_good_follower_with_all_writes() {
 }
 
 #[test]
-fn a_half_created_collection_is_published_only_with_all_its_shards() {
-    let after_fix = |reports: Json| {
-        let mut cluster = TestCluster::new();
-        cluster
-            .collection(10, "AB")
-            .with(json!({"Plan/Collections/d/10/isBuilding": true,
-            "Plan/Collections/d/10/shards/s12": ids("AB"), "Current/Collections/d/10": reports}));
-        let transaction = fix(&cluster.snapshot(), &["collection-creation-stuck"]).transaction();
-        assert!(transaction.is_none_or(|transaction| cluster.apply(&transaction)));
-        (
-            cluster.get("Plan/Collections/d/10").is_object(),
-            cluster.get("Plan/Collections/d/10/isBuilding") == true,
-        )
-    };
-
-    let report = json!({"servers": ids("AB")});
-    assert_eq!(after_fix(json!({"s11": report, "s12": report})), (true, false));
-    assert_eq!(after_fix(json!({"s11": report})), (true, true));
-    assert_eq!(after_fix(Json::Null), (false, false));
-}
-
-#[test]
 fn a_resync_takes_only_a_follower_that_has_no_complete_copy() {
     let resync = |snapshot: &Snapshot| shard::resync(snapshot, "s11", "PRMR-C");
     let mut cluster = group();
@@ -333,7 +311,8 @@ fn settings_go_to_the_collections_that_they_suit_and_to_the_database() {
         [10, 100].map(|id| cluster.get(&format!("Plan/Collections/d/{id}/waitForSync"))),
         [true, false]
     );
-    assert!(change.steps()[0].warnings[0].contains("d/_graphs"));
+    assert!(change.steps()[0].warnings[0].contains("only after its restart"));
+    assert!(change.steps()[0].warnings[1].contains("d/_graphs"));
 
     repair(&mut cluster, |snapshot| collection::set(snapshot, "r", &settings));
     let group = cluster.get("Target/CollectionGroups/r/50");
@@ -382,4 +361,77 @@ fn the_maintenance_of_a_running_hot_backup_is_not_touched() {
         maintenance::stop(snapshot, false)
     });
     assert!(cluster.get("Supervision/Maintenance").is_null() && cluster.get("Target/HotBackup/Create").is_null());
+}
+
+#[test]
+fn settings_can_be_undone_after_the_cluster_has_acted_on_them() {
+    let settings = Settings {
+        write_concern: Some(3),
+        ..Settings::default()
+    };
+    for database in ["d", "r"] {
+        let mut cluster = group();
+        let change = repair(cluster.replication2(), |snapshot| {
+            collection::set(snapshot, database, &settings)
+        });
+
+        cluster.collection(30, "A").report(10, "AB", "AB");
+        cluster.with(json!({"Plan/Version": 9, "Plan/CollectionGroups/r/50/attributes/mutable/writeConcern": 3}));
+        assert!(cluster.apply(&change.undo().unwrap()), "{database}");
+    }
+}
+
+#[test]
+fn a_sharding_strategy_goes_only_to_collections_of_its_kind() {
+    let paths = [10, 20].map(|id| format!("Plan/Collections/d/{id}/shardingStrategy"));
+    for (strategy, expected) in [("hash", [true, false]), ("enterprise-smart-edge-compat", [false, true])] {
+        let mut cluster = group();
+        cluster.with(json!({&paths[0]: null, &paths[1]: null,
+            "Plan/Collections/d/20/isSmart": true, "Plan/Collections/d/20/type": 3}));
+        let settings = Settings {
+            sharding_strategy: Some(strategy.to_owned()),
+            ..Settings::default()
+        };
+        let set = |snapshot: &Snapshot| collection::set(snapshot, "d", &settings);
+
+        repair(&mut cluster, set);
+        assert_eq!(paths.each_ref().map(|path| cluster.get(path) == strategy), expected);
+        assert_refused(&cluster, set, "does not suit");
+    }
+}
+
+#[test]
+fn a_server_that_has_failed_in_its_maintenance_needs_a_job_for_its_failover() {
+    let start = |cluster: &TestCluster| fix(&cluster.snapshot(), &["failover-not-started"]).transaction();
+    let mut cluster = group();
+    cluster.set("Supervision/Health/PRMR-A/Status", json!("FAILED"));
+    assert!(start(cluster.set("Target/MaintenanceDBServers/PRMR-A/Until", json!(FUTURE))).is_none());
+
+    let change = repair(&mut cluster, |snapshot| {
+        maintenance::stop_for_server(snapshot, "PRMR-A")
+    });
+    assert!(change.steps()[0].warnings[0].contains("starts no failover"));
+
+    let transaction = start(&cluster).unwrap();
+    assert!(!cluster.clone().health("A", "GOOD").apply(&transaction));
+    assert!(cluster.apply(&transaction));
+    assert_eq!(cluster.get("Target/ToDo/10000/type"), "failedServer");
+    assert_eq!(*cluster.get("Target/FailedServers/PRMR-A"), json!([]));
+}
+
+#[test]
+fn a_rebalancing_evens_out_the_leaders() {
+    let mut cluster = TestCluster::new();
+    for id in [10, 20, 30, 40] {
+        cluster.collection(id, "ABCD");
+    }
+    let moves = rebalance::plan(&cluster.snapshot(), 100).moves;
+    assert_eq!(moves.iter().map(|planned| &*planned.to).collect::<Vec<_>>(), ids("BCD"));
+
+    for planned in &moves {
+        repair(&mut cluster, |snapshot| {
+            shard::move_replica(snapshot, &planned.shard, &planned.from, &planned.to)
+        });
+    }
+    assert_eq!(rebalance::plan(&cluster.snapshot(), 100).moves, []);
 }
