@@ -12,7 +12,7 @@ use super::{ExitCode, Failure, GlobalOptions, output, parse_seconds};
 use crate::cluster::processes::{
     ClusterOptions, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit, WatchedCluster, rename_servers,
 };
-use crate::cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, State};
+use crate::cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, ServerOption, State};
 use crate::deadline::{Deadline, Stop};
 use crate::dump::replay::read_tree;
 use crate::natives::with_causes;
@@ -68,6 +68,9 @@ pub(super) struct UpArgs {
     /// Program to start instead of the emulator, such as a real arangod
     #[arg(long, value_name = "PROGRAM")]
     arangod: Option<PathBuf>,
+    /// Option of arangod for all servers; repeatable
+    #[arg(long, value_name = "NAME=VALUE")]
+    server_option: Vec<ServerOption>,
     /// Folder for data and logs [default: a temporary one]
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
@@ -150,7 +153,7 @@ fn absolute_path(path: &Path) -> PathBuf {
 
 /// The checked options of the cluster to start.
 fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions, Failure> {
-    let launch = LaunchOptions {
+    let mut launch = LaunchOptions {
         agents: up.agents,
         dbservers: up.dbservers,
         coordinators: up.coordinators,
@@ -165,6 +168,7 @@ fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions,
         wait_for_sync: true,
         ..LaunchOptions::default()
     };
+    launch.add_server_options(&up.server_option);
     launch.check().map_err(|error| usage(error.to_string()))?;
     Ok(launch)
 }

@@ -12,6 +12,7 @@ const SECRET_OPTIONS: [&str; 3] = ["--server.password", "--jwt-token", "--server
 const ENDPOINT_OPTIONS: [&str; 2] = ["--endpoint", "--server.endpoint"];
 
 const DEFINE: &str = "--define";
+const SERVER_OPTION: &str = "--server-option";
 
 /// Stands for a secret.
 const MASK: &str = "SECRET";
@@ -38,6 +39,11 @@ fn mask(arguments: impl Iterator<Item = String>) -> Vec<String> {
         } else if option == DEFINE {
             // A configuration file can make any definition a secret, or a part of one.
             format!("{}={MASK}", split_option(word).0)
+        } else if option == SERVER_OPTION
+            && let Some((name, _)) = word.split_once('=')
+            && (name.ends_with("secret") || name.ends_with("password"))
+        {
+            format!("{name}={MASK}")
         } else if is_arangosh_option(option) {
             // The value is shown as it was used, since the definitions are not.
             without_credentials(&definitions.expand(word), is_endpoint)
@@ -55,7 +61,7 @@ fn separate_value(argument: String) -> Vec<String> {
     };
 
     let may_hide_secret = value.contains('@') && (is_arangosh_option(option) || ENDPOINT_OPTIONS.contains(&option));
-    if may_hide_secret || option == DEFINE || SECRET_OPTIONS.contains(&option) {
+    if may_hide_secret || [DEFINE, SERVER_OPTION].contains(&option) || SECRET_OPTIONS.contains(&option) {
         return vec![option.to_owned(), value.to_owned()];
     }
     vec![argument]
@@ -98,6 +104,10 @@ mod tests {
                 "--define H=SECRET --server.endpoint tcp://h:1",
             ),
             ("--endpoint http://u:a/b@c@h:1", "--endpoint http://SECRET@h:1"),
+            (
+                "--server-option=server.jwt-secret=x",
+                "--server-option server.jwt-secret=SECRET",
+            ),
             ("--endpoint=u:x@h:1", "--endpoint SECRET@h:1"),
             ("--log-output=file://a@2/log a@2", "--log-output=file://a@2/log a@2"),
         ] {

@@ -43,7 +43,7 @@ pub use error::ClusterError;
 #[cfg(feature = "emulator")]
 pub use in_process::EmulatorSettings;
 #[cfg(feature = "emulator")]
-pub use options::{LaunchError, LaunchOptions, OnCrash, program_from_environment};
+pub use options::{LaunchError, LaunchOptions, OnCrash, ServerOption, program_from_environment};
 pub use server::{Action, Crash, Exit, Fault, Role, Server, State};
 pub use tool::{ToolCall, ToolError, ToolProcess};
 pub use topology::{Topology, TopologyEndpoint, TopologyServer};

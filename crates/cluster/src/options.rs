@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::str::FromStr;
 use std::time::Duration;
 
 use agencysh_emulator::agent::SupervisionConfig;
@@ -12,7 +13,7 @@ use serde_json::{Map, Value};
 
 use crate::BackendKind;
 use crate::processes::import::has_files;
-use crate::processes::{ClusterOptions, ProcessClusterError, file_error};
+use crate::processes::{ClusterOptions, ProcessClusterError, file_error, replace_options};
 
 /// Reaction of a script to a crashed server.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +33,31 @@ pub fn program_from_environment() -> Option<PathBuf> {
         .map(PathBuf::from)
 }
 
+/// An option for the command line of all servers, parsed from `NAME=VALUE`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ServerOption {
+    name: String,
+    value: String,
+}
+
+impl FromStr for ServerOption {
+    type Err = LaunchError;
+
+    fn from_str(text: &str) -> Result<Self, LaunchError> {
+        match text.split_once('=') {
+            Some((name, value)) if name.starts_with(char::is_alphabetic) && !name.contains(' ') => Ok(Self {
+                name: name.to_owned(),
+                value: value.to_owned(),
+            }),
+            _ => Err(LaunchError::Invalid(
+                "expected NAME=VALUE without leading dashes, such as log.level=debug".to_owned(),
+            )),
+        }
+    }
+}
+
+/// The keys of the option `arguments`.
+const ROLES: [&str; 3] = ["agent", "dbserver", "coordinator"];
 const MAX_AGENTS: usize = 99;
 const MAX_MEMBERS_PER_ROLE: usize = 100;
 /// An unknown option that is at most this many edits away from a known one counts as a typo.
@@ -175,6 +201,23 @@ impl LaunchOptions {
         }
     }
 
+    /// Adds options to the [`arguments`](Self::arguments) of all roles, in place of those with the same names.
+    pub fn add_server_options(&mut self, options: &[ServerOption]) {
+        // even empty lists of arguments would rule out servers inside this process
+        if options.is_empty() {
+            return;
+        }
+
+        let added: Vec<String> = options
+            .iter()
+            .flat_map(|option| [format!("--{}", option.name), option.value.clone()])
+            .collect();
+        for role in ROLES {
+            let arguments = self.arguments.entry(role.to_owned()).or_default();
+            *arguments = replace_options(arguments, &added);
+        }
+    }
+
     /// The options that are set, as scripts pass them.
     pub fn to_map(&self) -> Map<String, Value> {
         let json = serde_json::to_value(self).unwrap_or_default();
@@ -246,9 +289,8 @@ impl LaunchOptions {
             }
         }
 
-        let roles = ["agent", "dbserver", "coordinator"];
-        if let Some(role) = self.arguments.keys().find(|role| !roles.contains(&role.as_str())) {
-            let problem = format!("has keys {}, not '{role}'", roles.join(", "));
+        if let Some(role) = self.arguments.keys().find(|role| !ROLES.contains(&role.as_str())) {
+            let problem = format!("has keys {}, not '{role}'", ROLES.join(", "));
             return Err(invalid_option("arguments", &problem));
         }
 
@@ -420,6 +462,20 @@ mod tests {
         ] {
             let error = read(map.clone()).unwrap_err().to_string();
             assert!(error.contains(part), "{map}: {error}");
+        }
+    }
+
+    #[test]
+    fn server_options_go_to_all_roles_and_replace_arguments_of_their_names() {
+        let mut options = read(json!({ "arguments": { "agent": ["--log.level=info", "--a", "1"] } })).unwrap();
+        options.add_server_options(&["log.level=x=debug", "log.level=y=trace"].map(|text| text.parse().unwrap()));
+
+        let added = "--log.level x=debug --log.level y=trace";
+        assert_eq!(options.arguments["agent"].join(" "), format!("--a 1 {added}"));
+        assert_eq!(options.arguments["coordinator"].join(" "), added);
+
+        for invalid in ["log.level", "=1", "--log.level=debug", "log.level agency=debug"] {
+            invalid.parse::<ServerOption>().unwrap_err();
         }
     }
 

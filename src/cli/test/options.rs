@@ -13,7 +13,7 @@ use super::report::ReportOption;
 use crate::cli::options::GlobalOptions;
 use crate::cli::seconds::parse_seconds;
 use crate::cli::{CommandResult, UsageError};
-use crate::cluster::BackendKind;
+use crate::cluster::{BackendKind, ServerOption};
 use crate::host::testing::{
     CheckNameError, FileTags, Glob, IdleClusters, LaunchOverrides, Selection, TestSettings, TestShard, TestTarget,
     validate_isolation_check,
@@ -29,6 +29,9 @@ pub(in crate::cli) struct TestArgs {
     /// Where the servers run: simulated, embedded or processes [default: as in the file, or simulated]
     #[arg(long, value_enum, value_name = "BACKEND", hide_possible_values = true)]
     backend: Option<BackendChoice>,
+    /// Option of arangod for all server processes; repeatable
+    #[arg(long, value_name = "NAME=VALUE")]
+    server_option: Vec<ServerOption>,
     /// Only tests with this word in their name, or that match a pattern with *
     #[arg(long, value_name = "WORD", help_heading = SELECTION)]
     filter: Vec<String>,
@@ -156,6 +159,9 @@ impl TestArgs {
                 crate::cli::output::eprintln(&format!("note: tests ignore {assignment}; {remedy}"));
             }
         } else if let Some(target) = connection.existing_target()? {
+            if !self.server_option.is_empty() {
+                return Err(UsageError::Conflict("--server-option", "an existing target"));
+            }
             return match self.backend {
                 None => Ok(TestTarget::Existing(target)),
                 Some(_) => Err(UsageError::Conflict("--backend", "an existing target")),
@@ -169,15 +175,23 @@ impl TestArgs {
             Some(BackendChoice::Processes) => Some(BackendKind::Processes),
             None => connection.backend(),
         };
-        if arangod.is_some() && backend.is_some_and(BackendKind::is_in_process) {
-            return Err(UsageError::Needs("--arangod", "--backend processes"));
+        let process_option = if arangod.is_some() {
+            Some("--arangod")
+        } else {
+            (!self.server_option.is_empty()).then_some("--server-option")
+        };
+        if let Some(option) = process_option
+            && backend.is_some_and(BackendKind::is_in_process)
+        {
+            return Err(UsageError::Needs(option, "--backend processes"));
         }
 
-        let backend = backend.or(arangod.is_some().then_some(BackendKind::Processes));
+        let backend = backend.or(process_option.map(|_| BackendKind::Processes));
         let idle_clusters = self.watch.then(IdleClusters::default);
         let overrides = LaunchOverrides {
             backend,
             arangod,
+            server_options: self.server_option.clone(),
             idle_clusters,
             program: None,
         };

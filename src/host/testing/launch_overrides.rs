@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use agencysh_os::lock;
 
 use super::{ClusterRequirements, ServerRequest};
-use crate::cluster::{BackendKind, Cluster, LaunchOptions, OnCrash};
+use crate::cluster::{BackendKind, Cluster, LaunchOptions, OnCrash, ServerOption};
 use crate::host::clusters::restrict_launch;
 use crate::host::{Host, Target};
 use crate::natives::test::SKIPPED_KIND;
@@ -22,6 +22,8 @@ pub struct LaunchOverrides {
     pub backend: Option<BackendKind>,
     /// Program to start instead of the emulator, such as a real arangod.
     pub arangod: Option<PathBuf>,
+    /// Options for the command line of all servers, which must be processes then.
+    pub server_options: Vec<ServerOption>,
     /// Program `agencysh` that runs the emulator, if this process is another program.
     pub program: Option<PathBuf>,
     /// Clusters that stay up for later files and runs; by default each is stopped after its file.
@@ -45,7 +47,7 @@ impl LaunchOverrides {
                 backend: Some(options.backend),
                 arangod: options.arangod.clone(),
                 program: options.program.clone(),
-                idle_clusters: None,
+                ..Self::default()
             }),
             _ => None,
         }
@@ -105,7 +107,8 @@ impl LaunchOverrides {
             chosen.backend = BackendKind::Simulated;
         }
 
-        let needs_processes = self.arangod.is_some() && !requirements.has_backend();
+        let needs_processes =
+            (self.arangod.is_some() || !self.server_options.is_empty()) && !requirements.has_backend();
         let backend = if needs_processes {
             BackendKind::Processes
         } else {
@@ -117,6 +120,7 @@ impl LaunchOverrides {
             program: self.program.clone().or(chosen.program.clone()),
             ..chosen.clone()
         };
+        options.add_server_options(&self.server_options);
         options
             .check()
             .map_err(|error| NativeError::internal(SKIPPED_KIND, error.to_string()))?;

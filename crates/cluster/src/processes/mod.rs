@@ -39,6 +39,7 @@ use crate::{Exit, LaunchOptions, Role, State};
 pub(crate) use backend::Processes;
 pub use control::{ControlRequest, ServerStatus, WatchedCluster, send_request};
 pub use installation::Installation;
+pub(crate) use options::replace_options;
 pub use options::{ClusterOptions, ServerSettings, server_arguments};
 pub use process_cluster::ProcessCluster;
 pub(crate) use process_cluster::parse_signal;

@@ -14,8 +14,10 @@ use super::server::ServerCommand;
 use super::{Installation, LaunchOptions, Role, parent_lock};
 use crate::TopologyServer;
 
-/// Minimum and maximum of the election timeout in test clusters: short, but longer than stalls of a busy disk.
+/// Minimum and maximum of the election timeout of emulated agents: short, but longer than stalls of a busy disk.
 const ELECTION_TIMEOUT: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(1000));
+/// The defaults of arangod. With the emulator's values, real agents log a warning and hold elections without a fault.
+const REAL_ELECTION_TIMEOUT: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(5));
 
 /// Options of a cluster of processes.
 #[derive(Debug, Clone)]
@@ -103,6 +105,7 @@ impl ClusterOptions {
     ) -> ServerCommand {
         let home = self.home_directory(role, number);
         let server = self.topology_server((role, number), endpoint);
+        let is_real = self.launch.arangod.is_some();
         let mut defaults = server_arguments(&ServerSettings {
             installation: installation.clone(),
             role,
@@ -113,7 +116,11 @@ impl ClusterOptions {
             key_file,
             supervision: self.launch.supervision.then(|| self.launch.supervision_config()),
             wait_for_sync: self.launch.wait_for_sync,
-            election_timeout: ELECTION_TIMEOUT,
+            election_timeout: if is_real {
+                REAL_ELECTION_TIMEOUT
+            } else {
+                ELECTION_TIMEOUT
+            },
         });
         if role == Role::Coordinator {
             // a coordinator cannot know whether more DB-servers are about to start
@@ -121,9 +128,14 @@ impl ClusterOptions {
             defaults.extend(["--cluster.system-replication-factor".into(), factor.clone()]);
 
             // as in ArangoDB's test runner; emulated servers keep 1, which they also have inside this process
-            if self.launch.arangod.is_some() {
+            if is_real {
                 defaults.extend(["--cluster.default-replication-factor".into(), factor]);
             }
+        }
+
+        // Telemetry came with 3.11. Since its removal in 3.12.10, the option is accepted and has no effect.
+        if is_real && installation.version >= (3, 11) {
+            defaults.extend(["--server.telemetrics-api".into(), "false".into()]);
         }
 
         let custom = self.launch.arguments.get(&role.to_string()).into_iter().flatten();
@@ -232,9 +244,6 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
     line.add("configuration", "none");
     line.add("database.directory", settings.home.join("data"));
     line.add("temp.path", settings.home.join("tmp"));
-    if installation.version >= (3, 10) {
-        line.add("temp.intermediate-results-path", settings.home.join("tmp/rocksdb"));
-    }
 
     if installation.has_javascript {
         line.add_javascript_options(settings);
@@ -299,14 +308,14 @@ impl CommandLine {
 }
 
 /// Name of an option without dashes and value; `None` if the argument is a value.
-fn option_name(argument: &OsString) -> Option<String> {
-    let text = argument.to_string_lossy();
+fn option_name(argument: &impl AsRef<OsStr>) -> Option<String> {
+    let text = argument.as_ref().to_string_lossy();
     let name = text.strip_prefix("--")?;
     Some(name.split('=').next().unwrap_or_default().to_owned())
 }
 
 /// Replaces all options in `old` that occur in `new`, and appends `new`.
-pub(super) fn replace_options(old: &[OsString], new: &[OsString]) -> Vec<OsString> {
+pub(crate) fn replace_options<T: AsRef<OsStr> + Clone>(old: &[T], new: &[T]) -> Vec<T> {
     let new_names: Vec<String> = new.iter().filter_map(option_name).collect();
     let mut arguments = Vec::new();
     let mut is_replaced = false;
@@ -388,6 +397,28 @@ mod tests {
     }
 
     #[test]
+    fn real_servers_get_long_election_timeouts_and_no_telemetry() {
+        let options = options(LaunchOptions {
+            arangod: Some("arangod".into()),
+            ..LaunchOptions::default()
+        });
+
+        for (version, has_telemetry) in [((3, 10), false), ((3, 11), true)] {
+            let installation = Installation {
+                version,
+                ..Installation::default()
+            };
+            let command = options.server_command(&installation, (Role::Agent, 1), "tcp://127.0.0.1:1", &[], None);
+            let line = command.arguments.join(OsStr::new(" ")).into_string().unwrap();
+            assert!(
+                line.contains("timeout-min 1 --agency.election-timeout-max 5 "),
+                "{line}"
+            );
+            assert_eq!(line.contains("--server.telemetrics-api false"), has_telemetry, "{line}");
+        }
+    }
+
+    #[test]
     fn memory_is_shared_out_by_role() {
         let (agents, dbservers, coordinators) = (3, 2, 1);
         let memory = Some(100_000);
@@ -451,7 +482,6 @@ mod command_line_tests {
              --agency.election-timeout-min 0.5 --agency.election-timeout-max 2 \
              --server.endpoint tcp://127.0.0.1:2 --server.jwt-secret-keyfile /d/secret \
              --configuration none --database.directory /d/agent2/data --temp.path /d/agent2/tmp \
-             --temp.intermediate-results-path /d/agent2/tmp/rocksdb \
              --http.trusted-origin all --log.file /d/agent2/log --log.level agency=info"
         );
 
@@ -476,7 +506,6 @@ mod command_line_tests {
              --cluster.agency-endpoint tcp://127.0.0.1:2 \
              --server.endpoint tcp://127.0.0.1:2 --server.jwt-secret-keyfile /d/secret \
              --configuration none --database.directory /d/agent2/data --temp.path /d/agent2/tmp \
-             --temp.intermediate-results-path /d/agent2/tmp/rocksdb \
              --http.trusted-origin all --log.file /d/agent2/log --log.level agency=info"
         );
 
