@@ -141,7 +141,10 @@ fn hang_has_stacks(debugger: &str, path: &str, state: &str) {
     let tests = format!(r#"fn test_hang() {{ get("{path}"); }}"#);
     let report = project.fail(&tests, Some(&program), &["--test-timeout", "4"]);
     let stacks = ["mutex_lock", "lock_twice (server.c:", "5 idle threads in wait_for_work"];
-    assert_in_order(&report, &[&["test_hang", state][..], &stacks].concat());
+    assert_in_order(
+        &report,
+        &[&["test_hang", state][..], &stacks, &["paused: up to"]].concat(),
+    );
 }
 
 fn a_server_that_hangs_has_the_stacks_from_gdb() {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
 
@@ -227,8 +227,11 @@ impl IncidentMonitor {
 
     fn hang(&self, server: &str, pid: u32, responds: bool, limit: TimeLimit<'_>) -> Incident {
         let file = self.file(server, pid.into(), "stacks");
+        let begin = Instant::now();
         let threads = debugger::threads(Debuggee::Process(pid), &file, limit.at_most(DEBUGGER_TIMEOUT));
-        let (details, is_busy) = match threads {
+        let was_paused = matches!(threads, Ok(_) | Err(AnalysisError::DebuggerTimeout { .. }));
+
+        let (mut details, is_busy) = match threads {
             Ok((threads, debugger)) => {
                 let is_busy = !threads.iter().all(Thread::is_idle);
                 let summary = stacks::summary(&threads, Origin::LiveProcess);
@@ -236,6 +239,9 @@ impl IncidentMonitor {
             }
             Err(error) => (no_stacks(&error), false),
         };
+        if was_paused {
+            details.push(pause_detail(begin.elapsed()));
+        }
 
         let (kind, state) = match (responds, is_busy) {
             (false, _) => (IncidentKind::Hang, "does not respond"),
@@ -270,6 +276,15 @@ impl IncidentMonitor {
 /// The details of an incident whose analysis has failed.
 fn no_stacks(error: &AnalysisError) -> Vec<(&'static str, String)> {
     vec![("no stacks", error.to_string())]
+}
+
+/// The cluster takes a long pause for a failure, which then appears in the events and the dump of the test. Maintenance
+/// mode would not prevent an election among the agents, and cannot be turned on if it is the agency that hangs.
+fn pause_detail(duration: Duration) -> (&'static str, String) {
+    let seconds = duration.as_secs() + 1;
+    let text =
+        format!("up to {seconds} s, by the debugger; this can cause failed servers and new leaders after the timeout");
+    ("paused", text)
 }
 
 fn stack_details(summary: String, debugger: &str, file: &Path) -> Vec<(&'static str, String)> {

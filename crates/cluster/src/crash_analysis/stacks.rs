@@ -15,7 +15,9 @@ const MAX_FUNCTION_CHARS: usize = 140;
 const MAX_THREAD_IDS: usize = 4;
 
 /// Parts of the names of system functions in which a thread waits for work or for time to pass.
-const IDLE_WAITS: [&str; 12] = [
+const IDLE_WAITS: [&str; 14] = [
+    "atomic_wait",
+    "platform_wait",
     "cond_wait",
     "cond_timedwait",
     "cond_clockwait",
@@ -87,8 +89,9 @@ impl Frame {
     }
 
     fn is_runtime(&self) -> bool {
-        RUNTIME_PREFIXES.iter().any(|prefix| self.function.starts_with(prefix))
-            || RUNTIME_FUNCTIONS.contains(&self.function.as_str())
+        // Without debug information, the name of a C++ template begins with its return type.
+        let name = self.function.trim_start_matches("void ").trim_start_matches("bool ");
+        RUNTIME_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) || RUNTIME_FUNCTIONS.contains(&name)
     }
 }
 
@@ -267,6 +270,8 @@ mod tests {
                 &["syscall", "<std[e2]::sys::sync::condvar::futex::Condvar>::wait", "run"],
                 true,
             ),
+            (&["syscall", "std::__detail::__platform_wait<int>", "run"], true),
+            (&["syscall", "void std::__atomic_wait_address_v<int>", "run"], true),
             (&["??", "pthread_mutex_lock", "work"], false),
             (&["select_shard", "poll"], false),
             (&["__sleep", "on_crash", "<signal handler called>", "work"], false),

@@ -273,11 +273,21 @@ pub fn log_tail(log: &Path) -> String {
 fn read_tail(log: &Path) -> io::Result<String> {
     let mut file = File::open(log)?;
     let length = file.metadata()?.len();
-    file.seek(SeekFrom::Start(length.saturating_sub(LOG_TAIL_BYTES)))?;
+    let start = file.seek(SeekFrom::Start(length.saturating_sub(LOG_TAIL_BYTES)))?;
 
     let mut bytes = Vec::new();
     file.read_to_end(&mut bytes)?;
-    Ok(String::from_utf8_lossy(&bytes).trim_end().to_owned())
+    let text = String::from_utf8_lossy(&bytes);
+    let text = text.trim_end();
+    if start == 0 {
+        return Ok(text.to_owned());
+    }
+
+    // The first line has lost its beginning, so it is shown only if there is no other.
+    Ok(match text.split_once('\n') {
+        Some((_, whole_lines)) => whole_lines.to_owned(),
+        None => format!("…{text}"),
+    })
 }
 
 fn is_crash_file(name: &str, size: u64) -> bool {
@@ -323,6 +333,20 @@ fn move_file(from: &Path, to: &Path) -> std::io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_tail_of_a_log_begins_with_a_whole_line() {
+        let log = tempfile::NamedTempFile::new().unwrap();
+        let long = "x".repeat(5000);
+        for (text, expected) in [
+            ("a\nb\n".to_owned(), "a\nb".to_owned()),
+            (format!("{long}\na\nb\n"), "a\nb".to_owned()),
+            (format!("a\n{long}\n"), format!("…{}", &long[..4095])),
+        ] {
+            std::fs::write(&log, text).unwrap();
+            assert_eq!(log_tail(log.path()), expected);
+        }
+    }
 
     #[test]
     fn reports_and_core_files_are_moved_once() {
