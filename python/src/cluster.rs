@@ -333,7 +333,7 @@ impl Cluster {
         self.run(py, move |servers| Ok(servers.deadline().sleep(duration)?))
     }
 
-    /// Ends all faults of the network. Errors: ``cluster.unsupported`` as for `partition`::
+    /// Ends all faults of the network; does nothing with servers in other processes::
     ///
     ///     cluster.heal()
     fn heal(&self, py: Python<'_>) -> PyResult<()> {

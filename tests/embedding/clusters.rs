@@ -142,7 +142,6 @@ fn agents_in_processes_are_killed_restarted_and_stopped() {
         cluster.partition(&[["agent1"]]).unwrap_err().kind(),
         "cluster.unsupported"
     );
-    assert_eq!(cluster.heal().unwrap_err().kind(), "cluster.unsupported");
 
     let pids: Vec<i64> = cluster
         .servers()

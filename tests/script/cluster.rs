@@ -420,11 +420,10 @@ fn partitions_between_processes_are_unsupported() {
         let adopted = cluster::adopt(#{ agents: ["tcp://127.0.0.1:1"] });
         for unsupported in [c, adopted] {
             assert::is_false(unsupported.capabilities().faults);
-            for change in [|| unsupported.partition([["agent1"]]), || unsupported.heal()] {
-                let error = assert::throws(change, "cluster.unsupported");
-                assert::equal(error.error_num, 9);
-                assert::is_true(error.message.contains("simulated or embedded"));
-            }
+            let error = assert::throws(|| unsupported.partition([["agent1"]]), "cluster.unsupported");
+            assert::equal(error.error_num, 9);
+            assert::is_true(error.message.contains("simulated or embedded"));
+            unsupported.heal();
         }
     "#);
 }

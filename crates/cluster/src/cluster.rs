@@ -348,7 +348,11 @@ impl Cluster {
     pub fn inject(&self, mut fault: Fault) -> Result<()> {
         self.check_owner()?;
         if !self.backend.capabilities().faults {
-            return Err(no_faults());
+            return if matches!(fault, Fault::Heal) {
+                Ok(())
+            } else {
+                Err(no_faults())
+            };
         }
 
         let servers: Vec<&mut String> = match &mut fault {
@@ -387,10 +391,10 @@ impl Cluster {
         self.inject(Fault::Partition(groups))
     }
 
-    /// Ends all faults of the network.
+    /// Ends all faults of the network. Does nothing if the backend cannot have any.
     ///
     /// # Errors
-    /// The servers are not in this process.
+    /// The servers are in this process, and do not start or have been shut down.
     pub fn heal(&self) -> Result<()> {
         self.inject(Fault::Heal)
     }
@@ -447,7 +451,7 @@ impl Cluster {
         }
 
         // a fault that remains would disturb the next run
-        if self.backend.capabilities().faults && self.heal().is_err() {
+        if self.heal().is_err() {
             return false;
         }
 

@@ -473,8 +473,9 @@ pub mod natives {
     ///
     /// `cluster.heal()`
     ///
-    /// Requests that waited for an instance across the partition continue or are retried at once.
-    /// Errors: `cluster.unsupported` (9) as for `partition`.
+    /// Requests that waited for an instance across the partition continue or are retried at once. With servers in
+    /// other processes there are no such faults, and the call does nothing.
+    /// Errors: `cluster.wrong_state` after the shutdown of servers inside this process.
     ///
     /// ```rhai
     /// let cluster = cluster::current();
