@@ -63,6 +63,7 @@ static void *serve(void *socket) {
         snprintf(body, sizeof body,
                  "{\"term\":1,\"commitIndex\":1,\"leaderId\":\"A\",\"lastAcked\":{},\"configuration\":"
                  "{\"id\":\"A\",\"endpoint\":\"%s\",\"active\":[\"A\"],\"pool\":{\"A\":\"%s\"}}}", endpoint, endpoint);
+    if (strstr(request, " /_admin/debug/failat/all ")) strcpy(body, "[]");
     if (strstr(request, " /_api/agency/write ")) strcpy(body, "{\"results\":[1]}");
     dprintf(client, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Type: application/json\r\n"
                     "Content-Length: %zu\r\n\r\n%s", strlen(body), body);

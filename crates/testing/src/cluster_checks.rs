@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, ClientError};
+use agencysh_client::{AgencyClient, ClientError, truncated};
 use agencysh_cluster::{Cluster, Role, State};
 use agencysh_model::paths;
+use agencysh_natives::with_causes;
 use serde_json::Value;
 
 use crate::isolation::StateSnapshot;
@@ -18,6 +19,23 @@ pub(crate) const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+const FAILURE_POINTS_PATH: &str = "/_admin/debug/failat/all";
+
+/// Length of the excerpt from an invalid response.
+const MAX_BODY_CHARS: usize = 60;
+
+/// Why the failure points of a server are unknown.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum FailurePointsError {
+    /// The server is out of reach or refuses the request, which tests on running servers may have to live with.
+    #[error("the failure points of {server} are unknown: {reason}")]
+    Unavailable { server: String, reason: String },
+    #[error(
+        "the failure points of {server} are unknown: GET {FAILURE_POINTS_PATH} returns {body:?}, not a list of names"
+    )]
+    Malformed { server: String, body: String },
+}
 
 /// Reason why running servers do not meet the requirements of a file.
 ///
@@ -69,7 +87,13 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
             continue;
         }
 
-        let points = failure_points(&cluster, &instance.name).unwrap_or_default();
+        let points = match failure_points(&cluster, &instance.name) {
+            Ok(points) => points,
+            Err(error) => {
+                snapshot.faults.unknown_points.insert(instance.name, error);
+                continue;
+            }
+        };
         for point in points.iter().filter(|_| instance.role != Role::Agent) {
             snapshot.add(
                 "failurepoints",
@@ -115,14 +139,31 @@ pub(crate) fn remaining_objects(
     }
 }
 
-/// Active failure points; `None` for a server that is built without them.
-pub(crate) fn failure_points(cluster: &Cluster, server: &str) -> Option<Vec<String>> {
-    let path = "/_admin/debug/failat/all";
-    let response = cluster.request(server, "GET", path, None, PROBE_TIMEOUT).ok()?;
-    if response.status != 200 {
-        return None;
+/// Active failure points; none for a server that is built without them.
+pub(crate) fn failure_points(cluster: &Cluster, server: &str) -> Result<Vec<String>, FailurePointsError> {
+    match cluster.request(server, "GET", FAILURE_POINTS_PATH, None, PROBE_TIMEOUT) {
+        Ok(response) => parse_failure_points(server, response.status, &response.body),
+        Err(error) => Err(FailurePointsError::Unavailable {
+            server: server.to_owned(),
+            reason: with_causes(&error),
+        }),
     }
-    serde_json::from_slice(&response.body).ok()
+}
+
+fn parse_failure_points(server: &str, status: u16, body: &[u8]) -> Result<Vec<String>, FailurePointsError> {
+    let server = server.to_owned();
+    match status {
+        200 => serde_json::from_slice(body).map_err(|_| {
+            let body = truncated(&String::from_utf8_lossy(body), MAX_BODY_CHARS);
+            FailurePointsError::Malformed { server, body }
+        }),
+        // A build without failure points lacks the route. Without V8, arangod reports that as not implemented.
+        404 | 501 => Ok(Vec::new()),
+        _ => {
+            let reason = format!("GET {FAILURE_POINTS_PATH} has the status {status}");
+            Err(FailurePointsError::Unavailable { server, reason })
+        }
+    }
 }
 
 #[cfg(test)]
@@ -133,6 +174,31 @@ mod tests {
     use agencysh_client::{ClientOptions, Deadline};
 
     use super::*;
+
+    #[test]
+    fn only_a_missing_route_means_a_build_without_failure_points() {
+        assert_eq!(parse_failure_points("s", 200, br#"["a"]"#).unwrap(), ["a"]);
+        assert_eq!(parse_failure_points("s", 404, b"{}"), Ok(Vec::new()));
+
+        for (status, body, expected_failures) in [(200, "<html>", 1), (200, "", 1), (200, "[1]", 1), (403, "[]", 0)] {
+            let error = parse_failure_points("s", status, body.as_bytes()).unwrap_err();
+            let mut snapshot = StateSnapshot::default();
+            snapshot.faults.unknown_points.insert("s".to_owned(), error);
+
+            // it is reported although it was the same before the file
+            let remaining = snapshot.added_since(&snapshot);
+            let (failures, notes) = remaining.incomplete_checks(true);
+            assert_eq!(
+                (failures.len(), notes.len()),
+                (expected_failures, 1 - expected_failures),
+                "{body}"
+            );
+            assert_eq!(remaining.incomplete_checks(false).1.len(), 1);
+
+            let skipped = remaining.without_checks(&[&["failurepoints".to_owned()]]);
+            assert_eq!(skipped, StateSnapshot::default());
+        }
+    }
 
     #[test]
     fn an_agency_that_does_not_respond_is_an_error_and_no_reason_to_skip() {

@@ -402,6 +402,10 @@ impl<'a> FileRun<'a> {
         }
 
         let mut remaining = remaining.without_checks(&skipped_checks);
+        let (failures, notes) = remaining.incomplete_checks(is_failure);
+        self.result.failures.extend(failures);
+        self.result.notes.extend(notes);
+
         if is_failure {
             return remaining.failures(&host.first_seen);
         }

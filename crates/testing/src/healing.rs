@@ -7,7 +7,7 @@ use agencysh_client::{AgencyClient, ClientError};
 use agencysh_cluster::{Cluster, ClusterError, Role, Server, State};
 use agencysh_model::paths;
 
-use crate::cluster_checks::{POLL_INTERVAL, PROBE_TIMEOUT, failure_points};
+use crate::cluster_checks::{FailurePointsError, POLL_INTERVAL, PROBE_TIMEOUT, failure_points};
 use crate::test_host::TestHost;
 
 /// Time for servers to start, and to become GOOD.
@@ -20,6 +20,8 @@ pub(crate) struct Faults {
     pub(crate) down: BTreeSet<String>,
     /// Failure points by server.
     pub(crate) failure_points: BTreeMap<String, Vec<String>>,
+    /// Servers that run, but have not told their failure points.
+    pub(crate) unknown_points: BTreeMap<String, FailurePointsError>,
 }
 
 /// Why the cluster is not as it was before a test.
@@ -29,6 +31,8 @@ pub(crate) enum HealingError {
     Cluster(#[from] ClusterError),
     #[error(transparent)]
     Agency(#[from] ClientError),
+    #[error(transparent)]
+    FailurePoints(#[from] FailurePointsError),
     #[error("{server} is {status}")]
     Unhealthy { server: String, status: String },
 }
@@ -54,10 +58,8 @@ pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, Heal
 }
 
 /// Returns the servers that are to run, and what was done to them.
-fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<String>), ClusterError> {
-    if cluster.backend().capabilities().faults {
-        cluster.heal()?;
-    }
+fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
+    cluster.heal()?;
 
     // a crash is reported by itself, and its traces stay
     let mut servers = cluster.servers()?;
@@ -81,14 +83,20 @@ fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<St
     }
 
     for Server { name, .. } in &servers {
+        // the failure points of the test cannot be told from those of the fixture
+        if before.unknown_points.contains_key(name) {
+            actions.push(format!("could not check the failure points of {name}"));
+            continue;
+        }
+
         let known = before.failure_points.get(name).map_or(&[][..], Vec::as_slice);
-        let points = failure_points(cluster, name).unwrap_or_default();
+        let points = failure_points(cluster, name)?;
         for point in points.iter().filter(|point| !known.contains(point)) {
             let path = format!("/_admin/debug/failat/{}", escape_segment(point));
             let status = cluster.request(name, "DELETE", &path, None, PROBE_TIMEOUT)?.status;
             if status != 200 {
                 let message = format!("{name} keeps the failure point {point}: status {status}");
-                return Err(ClusterError::InvalidArgument(message));
+                return Err(ClusterError::InvalidArgument(message).into());
             }
             actions.push(format!("cleared the failure point {point} on {name}"));
         }

@@ -8,6 +8,7 @@ use agencysh_runtime::script::ScriptError;
 use rhai::Dynamic;
 use serde_json::Value;
 
+use crate::cluster_checks::FailurePointsError;
 use crate::healing::Faults;
 use crate::{Failure, Phase};
 
@@ -140,22 +141,43 @@ impl StateSnapshot {
 
     /// Removes the objects of some checks.
     pub(crate) fn without_checks(mut self, checks: &[&[String]]) -> Self {
-        self.objects
-            .retain(|_, check| !checks.iter().any(|names| names.iter().any(|name| name == check)));
+        let is_skipped = |check: &str| checks.iter().any(|names| names.iter().any(|name| name == check));
+        self.objects.retain(|_, check| !is_skipped(check));
+        if is_skipped("failurepoints") {
+            self.faults.unknown_points.clear();
+        }
         self
     }
 
-    /// Objects that do not exist in `before`.
+    /// Objects that do not exist in `before`, and the servers whose failure points cannot be compared.
     pub(crate) fn added_since(&self, before: &Self) -> Self {
         let new = self
             .objects
             .iter()
             .filter(|(object, _)| !before.objects.contains_key(*object));
         let objects = new.map(|(object, check)| (object.clone(), *check)).collect();
-        Self {
-            objects,
-            ..Self::default()
+
+        let mut faults = Faults::default();
+        for snapshot in [before, self] {
+            faults.unknown_points.extend(snapshot.faults.unknown_points.clone());
         }
+        Self { objects, faults }
+    }
+
+    /// Failures and notes about what could not be checked. `is_strict`: an invalid response is a failure.
+    pub(crate) fn incomplete_checks(&self, is_strict: bool) -> (Vec<Failure>, Vec<String>) {
+        let (mut failures, mut notes) = (Vec::new(), Vec::new());
+        for error in self.faults.unknown_points.values() {
+            if is_strict && matches!(error, FailurePointsError::Malformed { .. }) {
+                let error = ScriptError::new("test.check_failed", error.to_string()).with_hint(
+                    "check what responds at this endpoint, or let fn unchecked() return [\"failurepoints\"]",
+                );
+                failures.push(Failure::new(Phase::Isolation, error));
+            } else {
+                notes.push(error.to_string());
+            }
+        }
+        (failures, notes)
     }
 
     pub(crate) fn is_empty(&self) -> bool {
