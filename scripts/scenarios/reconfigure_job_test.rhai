@@ -35,11 +35,11 @@ fn record_states(m, job) {
     records
 }
 
-/// The record that was written when the job entered `state`.
+/// The operation by which the job entered `state`. The supervision writes plain values, without `op` and `new`.
 fn written(entries, state, job) {
     let key = `/arango/Target/${state}/${job}`;
     let entry = entries.find(|entry| key in entry.operations && entry.operations[key].op != "delete");
-    if entry == () { () } else { entry.operations[key]["new"] }
+    if entry == () { () } else { entry.operations[key] }
 }
 
 fn test_z3_a_job_replaces_leader_and_participant() {
@@ -60,7 +60,7 @@ fn test_z3_a_job_replaces_leader_and_participant() {
     assert::equal(records.Finished, done);
 
     let entries = m.agency.poll(index, 1).log;
-    assert::equal(written(entries, "ToDo", job), #{
+    assert::equal(written(entries, "ToDo", job)["new"], #{
         "type": "reconfigureReplicatedLog",
         database: "shop",
         logId: log.logId,

@@ -234,7 +234,7 @@ impl Job {
         let abort = format!("{path}/abort");
         let moved = Transaction::new()
             .delete(path.as_str())
-            .set(paths::job(state, &self.id), job)
+            .set_job(state, &self.id, job.into())
             .when_exists(path);
         if self.abort_requested() || state == JobState::Failed {
             moved
@@ -272,7 +272,17 @@ impl Transaction {
             .fold(self, |transaction, state| {
                 transaction.when_missing(paths::job(state, &id))
             })
-            .set(paths::job(state, &id), job)
+            .set_job(state, &id, job)
+    }
+
+    /// Writes a job as ArangoDB's supervision does: as a plain value, which is how readers of the log get it.
+    pub fn set_job(self, state: JobState, id: &str, job: Json) -> Self {
+        let path = paths::job(state, id);
+        // the agency would take a value with one of these attributes for an operation
+        if job.get("op").is_some() || job.get("new").is_some() {
+            return self.set(path, job);
+        }
+        self.operation(path, job)
     }
 }
 
@@ -308,7 +318,7 @@ mod tests {
         let entry = json!({"type": "x", "jobId": "7", "more": {"a": []}});
         let job = Job::read(JobState::ToDo, "7", &entry.into());
         let started = job.start(SystemTime::UNIX_EPOCH, json!({"expectedVersion": 2}));
-        let pending = &started.operations()["/arango/Target/Pending/7"]["new"];
+        let pending = &started.operations()["/arango/Target/Pending/7"];
         assert_eq!(
             *pending,
             json!({"type": "x", "jobId": "7", "more": {"a": []}, "expectedVersion": 2,

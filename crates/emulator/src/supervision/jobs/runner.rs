@@ -371,7 +371,7 @@ impl<'a> JobStart<'a> {
         job["jobId"] = json!(id);
         job["creator"] = json!(self.parent);
         job["timeCreated"] = json!(timestamp(self.now));
-        self.transaction = std::mem::take(&mut self.transaction).set(paths::job("ToDo", &id), job);
+        self.transaction = std::mem::take(&mut self.transaction).set_job(JobState::ToDo, &id, job);
     }
 
     /// Adds a subjob for a shard.
