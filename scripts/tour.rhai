@@ -3,11 +3,14 @@
 //!
 //!     agencysh run scripts/tour.rhai
 //!
-//! Three embedded agents run in this process and communicate over loopback.
+//! Three embedded agents run in this process and communicate over loopback. With `--topology FILE`, the tour uses the
+//! three agents of a `cluster up` instead; it stops and restarts their leader.
 
 import "assert" as assert;
 
 let agency = agency::current();
+// an interrupted tour may have left its keys
+agency.remove("Tour");
 
 heading("Leader");
 let leader = agency.leader();
@@ -32,21 +35,15 @@ print(`  1 + 10 - 3 = ${agency.get("Tour/counter")}`);
 assert::equal(agency.get("Tour/counter"), 8);
 
 heading("Compare and swap under contention");
-let endpoints = agency.agents().map(|agent| agent.endpoint);
-let clients = ["ann", "bob", "cem"].map(|name| #{
-    name: name,
-    agency: agency::connect(#{ endpoints: endpoints }),
-    done: 0,
-    conflicts: 0,
-});
+let clients = ["ann", "bob", "cem"].map(|name| #{ name: name, done: 0, conflicts: 0 });
 
 agency.set("Tour/tickets", 0);
 while clients.some(|client| client.done < 5) {
     // all clients read before the first one writes, so that one of them gets a ticket in each round
-    let values = clients.map(|client| client.agency.get("Tour/tickets"));
+    let values = clients.map(|client| agency::current().get("Tour/tickets"));
     for i in random::shuffle([0, 1, 2]) {
         if clients[i].done == 5 { continue; }
-        if clients[i].agency.cas("Tour/tickets", values[i], values[i] + 1) {
+        if agency.cas("Tour/tickets", values[i], values[i] + 1) {
             clients[i].done += 1;
         } else {
             clients[i].conflicts += 1;
@@ -106,19 +103,22 @@ print(`  reserved ${first} to ${first + 99}, the next one is ${second}`);
 assert::is_true(second >= first + 100);
 
 heading("Change Plan and its version in one transaction");
-let version = agency.get("Plan/Version");
+// the tour has a Plan of its own, because the servers of a cluster would act on the real one
+agency.set("Tour/Plan/Version", 1);
+let version = agency.get("Tour/Plan/Version");
 let response = agency.write([[
     #{
-        "/arango/Plan/Databases/tour": #{ name: "tour", id: `${second}` },
-        "/arango/Plan/Version": #{ op: "increment" },
+        "/arango/Tour/Plan/Databases/tour": #{ name: "tour", id: `${second}` },
+        "/arango/Tour/Plan/Version": #{ op: "increment" },
     },
-    #{ "/arango/Plan/Databases/tour": #{ oldEmpty: true }, "/arango/Plan/Version": version },
+    #{ "/arango/Tour/Plan/Databases/tour": #{ oldEmpty: true }, "/arango/Tour/Plan/Version": version },
 ]]);
 assert::is_true(response.applied);
-print(`  Plan/Version ${version} -> ${agency.get("Plan/Version")}`);
+print(`  Plan/Version ${version} -> ${agency.get("Tour/Plan/Version")}`);
 
 heading("Stop the leader");
 let index = agency.set("Tour/before", "written before the stop");
+let leader = agency.leader();
 let begin = time::monotonic();
 cluster::stop(leader);
 agency.set("Tour/after", "written after the stop");
@@ -128,6 +128,7 @@ assert::not_equal(agency.leader(), leader);
 assert::equal(agency.get("Tour/before"), "written before the stop");
 assert::equal(agency.get("Tour/counter"), 9);
 
+cluster::current().find(leader).restart();
 agency.remove("Tour");
 print();
 print("End of the tour. `agencysh doc agency` describes all functions.");
