@@ -11,6 +11,8 @@ import "replicated_log" as replicated_log;
 import "testing" as testing;
 import "wait" as wait;
 
+testing::skip_without("replication2");
+
 fn cluster() {
     #{ agents: 3, dbservers: 3, coordinators: 1, supervision_frequency: 0.5 }
 }

@@ -8,6 +8,9 @@ import "coordinator" as coordinator;
 import "jobs" as jobs;
 import "log_parts" as parts;
 import "replicated_log" as replicated_log;
+import "testing" as testing;
+
+testing::skip_without("replication2");
 
 fn cluster() {
     #{ agents: 3, dbservers: 4, coordinators: 1, supervision_frequency: 0.5 }

@@ -11,7 +11,10 @@ import "log_parts" as parts;
 import "log_predicates" as log_predicates;
 import "recovery" as recovery;
 import "replicated_log" as replicated_log;
+import "testing" as testing;
 import "wait" as wait;
+
+testing::skip_without("replication2");
 
 fn grace() {
     3.0

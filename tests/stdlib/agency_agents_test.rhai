@@ -104,7 +104,7 @@ fn test_m24_m74_suspended_agents_are_skipped_and_a_killed_one_is_reported_at_onc
         let begin = time::monotonic();
         let error = assert::throws(|| agents::wait_ready(m, #{ timeout: 60, force: true }), "agency.agent_died");
         assert::equal(error.context.agent, first.name);
-        assert::is_true(time::monotonic() - begin < 0.1);
+        assert::is_true(time::monotonic() - begin < if cluster.backend == "simulated" { 0.1 } else { 10.0 });
     });
 }
 

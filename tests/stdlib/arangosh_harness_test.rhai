@@ -7,6 +7,7 @@ import "arangosh/internal" as internal;
 import "arangosh/test_helper" as helper;
 import "assert" as assert;
 import "instance_manager" as im;
+import "testing" as testing;
 
 fn cluster() {
     #{ agents: 1, dbservers: 2, coordinators: 1 }
@@ -24,6 +25,7 @@ fn points() {
 }
 
 fn test_failure_points_go_to_the_servers_that_match() {
+    testing::skip_without("failure_points");
     let second = helper::getDBServers()[1];
     assert::is_true(instanceManager::debugCanUseFailAt() && helper::debugCanUseFailAt(second.url));
     assert::is_true(internal::debugCanUseFailAt());
@@ -51,6 +53,7 @@ fn test_a_failure_point_needs_a_name_and_a_server() {
 }
 
 fn test_a_suspended_server_is_cleared_when_it_resumes() {
+    testing::skip_without("failure_points");
     let server = helper::getDBServers()[0];
     for resume in [|| internal::continueExternal(server.pid), || instanceManager::continueServerWaitOk()] {
         server.debugSetFailAt("kept");
@@ -67,6 +70,7 @@ fn test_a_suspended_server_is_cleared_when_it_resumes() {
 }
 
 fn test_a_terminated_server_has_ended_and_is_skipped() {
+    testing::skip_without("failure_points");
     let server = helper::getDBServers()[1];
     server.debugSetFailAt("point");
     server.debugTerminate();

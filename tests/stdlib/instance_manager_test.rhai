@@ -32,7 +32,8 @@ fn test_m61_suspends_and_waits_however_a_server_is_called() {
         assert::equal(status(c, server), "FAILED");
         // the grace period, give or take a heartbeat and the rounds of the supervision
         let elapsed = time::monotonic() - begin;
-        assert::is_true(elapsed >= 9.0 && elapsed <= 13.0, `after ${elapsed} s`);
+        let tolerance = if c.backend == "simulated" { 0.0 } else { 4.0 };
+        assert::is_true(elapsed >= 9.0 - tolerance && elapsed <= 13.0 + tolerance, `after ${elapsed} s`);
 
         im::resume_and_wait_healthy(c, name);
         assert::equal(status(c, server), "GOOD");

@@ -4,10 +4,12 @@ import "agency_manager" as am;
 import "assert" as assert;
 import "coordinator" as coordinator;
 import "jobs" as jobs;
-import "log_edits" as log_edits;
 import "log_predicates" as log_predicates;
 import "replicated_log" as replicated_log;
+import "testing" as testing;
 import "wait" as wait;
+
+testing::skip_without("replication2");
 
 fn cluster() {
     #{ agents: 1, dbservers: 4, coordinators: 1 }

@@ -1,4 +1,4 @@
-//! Changes of logs: D61, D71; M47 to M49 are in `replicated_log_test.rhai` (agency-manager.md).
+//! Changes of logs: D61, D71 (agency-manager.md).
 
 import "agency_manager" as am;
 import "assert" as assert;

@@ -1,4 +1,4 @@
-//! Predicates about logs with missing parts: D64, D65; M43 to M46 are in `replicated_log_test.rhai`
+//! Predicates about logs with missing parts: D64, D65; M43 to M46 are in `incomplete_plan_test.rhai`
 //! (agency-manager.md).
 
 import "agency_manager" as am;

@@ -3,7 +3,10 @@
 import "agency_manager" as am;
 import "assert" as assert;
 import "health" as health;
+import "testing" as testing;
 import "wait" as wait;
+
+testing::skip_without("faults");
 
 fn cluster() {
     #{ agents: 3, dbservers: 2, coordinators: 1 }

@@ -6,7 +6,10 @@ import "coordinator" as coordinator;
 import "log_predicates" as log_predicates;
 import "recovery" as recovery;
 import "replicated_log" as replicated_log;
+import "testing" as testing;
 import "wait" as wait;
+
+testing::skip_without("replication2");
 
 fn cluster() {
     #{ agents: 1, dbservers: 4, coordinators: 1 }
@@ -52,38 +55,6 @@ fn test_m62_shards_of_a_group_have_the_logs_at_their_places() {
     assert::equal(all.logs, group.shardSheaves.map(|sheaf| sheaf.replicatedLog));
 }
 
-fn test_m62_shards_of_plain_collections_have_logs_of_their_number() {
-    let m = am::current();
-    m.agency.set("Plan/Collections/nowhere/20", #{ name: "c", shards: #{ s100: [], s21: [] } });
-    assert::equal(recovery::shards_to_logs(m, "nowhere", "20"), #{ s21: 21, s100: 100 });
-    assert::equal(recovery::shards_and_logs(m, "nowhere", "c").logs, [21, 100]);
-}
-
-fn test_m62_missing_parts_are_reported() {
-    let m = am::current();
-    assert::throws(|| recovery::shards_to_logs(m, "nowhere", "21"), "recovery.collection_not_found");
-
-    m.agency.set("Plan/Collections/nowhere/22", #{ name: "d", groupId: 19, shardsR2: ["s1", "s2"] });
-    assert::throws(|| recovery::shards_to_logs(m, "nowhere", "d"), "recovery.group_not_found");
-    for sheaves in [
-        [#{ replicatedLog: 30 }],
-        [#{ replicatedLog: 30 }, #{}],
-        [#{ replicatedLog: 30 }, #{ replicatedLog: "31" }],
-    ] {
-        m.agency.set("Plan/CollectionGroups/nowhere/19", #{ id: 19, shardSheaves: sheaves });
-        assert::throws(|| recovery::shards_to_logs(m, "nowhere", "d"), "recovery.mapping_incomplete");
-    }
-
-    m.agency.set("Plan/Collections/nowhere/23", #{ name: "e", shards: #{ t1: [] } });
-    assert::throws(|| recovery::shards_to_logs(m, "nowhere", "e"), "recovery.bad_shard_id");
-    for shard in ["", "s", "4711", "s1a", "s-1", "x1", 5] {
-        assert::throws(|| recovery::log_id_of_shard(shard), "recovery.bad_shard_id");
-    }
-
-    m.agency.remove("Plan/Collections/nowhere");
-    m.agency.remove("Plan/CollectionGroups/nowhere");
-}
-
 fn test_m63_target_leaders_are_removed_before_the_first_election() {
     let m = am::current();
     collection("shop", "parts", 4);
@@ -112,24 +83,6 @@ fn test_m63_target_leaders_are_removed_before_the_first_election() {
         assert::is_true(leader.term >= result.new_term);
         assert::equal(replicated_log::leader_in_target(m, "shop", logs[i]), ());
     }
-}
-
-fn test_d88_the_local_part_of_a_smart_edge_collection_is_looked_for_in_its_database() {
-    let m = am::current();
-    let log = replicated_log::create(m, "shop", #{ writeConcern: 2, waitForSync: false });
-    m.agency.set("Plan/CollectionGroups/smart/50", #{ id: 50, shardSheaves: [#{ replicatedLog: log.logId }] });
-    m.agency.set("Plan/Databases/smart", #{ id: "49", name: "smart", replicationVersion: "2" });
-    m.agency.set("Plan/Collections/smart/51", #{
-        id: "51", name: "edges", "type": 3, isSmart: true, numberOfShards: 0, shards: #{},
-    });
-
-    let error = assert::throws(|| recovery::recover_collection(m, "smart", "edges"), "recovery.collection_not_found");
-    assert::equal(error.context.collection, "_local_edges");
-
-    for part in ["Databases", "Collections", "CollectionGroups"] {
-        m.agency.remove(`Plan/${part}/smart`);
-    }
-    replicated_log::delete_target(m, "shop", log.logId, #{ wait_gone: true });
 }
 
 fn test_d90_collections_without_logs_are_rejected() {

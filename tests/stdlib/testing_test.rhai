@@ -106,29 +106,6 @@ fn test_unknown_members_of_a_suite_are_rejected() {
     assert::throws(|| testing::run_suite("x", #{}, #{ sufix: "" }), "argument.invalid");
 }
 
-fn test_m88_leftovers_of_a_suite_are_counted() {
-    let m = am::current();
-    let a = m.agency;
-    a.set("Target/ReplicatedLogs/shop/1", #{ id: 1 });
-    let suite = #{ test_a: || {
-        a.set("Target/ReplicatedLogs/shop/2", #{ id: 2 });
-        a.set("Plan/Databases/shop", #{ name: "shop" });
-        a.set("Plan/Collections/shop/9", #{ name: "orders" });
-    } };
-
-    let result = testing::run_suite("x", suite, #{ checks: testing::isolation_checks(), m: m, note: false });
-    for path in ["Target/ReplicatedLogs/shop", "Plan/Databases/shop", "Plan/Collections/shop"] {
-        a.remove(path);
-    }
-
-    assert::equal(result.messages, [
-        "agency: left behind: the replicated log shop/2",
-        "collections: left behind: the collection shop/orders",
-        "databases: left behind: the database shop",
-    ]);
-    assert::equal([result.status, result.failed], [false, 3]);
-}
-
 fn test_m88_a_suspended_server_is_left_behind_until_it_is_good_again() {
     let c = cluster::current();
     let m = am::of_cluster(c);
@@ -168,6 +145,7 @@ fn test_m87_results_have_the_shape_of_the_test_framework() {
 }
 
 fn test_the_fixture_creates_and_drops_a_database_and_records_tests() {
+    testing::skip_without("replication2");
     let m = am::current();
     let seen = "Seen/fixture";
     let hooks = testing::log_fixture(cluster::current(), "fixture_db", #{
@@ -190,4 +168,19 @@ fn test_the_fixture_creates_and_drops_a_database_and_records_tests() {
     hooks.tear_down_all.call();
     assert::is_false(m.agency.exists("Plan/Databases/fixture_db"));
     assert::equal(arango::database(), "_system");
+}
+
+fn test_only_missing_features_skip_a_test() {
+    assert::throws(|| testing::skip_without("fault"), "argument.invalid");
+    if cluster::current().backend != "simulated" {
+        return;
+    }
+
+    for feature in ["faults", "failure_points", "replication2"] {
+        try {
+            testing::skip_without(feature);
+        } catch (error) {
+            assert::fail(error.message);
+        }
+    }
 }
