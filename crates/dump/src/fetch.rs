@@ -21,6 +21,9 @@ use super::pack::{DumpWriter, NamedPart, PartWriter, finish_part};
 const MAX_PREFIX_BYTES: usize = 1 << 20;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The kind of error for a response with status 200 that cannot be used.
+const BAD_ANSWER_KIND: &str = "agency.bad_answer";
+
 /// Fetches the data of all agents of a dump.
 pub(super) struct Fetcher<'a> {
     pub(super) http: &'a HttpClient,
@@ -92,6 +95,13 @@ struct FileRequest {
     member: Option<&'static str>,
 }
 
+impl FileRequest {
+    /// The name of an agent's file, without the extension.
+    fn file_of(self, agent: &SourceAgent<'_>) -> String {
+        format!("{}_{}", self.file, agent.label)
+    }
+}
+
 const fn get(file: &'static str, target: &'static str) -> FileRequest {
     FileRequest {
         file,
@@ -110,7 +120,7 @@ const READ: FileRequest = FileRequest {
     body: "[[\"/\"]]",
     ..get("agencyPlan", "/_api/agency/read")
 };
-/// The tree of any agent.
+/// The tree of any agent; that of a follower is older than its log.
 const STORES: FileRequest = FileRequest {
     member: Some("read_db"),
     ..get("agencyPlan", "/_api/agency/stores")
@@ -143,8 +153,12 @@ impl Fetcher<'_> {
             return Ok(fetched);
         }
 
-        let config = config.unwrap_or_default();
-        let config: Value = serde_json::from_slice(&config).unwrap_or_default();
+        // Without a valid response, `fetch_file` has recorded the error.
+        let config = config.map_or(Ok(Value::Null), |prefix| parse_config(&prefix));
+        let config = config.unwrap_or_else(|problem| {
+            fetched.add_error(&CONFIG.file_of(agent), BAD_ANSWER_KIND, Some(200), problem);
+            Value::Null
+        });
         let id = config.pointer("/configuration/id").and_then(Value::as_str);
         let leader = config.get("leaderId").and_then(Value::as_str);
         fetched.record.leader = id.map(|id| leader == Some(id));
@@ -173,7 +187,7 @@ impl Fetcher<'_> {
         fetched: &mut FetchedAgent,
         request: FileRequest,
     ) -> io::Result<Option<Vec<u8>>> {
-        let file = format!("{}_{}", request.file, agent.label);
+        let file = request.file_of(agent);
         let secrets = Arc::clone(&self.secrets);
         let filter = Filter::new(self.archive.start_part()?, secrets, request.member);
         let mut sink = BodySink {
@@ -220,7 +234,7 @@ impl Fetcher<'_> {
             );
         }
         if let Some(problem) = problem {
-            fetched.add_error(&file, "agency.bad_answer", Some(200), problem);
+            fetched.add_error(&file, BAD_ANSWER_KIND, Some(200), problem);
         }
         Ok(is_valid.then_some(sink.prefix))
     }
@@ -266,6 +280,18 @@ impl Fetcher<'_> {
         filter.write_all(text)?;
         Ok(filter.finish()?.0)
     }
+}
+
+/// Parses a configuration whose syntax the filter has accepted. It may still be too large, or have an invalid value.
+fn parse_config(prefix: &[u8]) -> Result<Value, String> {
+    serde_json::from_slice(prefix).map_err(|error| {
+        let reason = if error.is_eof() {
+            format!("it is larger than {MAX_PREFIX_BYTES} bytes")
+        } else {
+            error.to_string()
+        };
+        format!("the configuration cannot be parsed, so it is unknown whether this agent leads: {reason}")
+    })
 }
 
 fn means_no_agency_api(error: &ErrorRecord) -> bool {

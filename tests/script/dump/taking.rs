@@ -160,6 +160,24 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
     }
 }
 
+#[test]
+fn a_configuration_that_cannot_be_parsed_is_one_error_of_the_dump() {
+    let large = format!(r#"{{"text":"{}"}}"#, "a".repeat(1 << 20));
+    let deep = ["[".repeat(200), "]".repeat(200)].concat();
+    for (config, reason) in [("{", "not JSON"), (&deep, "recursion limit"), (&large, "larger than")] {
+        let server = mock_agent(config, "{}", "{}");
+        let client = client(&server.url, ClientAuth::None);
+        let folder = tempfile::tempdir().unwrap();
+
+        let taken = take(&client, &[agent("a", None, &server.url)], &options(folder.path())).unwrap();
+        let record = &taken.manifest.agents[0];
+        assert_eq!((record.files.len(), record.errors.len()), (3, 1), "{record:?}");
+        let error = &record.errors[0];
+        assert_eq!((&*error.file, &*error.kind), ("agencyConfig_a", "agency.bad_answer"));
+        assert!(error.message.contains(reason), "{error:?}");
+    }
+}
+
 /// Starts an agent that claims to be the leader, but redirects reads.
 fn deposed_leader(stores_status: u16) -> MockServer {
     MockServer::start(move |request| match &*request.target {
