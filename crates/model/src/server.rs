@@ -38,10 +38,12 @@ pub enum Role {
     DbServer,
     /// Serves clients.
     Coordinator,
+    /// A single server of an Active Failover deployment, which exists up to version 3.11.
+    Single,
 }
 
 impl Role {
-    /// Both roles.
+    /// The roles in a cluster.
     pub const ALL: [Self; 2] = [Self::DbServer, Self::Coordinator];
 
     /// The key below `Plan` and `Current` that lists the servers of this role.
@@ -49,6 +51,7 @@ impl Role {
         match self {
             Self::DbServer => "DBServers",
             Self::Coordinator => "Coordinators",
+            Self::Single => "Singles",
         }
     }
 

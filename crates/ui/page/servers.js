@@ -10,7 +10,7 @@ import { pageTitle, relatedSections } from "./related.js";
 
 const STATUS_CLASSES = new Map([["GOOD", "good"], ["BAD", "warning"], ["FAILED", "error"]]);
 
-const ROLES = new Map([["dbserver", "DB-server"], ["coordinator", "Coordinator"]]);
+const ROLES = new Map([["dbserver", "DB-server"], ["coordinator", "Coordinator"], ["single", "Single server"]]);
 
 /** The headings of the tables, each with the class of its column. */
 const SERVER_COLUMNS = {

@@ -32,7 +32,7 @@ pub(in crate::cli) struct ServersArgs {
     #[command(flatten)]
     source: SourceArgs,
     /// Only servers of this role
-    #[arg(short, long, value_parser = ["agent", "dbserver", "coordinator"])]
+    #[arg(short, long, value_parser = ["agent", "dbserver", "coordinator", "single"])]
     role: Vec<String>,
 }
 

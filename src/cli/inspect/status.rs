@@ -230,6 +230,7 @@ fn summary(snapshot: &Snapshot, overview: &Overview) -> Vec<(&'static str, Strin
     lines.extend(overview.supervision.clone().map(|state| ("supervision", state)));
     lines.extend(servers_line(overview, Role::DbServer).map(|line| ("DB-servers", line)));
     lines.extend(servers_line(overview, Role::Coordinator).map(|line| ("coordinators", line)));
+    lines.extend(servers_line(overview, Role::Single).map(|line| ("servers", line)));
     lines.extend(collections_line(overview).map(|line| ("collections", line)));
 
     // A parent says what its sub-jobs wait for.
@@ -318,10 +319,10 @@ fn harm_counts(overview: &Overview) -> BTreeMap<Impact, usize> {
 fn report(snapshot: &Snapshot, overview: &Overview) -> Json {
     let mut servers: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
     for server in &overview.servers {
-        let role = if server.role == Some(Role::DbServer) {
-            "dbservers"
-        } else {
-            "coordinators"
+        let role = match server.role {
+            Some(Role::DbServer) => "dbservers",
+            Some(Role::Single) => "singles",
+            _ => "coordinators",
         };
         *servers.entry(role).or_default().entry(&server.status).or_default() += 1;
     }

@@ -14,13 +14,17 @@ pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
     let logs = replica_counts(tree.logs().map(|log| (log.leader(), log.participants())));
 
     let mut servers = Vec::new();
-    for server in tree.known_servers() {
+    let members = tree.known_servers().into_iter().map(|server| (server, server.role()));
+    let singles = tree
+        .planned_servers(Role::Single)
+        .map(|server| (server, Some(Role::Single)));
+    for (server, role) in members.chain(singles) {
         let registered = server.entry("Current/ServersRegistered").at("versionString").string();
         let version = registered.or_else(|| server.health().at("Version").string());
         servers.push(ServerHealth {
             id: server.id.to_owned(),
             name: server.name().to_owned(),
-            role: server.role(),
+            role,
             status: server
                 .status()
                 .map_or_else(|| "UNCLEAR".to_owned(), |status| status.to_string()),
