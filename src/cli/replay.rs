@@ -72,6 +72,11 @@ fn try_run(replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
 
     let is_partial = replay.at.is_some() || replay.get.is_some();
     if replay.verify || !is_partial {
+        if at.is_none()
+            && let Some(index) = dump.lagging_tree_index()
+        {
+            return Ok(verify_follower(&dump, &replayed, index)?.unwrap_or(code));
+        }
         return Ok(verify(&dump, &replayed)?.unwrap_or(code));
     }
     if replay.get.is_none() {
@@ -95,6 +100,21 @@ fn get(replayed: &ReplayResult, path: &str) -> ExitCode {
             ExitCode::FAILED
         }
     }
+}
+
+/// As [`verify`], for a recorded tree that is that of an earlier `index`.
+fn verify_follower(dump: &RecordedLog, whole: &ReplayResult, index: u64) -> Result<Option<ExitCode>, ReplayError> {
+    if index == 0 {
+        output::write_line(&format!("nothing to compare: {}", summary(whole)));
+        output::note("the recorded tree is empty, as that of a follower is before its first compaction");
+        return Ok(None);
+    }
+
+    output::note(&format!(
+        "the recorded tree is that of index {index}, as at a follower; later entries, up to {}, cannot be verified",
+        whole.index
+    ));
+    verify(dump, &dump.replay(Some(index))?)
 }
 
 /// Prints the differences; returns an exit code if there are any.

@@ -2,9 +2,10 @@
 
 use std::ops::ControlFlow;
 
+use agencysh::client::ClientError;
 use agencysh::cluster::Role;
 use agencysh::deadline::Deadline;
-use agencysh::dump::source::Source;
+use agencysh::dump::source::{Source, SourceError};
 use agencysh::http::{Endpoint, HttpClient, HttpOptions, Request};
 use agencysh::{AgencyClient, Cluster};
 use agencysh_model::{Revision, Tree};
@@ -36,7 +37,13 @@ fn forward(url: &str) -> MockServer {
         };
 
         let location = with_internal_addresses(response.header("location").unwrap_or_default());
-        let body = with_internal_addresses(&String::from_utf8_lossy(&response.body));
+        let mut body = with_internal_addresses(&String::from_utf8_lossy(&response.body));
+        // A follower of ArangoDB serves an empty tree until its first compaction.
+        if received.target == "/_api/agency/state" && response.status == 200 {
+            let mut state: Value = serde_json::from_str(&body).unwrap();
+            state["agency"] = json!({});
+            body = state.to_string();
+        }
         respond(response.status, &[("Location", &location)], &body)
     })
 }
@@ -204,6 +211,22 @@ fn a_coordinator_is_the_way_in_for_reading() {
 }
 
 #[test]
+fn a_coordinator_without_a_leader_is_not_asked_until_the_timeout() {
+    let coordinator = MockServer::start(|request| match &*request.target {
+        "/_api/agency/config" => respond(404, &[], "{}"),
+        _ => respond(503, &[], r#"{"message":"No leader"}"#),
+    });
+    let options = AgencyClient::builder().endpoint(Endpoint::parse(&coordinator.url).unwrap());
+    let client = options.build(Deadline::default()).unwrap();
+
+    let error = Source::Live(client.clone()).snapshot().unwrap_err();
+    assert!(
+        matches!(error, SourceError::Client(ClientError::NoLeader { after, .. }) if after < client.timeout() / 2),
+        "{error}"
+    );
+}
+
+#[test]
 fn following_continues_the_history_at_every_kind_of_server() {
     let (cluster, _, urls) = healthy_cluster();
     let agency = cluster.agency().unwrap();
@@ -273,6 +296,37 @@ fn a_dump_is_read_at_a_moment() {
         "",
         "--at needs a dump",
     );
+}
+
+#[test]
+fn a_dump_without_a_leader_is_read_from_the_newest_log() {
+    let folder = Folder::new();
+    for index in [2, 3] {
+        let config = json!({"leaderId": "", "commitIndex": index, "configuration": {"id": format!("AGNT-{index}")}});
+        let state = json!({"index": index, "agency": {"arango": {"Note": 1}}, "log": recorded_state()["log"]});
+        folder.file(&format!("agencyConfig_{index}.json"), config.to_string());
+        folder.file(&format!("agencyState_{index}.json"), state.to_string());
+        folder.file(&format!("agencyPlan_{index}.json"), state["agency"].to_string());
+    }
+    let dump = folder.path().to_str().unwrap();
+
+    assert_output(&agencysh(&["get", "--dump", dump, "Note"]), 0, "3", "");
+    assert_output(&agencysh(&["dump", "get", dump, "Note", "--agent", "2"]), 0, "2", "");
+    assert_output(&agencysh(&["replay", dump]), 0, "equal", "that of index 1");
+
+    folder.file("agencyState_3.json", "{}");
+    assert_output(&agencysh(&["get", "--dump", dump, "Note"]), 3, "1", "last compaction");
+}
+
+#[test]
+fn servers_lists_single_servers_and_recognizes_a_health_report() {
+    let folder = Folder::new();
+    let health = json!({"Health": {"SNGL-a": {"Status": "GOOD"}}});
+    let tree = json!({"Plan": {"Singles": {"SNGL-a": "none"}}, "Supervision": health});
+    let servers = |content: &Value| agencysh(&["servers", "-r", "single", &folder.file("a.json", content.to_string())]);
+
+    assert_output(&servers(&tree), 0, "SNGL-a", "");
+    assert_output(&servers(&health), 2, "", "/_admin/cluster/health");
 }
 
 /// A `.tar.gz` as the Kubernetes operator writes it, with a log and these files below its deployments.

@@ -166,9 +166,16 @@ impl<'a> Server<'a> {
         self.tree.node("Plan").at(role.key()).child(self.id)
     }
 
-    /// The persisted health status.
+    /// The evidence that it is down, if a live check has found that. Its health record shows a death only after some
+    /// seconds, and not at all while the supervision does not run.
+    pub fn silence(&self) -> Option<&'a str> {
+        self.tree.silent_servers.get(self.id).map(String::as_str)
+    }
+
+    /// The persisted health status, except that a [silent](Self::silence) server is `BAD` instead of `GOOD`.
     pub fn status(&self) -> Option<HealthStatus> {
         match self.health().at("Status").string()? {
+            "GOOD" if self.silence().is_some() => Some(HealthStatus::Bad),
             "GOOD" => Some(HealthStatus::Good),
             "BAD" => Some(HealthStatus::Bad),
             "FAILED" => Some(HealthStatus::Failed),

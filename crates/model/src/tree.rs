@@ -22,6 +22,8 @@ pub struct Tree {
     missing: Arc<MissingParts>,
     index: Arc<TreeIndex>,
     reads: Option<Arc<Mutex<Reads>>>,
+    /// By the id of a server, the evidence that it is down.
+    pub(crate) silent_servers: Arc<BTreeMap<String, String>>,
 }
 
 /// Look-ups that would otherwise take a search for each shard; each is built on first use.
@@ -82,6 +84,14 @@ impl Tree {
         Self {
             missing: Arc::new(MissingParts::of(&root)),
             ..Self::new(root)
+        }
+    }
+
+    /// The same tree, with the servers that a live check has found to be down: their ids, each with the evidence.
+    pub fn with_silent_servers(&self, silent: BTreeMap<String, String>) -> Self {
+        Self {
+            silent_servers: Arc::new(silent),
+            ..self.clone()
         }
     }
 
@@ -157,6 +167,7 @@ impl Tree {
             missing: Arc::clone(&self.missing),
             index,
             reads: None,
+            silent_servers: Arc::clone(&self.silent_servers),
         })
     }
 

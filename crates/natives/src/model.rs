@@ -192,7 +192,7 @@ pub mod natives {
         let paths = paths.collect::<Result<Vec<_>>>()?;
 
         let snapshot = if let Some(agency) = source.read_lock::<AgencyClient>() {
-            agency.snapshot(&paths.iter().map(ImmutableString::as_str).collect::<Vec<_>>())?
+            Source::Live(agency.clone()).snapshot_of(&paths.iter().map(ImmutableString::as_str).collect::<Vec<_>>())?
         } else if let Some(dump) = source.read_lock::<Dump>() {
             snapshot_of_dump(run, &dump)?
         } else if source.is_map() {

@@ -95,7 +95,7 @@ fn known_names(snapshot: &Snapshot) -> Vec<&str> {
 
 /// The verdict by the tree alone; a tree that may be stale allows no restart.
 fn recorded_verdict(snapshot: &Snapshot, ids: &[&str]) -> Verdict {
-    match (can_restart(snapshot, ids, &[]), snapshot.gaps.first()) {
+    match (can_restart(snapshot, ids), snapshot.gaps.first()) {
         (Verdict::Yes, Some(gap)) => Verdict::Unknown(format!("{} cannot be read", gap.what)),
         (verdict, _) => verdict,
     }
@@ -131,30 +131,33 @@ fn live_verdict(
         return Ok(by_records);
     }
 
-    let silent = client.silent_servers(&snapshot.tree)?;
-    if agents.is_indirect && !silent.is_empty() {
-        return verdict_of_supervision(session, client, snapshot, ids);
+    let mut snapshot = snapshot.clone();
+    let unchecked = client.check_servers(&mut snapshot)?;
+    let mut silent = Vec::new();
+    for server in snapshot.tree.known_servers() {
+        if let Some(evidence) = server.silence() {
+            session.note(&format!("{} {evidence}", server.name()));
+            silent.push(server.id);
+        }
     }
 
-    for (id, reason) in &silent {
-        session.note(&format!(
-            "{} counts as GOOD, but does not respond: {reason}",
-            names(snapshot, [&**id])
-        ));
-    }
-    let silent: Vec<&str> = silent.iter().map(|(id, _)| &**id).collect();
-
-    // Either it has just died, and its failover is still to come, or nothing can be reached from this machine.
+    // It has just died, and its failover is still to come.
     if let Some(id) = ids.iter().find(|id| silent.contains(id)) {
-        return Ok(Verdict::Unknown(format!(
-            "{} itself does not respond",
-            names(snapshot, [*id])
-        )));
+        return Ok(Verdict::Unknown(format!("{} itself is down", names(&snapshot, [*id]))));
     }
-    Ok(can_restart(snapshot, ids, &silent))
+    if unchecked.is_empty() {
+        return Ok(can_restart(&snapshot, ids));
+    }
+    if agents.is_indirect && silent.is_empty() && !snapshot.tree.maintenance(snapshot.now).is_active() {
+        return verdict_of_supervision(session, client, &snapshot, ids);
+    }
+    Ok(Verdict::Unknown(format!(
+        "{} cannot be asked from here, and no heartbeats can be read; try again at the leading agent",
+        names(&snapshot, unchecked.iter().map(String::as_str))
+    )))
 }
 
-/// Where the addresses of the servers are internal, waits until the supervision would have noticed a death.
+/// Where neither servers nor heartbeats are within reach, waits until the supervision would have noticed a death.
 fn verdict_of_supervision(
     session: &Session<'_>,
     client: &AgencyClient,
@@ -168,10 +171,10 @@ fn verdict_of_supervision(
     ));
     client.deadline().sleep(wait)?;
 
-    let later = client.snapshot(&[])?;
+    let later = Source::Live(client.clone()).snapshot()?;
     Ok(match later.gaps.first() {
         Some(gap) => Verdict::Unknown(gap.to_string()),
-        None => can_restart(&later, ids, &[]),
+        None => can_restart(&later, ids),
     })
 }
 

@@ -9,6 +9,7 @@ use serde_json::json;
 
 use super::{ExitCode, Session, SourceArgs, usage_error};
 use crate::cli::admin::change::{ChangeOptions, ChangeOutcome};
+use crate::dump::source::Source;
 use crate::natives::{self, NativeResult};
 
 const AFTER_HELP: &str = "Examples:
@@ -87,7 +88,7 @@ pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<Exit
         ));
     }
 
-    let snapshot = session.source(&args.source)?.snapshot()?;
+    let snapshot = session.source(&args.source)?.checked_snapshot()?;
     let mut findings = diagnose(&snapshot, &as_strs(&args.only));
     findings.retain(|finding| finding.severity <= args.severity.into());
 
@@ -152,7 +153,7 @@ fn show_finding(session: &Session<'_>, finding: &Finding) {
 
 fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> NativeResult<ExitCode> {
     let client = session.client()?;
-    let mut snapshot = client.snapshot(&[])?;
+    let mut snapshot = Source::Live(client.clone()).snapshot()?;
     if !snapshot.gaps.is_empty() || snapshot.agents.is_indirect {
         // A change needs the leading agent: wait for one, or fail as any read does.
         snapshot.tree = client.snapshot_of_tree()?.tree;

@@ -37,7 +37,7 @@ pub(in crate::cli) struct ServersArgs {
 }
 
 pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<ExitCode> {
-    let snapshot = session.source(&args.source)?.snapshot()?;
+    let snapshot = session.source(&args.source)?.checked_snapshot()?;
     let is_wanted = |row: &Json| args.role.is_empty() || args.role.iter().any(|role| row["role"] == **role);
 
     let servers = server_health(&snapshot);

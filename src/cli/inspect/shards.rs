@@ -87,7 +87,7 @@ struct Listing<'a> {
 }
 
 pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<ExitCode> {
-    let snapshot = session.source(&args.source)?.snapshot()?;
+    let snapshot = session.source(&args.source)?.checked_snapshot()?;
     let mut overview = overview(&snapshot, &[]);
     select(session, &snapshot, &mut overview, args)?;
 

@@ -8,7 +8,6 @@ use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::{ExitCode, Session, SourceArgs};
-use crate::dump::source::Source;
 use crate::natives::NativeResult;
 
 const AFTER_HELP: &str = "Sizes are those of compact JSON.
@@ -61,10 +60,9 @@ pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCo
     };
     let omitted = size.subtrees.split_off(args.limit.min(size.subtrees.len()));
 
-    let snapshot = match &source {
-        _ if args.path.is_some() => None,
-        Source::Live(client) => Some(client.snapshot(&[paths::PLAN_VERSION])?),
-        dump => Some(dump.snapshot()?),
+    let snapshot = match args.path {
+        Some(_) => None,
+        None => Some(source.snapshot_of(&[paths::PLAN_VERSION])?),
     };
     let log = snapshot.as_ref().and_then(log_length);
 

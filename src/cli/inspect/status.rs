@@ -53,7 +53,7 @@ pub(super) fn run(session: &Session<'_>, args: &StatusArgs) -> NativeResult<Exit
         return watch(session, &source);
     }
 
-    let snapshot = source.snapshot()?;
+    let snapshot = source.checked_snapshot()?;
     let mut overview = overview(&snapshot, &[]);
     if overview.needs_events() {
         overview.date_problems(&snapshot, &record_events(session, &source)?.events());
@@ -88,7 +88,7 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
     let mut shown = None;
     let mut events = Vec::new();
     loop {
-        let read = source.snapshot().map_err(NativeError::from).map(|snapshot| {
+        let read = source.checked_snapshot().map_err(NativeError::from).map(|snapshot| {
             let overview = overview(&snapshot, &[]);
             (snapshot, overview)
         });

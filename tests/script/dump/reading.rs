@@ -45,8 +45,8 @@ fn all_dump_formats_are_read() {
     );
     let follower = mock_agent(
         r#"{"leaderId":"A","configuration":{"id":"B"}}"#,
-        STATE,
-        r#"{"arango":{"a":0}}"#,
+        &STATE.replace(r#""new":1"#, r#""new":0"#),
+        "{}",
     );
     let client = client(&leader.url, ClientAuth::None);
     let agents = [
@@ -113,10 +113,8 @@ fn dumps_without_a_manifest_are_read() {
     assert!(dump.manifest().is_none());
     assert_eq!(dump.agents().len(), 3);
     assert_eq!(dump.tree(None, &keep_going).map(Json::from).unwrap()["arango"]["a"], 8);
-    assert_eq!(
-        dump.tree(Some("A"), &keep_going).map(Json::from).unwrap()["arango"]["a"],
-        7
-    );
+    let error = dump.tree(Some("A"), &keep_going).unwrap_err();
+    assert!(error.to_string().contains("no log to replay"), "{error}");
     assert_eq!(dump.log(Some("8"), &keep_going).unwrap_err().kind(), "dump.missing");
     assert_eq!(dump.log(Some("9"), &keep_going).unwrap_err().kind(), "dump.malformed");
 }

@@ -2,7 +2,8 @@
 //! a leader get one again. `AGENCYSH_RESTART_SEED` is the first seed, `AGENCYSH_RESTART_RUNS` the number of clusters.
 
 use agencysh::cluster::LaunchOptions;
-use agencysh_doctor::{Verdict, can_restart};
+use agencysh::dump::source::Source;
+use agencysh_doctor::{Impact, Verdict, can_restart, overview};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -122,9 +123,7 @@ fn run(seed: u64) -> Option<usize> {
     populate(&cluster, random);
     let mut down = disturb(&cluster, random);
 
-    let snapshot = cluster.client.snapshot(&[]).unwrap();
-    let silent = cluster.client.silent_servers(&snapshot.tree).unwrap();
-    let silent: Vec<&str> = silent.iter().map(|(id, _)| &**id).collect();
+    let snapshot = Source::Live(cluster.client.clone()).checked_snapshot().unwrap();
     let tree = Value::from(snapshot.tree.get("/arango").unwrap());
     let before = with_leader(&tree, &down);
 
@@ -132,7 +131,7 @@ fn run(seed: u64) -> Option<usize> {
     let servers = cluster.dbservers();
     let running = || servers.iter().filter(|id| !down.contains(id));
     let sets = running().flat_map(|first| running().map(move |second| [first.clone(), second.clone()]));
-    let allowed = sets.filter(|set| can_restart(&snapshot, &set.each_ref().map(|id| &**id), &silent) == Verdict::Yes);
+    let allowed = sets.filter(|set| can_restart(&snapshot, &set.each_ref().map(|id| &**id)) == Verdict::Yes);
     let restarting = allowed.min_by_key(|set| with_leader(&tree, set).len())?;
 
     for id in restarting {
@@ -165,4 +164,31 @@ fn servers_that_can_restart_leave_no_shard_or_log_without_a_leader() {
         first > 0 || replaced.iter().flatten().any(|number| *number > 0),
         "no run had a failover"
     );
+}
+
+#[test]
+fn a_death_during_maintenance_is_found_and_a_server_out_of_reach_is_not_taken_for_dead() {
+    let cluster = TestCluster::with_members(3, 1);
+    let (client, servers) = (&cluster.client, cluster.dbservers());
+    let collection = json!({"name": "c", "numberOfShards": 3});
+    cluster.send_to_coordinator("POST", "/_api/collection", Some(collection));
+    client
+        .set("Supervision/Maintenance", json!("2999-01-01T00:00:00Z"))
+        .unwrap();
+    let endpoint = format!("Current/ServersRegistered/{}/endpoint", servers[1]);
+    client.set(&endpoint, json!("tcp://simulated.invalid:1")).unwrap();
+    cluster.control.kill(&servers[0]).unwrap();
+
+    for (is_forwarded, evidence) in [
+        (false, "does not respond and sends no heartbeats"),
+        (true, "sends no heartbeats"),
+    ] {
+        let mut snapshot = Source::Live(client.clone()).snapshot().unwrap();
+        snapshot.agents.is_indirect = is_forwarded;
+        assert!(client.check_servers(&mut snapshot).unwrap().is_empty());
+
+        let found: Vec<_> = servers.iter().map(|id| snapshot.tree.server(id).silence()).collect();
+        assert_eq!(found, [Some(evidence), None, None]);
+        assert_eq!(overview(&snapshot, &[]).impact, Some(Impact::Unavailable));
+    }
 }

@@ -15,7 +15,8 @@
 //! * `changes`: subscription to changes
 //! * `asynchronous`: the same client for asynchronous programs; `blocking`: runs its operations without a runtime
 //! * `preview`: the effect of transactions, without writing them
-//! * `snapshot`: reads a live cluster into the model
+//! * `snapshot`: reads the leader's tree into the model
+//! * `liveness`: finds dead servers before the supervision does
 //! * `route`: what can be read through a forwarded port or a coordinator
 //! * `status`: configuration, state and health of the agents
 //!
@@ -27,6 +28,7 @@ mod changes;
 mod deserialize;
 mod endpoints;
 mod error;
+mod liveness;
 mod once;
 mod operations;
 mod options;

@@ -98,7 +98,7 @@ impl Response {
     }
 
     /// The parsed body; null when it is no JSON or too large for an error object.
-    fn error_object(&self) -> Value {
+    pub(super) fn error_object(&self) -> Value {
         if self.body.len() > MAX_ERROR_BYTES {
             return Value::Null;
         }

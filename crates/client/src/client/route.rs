@@ -7,21 +7,26 @@ use std::time::Duration;
 
 use agencysh_agency::Value;
 use agencysh_agency::recorded::extract_tree;
-use agencysh_model::{AgentState, Agents, Gap, Tree};
+use agencysh_model::{AgentState, Agents, Gap};
 use serde_json::Value as Json;
 
-use super::retry::{ApiCall, RetryBudget};
+use super::retry::{ApiCall, AttemptError, RetryBudget};
 use super::status::{CONFIG_PATH, HEALTH_TIMEOUT, LEADER_STATE_PATH, STATE_PATH, leader_id, parse_agents};
 use super::{AgencyClient, Agent, ClientError, Result, finish};
 use crate::http::{Endpoint, Response};
 
-const STORES_PATH: &str = "/_api/agency/stores";
 const ROLE_PATH: &str = "/_admin/server/role";
 const COORDINATOR_STATE_PATH: &str = "/_api/cluster/agency-dump";
 const COORDINATOR_HEALTH_PATH: &str = "/_admin/cluster/health";
 
 /// Time for an agent that has just responded to do so at its address in the pool, which may be a black hole.
 const POOL_PROBE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Time for a coordinator's report on the agents, which does not come while they have no leader.
+const COORDINATOR_HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A coordinator that reports no leader is asked again for this long, in case an election is about to end.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A follower that lacks committed entries, and has acknowledged nothing for this long, is out of contact.
 const MAX_ACKNOWLEDGEMENT_SECONDS: f64 = 5.0;
@@ -170,7 +175,7 @@ impl AgencyClient {
     }
 
     /// Asks all agents that can be reached; does not wait for an election.
-    pub(super) fn survey(&self) -> Result<(Agents, Route)> {
+    pub fn survey(&self) -> Result<(Agents, Route)> {
         match self.first_contact() {
             Err(error @ ClientError::NotAnAgent { .. }) => Ok((self.agents_of_coordinator(error)?, Route::Coordinator)),
             first => self.survey_agents(&first?),
@@ -231,7 +236,10 @@ impl AgencyClient {
 
     /// The agents in a coordinator's report of the cluster's health; `not_an_agent` is the error for other servers.
     fn agents_of_coordinator(&self, not_an_agent: ClientError) -> Result<Agents> {
-        let call = ApiCall::get(COORDINATOR_HEALTH_PATH);
+        let call = ApiCall {
+            attempt_timeout: Some(COORDINATOR_HEALTH_TIMEOUT),
+            ..ApiCall::get(COORDINATOR_HEALTH_PATH)
+        };
         let report = match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
             Ok(response) => response.json()?,
             Err(ClientError::NotAnAgent { .. }) => return Err(not_an_agent),
@@ -258,12 +266,12 @@ impl AgencyClient {
         Ok(Agents::indirect(states, leader))
     }
 
-    /// Tree and log, as `GET /_api/agency/state` returns them.
+    /// Tree and log, as `GET /_api/agency/state` returns them. A follower's tree is older than its log.
     pub fn state_by(&self, route: &Route) -> Result<Value> {
         let response = match route {
             Route::Leader => finish(self.request(&self.state_call(LEADER_STATE_PATH), &self.budget())),
             Route::Copy(endpoint, _) => finish(self.request_agent(endpoint, &self.state_call(STATE_PATH))),
-            Route::Coordinator => finish(self.request_coordinator_state(&self.budget())),
+            Route::Coordinator => finish(self.request_state_unless_leaderless()),
         };
         self.parse_value(&response?)
     }
@@ -276,44 +284,20 @@ impl AgencyClient {
         }
     }
 
-    /// A tree with at least `paths`, and the log index at which it was read if that is known.
-    pub(super) fn tree_by(&self, route: &Route, paths: &[&str]) -> Result<(Value, Option<u64>)> {
-        let recorded = match route {
-            Route::Leader => return Ok((self.read_value(paths)?, None)),
-            Route::Copy(endpoint, _) => {
-                self.parse_value(&finish(self.request_agent(endpoint, &ApiCall::get(STORES_PATH)))?)?
+    /// Asks a coordinator for the state. The transfer may take the whole timeout, but the wait for a leader may not.
+    async fn request_state_unless_leaderless(&self) -> Result<Response> {
+        let (budget, call) = (self.budget(), self.state_call(COORDINATOR_STATE_PATH));
+        loop {
+            match self.request_agent(&self.inner.endpoints.current(), &call).await {
+                Ok(response) => return Ok(response),
+                Err(ClientError::NoLeader { source, .. }) => {
+                    if budget.elapsed() >= ELECTION_TIMEOUT || !budget.backoff().await? {
+                        return Err(self.give_up(AttemptError::NoLeader(source), &budget));
+                    }
+                }
+                Err(error) if budget.remaining().is_zero() => return Err(error),
+                Err(_) => return self.request_coordinator_state(&budget).await,
             }
-            Route::Coordinator => self.state_by(route)?,
-        };
-
-        let tree = extract_tree(&recorded).ok_or_else(|| ClientError::InvalidResponse {
-            endpoint: self.inner.endpoints.current().url(),
-            reason: "the agency's state has no tree".to_owned(),
-        })?;
-        Ok((tree, Tree::new(recorded).number("/index")))
-    }
-
-    /// Reads at the leader, and waits for an election. If it has no result, or the leader is out of reach, returns an
-    /// agent's own copy with a gap.
-    pub fn read_best_copy(&self, paths: &[&str]) -> Result<(Value, Option<Gap>)> {
-        let error = match self.read_value(paths) {
-            Err(
-                error @ (ClientError::NoLeader { .. }
-                | ClientError::LeaderOutOfReach { .. }
-                | ClientError::Rejected { status: 503, .. }),
-            ) => error,
-            read => return Ok((read?, None)),
-        };
-
-        // A coordinator has just been asked, and has no copy of its own to offer.
-        let copy = self.find_route().and_then(|route| match route {
-            Route::Coordinator => Ok(None),
-            _ => Ok(Some((self.tree_by(&route, paths)?.0, route.gap().cloned()))),
-        });
-        match copy {
-            Ok(Some(copy)) => Ok(copy),
-            Err(stopped @ ClientError::Stopped(_)) => Err(stopped),
-            _ => Err(error),
         }
     }
 

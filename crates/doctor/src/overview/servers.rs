@@ -42,13 +42,13 @@ pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
     servers
 }
 
-/// When a server became `BAD` or `FAILED`.
+/// When a server became `BAD` or `FAILED` according to its health record.
 pub(super) fn unhealthy_since(server: &Server<'_>) -> Option<SystemTime> {
     server
         .health()
         .at("Timestamp")
         .time()
-        .filter(|_| server.status().is_some() && !server.is_good())
+        .filter(|_| matches!(server.health().at("Status").string(), Some("BAD" | "FAILED")))
 }
 
 /// Counts by server; each item is a leader and all servers, including the leader.
@@ -71,7 +71,7 @@ fn replica_counts<'a>(
 }
 
 fn notes(server: &Server<'_>, now: Option<SystemTime>) -> Vec<String> {
-    let mut notes = Vec::new();
+    let mut notes = Vec::from_iter(server.silence().map(str::to_owned));
     let state = server.health().at("SyncStatus").string();
     if let Some(state) = state.filter(|_| server.is_good() && !server.is_serving()) {
         notes.push(state.to_owned());

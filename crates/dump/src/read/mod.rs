@@ -11,16 +11,20 @@ mod log;
 mod snapshot;
 mod source;
 
+use std::cmp::Reverse;
+use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
 use agencysh_agency::recorded::extract_tree;
 use agencysh_agency::{CancelCheck, Value};
+use agencysh_model::{Gap, Tree};
 use log::extract_log;
 pub use log::{DumpLogEntry, LoggedOperation, dump_log_entries};
 use source::DumpSource;
 
 use super::manifest::{self, AgentRecord, FileRecord, Manifest};
+use super::replay::RecordedLog;
 use super::{DumpError, Result};
 
 /// Returns whether a file or folder may be read.
@@ -32,6 +36,8 @@ pub struct Dump {
     source: DumpSource,
     manifest: Option<Manifest>,
     agents: Vec<AgentRecord>,
+    /// By the name of an agent; only known if there is no leader to read.
+    commit_indexes: HashMap<String, u64>,
 }
 
 impl Dump {
@@ -53,6 +59,7 @@ impl Dump {
             source,
             manifest: None,
             agents: Vec::new(),
+            commit_indexes: HashMap::new(),
         };
 
         if let Some(text) = dump.source.text(manifest::MANIFEST_FILE, cancel)? {
@@ -66,6 +73,14 @@ impl Dump {
             dump.agents = dump.agents_from_file_names(cancel)?;
         }
 
+        if dump.is_leader(None) == Some(false) {
+            // an invalid configuration only means that the agent is not preferred
+            let indexes = dump.agents.iter().filter_map(|agent| {
+                let config = Tree::new(dump.config(Some(&agent.name), cancel).ok()?);
+                Some((agent.name.clone(), config.number("/commitIndex")?))
+            });
+            dump.commit_indexes = indexes.collect();
+        }
         Ok(dump)
     }
 
@@ -84,14 +99,17 @@ impl Dump {
         &self.agents
     }
 
-    /// The agent with this id, name, process id or URL; by default the leader, else the agent with the most files.
+    /// The agent with this id, name, process id or URL; by default the leader, else the one with the newest log.
     ///
     /// # Errors
     /// [`DumpError::UnknownAgent`].
     pub fn agent(&self, selector: Option<&str>) -> Result<&AgentRecord> {
         let agent = match selector {
             Some(selector) => self.agents.iter().find(|agent| is_selected(agent, selector)),
-            None => self.agents.iter().min_by_key(|agent| default_rank(agent)),
+            None => self
+                .agents
+                .iter()
+                .min_by_key(|agent| (default_rank(agent), Reverse(self.commit_indexes.get(&agent.name)))),
         };
 
         agent.ok_or_else(|| {
@@ -103,12 +121,56 @@ impl Dump {
         })
     }
 
-    /// The tree of an agent.
+    /// Returns whether the data of an agent are the leader's; `None` if the dump does not say.
+    pub(crate) fn is_leader(&self, agent: Option<&str>) -> Option<bool> {
+        let agent = self.agent(agent).ok()?;
+        if agent.is_coordinator() {
+            Some(true)
+        } else {
+            agent.leader
+        }
+    }
+
+    /// The tree of an agent. That of a follower is built from its log, as the one that it serves is out of date.
     ///
     /// # Errors
-    /// [`DumpError`].
+    /// [`DumpError`], also if the log of a follower cannot be replayed.
     pub fn tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<Value> {
-        self.find("tree", agent, &["Plan", "State"], extract_tree, cancel)
+        match self.best_tree(agent, cancel)? {
+            (tree, None) => Ok(tree),
+            (_, Some(gap)) => Err(self.missing(&format!("current tree: {}; {}", gap.reason, gap.next_step))),
+        }
+    }
+
+    /// As [`Self::tree`], but for a follower without a usable log, returns the tree that it has served with a gap.
+    pub(crate) fn best_tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<(Value, Option<Gap>)> {
+        let served = || self.find("tree", agent, &["Plan", "State"], extract_tree, cancel);
+        let is_leader = self.is_leader(agent);
+        if is_leader == Some(true) {
+            return Ok((served()?, None));
+        }
+
+        let state = snapshot::if_present(self.state(agent, cancel))?.unwrap_or_default();
+        let replayed = match RecordedLog::of_agent(self.path(), &state, is_leader) {
+            Ok(log) if log.is_of_follower() => log.replay_committed(),
+            Err(error) if is_leader == Some(false) => Err(error),
+            _ => return Ok((served()?, None)),
+        };
+
+        match replayed {
+            Ok(tree) => Ok((tree, None)),
+            Err(error) => {
+                let gap = Gap {
+                    what: "the follower's log".to_owned(),
+                    reason: format!(
+                        "a follower's tree is that of its last compaction unless its log is replayed ({})",
+                        error.problem
+                    ),
+                    next_step: "read the leader, or take another dump".to_owned(),
+                };
+                Ok((served()?, Some(gap)))
+            }
+        }
     }
 
     /// The configuration of an agent.

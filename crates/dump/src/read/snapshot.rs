@@ -10,6 +10,16 @@ use agencysh_model::{AgentState, Agents, Gap, Snapshot};
 use super::{Dump, DumpError, Result};
 use crate::entry::RecordedEntry;
 
+/// Responses that people save in place of a dump: the route, and the members by which it is recognized.
+const OTHER_RESPONSES: [(&str, &[&str]); 6] = [
+    ("/_admin/cluster/health", &["Health"]),
+    ("/_admin/status", &["serverInfo"]),
+    ("/_admin/support-info", &["deployment"]),
+    ("/_api/agency/config", &["configuration", "term"]),
+    ("/_api/cluster/endpoints", &["endpoints"]),
+    ("/_api/version", &["server", "version"]),
+];
+
 impl Dump {
     /// The tree of the dump with its agents. The present is the time at which the dump was taken: according to its
     /// manifest, to the last entry of its log, or else to the latest event in its tree.
@@ -17,9 +27,9 @@ impl Dump {
     /// # Errors
     /// The dump has no tree, or one of its files is malformed.
     pub fn snapshot(&self, cancel: CancelCheck<'_>) -> Result<Snapshot> {
-        let tree = self.tree(None, cancel)?;
+        let (tree, log_gap) = self.best_tree(None, cancel)?;
         if tree.get("arango").and_then(Value::as_object).is_none() {
-            return Err(self.missing("tree of a cluster, below `agency` or `arango`"));
+            return Err(self.missing(&format!("tree of a cluster: {}", explain_missing_tree(&tree, log_gap))));
         }
 
         let mut agents = Vec::new();
@@ -49,7 +59,7 @@ impl Dump {
         let agents = whole_pool.unwrap_or_else(|| Agents::new(agents));
         let snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, agents);
         Ok(Snapshot {
-            gaps: gap.into_iter().collect(),
+            gaps: gap.into_iter().chain(log_gap).collect(),
             ..snapshot
         })
     }
@@ -70,8 +80,25 @@ impl Dump {
     }
 }
 
+/// Says what a file has in place of the tree of a cluster, and how to get one.
+fn explain_missing_tree(content: &Value, log_gap: Option<Gap>) -> String {
+    let response = OTHER_RESPONSES
+        .iter()
+        .find(|(_, members)| members.iter().all(|member| content.get(member).is_some()));
+    let found = if let Some(gap) = log_gap {
+        gap.reason
+    } else if let Some((route, _)) = response {
+        format!("it looks like a response of {route}")
+    } else if let Some(message) = content.get("errorMessage").and_then(Value::as_str) {
+        format!("it is the error response {message:?}")
+    } else {
+        "there is no key `arango`".to_owned()
+    };
+    format!("{found}; take a dump with `agencysh dump`, or save a coordinator's response to /_api/cluster/agency-dump")
+}
+
 /// Turns the error for a missing part into `None`.
-fn if_present<T>(part: Result<T>) -> Result<Option<T>> {
+pub(super) fn if_present<T>(part: Result<T>) -> Result<Option<T>> {
     match part {
         Err(DumpError::Missing { .. }) => Ok(None),
         other => other.map(Some),

@@ -14,6 +14,7 @@
 //! ```
 
 mod error;
+mod follower;
 mod recording;
 mod run;
 

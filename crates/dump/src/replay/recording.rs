@@ -15,7 +15,9 @@ use crate::{Dump, DumpError};
 pub struct RecordedLog {
     /// The file.
     pub file: PathBuf,
-    /// Log index of the recorded tree.
+    /// Whether the agent was the leader; `None` if that is not known.
+    pub is_of_leader: Option<bool>,
+    /// The commit index, which at a leader is the index of the recorded tree.
     pub index: Option<u64>,
     /// Raft term at the time of the recording.
     pub term: Option<u64>,
@@ -43,7 +45,20 @@ impl RecordedLog {
     /// The file cannot be read, is not a dump, or has no valid log.
     pub fn read(file: impl AsRef<Path>, agent: Option<&str>) -> Result<Self, ReplayError> {
         let file = file.as_ref();
-        Self::from_value(file, &read_state(file, agent)?)
+        let (state, is_of_leader) = read_state(file, agent)?;
+        Self::of_agent(file, &state, is_of_leader)
+    }
+
+    /// As [`Self::from_value`], with what is known about the agent's role.
+    pub(crate) fn of_agent(
+        file: impl Into<PathBuf>,
+        state: &Value,
+        is_of_leader: Option<bool>,
+    ) -> Result<Self, ReplayError> {
+        Ok(Self {
+            is_of_leader,
+            ..Self::from_value(file, state)?
+        })
     }
 
     /// Extracts the log from a recorded state; `file` is for error messages.
@@ -140,10 +155,10 @@ impl RecordedLog {
     }
 }
 
-/// The recorded state of an agent, or only its tree.
-pub(super) fn read_state(file: &Path, agent: Option<&str>) -> Result<Value, ReplayError> {
+/// The recorded state of an agent, or only its tree, and whether it was the leader.
+pub(super) fn read_state(file: &Path, agent: Option<&str>) -> Result<(Value, Option<bool>), ReplayError> {
     let never: CancelCheck<'_> = &|| ControlFlow::Continue(());
-    let state = Dump::open(file, never).and_then(|dump| dump.state(agent, never));
+    let state = Dump::open(file, never).and_then(|dump| Ok((dump.state(agent, never)?, dump.is_leader(agent))));
     state.map_err(|error| {
         let problem = match error {
             DumpError::Unreadable { source, .. } => ReplayProblem::Unreadable(source),

@@ -112,7 +112,8 @@ impl RecordedLog {
 }
 
 impl ReplayResult {
-    /// Changes from the recorded tree to the replayed one. The recorded tree is at [`RecordedLog::index`].
+    /// Changes from the recorded tree to the replayed one. The recorded tree is at [`RecordedLog::index`], or at
+    /// [`RecordedLog::lagging_tree_index`].
     ///
     /// # Errors
     /// There is no recorded tree.
@@ -127,21 +128,19 @@ impl ReplayResult {
     }
 }
 
-/// Reads the tree of a dump; replays the log if there is no recorded tree. Other files can contain a tree or the
-/// response of a read of `/`.
+/// Reads the tree of a dump; replays the log if the recorded tree is missing or a follower's. Other files can contain a
+/// tree or the response of a read of `/`.
 ///
 /// # Errors
 /// The file cannot be read, or has no tree.
 pub fn read_tree(file: &Path) -> Result<Map<String, Json>, ReplayError> {
-    find_tree(file, &read_state(file, None)?)
+    let (state, is_of_leader) = read_state(file, None)?;
+    find_tree(file, &state, is_of_leader)
 }
 
-fn find_tree(file: &Path, recorded: &Value) -> Result<Map<String, Json>, ReplayError> {
-    let tree = match RecordedLog::from_value(file, recorded) {
-        Ok(recording) => match &recording.tree {
-            Some(tree) => tree.into(),
-            None => recording.replay(None)?.store.root().into(),
-        },
+fn find_tree(file: &Path, recorded: &Value, is_of_leader: Option<bool>) -> Result<Map<String, Json>, ReplayError> {
+    let tree = match RecordedLog::of_agent(file, recorded, is_of_leader) {
+        Ok(recording) => recording.committed_tree()?.into(),
         Err(ReplayError {
             problem: ReplayProblem::NoLog | ReplayProblem::NotADump,
             ..
@@ -162,7 +161,7 @@ mod tests {
     use super::*;
 
     fn tree(text: &str) -> Result<String, &'static str> {
-        let tree = find_tree(Path::new("file"), &json::parse(text.as_bytes()).unwrap());
+        let tree = find_tree(Path::new("file"), &json::parse(text.as_bytes()).unwrap(), None);
         tree.map(|tree| Json::from(tree).to_string())
             .map_err(|error| error.kind())
     }

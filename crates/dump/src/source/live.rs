@@ -1,22 +1,120 @@
-//! The log of a running agency, and its changes.
+//! The tree and the log of a running agency, and its changes.
 
 use std::ops::ControlFlow;
 use std::time::{Duration, SystemTime};
 
+use agencysh_agency::recorded::extract_tree;
 use agencysh_agency::{Store, Value};
 use agencysh_client::client::{READ_INTERVAL, Route};
 use agencysh_client::{AgencyClient, ClientError};
-use agencysh_model::{Gap, Revision, Tree};
+use agencysh_model::{Gap, Revision, Snapshot, Tree};
 
 use super::SourceError;
 use super::recorded::{log_gap, revision_of, visit_log};
-use crate::replay::RecordedLog;
+use crate::replay::{RecordedLog, ReplayProblem};
 
 /// Duration of a long poll.
 const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Time after which the lack of a leader is reported; an election takes less.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// See [`Source::snapshot_of`](super::Source::snapshot_of).
+pub(super) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot, ClientError> {
+    if let Some(recorded) = client.recorded_snapshot() {
+        return Ok(recorded.clone());
+    }
+
+    let (agents, route) = client.survey()?;
+    let mut gaps: Vec<_> = route.gap().cloned().into_iter().collect();
+    let (root, index) = match (tree_by(client, &route, paths), gaps.first_mut()) {
+        // The agents alone still tell what is wrong.
+        (Err(error), Some(gap)) if !matches!(error, ClientError::Stopped(_)) => {
+            gap.reason = format!("{}, and cannot be read either: {error}", gap.reason);
+            (Value::Null, None)
+        }
+        (read, _) => read?,
+    };
+
+    if matches!(route, Route::Coordinator) && agents.agents.is_empty() {
+        gaps.push(Gap {
+            what: "the state of the agents".to_owned(),
+            reason: "the coordinator has not reported them with their leader".to_owned(),
+            next_step: "try again, or give the endpoint of an agent".to_owned(),
+        });
+    }
+
+    // An agent that has just started has an empty copy.
+    let is_whole = paths.is_empty() && !matches!(route, Route::Copy(..));
+    let tree = if is_whole { Tree::new(root) } else { Tree::excerpt(root) };
+    let now = Some(client.deadline().environment().system_now());
+    Ok(Snapshot {
+        tree,
+        now,
+        agents,
+        index,
+        gaps,
+    })
+}
+
+/// Reads at the leader, and waits for an election. If it has no result, or the leader is out of reach, returns an
+/// agent's own copy with a gap.
+pub(super) fn read(client: &AgencyClient, paths: &[&str]) -> Result<(Value, Option<Gap>), ClientError> {
+    let error = match client.read_value(paths) {
+        Err(
+            error @ (ClientError::NoLeader { .. }
+            | ClientError::LeaderOutOfReach { .. }
+            | ClientError::Rejected { status: 503, .. }),
+        ) => error,
+        read => return Ok((read?, None)),
+    };
+
+    // A coordinator has just been asked, and has no copy of its own to offer.
+    let copy = client.find_route().and_then(|route| match route {
+        Route::Coordinator => Ok(None),
+        _ => Ok(Some((tree_by(client, &route, paths)?.0, route.gap().cloned()))),
+    });
+    match copy {
+        Ok(Some(copy)) => Ok(copy),
+        Err(stopped @ ClientError::Stopped(_)) => Err(stopped),
+        _ => Err(error),
+    }
+}
+
+/// A tree with at least `paths`, or with the whole cluster if there are none, and its log index if that is known.
+fn tree_by(client: &AgencyClient, route: &Route, paths: &[&str]) -> Result<(Value, Option<u64>), ClientError> {
+    match route {
+        Route::Leader if paths.is_empty() => Ok((client.snapshot_of_tree()?.tree.root().clone(), None)),
+        Route::Leader => Ok((client.read_value(paths)?, None)),
+        Route::Copy(..) => {
+            let log = log_by(client, route)?;
+            Ok((committed_tree(client, &log)?, log.index))
+        }
+        Route::Coordinator => {
+            let state = client.state_by(route)?;
+            let tree = extract_tree(&state).ok_or_else(|| invalid_state(client, &ReplayProblem::NoTree))?;
+            Ok((tree, Tree::new(state).number("/index")))
+        }
+    }
+}
+
+fn log_by(client: &AgencyClient, route: &Route) -> Result<RecordedLog, ClientError> {
+    let is_of_leader = !matches!(route, Route::Copy(..));
+    RecordedLog::of_agent("", &client.state_by(route)?, Some(is_of_leader))
+        .map_err(|error| invalid_state(client, &error.problem))
+}
+
+fn committed_tree(client: &AgencyClient, log: &RecordedLog) -> Result<Value, ClientError> {
+    log.committed_tree()
+        .map_err(|error| invalid_state(client, &error.problem))
+}
+
+fn invalid_state(client: &AgencyClient, problem: &ReplayProblem) -> ClientError {
+    ClientError::InvalidResponse {
+        endpoint: client.endpoints().join(", "),
+        reason: problem.to_string(),
+    }
+}
 
 /// See [`Source::history`](super::Source::history).
 pub(super) fn history(client: &AgencyClient, visit: &mut dyn FnMut(&Revision)) -> Result<Option<Gap>, SourceError> {
@@ -147,24 +245,21 @@ fn polled_revision(index: u64, tree: Value, last: &Revision, time: Option<System
 
 /// Reads the whole state where there is no poll: at a coordinator or a follower.
 fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<Vec<Revision>, ClientError> {
-    let state = client.state_by(route)?;
-    let log = RecordedLog::from_value("", &state).map_err(|error| ClientError::InvalidResponse {
-        endpoint: client.endpoints().join(", "),
-        reason: error.problem.to_string(),
-    })?;
+    let log = log_by(client, route)?;
 
     // without the entry after `last` nothing can be replayed, so this skips to the present tree
     if last.index == 0 || log.entry(last.index.saturating_add(1)).is_none() {
         let time = Some(client.deadline().environment().system_now());
-        let present = log.index.zip(log.tree).filter(|(index, _)| *index > last.index);
-        let present = present.map(|(index, tree)| Revision {
+        let Some(index) = log.index.filter(|index| *index > last.index) else {
+            return Ok(Vec::new());
+        };
+        return Ok(vec![Revision {
             index,
             term: log.term,
             time,
             client_id: None,
-            tree,
-        });
-        return Ok(present.into_iter().collect());
+            tree: committed_tree(client, &log)?,
+        }]);
     }
 
     // entries after the index of the tree are not committed yet

@@ -1,6 +1,6 @@
 //! Read-only access to a cluster through an agent, a coordinator or a dump.
 //!
-//! * `live`: log and changes of a running agency; `client/route.rs` finds out where they can be read
+//! * `live`: tree, log and changes of a running agency; `client/route.rs` finds out where they can be read
 //! * `recorded`: a dump, at its end or at a moment of its log
 //! * `moment`: times and indexes as people write them
 
@@ -85,10 +85,30 @@ impl Source {
     /// # Errors
     /// No server responds; the dump has no tree, or not the moment.
     pub fn snapshot(&self) -> Result<Snapshot, SourceError> {
+        self.snapshot_of(&[])
+    }
+
+    /// As [`Self::snapshot`], but of a running cluster only `paths` need to be read, unless there are none.
+    ///
+    /// # Errors
+    /// As for [`Self::snapshot`].
+    pub fn snapshot_of(&self, paths: &[&str]) -> Result<Snapshot, SourceError> {
         match self {
-            Self::Live(client) => Ok(client.snapshot(&[])?),
+            Self::Live(client) => Ok(live::snapshot(client, paths)?),
             Self::Dump(dump) => dump.snapshot(),
         }
+    }
+
+    /// As [`Self::snapshot`], followed by [`AgencyClient::check_servers`] for a running cluster.
+    ///
+    /// # Errors
+    /// As for [`Self::snapshot`].
+    pub fn checked_snapshot(&self) -> Result<Snapshot, SourceError> {
+        let mut snapshot = self.snapshot()?;
+        if let Self::Live(client) = self {
+            client.check_servers(&mut snapshot)?;
+        }
+        Ok(snapshot)
     }
 
     /// A tree with at least these paths; it need not be that of a cluster. The gap is as for [`Self::snapshot`].
@@ -97,8 +117,8 @@ impl Source {
     /// As for [`Self::snapshot`].
     pub fn read(&self, paths: &[&str]) -> Result<(Value, Option<Gap>), SourceError> {
         match self {
-            Self::Live(client) => Ok(client.read_best_copy(paths)?),
-            Self::Dump(dump) => Ok((dump.tree()?, None)),
+            Self::Live(client) => Ok(live::read(client, paths)?),
+            Self::Dump(dump) => dump.tree(),
         }
     }
 

@@ -71,10 +71,10 @@ impl DumpAt {
         Ok(gaps)
     }
 
-    pub(super) fn tree(&self) -> Result<Value, SourceError> {
+    pub(super) fn tree(&self) -> Result<(Value, Option<Gap>), SourceError> {
         match self.at {
-            Some(moment) => self.tree_at(self.locate(moment)?.0),
-            None => self.read(|cancel| self.dump.tree(None, cancel)),
+            Some(moment) => Ok((self.tree_at(self.locate(moment)?.0)?, None)),
+            None => self.read(|cancel| self.dump.best_tree(None, cancel)),
         }
     }
 

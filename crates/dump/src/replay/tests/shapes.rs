@@ -189,3 +189,25 @@ fn a_dump_can_be_replayed_more_than_once() {
     dump.replay(Some(1)).unwrap();
     assert_eq!(whole.store, dump.replay(Some(3)).unwrap().store);
 }
+
+#[test]
+fn the_tree_of_a_follower_comes_from_its_log() {
+    // the tree that was served, whether by the leader, the index of that tree, and the resulting value
+    for (served, is_of_leader, index, expected) in [
+        (json!({}), None, Some(0), 13),
+        (json!({"n": 10}), None, Some(10), 13),
+        (json!({"n": 12}), Some(false), Some(12), 13),
+        (json!({"n": 13}), Some(false), None, 13),
+        (json!({"n": 99}), Some(false), None, 13),
+        (json!({"n": 99}), None, None, 99),
+        (json!({"n": 12}), Some(true), None, 12),
+    ] {
+        let log: Vec<_> = (10..=14).map(|index| entry(index, &json!({"n": index}))).collect();
+        let compaction = json!({"_key": "10", "readDB": [{"n": 10}]});
+        let mut log = dump(&json!({"index": 13, "agency": served, "compaction": compaction, "log": log})).unwrap();
+        log.is_of_leader = is_of_leader;
+
+        assert_eq!(log.lagging_tree_index(), index, "{served}");
+        assert_eq!(log.committed_tree().unwrap().get("n"), Some(&Value::Int(expected)));
+    }
+}

@@ -1,0 +1,83 @@
+//! The tree of a follower.
+//!
+//! A follower of ArangoDB keeps its log up to date, but not its tree. With the current commit index it serves the tree
+//! of its last compaction, which is empty before the first one (agency-protocol.md §8.1).
+
+use std::ops::ControlFlow;
+
+use agencysh_agency::{Object, Store, TreeChange, Value, diff_trees};
+
+use super::{RecordedLog, ReplayError};
+
+impl RecordedLog {
+    /// The tree at the commit index: the recorded one, unless it is missing or a follower's.
+    ///
+    /// # Errors
+    /// The log is needed, and cannot be replayed.
+    pub(crate) fn committed_tree(&self) -> Result<Value, ReplayError> {
+        match &self.tree {
+            Some(tree) if !self.is_of_follower() => Ok(tree.clone()),
+            _ => self.replay_committed(),
+        }
+    }
+
+    /// A response alone does not say who has sent it; then only a tree that lags shows a follower.
+    pub(crate) fn is_of_follower(&self) -> bool {
+        self.is_of_leader == Some(false) || self.lagging_tree_index().is_some()
+    }
+
+    /// The index of the recorded tree if it is an earlier one than that at the commit index, as at a follower. It is
+    /// `None` for a leader, and for a tree that the log has never produced.
+    pub fn lagging_tree_index(&self) -> Option<u64> {
+        let recorded = self.tree.as_ref().filter(|_| self.is_of_leader != Some(true))?;
+        if self.replay_committed().ok()? == *recorded {
+            return None;
+        }
+        if recorded.as_object().is_some_and(Object::is_empty) {
+            return Some(0);
+        }
+        // The recorded snapshot is the oldest one, so that the tree may be that of any later index.
+        self.find_tree(recorded)
+    }
+
+    fn commit_index(&self) -> u64 {
+        let last = self.entries.last().map_or(0, |entry| entry.index);
+        self.index.unwrap_or(last).min(last).max(self.first_index())
+    }
+
+    /// The tree that the committed entries produce.
+    pub(crate) fn replay_committed(&self) -> Result<Value, ReplayError> {
+        Ok(self.replay(Some(self.commit_index()))?.store.root().clone())
+    }
+
+    /// An index at which the agency had this tree.
+    fn find_tree(&self, tree: &Value) -> Option<u64> {
+        if let Some(snapshot) = self.snapshot.as_ref().filter(|snapshot| snapshot.tree == *tree) {
+            return Some(snapshot.index);
+        }
+
+        let wanted = Store::from_value(tree.clone());
+        let mut differences: Vec<TreeChange> = Vec::new();
+        let mut found = None;
+        let replayed = self.replay_with(Some(self.commit_index()), |store, entry| {
+            if found.is_some() {
+                return Ok(());
+            }
+            store.apply_legacy(&entry.operations)?;
+
+            // Comparing whole trees is slow, so it is done only when all known differences have gone.
+            while differences
+                .last()
+                .is_some_and(|change| store.get(&change.path) == wanted.get(&change.path))
+            {
+                differences.pop();
+            }
+            if differences.is_empty() {
+                differences = diff_trees(tree, store.root(), &|| ControlFlow::Continue(())).unwrap_or_default();
+                found = differences.is_empty().then_some(entry.index);
+            }
+            Ok(())
+        });
+        replayed.ok().and(found)
+    }
+}
