@@ -9,11 +9,13 @@
 //! | [`Server`] | its names and health; whether it may take over or get shards |
 //! | [`Collection`], [`Shard`], [`ShardGroup`] | who holds every write, who may lead; locked, built, moved |
 //! | [`Log`] | the same for replicated logs |
+//! | [`Outage`] | why a shard or log cannot be read or written |
 //! | [`Job`], [`Lock`], [`Lease`] | jobs and their locks; maintenance and hot backups |
 //!
 //! These views are lenient, as a cluster in trouble has invalid entries. The types in [`collection`] and [`log`] are
 //! the entries themselves, for those who write them, and strict.
 
+mod availability;
 pub mod collection;
 mod history;
 pub mod job;
@@ -33,6 +35,7 @@ pub mod tree;
 
 use std::sync::Arc;
 
+pub use availability::Outage;
 pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
 pub use history::{Gap, Revision};
 pub use job::{Job, JobKind, JobState};

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::{Node, ParticipantFlags, Tree, paths};
+use crate::{Node, ParticipantFlags, Shard, Tree, paths};
 
 /// The votes that the election of a leader needs, so that each quorum of a commit has a voter.
 pub fn required_votes(participants: u64, assumed_write_concern: u64) -> u64 {
@@ -73,6 +73,27 @@ impl<'a> Log<'a> {
     /// The tree that it is in.
     pub fn tree(&self) -> &'a Tree {
         self.plan.tree()
+    }
+
+    /// The shards that it replicates: one of each collection in its group. A log that a client has created has none.
+    pub fn shards(&self) -> Vec<Shard<'a>> {
+        let (tree, database) = (self.tree(), self.database);
+        let collections: Vec<_> = match self.plan.at("properties/implementation/parameters/groupId").number() {
+            Some(group) => {
+                let group = tree.node(paths::PLAN_GROUPS).child(database).child(group.to_string());
+                let members = group.at("collections").keys().into_iter();
+                members.filter_map(|id| tree.collection(database, id)).collect()
+            }
+            None if tree.uses_replication2(database) => tree.collections_of(database).collect(),
+            None => Vec::new(),
+        };
+
+        let id = self.id.parse().ok();
+        let shards = collections.iter().filter_map(|collection| {
+            let mut logs = tree.shard_logs(database, collection.id).into_iter();
+            collection.shard(logs.find(|(_, log)| Some(*log) == id)?.0)
+        });
+        shards.collect()
     }
 
     /// The planned term.

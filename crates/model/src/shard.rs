@@ -6,7 +6,12 @@
 
 use std::borrow::Cow;
 
+use agencysh_agency::json;
+
 use crate::{Lock, Log, Node, Role, Transaction, Tree, is_valid_key, paths};
+
+/// The names of the hidden parts of a SmartGraph's edge collection begin with these.
+const PART_PREFIXES: [&str; 3] = ["_local_", "_from_", "_to_"];
 
 /// Strips the `_` that marks a leader that should resign, or has resigned.
 pub fn server_id(entry: &str) -> &str {
@@ -152,6 +157,61 @@ impl<'a> Collection<'a> {
     /// Database and name, such as `shop/orders`; with the id if it has no name.
     pub fn full_name(&self) -> String {
         format!("{}/{}", self.database, self.name().unwrap_or(self.id))
+    }
+
+    /// Returns whether its name begins with `_`.
+    pub fn is_system(&self) -> bool {
+        self.name().is_some_and(|name| name.starts_with('_'))
+    }
+
+    /// The hidden collections that hold the shards of a SmartGraph's edge collection; none for other collections.
+    pub fn parts(&self) -> Vec<Self> {
+        let ids = self.plan.at("shadowCollections").unrecorded().elements().iter();
+        let ids: Vec<String> = ids
+            .map(|id| id.as_str().map_or_else(|| json::to_string(id), str::to_owned))
+            .collect();
+        if ids.is_empty() {
+            return Vec::new();
+        }
+
+        let siblings = self
+            .tree()
+            .node(paths::PLAN_COLLECTIONS)
+            .child(self.database)
+            .unrecorded();
+        let keys = siblings
+            .keys()
+            .into_iter()
+            .filter(|key| *key != self.id && ids.iter().any(|id| id == key));
+        keys.filter_map(|id| self.tree().collection(self.database, id))
+            .filter(Self::is_named_like_part)
+            .collect()
+    }
+
+    fn is_named_like_part(&self) -> bool {
+        self.name()
+            .is_some_and(|name| PART_PREFIXES.iter().any(|prefix| name.starts_with(prefix)))
+    }
+
+    /// The collection that users know: the one that has this among its [parts](Self::parts), or else this one.
+    pub fn user_facing(&self) -> Self {
+        if !self.is_named_like_part() {
+            return self.clone();
+        }
+
+        let owner = self.tree().smart_edges_of(self.database, self.id);
+        let owner = owner.and_then(|id| self.tree().collection(self.database, id));
+        owner.unwrap_or_else(|| self.clone())
+    }
+
+    /// Returns whether the supervision is still creating its collection group. With replication version 2, that takes
+    /// the place of `isBuilding`.
+    pub fn is_group_new(&self) -> bool {
+        self.plan.at("groupId").number().is_some_and(|id| {
+            let [target, current] = ["Target/CollectionGroups", "Current/CollectionGroups"]
+                .map(|path| self.tree().node(path).child(self.database).child(id.to_string()));
+            target.exists() && !current.at("supervision/targetVersion").exists()
+        })
     }
 
     /// Returns whether a coordinator is still creating it. It is invisible until then, and has no documents.
@@ -320,6 +380,16 @@ impl<'a> Shard<'a> {
     /// Its lock, which jobs hold.
     pub fn lock(&self) -> Lock<'a> {
         Lock::read(&self.tree().node(paths::SHARD_LOCKS).child(self.name))
+    }
+
+    /// Returns whether its database has replication version 2. That never changes, so that the read is not recorded.
+    pub fn is_replicated_by_log(&self) -> bool {
+        let database = self
+            .tree()
+            .node("Plan/Databases")
+            .unrecorded()
+            .child(self.collection.database);
+        database.at("replicationVersion").string() == Some("2")
     }
 
     /// Its replicated log, with replication version 2.

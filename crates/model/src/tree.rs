@@ -4,11 +4,13 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 use std::fmt::Display;
 use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError};
+use std::time::SystemTime;
 
 use agencysh_agency::{Object, OperationError, Store, Value, absolute_path, from_value, segments};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
+use crate::availability::settling_ends;
 use crate::parts::MissingParts;
 use crate::{Node, ServerId, Transaction, paths};
 
@@ -33,6 +35,10 @@ struct TreeIndex {
     clones: OnceLock<HashMap<String, ClonesByPrototype>>,
     /// By the name of a shard, the id of a job in `Target/Pending`.
     running_jobs: OnceLock<HashMap<String, String>>,
+    /// By the name of a shard, the time until which Current may lag behind its last job.
+    settling_ends: OnceLock<HashMap<String, SystemTime>>,
+    /// By database and id of a hidden part, the id of its SmartGraph edge collection.
+    smart_edges: OnceLock<HashMap<(String, String), String>>,
 }
 
 /// By the id of a collection, the ids of those that are distributed like it.
@@ -199,6 +205,29 @@ impl Tree {
             .get(database)
             .and_then(|clones| clones.get(id))
             .map_or(&[], Vec::as_slice)
+    }
+
+    /// The id of the SmartGraph edge collection of which a collection is a hidden part.
+    pub(crate) fn smart_edges_of(&self, database: &str, part: &str) -> Option<&str> {
+        let owners = self.index.smart_edges.get_or_init(|| {
+            let mut owners = HashMap::new();
+            for collection in self.without_recording().collections() {
+                for part in collection.parts() {
+                    owners.insert((part.database.to_owned(), part.id.to_owned()), collection.id.to_owned());
+                }
+            }
+            owners
+        });
+        owners.get(&(database.to_owned(), part.to_owned())).map(String::as_str)
+    }
+
+    /// The time until which the servers of a shard may still be carrying out a job that has ended.
+    pub(crate) fn settling_end(&self, shard: &str) -> Option<SystemTime> {
+        self.index
+            .settling_ends
+            .get_or_init(|| settling_ends(self))
+            .get(shard)
+            .copied()
     }
 
     /// The id of a job in `Target/Pending` that names a shard.
