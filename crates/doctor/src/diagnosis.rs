@@ -54,7 +54,9 @@ pub fn diagnose(snapshot: &Snapshot, only: &[&str]) -> Vec<Finding> {
         groups.entry((problem.impact, position)).or_default().push(traced);
     }
 
-    groups.values().map(|group| merge(snapshot, group)).collect()
+    let mut findings: Vec<Finding> = groups.values().map(|group| merge(snapshot, group)).collect();
+    findings.sort_by_cached_key(|finding| (finding.impact, finding.is_of_system_collections()));
+    findings
 }
 
 /// The finding for a non-empty group of problems, with one transaction for all their fixes.
@@ -107,6 +109,7 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
         }
     }
 
+    let is_starting = snapshot.is_starting();
     let mut ranked = Vec::new();
     for (scope, checks) in by_scope {
         for keys in scope.keys(&snapshot.tree) {
@@ -121,7 +124,10 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
                 if was_uncertain() {
                     continue;
                 }
-                for problem in problems {
+                for mut problem in problems {
+                    if is_starting && check.needs_started_cluster() {
+                        problem = problem.in_progress_if(true).next("wait: the cluster is still starting");
+                    }
                     let keys = keys.clone();
                     ranked.push((rank, TracedProblem { check, keys, problem }));
                 }

@@ -17,7 +17,7 @@ const MAX_SUBJECTS: usize = 3;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Impact {
-    /// Requests of clients fail, or give wrong results.
+    /// Reads or writes of clients fail. For shards and logs, [`agencysh_model::Outage`] decides that.
     Unavailable,
     /// Clients are served, but the cluster cannot do its own work, such as a failover.
     Blocked,
@@ -67,8 +67,8 @@ impl Impact {
         Problem {
             impact: self,
             path: node.short_path(),
-            subject: None,
-            affected: None,
+            subjects: Vec::new(),
+            affected: Vec::new(),
             consequence: consequence.into(),
             cause: cause.into(),
             next_step: None,
@@ -115,7 +115,13 @@ pub struct Finding {
     /// Those of its check.
     #[serde(skip)]
     pub(crate) tags: &'static [Tag],
-    /// All collections, shards and logs that it is about.
+    /// The consequence without its subjects, such as `cannot be written`.
+    #[serde(skip)]
+    pub(crate) predicate: String,
+    /// All that the consequence names or counts.
+    #[serde(skip)]
+    pub(crate) subjects: Vec<Subject>,
+    /// All collections and shards that it is about.
     #[serde(skip)]
     pub(crate) affected: Vec<Affected>,
     /// The ids of the servers that its texts name.
@@ -132,8 +138,8 @@ pub(crate) enum Affected {
         id: String,
         shard: Option<String>,
     },
-    /// A replicated log.
-    Log { database: String, id: String },
+    /// All collections.
+    Cluster,
 }
 
 /// A problem of one entry of the tree.
@@ -142,8 +148,8 @@ pub(crate) enum Affected {
 pub(crate) struct Problem {
     pub(crate) impact: Impact,
     path: String,
-    subject: Option<Subject>,
-    affected: Option<Affected>,
+    subjects: Vec<Subject>,
+    affected: Vec<Affected>,
     /// With a subject, the rest of its sentence. It has to suit one subject as well as many: `cannot be read`.
     pub(crate) consequence: String,
     pub(crate) cause: String,
@@ -162,33 +168,43 @@ pub(crate) struct Subject {
     pub(crate) shard: Option<(String, usize)>,
 }
 
-impl Problem {
-    pub(crate) fn about(self, name: impl Into<String>) -> Self {
+impl Subject {
+    /// A collection or one of its shards, under the name that users know.
+    pub(crate) fn of(collection: &Collection<'_>, shard: Option<&str>) -> Self {
+        let collection = collection.user_facing();
+        let parts = collection.parts();
+        let lists = parts
+            .iter()
+            .chain([&collection])
+            .filter_map(|part| part.plan.at("shards").unrecorded().value());
+        let total = lists.filter_map(|shards| Some(shards.as_object()?.len())).sum();
+
         Self {
-            subject: Some(Subject {
-                name: name.into(),
-                is_system_collection: false,
-                shard: None,
-            }),
-            ..self
+            name: collection.full_name(),
+            is_system_collection: collection.is_system(),
+            shard: shard.map(|name| (name.to_owned(), total)),
         }
+    }
+}
+
+impl Problem {
+    pub(crate) fn about(mut self, name: impl Into<String>) -> Self {
+        self.subjects = vec![Subject {
+            name: name.into(),
+            is_system_collection: false,
+            shard: None,
+        }];
+        self
+    }
+
+    /// Makes it a problem of every collection.
+    pub(crate) fn of_cluster(mut self) -> Self {
+        self.affected.push(Affected::Cluster);
+        self
     }
 
     pub(crate) fn of_collection(self, collection: &Collection<'_>) -> Self {
-        let is_system_collection = collection.name().is_some_and(|name| name.starts_with('_'));
-        Self {
-            subject: Some(Subject {
-                name: collection.full_name(),
-                is_system_collection,
-                shard: None,
-            }),
-            affected: Some(Affected::Collection {
-                database: collection.database.to_owned(),
-                id: collection.id.to_owned(),
-                shard: None,
-            }),
-            ..self
-        }
+        self.affecting(collection, None)
     }
 
     pub(crate) fn of_shard(self, shard: &Shard<'_>) -> Self {
@@ -196,31 +212,44 @@ impl Problem {
     }
 
     pub(crate) fn of_named_shard(self, collection: &Collection<'_>, shard: &str) -> Self {
-        let shards = collection.plan.at("shards").unrecorded().value();
-        let total = shards
-            .and_then(|shards| shards.as_object())
-            .map_or(0, |shards| shards.len());
-
-        let mut problem = self.of_collection(collection);
-        if let Some(subject) = &mut problem.subject {
-            subject.shard = Some((shard.to_owned(), total));
-        }
-        if let Some(Affected::Collection { shard: affected, .. }) = &mut problem.affected {
-            *affected = Some(shard.to_owned());
-        }
-        problem
+        self.affecting(collection, Some(shard))
     }
 
+    fn affecting(mut self, collection: &Collection<'_>, shard: Option<&str>) -> Self {
+        self.subjects.push(Subject::of(collection, shard));
+        self.affected.push(Affected::Collection {
+            database: collection.database.to_owned(),
+            id: collection.id.to_owned(),
+            shard: shard.map(str::to_owned),
+        });
+        self
+    }
+
+    /// Makes it a problem of the shards of a log, or of the log itself if it has none.
     pub(crate) fn of_log(self, log: &Log<'_>) -> Self {
-        let affected = Affected::Log {
-            database: log.database.to_owned(),
-            id: log.id.to_string(),
-        };
-        let problem = self.about(format!("replicated log {}/{}", log.database, log.id));
-        Self {
-            affected: Some(affected),
-            ..problem
+        // No fix depends on the names in its finding.
+        let tree = log.tree().without_recording();
+        let shards = tree
+            .log(log.database, log.id.clone())
+            .map(|log| log.shards())
+            .unwrap_or_default();
+        if shards.is_empty() {
+            return self.about(format!("replicated log {}/{}", log.database, log.id));
         }
+        shards.iter().fold(self, Self::of_shard)
+    }
+
+    /// Makes it a notice without a fix if the cluster is in the middle of work that ends it.
+    pub(crate) fn in_progress_if(mut self, is_in_progress: bool) -> Self {
+        if !is_in_progress {
+            return self;
+        }
+
+        if self.impact == Impact::Unavailable && !self.subjects.is_empty() {
+            self.consequence = "may delay requests for a moment".to_owned();
+        }
+        self.impact = self.impact.max(Impact::Note);
+        self.fix(None).next("wait: the cluster is working on it")
     }
 
     pub(crate) fn servers<'a>(mut self, ids: impl IntoIterator<Item = &'a str>) -> Self {
@@ -246,6 +275,11 @@ impl Problem {
 }
 
 impl Finding {
+    /// Returns whether it is about system collections, and nothing else.
+    pub(crate) fn is_of_system_collections(&self) -> bool {
+        !self.subjects.is_empty() && self.subjects.iter().all(|subject| subject.is_system_collection)
+    }
+
     /// Merges problems with the same consequence and cause; `first` is one of them.
     pub(crate) fn new(
         snapshot: &Snapshot,
@@ -255,7 +289,7 @@ impl Finding {
         transaction: Option<Json>,
     ) -> Self {
         let id = check.id;
-        let subjects: Vec<&Subject> = problems.iter().filter_map(|problem| problem.subject.as_ref()).collect();
+        let subjects: Vec<&Subject> = problems.iter().flat_map(|problem| &problem.subjects).collect();
         let consequence = match &subjects[..] {
             [] => first.consequence.clone(),
             _ => format!("{} {}", subject_phrase(&subjects), first.consequence),
@@ -280,7 +314,9 @@ impl Finding {
             paths: problems.iter().map(|problem| problem.path.clone()).collect(),
             transaction,
             tags: check.tags,
-            affected: problems.iter().filter_map(|problem| problem.affected.clone()).collect(),
+            predicate: first.consequence.clone(),
+            subjects: subjects.into_iter().cloned().collect(),
+            affected: problems.iter().flat_map(|problem| problem.affected.clone()).collect(),
             servers: first.servers.clone(),
         }
     }

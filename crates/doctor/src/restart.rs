@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use agencysh_model::{Job, JobKind, JobState, Log, Role, Shard, ShardGroup, Snapshot};
+use agencysh_model::{Job, JobKind, JobState, Log, Outage, Role, Shard, ShardGroup, Snapshot};
 use serde::Serialize;
 
 use crate::repair::shard::describe;
@@ -37,19 +37,17 @@ pub struct Obstacle {
 }
 
 /// The cluster while the servers are down.
-struct Outage<'a> {
+struct Downtime<'a> {
     snapshot: &'a Snapshot,
     restarting: &'a [&'a str],
-    silent: &'a [&'a str],
     /// By the shard or server that it is about, the id of a job that the supervision may start at any moment.
     queued_jobs: HashMap<&'a str, &'a str>,
 }
 
 /// Decides whether servers can be down at the same time.
 ///
-/// `restarting` has ids of DB-servers, coordinators and agents. `silent` has the ids of servers that did not respond
-/// just now, whatever their health records say: those are some seconds old.
-pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) -> Verdict {
+/// `restarting` has ids of DB-servers, coordinators and agents.
+pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> Verdict {
     let tree = &snapshot.tree;
     let queued: Vec<Job> = Job::all(tree, JobState::ToDo)
         .filter(|job| job.kind().is_some_and(|kind| JOBS_THAT_TAKE_REPLICAS.contains(&kind)))
@@ -57,10 +55,9 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
     let subjects = queued
         .iter()
         .filter_map(|job| Some((job.string("shard").or_else(|| job.string("server"))?, &*job.id)));
-    let outage = Outage {
+    let downtime = Downtime {
         snapshot,
         restarting,
-        silent,
         queued_jobs: subjects.collect(),
     };
 
@@ -68,7 +65,7 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
     let mut members = restarting.to_vec();
     members.retain(|id| agents.iter().all(|agent| agent.id != *id));
 
-    let mut obstacles = Vec::from_iter(outage.agency_obstacle());
+    let mut obstacles = Vec::from_iter(downtime.agency_obstacle());
     // an obstacle in the agency is an answer, however little is known about the other servers
     if let Some(reason) = lack_of_data(snapshot, &members) {
         return if obstacles.is_empty() {
@@ -82,17 +79,21 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
         .iter()
         .any(|id| tree.server(id).role() == Some(Role::Coordinator))
     {
-        obstacles.extend(outage.coordinator_obstacle());
+        obstacles.extend(downtime.coordinator_obstacle());
     }
 
-    obstacles.extend(outage.shard_obstacles());
-    obstacles.extend(outage.log_obstacles());
+    obstacles.extend(downtime.shard_obstacles());
+    obstacles.extend(downtime.log_obstacles());
 
     if obstacles.is_empty() {
         Verdict::Yes
     } else {
         Verdict::No(obstacles)
     }
+}
+
+fn lacks_leader(outage: Option<Outage>) -> bool {
+    outage.is_some_and(|outage| !outage.allows_reads())
 }
 
 fn shard_obstacle(group: &ShardGroup<'_>, reason: &str) -> Obstacle {
@@ -125,14 +126,16 @@ fn lack_of_data(snapshot: &Snapshot, members: &[&str]) -> Option<String> {
     }
 }
 
-impl Outage<'_> {
+impl Downtime<'_> {
     fn affects(&self, servers: &[&str]) -> bool {
         servers.iter().any(|id| self.restarting.contains(id))
     }
 
     /// Returns whether a server keeps running.
     fn is_up(&self, id: &str) -> bool {
-        !self.restarting.contains(&id) && !self.silent.contains(&id) && self.snapshot.tree.server(id).is_serving()
+        !self.restarting.contains(&id)
+            && self.snapshot.tree.server(id).is_serving()
+            && !self.snapshot.tree.server(id).is_down()
     }
 
     /// At most one obstacle for each group of shards, as they fail over together.
@@ -283,7 +286,7 @@ impl Outage<'_> {
                     shard.name
                 ));
             }
-            if !shard.is_led_as_planned() || shard.current().at("error").is_true() {
+            if lacks_leader(shard.outage_if(&mut |_| false)) {
                 return Some(format!("{} has no working leader at present", shard.name));
             }
         }
@@ -314,16 +317,23 @@ impl Outage<'_> {
 
         group
             .visible_shards()
-            .find_map(|shard| self.write_concern_obstacle(shard, self.is_up(leader)))
+            .find_map(|shard| self.write_obstacle(shard, self.is_up(leader)))
     }
 
-    fn write_concern_obstacle(&self, shard: &Shard<'_>, keeps_leader: bool) -> Option<String> {
+    fn write_obstacle(&self, shard: &Shard<'_>, keeps_leader: bool) -> Option<String> {
+        // The restart of a follower that blocks writes is the remedy, so that only other servers count here.
+        let mut stays_down = |id: &str| !self.restarting.contains(&id) && self.snapshot.tree.server(id).is_down();
+        if let Some(Outage::WaitsForFollowers(ids)) = shard.outage_if(&mut stays_down) {
+            let followers = names(self.snapshot, ids.iter().map(String::as_str));
+            return Some(format!("writes wait for {followers}, whose failover has not begun"));
+        }
+
         // After a failover, the other complete copies are in sync again at once.
         let (mut left, in_sync) = (shard.complete_copies(), shard.in_sync());
         left.retain(|id| self.is_up(id) && (!keeps_leader || in_sync.contains(id)));
         let required = shard.collection.write_concern();
         ((left.len() as u64) < required).then(|| {
-            let (name, left) = (shard.collection.full_name(), count(left.len(), "replica"));
+            let (name, left) = (shard.collection.user_facing().full_name(), count(left.len(), "replica"));
             format!("{name} has writeConcern {required}, with {left} left in sync: writes would fail")
         })
     }
@@ -347,7 +357,7 @@ impl Outage<'_> {
                 names(self.snapshot, [*forced])
             ));
         }
-        if !log.is_established() || log.has_leader_restarted() {
+        if lacks_leader(log.outage_if(&mut |_| false)) {
             return Some("it has no working leader at present".to_owned());
         }
 

@@ -86,6 +86,8 @@ pub fn server_with_state(snapshot: &Snapshot, id: &str) -> String {
     let since = snapshot.since(server.health().at("Timestamp").unrecorded().time());
     let state = match (server.status(), since) {
         _ if server.is_removed(server.role().unwrap_or(Role::DbServer)) => "not in the cluster".to_owned(),
+        _ if server.has_shut_down() && !server.is_failed() => "shut down".to_owned(),
+        _ if server.silence().is_some() => "not responding".to_owned(),
         (None, _) => "no health record".to_owned(),
         (Some(status), Some(since)) if status != HealthStatus::Good => {
             format!("{status} for {}", duration(since))
@@ -93,6 +95,20 @@ pub fn server_with_state(snapshot: &Snapshot, id: &str) -> String {
         (Some(status), _) => status.to_string(),
     };
     format!("{} ({state})", server.name())
+}
+
+/// Several servers, each as by [`server_with_state`].
+pub(crate) fn servers_with_state(snapshot: &Snapshot, ids: &[&str]) -> String {
+    let mut servers: Vec<String> = ids.iter().map(|id| server_with_state(snapshot, id)).collect();
+    servers.sort_unstable();
+    listed(servers)
+}
+
+/// The advice to start these servers.
+pub(crate) fn start_again(snapshot: &Snapshot, ids: &[&str]) -> String {
+    let mut names: Vec<&str> = ids.iter().map(|id| snapshot.tree.server(id).name()).collect();
+    names.sort_unstable();
+    format!("start {} again", listed(names))
 }
 
 /// The full name of the collection that a job names; with its id if it was dropped.

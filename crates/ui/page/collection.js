@@ -51,11 +51,12 @@ function collectionFacts({ name, database, id, replication_factor: factor, write
     }));
 }
 
-function shardCells({ name, harm, replicas, job }, report) {
-    const [leader, ...followers] = replicas.map((replica, position) => element("span", { class: "replica" },
-        replicaShape(replica.state, position === 0),
+function shardCells({ name, harm, has_leader, replicas, job }, report) {
+    const followers = replicas.map((replica, position) => element("span", { class: "replica" },
+        replicaShape(replica.state, has_leader && position === 0),
         serverLink(replica.server),
         replica.state !== "in_sync" && element("small", { class: "muted" }, REPLICA_STATES[replica.state].label)));
+    const leader = has_leader && followers.shift();
 
     return [isolated(plain(name, 60)), harmBadge(harm, report), leader, followers, job && jobLink(job)];
 }

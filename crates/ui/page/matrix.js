@@ -87,7 +87,8 @@ export function matrixView(kind) {
 
 function shardRows({ collections }) {
     return collections.flatMap(({ name, database, is_system: isSystem, shards }) => shards.map(shard => ({
-        ...shard, name, database, isSystem, shard: shard.name, leader: shard.replicas[0]?.server,
+        ...shard, name, database, isSystem, shard: shard.name,
+        leader: shard.has_leader ? shard.replicas[0]?.server : undefined,
     })));
 }
 

@@ -248,10 +248,12 @@ impl Listing<'_> {
     }
 
     fn shard_row(&self, collection: &CollectionHealth, shard: &ShardHealth) -> Json {
-        let followers: Vec<String> = shard.replicas.iter().skip(1).map(describe).collect();
+        let mut replicas = shard.replicas.iter().map(describe);
+        let leader = if shard.has_leader { replicas.next() } else { None };
+        let followers: Vec<String> = replicas.collect();
         json!({
             "collection": collection.name, "shard": shard.name, "state": self.state(shard.harm, shard.problem),
-            "leader": shard.replicas.first().map(describe), "followers": followers.join(", "), "job": shard.job,
+            "leader": leader, "followers": followers.join(", "), "job": shard.job,
         })
     }
 
@@ -345,8 +347,9 @@ fn server_loads(overview: &Overview) -> Vec<ServerLoad<'_>> {
             let load = loads
                 .entry(server)
                 .or_insert_with(|| ServerLoad::new(server, "removed"));
-            load.leaders += usize::from(position == 0);
-            load.followers += usize::from(position > 0);
+            let is_leader = shard.has_leader && position == 0;
+            load.leaders += usize::from(is_leader);
+            load.followers += usize::from(!is_leader);
             load.not_in_sync += usize::from(matches!(state, ReplicaState::Behind | ReplicaState::Lost));
             load.unavailable += usize::from(shard.harm == Some(Impact::Unavailable));
             load.degraded += usize::from(shard.harm > Some(Impact::Unavailable));

@@ -1,18 +1,19 @@
-//! Limits of the diagnosis: incomplete trees, and unsupported deployments and versions.
+//! The deployment as a whole: whether clients can reach it, and the limits of its diagnosis.
 
 use std::fmt;
 use std::ops::RangeInclusive;
 
-use agencysh_model::{Snapshot, Tree, paths};
+use agencysh_model::{Role, Snapshot, Tree, paths};
 
 use crate::Impact::{Note, Unavailable};
 use crate::finding::Problem;
-use crate::words::{listed, server_with_state};
+use crate::words::{listed, server_with_state, servers_with_state, start_again};
 
 checks! {
     "tree-incomplete": Cluster => tree_incomplete;
     "deployment-unsupported": Cluster => deployment_unsupported, HealthUncertain;
     "active-failover-leader-failed": Cluster => active_failover_leader_failed;
+    "coordinators-down": Cluster => coordinators_down;
     "version-unsupported": Cluster => version_unsupported, HealthUncertain;
 }
 
@@ -60,6 +61,24 @@ fn active_failover_leader_failed(snapshot: &Snapshot, tree: &Tree) -> Option<Pro
             .servers([leader.id])
             .next(format!("start {} again", leader.name())),
     )
+}
+
+fn coordinators_down(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let ids: Vec<&str> = tree
+        .planned_servers(Role::Coordinator)
+        .map(|server| server.id)
+        .collect();
+    if ids.is_empty() || !ids.iter().all(|id| tree.server(id).is_down()) {
+        return None;
+    }
+
+    let cause = format!("every coordinator is down: {}", servers_with_state(snapshot, &ids));
+    let problem = Unavailable.at(
+        &tree.node("Plan/Coordinators"),
+        "clients have no coordinator to connect to",
+        cause,
+    );
+    Some(problem.of_cluster().next(start_again(snapshot, &ids)).servers(ids))
 }
 
 fn version_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {

@@ -1,12 +1,15 @@
 //! Collection groups: their collections, and the replicated logs of their shards. Only replication version 2 has them.
+//!
+//! The supervision brings these entries into line one at a time, so that a difference is a notice unless it leaves a
+//! shard without a log.
 
 use std::collections::HashSet;
 
-use agencysh_model::{Collection, Log, Node, Snapshot, Tree};
+use agencysh_model::{Collection, Log, Node, Outage, Shard, Snapshot, Tree};
 use serde_json::json;
 
-use super::{Entry, NO_ACCESS};
-use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
+use super::{Entry, NO_ACCESS, NOT_AS_REQUESTED};
+use crate::Impact::{Leftover, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
 use crate::words::{count, listed, names, plain};
@@ -25,8 +28,6 @@ checks! {
     "collection-name-mismatch": Entries["Target/CollectionNames"] => name_unused;
     "log-leftover": Logs => log_unused;
 }
-
-const NOT_AS_REQUESTED: &str = "cannot reach the requested state";
 
 fn subject(group: &Entry<'_>) -> String {
     format!("collection group {}/{}", group.database, group.key)
@@ -47,6 +48,21 @@ fn log_ids(group: &Node<'_>) -> Vec<String> {
         .collect()
 }
 
+fn lacks_log(shard: &Shard<'_>) -> bool {
+    shard.outage() == Some(Outage::NoLog)
+}
+
+/// The problem of a collection that does not fit its group.
+fn misfit(collection: &Collection<'_>, node: &Node<'_>, cause: String) -> Problem {
+    let shards: Vec<_> = collection.shards().filter(lacks_log).collect();
+    if shards.is_empty() {
+        return Note.at(node, NOT_AS_REQUESTED, cause).of_collection(collection);
+    }
+    shards
+        .iter()
+        .fold(Unavailable.at(node, NO_ACCESS, cause), Problem::of_shard)
+}
+
 fn log_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
     let member_ids = group.node.at("collections").keys().into_iter();
@@ -61,13 +77,15 @@ fn log_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
             continue;
         }
 
-        let problem = || Unavailable.at(&node, NO_ACCESS, format!("the replicated log {id} does not exist"));
+        let cause = format!("the replicated log {id} does not exist");
         let shards = members.iter().filter_map(|member| {
-            Some(problem().of_named_shard(member, member.plan.at("shardsR2").strings().get(index)?))
+            let shard = member.shard(member.plan.at("shardsR2").strings().get(index)?)?;
+            let problem = Unavailable.at(&node, NO_ACCESS, &cause).of_shard(&shard);
+            lacks_log(&shard).then(|| problem.in_progress_if(shard.is_in_transition(snapshot)))
         });
         let shards: Vec<_> = shards.collect();
         if shards.is_empty() {
-            problems.push(problem().about(subject(group)));
+            problems.push(Note.at(&node, NOT_AS_REQUESTED, cause).about(subject(group)));
         }
         problems.extend(shards);
     }
@@ -90,7 +108,7 @@ fn member_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
             }
             Some(_) => continue,
         };
-        problems.push(Blocked.at(&node, "cannot be maintained by the supervision", cause));
+        problems.push(Note.at(&node, "may not be maintained by the supervision", cause));
     }
 
     let leader = group.node.at("leader");
@@ -98,9 +116,9 @@ fn member_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
         .string()
         .filter(|id| !id.is_empty() && !members.child(*id).exists())
     {
-        problems.push(Degraded.at(
+        problems.push(Note.at(
             &leader,
-            "cannot get new collections",
+            "may not get new collections",
             format!("its leader, collection {id}, is not in it"),
         ));
     }
@@ -132,7 +150,7 @@ fn group_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pro
         Some(group) if group.at("collections").child(collection.id).exists() => return None,
         Some(_) => format!("the collection group {id}, with the replicated logs, does not list the collection"),
     };
-    Some(Unavailable.at(&node, NO_ACCESS, cause).of_collection(collection))
+    Some(misfit(collection, &node, cause))
 }
 
 fn logs_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
@@ -163,11 +181,7 @@ fn logs_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
 
     causes
         .into_iter()
-        .map(|cause| {
-            Unavailable
-                .at(&node, "may not find documents", cause)
-                .about(subject(group))
-        })
+        .map(|cause| Note.at(&node, NOT_AS_REQUESTED, cause).about(subject(group)))
         .collect()
 }
 
@@ -189,7 +203,7 @@ fn target_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
     } else {
         return None;
     };
-    Some(Degraded.at(&group.node, NOT_AS_REQUESTED, cause).about(subject(group)))
+    Some(Note.at(&group.node, NOT_AS_REQUESTED, cause).about(subject(group)))
 }
 
 fn version_mismatch(snapshot: &Snapshot, database: &Entry<'_>) -> Option<Problem> {
@@ -199,7 +213,7 @@ fn version_mismatch(snapshot: &Snapshot, database: &Entry<'_>) -> Option<Problem
     }
 
     let cause = "it has collection groups, but not replication version 2, so that their logs are not maintained";
-    let problem = Blocked.at(&database.node.at("replicationVersion"), "cannot fail over", cause);
+    let problem = Note.at(&database.node.at("replicationVersion"), "may not fail over", cause);
     Some(problem.about(format!("database {}", database.key)))
 }
 
@@ -215,7 +229,7 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
 
     let targets = tree.node("Target/Collections");
     if targets.exists() && !targets.child(collection.database).child(collection.id).exists() {
-        let problem = Unavailable.at(
+        let problem = Note.at(
             &collection.plan,
             "will be dropped by the supervision",
             "it is planned, but not in Target",
@@ -234,11 +248,7 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
         let planned = planned.len();
         let logs = count(logs.len(), "replicated log");
         let cause = format!("shardsR2 ({ordered}), shards ({planned}) and the group ({logs}) do not agree");
-        problems.push(
-            Unavailable
-                .at(&order, "may not find documents", cause)
-                .of_collection(collection),
-        );
+        problems.push(misfit(collection, &order, cause));
         return problems;
     }
 
@@ -247,21 +257,33 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
             continue;
         };
 
-        let mut servers = shard.planned();
-        servers.sort_unstable();
-        if servers != log.participants() || log.leader().is_some_and(|leader| shard.leader() != Some(leader)) {
-            let [planned, leader] = [shard.planned(), Vec::from_iter(log.leader())].map(|ids| names(snapshot, ids));
-            let participants = names(snapshot, log.participants());
-            let cause =
-                format!("the servers are {planned}, but log {id} has leader {leader} and participants {participants}");
-            problems.push(
-                Degraded
-                    .at(&shard.plan(), "may send requests to the wrong server", cause)
-                    .of_shard(&shard),
-            );
-        }
+        problems.extend(outdated_lists(snapshot, &shard, &log));
     }
     problems
+}
+
+/// Compares the servers of a shard in Plan and Current with those of its log.
+fn outdated_lists(snapshot: &Snapshot, shard: &Shard<'_>, log: &Log<'_>) -> Option<Problem> {
+    let leader = log.leader()?;
+    let differs = |servers: &[&str]| {
+        let mut sorted = servers.to_vec();
+        sorted.sort_unstable();
+        sorted != log.participants() || servers.first() != Some(&leader)
+    };
+
+    let (node, role, servers) = if differs(&shard.planned()) {
+        (shard.plan(), "planned servers", shard.planned())
+    } else if differs(&shard.in_sync()) && log.down_participants().is_empty() {
+        (shard.current(), "servers that Current has as in sync", shard.in_sync())
+    } else {
+        return None;
+    };
+
+    let [servers, leader, participants] = [servers, vec![leader], log.participants()].map(|ids| names(snapshot, ids));
+    let id = &log.id;
+    let cause = format!("the {role} are {servers}, but log {id} has leader {leader} and participants {participants}");
+    let problem = Note.at(&node, "may have an outdated list of servers", cause);
+    Some(problem.of_shard(shard).servers(log.participants()))
 }
 
 fn not_planned(_: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
@@ -269,11 +291,7 @@ fn not_planned(_: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
         return None;
     }
 
-    let problem = Degraded.at(
-        &group.node,
-        "cannot get collections",
-        "it is in Target, but not in Plan",
-    );
+    let problem = Note.at(&group.node, "cannot be used yet", "it is in Target, but not in Plan");
     Some(problem.about(subject(group)))
 }
 
@@ -297,8 +315,7 @@ fn collection_not_planned(_: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
 
     let name = target.node.at("name").string().unwrap_or(target.key);
     Some(
-        Degraded
-            .at(&target.node, consequence, cause)
+        Note.at(&target.node, consequence, cause)
             .about(format!("{}/{name}", target.database)),
     )
 }
@@ -315,7 +332,7 @@ fn name_not_reserved(snapshot: &Snapshot, target: &Entry<'_>) -> Option<Problem>
     }
 
     let consequence = format!("another collection may get the name {}/{name}", target.database);
-    let problem = Degraded.at(&target.node, consequence, "the name is not in Target/CollectionNames");
+    let problem = Note.at(&target.node, consequence, "the name is not in Target/CollectionNames");
     Some(problem.fix(Step::replacement(&node, json!({}))))
 }
 
@@ -330,8 +347,7 @@ fn name_unused(snapshot: &Snapshot, names: &Entry<'_>) -> Vec<Problem> {
         let consequence = format!("no collection {}/{name} can be created", names.key);
         let fix = Step::removal(format!("the reservation of {}/{name}", names.key), &node);
         problems.push(
-            Degraded
-                .at(&node, consequence, "the name is reserved, but no collection has it")
+            Note.at(&node, consequence, "the name is reserved, but no collection has it")
                 .fix(fix),
         );
     }

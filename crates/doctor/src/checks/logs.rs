@@ -1,23 +1,23 @@
 //! Replicated logs: their leaders, their quorums, and the agreement of Target, Plan and Current.
 
-use agencysh_model::{Log, Node, ParticipantFlags, Snapshot, child_str};
+use agencysh_model::{Log, Node, Outage, ParticipantFlags, Snapshot, child_str};
 
-use super::{Entry, NO_ACCESS, REPLICA_LESS};
-use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
+use super::{Entry, NO_ACCESS, NO_WRITES, NOT_AS_REQUESTED, REPLICA_LESS};
+use crate::Impact::{Degraded, Leftover, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
-use crate::words::{count, listed, names, plain, server_with_state};
+use crate::words::{count, listed, names, plain, server_with_state, servers_with_state, start_again};
 
 checks! {
-    "log-without-leader": Logs => without_leader;
-    "log-leader-gone": Logs => leader_gone;
-    "log-term-not-established": Logs => term_not_established;
-    "log-cannot-commit": Logs => cannot_commit;
-    "log-write-concern-unmet": Logs => write_concern_unmet;
+    "log-without-leader": Logs if has_database => without_leader, Replicas;
+    "log-leader-gone": Logs if has_database => leader_gone, Replicas;
+    "log-term-not-established": Logs if has_database => term_not_established, Replicas;
+    "log-cannot-commit": Logs if has_database => cannot_commit, HealthUncertain;
+    "log-write-concern-unmet": Logs if has_database => write_concern_unmet, Replicas;
     "log-leader-invalid": Logs => leader_invalid;
     "log-leader-mismatch": Logs => leader_mismatch;
     "log-participant-unknown": Logs => participant_unknown;
-    "log-participant-not-ready": Logs => participant_not_ready;
+    "log-participant-not-ready": Logs if has_database => participant_not_ready, Replicas;
     "log-participants-mismatch": Logs => participants_mismatch;
     "log-not-converged": Logs => not_converged;
     "log-not-planned": DatabaseEntries["Target/ReplicatedLogs"] => not_planned;
@@ -25,9 +25,26 @@ checks! {
     "log-leftover": DatabaseEntries["Current/ReplicatedLogs"] => leftover_report;
 }
 
-const NO_WRITES: &str = "cannot be written";
-const NO_ELECTION: &str = "would get no new leader after a failure";
-const NOT_AS_REQUESTED: &str = "cannot reach the requested state, so that jobs may wait";
+const NO_ELECTION: &str = "may get no new leader after a failure";
+const CONTRADICTORY: &str = "may have contradictory entries";
+
+/// Returns whether clients can reach the log. Those of a dropped database stay until the supervision removes them.
+fn has_database(log: &Log<'_>) -> bool {
+    log.tree().node("Plan/Databases").child(log.database).exists()
+}
+
+/// The problem of a log with an [`Outage`]. It names the participants that are down, as they are the likely cause.
+fn unavailable(snapshot: &Snapshot, log: &Log<'_>, node: &Node<'_>, consequence: &str, cause: String) -> Problem {
+    let down = log.down_participants();
+    if down.is_empty() {
+        let problem = Unavailable.at(node, consequence, cause).of_log(log);
+        return problem.in_progress_if(log.is_in_transition(snapshot));
+    }
+
+    let cause = format!("{cause}, without {}", servers_with_state(snapshot, &down));
+    let problem = Unavailable.at(node, consequence, cause).of_log(log);
+    problem.next(start_again(snapshot, &down)).servers(down)
+}
 
 /// The reasons that the supervision gives for not acting.
 fn status_report<'a>(log: &Log<'a>) -> Vec<&'a str> {
@@ -38,23 +55,38 @@ fn status_report<'a>(log: &Log<'a>) -> Vec<&'a str> {
         .collect()
 }
 
-fn without_leader(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+fn without_leader(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    if log.outage() != Some(Outage::NoLeader) {
+        return None;
+    }
+
+    let (down, needed) = (log.down_participants().len(), log.required_votes());
+    let left = (log.participants().len() - down) as u64;
     let cause = match (log.term(), status_report(log).first()) {
-        _ if log.leader().is_some() => return None,
+        _ if down > 0 && left < needed => {
+            format!(
+                "the election of a leader needs a quorum of {needed}, and has {}",
+                count(left, "participant")
+            )
+        }
         (None, _) => "there is no planned term, and no leader".to_owned(),
         (Some(term), None) => format!("term {term} has no leader"),
         (Some(term), Some(reason)) => {
             format!("term {term} has no leader; the supervision reports {reason}")
         }
     };
-    Some(Unavailable.at(&log.plan, NO_ACCESS, cause).of_log(log))
+    Some(unavailable(snapshot, log, &log.plan, NO_ACCESS, cause))
 }
 
 fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let (node, leader) = (log.plan.at("currentTerm/leader"), snapshot.tree.server(log.leader()?));
-    let cause = if leader.is_failed() {
-        format!("the leader is {}", server_with_state(snapshot, leader.id))
-    } else if leader.reboot_id().is_none() {
+    if let Outage::LeaderDown(_) = log.outage()? {
+        let cause = format!("the leader is {}", server_with_state(snapshot, leader.id));
+        let problem = Unavailable.at(&node, NO_ACCESS, cause).of_log(log).servers([leader.id]);
+        return Some(problem.next(start_again(snapshot, &[leader.id])));
+    }
+
+    let cause = if leader.reboot_id().is_none() {
         format!("the leader {} is not in Current/ServersKnown", leader.name())
     } else if log.has_leader_restarted() {
         format!(
@@ -67,8 +99,12 @@ fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     Some(Unavailable.at(&node, NO_ACCESS, cause).of_log(log).servers([leader.id]))
 }
 
-fn term_not_established(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
-    let term = log.term().filter(|_| log.leader().is_some() && !log.is_established())?;
+fn term_not_established(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    if !matches!(log.outage()?, Outage::NotLeading(_)) || log.has_leader_restarted() {
+        return None;
+    }
+
+    let term = log.term().unwrap_or_default();
     let cause = match log.current.at("leader/term").number() {
         None => format!("no leader has reported for term {term}"),
         Some(reported) if reported != term => {
@@ -78,11 +114,21 @@ fn term_not_established(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
             format!("the leadership is not established: too few participants have the first entry of term {term}")
         }
     };
-    Some(Unavailable.at(&log.current.at("leader"), NO_ACCESS, cause).of_log(log))
+    Some(unavailable(snapshot, log, &log.current.at("leader"), NO_ACCESS, cause))
 }
 
 fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let status = log.current.at("leader/commitStatus");
+    match log.outage() {
+        Some(Outage::WaitsForFollowers(_)) => {
+            let cause = "each commit needs all forced participants".to_owned();
+            return Some(unavailable(snapshot, log, &log.plan, NO_WRITES, cause));
+        }
+        Some(_) => return None,
+        None => {}
+    }
+
+    // Enough participants are running, so that the report may be about a write that was just under way.
     let reason = status
         .at("reason")
         .string()
@@ -93,7 +139,11 @@ fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     if !servers.is_empty() {
         cause += &format!(" ({})", names(snapshot, servers.iter().copied()));
     }
-    Some(Unavailable.at(&status, NO_WRITES, cause).of_log(log).servers(servers))
+    let problem = Degraded
+        .at(&status, "may not complete writes", cause)
+        .of_log(log)
+        .servers(servers);
+    Some(problem.in_progress_if(log.is_in_transition(snapshot)))
 }
 
 fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
@@ -101,15 +151,21 @@ fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     let total = participants.len() as u64;
     let mut problems = Vec::new();
 
-    let is_usable = |id: &str| {
-        let server = snapshot.tree.server(id);
-        server.is_planned() && server.is_alive() && log.flags(id).allowed_in_quorum
-    };
-    let usable = participants.iter().filter(|id| is_usable(id)).count() as u64;
-    if let Some(required) = log.effective_write_concern().filter(|required| usable < *required) {
+    if let Some(Outage::WriteConcernUnmet(required)) = log.outage() {
+        let down = log.down_participants();
+        let usable = participants
+            .iter()
+            .filter(|id| !down.contains(id) && log.flags(id).allowed_in_quorum)
+            .count();
         let cause =
             format!("the write concern is {required}, and the quorum has {usable} of {total} participants left");
-        problems.push(Unavailable.at(&log.plan.at("participantsConfig"), NO_WRITES, cause));
+        problems.push(unavailable(
+            snapshot,
+            log,
+            &log.plan.at("participantsConfig"),
+            NO_WRITES,
+            cause,
+        ));
     }
 
     let requested = log.target.at("config/writeConcern");
@@ -119,7 +175,7 @@ fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
             "writeConcern is {required}, but Target has {}",
             count(wanted, "participant")
         );
-        problems.push(Unavailable.at(&requested, NO_WRITES, cause));
+        problems.push(Note.at(&requested, "may stop accepting writes", cause).of_log(log));
     }
 
     let assumed = log.current.at("supervision/assumedWriteConcern");
@@ -128,9 +184,9 @@ fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
             "assumedWriteConcern is {required}, but the Plan has {}",
             count(total, "participant")
         );
-        problems.push(Blocked.at(&assumed, NO_ELECTION, cause));
+        problems.push(Note.at(&assumed, NO_ELECTION, cause).of_log(log));
     }
-    problems.into_iter().map(|problem| problem.of_log(log)).collect()
+    problems
 }
 
 /// Changes the Target of a log, with the versions that make the supervision look at it.
@@ -154,15 +210,14 @@ fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     if let Some(leader) = log.leader().filter(|leader| !participants.contains(leader)) {
         let cause = format!("the leader {} is not a participant", names(snapshot, [leader]));
         problems.push(
-            Unavailable
-                .at(&log.plan.at("currentTerm/leader"), NO_WRITES, cause)
+            Note.at(&log.plan.at("currentTerm/leader"), CONTRADICTORY, cause)
                 .servers([leader]),
         );
     }
 
     if !participants.is_empty() && participants.iter().all(|id| !log.flags(id).allowed_as_leader) {
         let node = log.plan.at("participantsConfig/participants");
-        problems.push(Degraded.at(&node, NO_ELECTION, "no participant has allowedAsLeader"));
+        problems.push(Note.at(&node, NO_ELECTION, "no participant has allowedAsLeader"));
     }
 
     if let Some(wanted) = invalid_requested_leader(log) {
@@ -171,7 +226,7 @@ fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
             format!("the request that {name} leads log {}/{}", log.database, log.id),
             &node,
         );
-        let problem = Blocked.at(
+        let problem = Note.at(
             &node,
             NOT_AS_REQUESTED,
             format!("the requested leader {name} is not a participant"),
@@ -192,8 +247,7 @@ fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     if let Some(reported) = reported.filter(|reported| *reported != planned) {
         let cause = format!("the leader is {}, but {} is planned", name(reported), name(planned));
         return Some(
-            Unavailable
-                .at(&report, NO_ACCESS, cause)
+            Note.at(&report, CONTRADICTORY, cause)
                 .of_log(log)
                 .servers([reported, planned]),
         );
@@ -249,7 +303,9 @@ fn unknown_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Problem 
 }
 
 fn participant_not_ready(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
-    if log.current.at("localStatus").is_empty() {
+    // The finding of an outage names the participants that are down, and the others only wait for them.
+    let is_explained = log.outage().is_some() && !log.down_participants().is_empty();
+    if is_explained || log.current.at("localStatus").is_empty() {
         return Vec::new();
     }
 
@@ -263,14 +319,14 @@ fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<P
     let server = snapshot.tree.server(id);
     let status = log.current.at("localStatus").child(id);
 
-    // a server that has left the cluster, and a failed leader, are findings of their own
+    // A server that has left the cluster is a finding of its own.
     if !server.is_planned() {
         return None;
     }
-    if !server.is_alive() {
+    if server.is_down() {
         let cause = format!("a participant is {}", server_with_state(snapshot, id));
         let problem = Degraded.at(&status, REPLICA_LESS, cause).of_log(log).servers([id]);
-        return (server.is_failed() && log.leader() != Some(id)).then_some(problem);
+        return Some(problem.next(start_again(snapshot, &[id])));
     }
 
     let reason = if status.is_empty() {
@@ -288,7 +344,10 @@ fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<P
     };
 
     let cause = format!("the participant {} {reason}, and cannot take over", server.name());
-    Some(Degraded.at(&status, REPLICA_LESS, cause).of_log(log))
+    // A participant that a move adds may need long for its snapshot.
+    let is_joining = log.has_pending_request() && server.is_good();
+    let problem = Degraded.at(&status, REPLICA_LESS, cause).of_log(log);
+    Some(problem.in_progress_if(is_joining || log.is_in_transition(snapshot)))
 }
 
 fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
@@ -310,12 +369,7 @@ fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> 
         names(snapshot, wanted)
     );
     let node = log.plan.at("participantsConfig/participants");
-    Some(
-        Degraded
-            .at(&node, NOT_AS_REQUESTED, cause)
-            .of_log(log)
-            .servers(differing),
-    )
+    Some(Note.at(&node, NOT_AS_REQUESTED, cause).of_log(log).servers(differing))
 }
 
 /// The settings in Target that the Plan does not have.
@@ -390,7 +444,7 @@ fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     } else {
         return None;
     };
-    Some(Degraded.at(&node, NOT_AS_REQUESTED, cause).of_log(log))
+    Some(Note.at(&node, NOT_AS_REQUESTED, cause).of_log(log))
 }
 
 fn exists_in(snapshot: &Snapshot, parent: &'static str, entry: &Entry<'_>) -> bool {
@@ -407,8 +461,8 @@ fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         return None;
     }
 
-    let cause = "it is in Target, but not in Plan: the supervision could not create it, or does not run";
-    let problem = Degraded.at(&entry.node, "cannot be used yet", cause);
+    let cause = "it is in Target, but not in Plan: the supervision has not created it";
+    let problem = Note.at(&entry.node, "cannot be used yet", cause);
     Some(problem.about(format!("replicated log {}/{}", entry.database, entry.key)))
 }
 

@@ -73,10 +73,18 @@ pub(crate) struct Check {
     pub(crate) examine: fn(&Snapshot, &Subject<'_>) -> Vec<Problem>,
 }
 
+impl Check {
+    /// Returns whether it looks at what servers set up step by step during the first start of a cluster.
+    pub(crate) fn needs_started_cluster(&self) -> bool {
+        let tables = [servers::CHECKS, databases::CHECKS, shards::CHECKS, indexes::CHECKS];
+        tables.into_iter().flatten().any(|check| check.id == self.id)
+    }
+}
+
 /// What the findings of a check mean for the overview.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tag {
-    /// The health records may be out of date, so that a server may be down unnoticed.
+    /// There may be an outage that the tree does not show, as when the health records are out of date.
     HealthUncertain,
     /// It is about the replicas of a shard, so that its beginning is an event of the collection.
     Replicas,

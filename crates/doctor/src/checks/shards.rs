@@ -1,44 +1,42 @@
 //! Shards: their servers in Plan and Current.
+//!
+//! Each [`Outage`] is reported by one check. With replication version 2, the checks of the shard's log do that.
 
 use std::collections::HashSet;
-use std::time::Duration;
 
-use agencysh_model::{Job, JobKind, JobState, Role, Shard, ShardGroup, Snapshot, Tree};
+use agencysh_model::{Job, JobState, Outage, Role, Shard, ShardGroup, Snapshot, Tree};
 
-use super::{NO_ACCESS, REPLICA_LESS, satellite_replicas};
+use super::{NO_ACCESS, NO_WRITES, REPLICA_LESS, satellite_replicas};
 use crate::Impact::{Degraded, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
 use crate::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
 use crate::waiting::why_waiting;
-use crate::words::{count, names, plain, server_with_state, word};
+use crate::words::{count, names, plain, server_with_state, servers_with_state, start_again, word};
 
 checks! {
-    "shard-on-failed-server": Shards => on_failed_server, Replicas;
-    "shard-on-unknown-server": Shards => on_unknown_server, Replicas;
+    "shard-on-failed-server": Shards if has_no_log => on_failed_server, Replicas;
+    "shard-on-unknown-server": Shards if has_no_log => on_unknown_server, Replicas;
     "shard-on-cleaned-server": Shards if is_idle => on_cleaned_server;
-    "shard-without-servers": Shards => without_servers, Replicas;
-    "shard-leader-resigned": Shards if is_idle => leader_resigned, Replicas;
-    "shard-leader-change-stuck": Shards => leader_change_stuck, Replicas;
+    "shard-without-servers": Shards if has_no_log => without_servers, Replicas;
+    "shard-leader-resigned": Shards if is_idle_without_log => leader_resigned, Replicas;
+    "shard-leader-change-stuck": Shards if has_no_log => leader_change_stuck, Replicas;
     "shard-server-repeated": Shards if is_idle => server_repeated;
-    "shard-missing-in-current": Shards if is_idle => missing_in_current;
+    "shard-missing-in-current": Shards if is_idle_without_log => missing_in_current;
     "shard-error": Shards => error, Replicas;
-    "shard-leader-mismatch": Shards if is_idle => leader_mismatch, Replicas;
-    "write-concern-unmet": Shards if is_idle => write_concern_unmet, Replicas;
-    "shard-follower-not-in-sync": Shards if is_idle => follower_not_in_sync, Replicas;
+    "shard-leader-mismatch": Shards if is_idle_without_log => leader_mismatch, Replicas, HealthUncertain;
+    "write-concern-unmet": Shards if has_no_log => write_concern_unmet, Replicas, HealthUncertain;
+    "shard-follower-not-in-sync": Shards if is_idle_without_log => follower_not_in_sync, Replicas;
     "replication-factor-unmet": Shards if is_idle => replication_factor_unmet;
-    "shard-failover-candidate-missing": Shards if is_idle => failover_candidate_missing;
-    "shard-unplanned-server": Shards if is_idle => unplanned_server;
+    "shard-failover-candidate-missing": Shards if is_idle_without_log => failover_candidate_missing;
+    "shard-unplanned-server": Shards if is_idle_without_log => unplanned_server;
 }
-
-/// Age of a move from which a shard without a working leader is reported.
-const MAX_HANDOVER_DURATION: Duration = Duration::from_secs(60);
 
 /// The shards that may have a problem: all but those that are exactly as planned, on servers that are `GOOD`.
 pub(super) fn suspects(tree: &Tree) -> impl Iterator<Item = Shard<'_>> {
     let healthy = tree
         .planned_servers(Role::DbServer)
-        .filter(|server| server.is_good() && !server.is_cleaned());
+        .filter(|server| server.is_good() && !server.is_down() && !server.is_cleaned());
     let healthy: HashSet<&str> = healthy.map(|server| server.id).collect();
 
     tree.shards().filter(move |shard| {
@@ -62,15 +60,33 @@ fn is_idle(shard: &Shard<'_>) -> bool {
     shard.running_job().is_none()
 }
 
+fn has_no_log(shard: &Shard<'_>) -> bool {
+    !shard.is_replicated_by_log()
+}
+
+fn is_idle_without_log(shard: &Shard<'_>) -> bool {
+    has_no_log(shard) && is_idle(shard)
+}
+
+/// Returns whether the planned leader is running, but does not lead.
+fn is_not_leading(shard: &Shard<'_>) -> bool {
+    matches!(shard.outage(), Some(Outage::NotLeading(_)))
+}
+
+/// Returns whether the Plan has the `_` that asks the leader to resign.
+fn is_asked_to_resign(shard: &Shard<'_>) -> bool {
+    shard.servers.first().copied() != shard.leader()
+}
+
 /// Returns whether the leader has reported the shard without an error.
 fn is_reported(shard: &Shard<'_>) -> bool {
     shard.current().is_object() && !shard.current().at("error").is_true()
 }
 
-fn is_leader_lost(shard: &Shard<'_>) -> bool {
+fn is_leader_down(shard: &Shard<'_>) -> bool {
     shard
         .leader()
-        .is_none_or(|leader| shard.tree().server(leader).is_lost())
+        .is_none_or(|leader| shard.tree().server(leader).is_down())
 }
 
 /// The group for a fix of the planned servers; `None` also if the fix for the prototype covers this shard.
@@ -91,7 +107,7 @@ fn has_only_copy(shard: &Shard<'_>, server: &str) -> bool {
     is_unreplicated || has_no_other(shard.planned())
 }
 
-/// The problem of a shard with a planned server that is `FAILED` or has left the cluster.
+/// The problem of a shard with a planned server that is down.
 fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     let tree = &snapshot.tree;
     let (name, state) = (tree.server(lost).name(), server_with_state(snapshot, lost));
@@ -104,16 +120,13 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     }
 
     let mut successors = shard.complete_copies();
-    successors.retain(|id| *id != lost && !tree.server(id).is_lost());
+    successors.retain(|id| *id != lost && !tree.server(id).is_down());
     let failover = format!("agencysh shard failover {}", word(shard.name));
     let (cause, next_step) = if has_only_copy(shard, lost) {
         (
             format!("the only copy is on {state}"),
             format!("start {name} again, or restore a backup"),
         )
-    } else if shard.collection.has_logs() {
-        let cause = format!("the leader is {state}, and no other has been elected");
-        (cause, format!("start {name} again"))
     } else if successors.is_empty() {
         let cause = format!("the leader is {state}, and no running follower is known to have all writes");
         let others = shard
@@ -152,18 +165,23 @@ fn distinct<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
 
 fn on_failed_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
     let servers = distinct(shard).into_iter().map(|id| snapshot.tree.server(id));
-    let failed = servers.filter(|server| server.is_failed() && server.is_planned());
+    let failed = servers.filter(|server| server.is_down() && server.is_planned());
     failed
         .map(|server| failed_replica(snapshot, shard, server.id))
         .collect()
 }
 
 fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
+    let state = server_with_state(snapshot, id);
+    if matches!(shard.outage(), Some(Outage::WaitsForFollowers(ids)) if ids.iter().any(|awaited| awaited == id)) {
+        let cause = format!("writes wait for the follower on {state}, whose failover has not begun");
+        let problem = Unavailable.at(&shard.plan(), NO_WRITES, cause).of_shard(shard);
+        return problem.servers([id]).next(start_again(snapshot, &[id]));
+    }
     if !is_replaced(shard, id) {
         return lost_server(snapshot, shard, id);
     }
 
-    let state = server_with_state(snapshot, id);
     let cause = format!("the replica on {state} has been replaced, but is still planned");
     Note.at(&shard.plan(), "got a new replica", cause)
         .of_shard(shard)
@@ -174,7 +192,7 @@ fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
 /// Returns whether a shard has its replication factor in sync without this follower.
 fn is_replaced(shard: &Shard<'_>, follower: &str) -> bool {
     let in_sync = shard.in_sync();
-    let is_working = |id: &&str| in_sync.contains(id) && !shard.tree().server(id).is_lost();
+    let is_working = |id: &&str| in_sync.contains(id) && !shard.tree().server(id).is_down();
     let working = distinct(shard).into_iter().filter(is_working).count() as u64;
     shard.leader() != Some(follower)
         && shard
@@ -217,7 +235,7 @@ fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Opt
         // Without a working leader, this entry may be the last hint at where the data is.
         let is_safe = group
             .visible_shards()
-            .all(|shard| shard.is_led_as_planned() && !is_leader_lost(shard));
+            .all(|shard| shard.is_led_as_planned() && !is_leader_down(shard));
         return is_safe.then(|| replan(Step::new("remove", object), &group, None, |id| id != removed));
     }
 
@@ -233,8 +251,10 @@ fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Opt
 }
 
 fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
-    let servers = distinct(shard).into_iter().map(|id| snapshot.tree.server(id));
-    let cleaned = servers.filter(|server| server.is_cleaned() && !server.is_lost());
+    // With replication version 2, a shard's list in the Plan follows its log only some time after a clean-out.
+    let replicas = shard.log().map_or_else(|| distinct(shard), |log| log.participants());
+    let servers = replicas.into_iter().map(|id| snapshot.tree.server(id));
+    let cleaned = servers.filter(|server| server.is_cleaned() && !server.is_down());
 
     let mut problems = Vec::new();
     for server in cleaned {
@@ -261,24 +281,8 @@ fn without_servers(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
 
 fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let leader = snapshot.tree.server(shard.leader()?);
-    if !shard.is_resigned() || leader.is_lost() {
+    if !is_asked_to_resign(shard) || !is_not_leading(shard) {
         return None;
-    }
-
-    // the Plan has the leader without the `_` that asks it to resign, so the resignation is that of a former leader
-    if shard.servers[0] == leader.id {
-        let former = *shard.in_sync().first()?;
-        let cause = format!(
-            "{} has resigned, and {} has not taken over",
-            names(snapshot, [former]),
-            leader.name()
-        );
-        return Some(
-            Unavailable
-                .at(&shard.current(), NO_ACCESS, cause)
-                .of_shard(shard)
-                .servers([former, leader.id]),
-        );
     }
 
     let fix = group_to_fix(shard).filter(|group| {
@@ -311,13 +315,7 @@ fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
 fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let job = Job::find(tree, JobState::Pending, shard.running_job()?)?;
-    if shard.is_led_as_planned() || is_leader_lost(shard) || shard.collection.has_logs() {
-        return None;
-    }
-
-    // The handover of a move takes a moment, and coordinators wait for it; a failed leader serves nothing meanwhile.
-    let age = snapshot.since(tree.node(job.path()).at("timeStarted").time());
-    if job.kind() != Some(JobKind::FailedLeader) && age.is_none_or(|age| age <= MAX_HANDOVER_DURATION) {
+    if !is_not_leading(shard) || shard.is_in_transition(snapshot) {
         return None;
     }
 
@@ -353,7 +351,7 @@ fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
 
 fn missing_in_current(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let leader = snapshot.tree.server(shard.leader()?);
-    if shard.current().is_object() && !shard.current().is_empty() {
+    if !shard.in_sync().is_empty() || !is_not_leading(shard) {
         return None;
     }
 
@@ -388,58 +386,94 @@ fn error(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
 
 fn leader_mismatch(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let (planned, reported) = (shard.leader()?, *shard.in_sync().first()?);
-    if planned == reported || shard.is_resigned() || !is_reported(shard) {
+    if is_asked_to_resign(shard) || !is_not_leading(shard) {
         return None;
     }
 
-    let cause = format!(
-        "{} is planned as the leader, but has not taken over from {}, and rejects what coordinators send to it",
-        names(snapshot, [planned]),
-        names(snapshot, [reported])
-    );
-    Some(
-        Unavailable
-            .at(&shard.current(), NO_ACCESS, cause)
-            .of_shard(shard)
-            .servers([planned, reported]),
-    )
+    let [leader, former] = [planned, reported].map(|id| snapshot.tree.server(id).name());
+    let cause = if planned == reported {
+        format!("the leader {leader} has resigned, and has not yet taken over again")
+    } else if shard.is_resigned() {
+        format!("the leader {former} has resigned, and {leader} has not taken over")
+    } else {
+        format!(
+            "{leader} is planned as the leader, but has not taken over from {former}, \
+             and rejects what coordinators send to it"
+        )
+    };
+
+    let problem = Unavailable.at(&shard.current(), NO_ACCESS, cause).of_shard(shard);
+    let problem = problem
+        .servers([planned])
+        .servers((planned != reported).then_some(reported));
+    Some(problem.in_progress_if(shard.is_in_transition(snapshot)))
 }
 
 fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
-    if !is_reported(shard) || is_leader_lost(shard) {
-        return None;
-    }
+    let is_certain = match shard.outage() {
+        Some(Outage::WriteConcernUnmet(_)) => true,
+        None if shard.may_ignore_write_concern() => false,
+        _ => return None,
+    };
 
-    // A lost follower stays in the list until the next write fails to reach it.
-    let in_sync = shard
-        .in_sync()
-        .into_iter()
-        .filter(|id| !snapshot.tree.server(id).is_lost())
-        .count() as u64;
-    let required = shard.collection.write_concern();
-    if in_sync >= required {
-        return None;
-    }
-
-    let cause = format!(
-        "writeConcern is {required}, with {} in sync, which is read-only",
-        count(in_sync, "replica")
+    let is_down = |id: &&str| snapshot.tree.server(id).is_down();
+    let down: Vec<&str> = distinct(shard).into_iter().filter(is_down).collect();
+    let in_sync = count(shard.in_sync().iter().filter(|id| !is_down(id)).count(), "replica");
+    let mut cause = format!(
+        "writeConcern is {}, with {in_sync} in sync",
+        shard.collection.write_concern()
     );
-    Some(
-        Unavailable
-            .at(&shard.current(), "cannot be written", cause)
-            .of_shard(shard),
-    )
+    if !down.is_empty() {
+        cause += &format!(", without {}", servers_with_state(snapshot, &down));
+    }
+
+    let problem = if is_certain {
+        Unavailable.at(&shard.current(), NO_WRITES, cause)
+    } else {
+        Degraded.at(&shard.current(), "may reject writes", cause)
+    };
+    let problem = problem.of_shard(shard);
+    if !down.is_empty() {
+        return Some(problem.next(start_again(snapshot, &down)));
+    }
+
+    // A client may raise the write concern together with the replication factor.
+    let is_growing = !is_certain
+        && shard.collection.replication_factor() >= Some(shard.collection.write_concern())
+        && (shard.is_settling(snapshot) || will_get_follower(snapshot, shard));
+    Some(problem.in_progress_if(is_growing || shard.is_in_transition(snapshot)))
+}
+
+/// The number of replicas that a shard should have.
+fn required_replicas(shard: &Shard<'_>) -> Option<u64> {
+    // A factor of 0 stands for a satellite collection.
+    match shard.collection.replication_factor()? {
+        0 => Some(satellite_replicas(shard.tree())),
+        factor => Some(factor),
+    }
+}
+
+/// Returns whether the supervision is about to plan a missing follower.
+fn will_get_follower(snapshot: &Snapshot, shard: &Shard<'_>) -> bool {
+    let prototype = shard.prototype();
+    snapshot.tree.is_whole()
+        && snapshot.is_supervised()
+        && required_replicas(shard) > Some(prototype.servers.len() as u64)
+        && prototype.lock().holders().is_empty()
+        && snapshot
+            .tree
+            .planned_servers(Role::DbServer)
+            .any(|server| !prototype.servers.contains(&server.id) && server.accepts_shards())
 }
 
 fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
-    if !is_reported(shard) || is_leader_lost(shard) {
+    if !is_reported(shard) || is_leader_down(shard) {
         return Vec::new();
     }
 
     let in_sync = shard.in_sync();
     let followers = distinct(shard).into_iter().skip(1).map(|id| snapshot.tree.server(id));
-    let behind = followers.filter(|server| !in_sync.contains(&server.id) && !server.is_lost());
+    let behind = followers.filter(|server| !in_sync.contains(&server.id) && !server.is_down());
 
     let mut problems = Vec::new();
     for server in behind {
@@ -457,31 +491,37 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
         } else {
             format!("wait while it catches up; if it does not: {resync}")
         };
-        problems.push(problem.next(next_step));
+        problems.push(problem.next(next_step).in_progress_if(shard.is_settling(snapshot)));
     }
     problems
 }
 
 fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
-    let factor = shard.collection.replication_factor()?;
-    // a factor of 0 stands for a satellite collection
-    let required = if factor == 0 { satellite_replicas(tree) } else { factor };
+    let (factor, required) = (shard.collection.replication_factor()?, required_replicas(shard)?);
     let planned = shard.servers.len() as u64;
     let running = shard.planned().iter().filter(|id| !tree.server(id).is_failed()).count() as u64;
 
-    let consequence = if (1..required).contains(&planned) {
-        "can survive fewer failures than intended"
+    let (impact, consequence) = if (1..required).contains(&planned) {
+        (Degraded, "can survive fewer failures than intended")
     } else if factor > 0 && running > required {
-        "may write more slowly, and use more disk space than intended"
+        (Note, "may use more disk space until the supervision removes a follower")
     } else {
         return None;
     };
 
-    let factor = plain(shard.collection.attributes().at("replicationFactor").value());
+    let factor = plain(
+        shard
+            .prototype()
+            .collection
+            .attributes()
+            .at("replicationFactor")
+            .value(),
+    );
     let required = count(required, "replica");
     let cause = format!("replicationFactor {factor} requires {required}, the Plan has {planned}");
-    Some(Degraded.at(&shard.plan(), consequence, cause).of_shard(shard))
+    let problem = impact.at(&shard.plan(), consequence, cause).of_shard(shard);
+    Some(problem.in_progress_if(will_get_follower(snapshot, shard)))
 }
 
 /// Returns whether the lists in Current may be corrected: they come from the planned leader, which is running, so that
@@ -506,17 +546,11 @@ fn failover_candidate_missing(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<
     }
 
     let servers = names(snapshot, missing.iter().copied());
-    let fix = may_edit_report(shard).then(|| {
-        let step = Step::new("add", format!("{servers} to the failover candidates of {}", shard.name));
-        step.set(&node, [candidates, missing.clone()].concat())
-    });
     let cause = format!("in sync, but no failover candidate: {servers}");
     Some(
-        Degraded
-            .at(&node, "may not fail over", cause)
+        Note.at(&node, "may have an outdated report", cause)
             .of_shard(shard)
-            .servers(missing)
-            .fix(fix),
+            .servers(missing),
     )
 }
 
@@ -547,7 +581,8 @@ fn unplanned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
 
         let cause = format!("Current lists {servers} as {role}, but the Plan has no replica there");
         let problem = Degraded.at(&node, format!("cannot be moved to {servers}"), cause);
-        problems.push(problem.of_shard(shard).servers(unplanned).fix(fix));
+        let problem = problem.of_shard(shard).servers(unplanned).fix(fix);
+        problems.push(problem.in_progress_if(shard.is_settling(snapshot)));
     }
     problems
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use agencysh_agency::Value;
-use agencysh_model::{Collection, Tree, paths, server_id};
+use agencysh_model::{Collection, Log, Outage, Tree, paths, server_id};
 
 use super::entry::{Changed, LogEntry};
 use super::harm::{Harm, LostServers};
@@ -47,6 +47,9 @@ enum Shards<'a> {
     Named(BTreeSet<&'a str>),
 }
 
+/// By database and id of their collection, the shards whose harm may have changed.
+type ChangedShards<'a> = BTreeMap<(&'a str, &'a str), Shards<'a>>;
+
 impl Availability {
     /// `reconfigured` are the collections of which more has changed than the servers of their shards.
     pub(super) fn observe<'a>(
@@ -62,6 +65,31 @@ impl Availability {
 
         let mut changed = changed_shards(entry, &servers.lost_or_back);
         changed.extend(reconfigured.iter().map(|key| (*key, Shards::All)));
+
+        // unlike a shard, a log loses its leader by a restart
+        let concerned = [&servers.lost_or_back[..], &servers.rebooted].concat();
+        for (database, id) in changed_logs(entry, &concerned) {
+            let key = (database.to_owned(), id.to_owned());
+            let mut incident = self.logs.remove(&key).unwrap_or_default();
+            let Some(log) = entry.after.log(database, id.into()) else {
+                incident.abandon(timeline);
+                if let Some(removed) = entry.before.log(database, id.into()) {
+                    add_shards_of(&removed, &mut changed);
+                }
+                continue;
+            };
+
+            let harm = Harm::of_log(&log, &mut self.lost);
+            let is_added = entry.before.log(database, id.into()).is_none();
+            if is_added || incident.harmed.get(id).map(|harmed| &harmed.harm) != harm.as_ref() {
+                add_shards_of(&log, &mut changed);
+            }
+            incident.update(entry, id, harm, || Affected::log(&log), timeline);
+            if !incident.has_ended(|| Affected::log(&log), timeline) {
+                self.logs.insert(key, incident);
+            }
+        }
+
         for ((database, id), shards) in changed {
             let key = (database.to_owned(), id.to_owned());
             let mut incident = self.collections.remove(&key).unwrap_or_default();
@@ -73,23 +101,6 @@ impl Availability {
             incident.update_shards(entry, &collection, shards, &mut self.lost, timeline);
             if !incident.has_ended(|| Affected::collection(&collection), timeline) {
                 self.collections.insert(key, incident);
-            }
-        }
-
-        // unlike a shard, a log loses its leader by a restart
-        let concerned = [&servers.lost_or_back[..], &servers.rebooted].concat();
-        for (database, id) in changed_logs(entry, &concerned) {
-            let key = (database.to_owned(), id.to_owned());
-            let mut incident = self.logs.remove(&key).unwrap_or_default();
-            let Some(log) = entry.after.log(database, id.into()) else {
-                incident.abandon(timeline);
-                continue;
-            };
-
-            let harm = Harm::of_log(&log, &mut self.lost);
-            incident.update(entry, id, harm, || Affected::log(&log), timeline);
-            if !incident.has_ended(|| Affected::log(&log), timeline) {
-                self.logs.insert(key, incident);
             }
         }
     }
@@ -122,7 +133,7 @@ impl Incident {
                     .at("shards")
                     .child(name)
                     .exists()
-                    .then_some(Harm::NoServer),
+                    .then_some(Harm::Outage(Outage::NoServer)),
             };
 
             let affected = || {
@@ -177,7 +188,7 @@ impl Incident {
         let Some(reported) = reported else { return true };
         match (reported, harm) {
             // A follower that is planned meanwhile has no leader to get the data from.
-            (Harm::OnlyCopyLost(server), Harm::LeaderLost(leader)) => server != leader,
+            (Harm::OnlyCopyLost(server), Harm::Outage(Outage::LeaderDown(leader))) => server != leader,
             _ if harm.is_outage() => reported != harm,
             (_, Harm::FollowersLost(ids)) if !reported.is_outage() => ids.iter().any(|id| !self.servers.contains(id)),
             // These are steps on the way back.
@@ -208,21 +219,27 @@ fn server_name(entry: &LogEntry<'_>, id: &str) -> String {
     name.unwrap_or_else(|| entry.before.server(id).name()).to_owned()
 }
 
-/// Returns whether the report of a shard has changed in more than its indexes and failover candidates.
+/// Returns whether the report of a shard has changed in more than its indexes.
 fn may_change_harm(report: &Changed<'_>) -> bool {
-    let values = ["servers", "error", "errorMessage"].map(|key| report.child(key));
+    let values = ["servers", "failoverCandidates", "error", "errorMessage"].map(|key| report.child(key));
     values.iter().any(|value| value.before != value.after)
 }
 
-/// By database and id of their collection, the shards whose harm may have changed.
-fn changed_shards<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> BTreeMap<(&'a str, &'a str), Shards<'a>> {
+fn add_shard<'a>(changed: &mut ChangedShards<'a>, database: &'a str, id: &'a str, name: &'a str) {
+    if let Shards::Named(names) = changed.entry((database, id)).or_insert(Shards::Named(BTreeSet::new())) {
+        names.insert(name);
+    }
+}
+
+fn add_shards_of<'a>(log: &Log<'a>, changed: &mut ChangedShards<'a>) {
+    for shard in log.shards() {
+        add_shard(changed, log.database, shard.collection.id, shard.name);
+    }
+}
+
+fn changed_shards<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> ChangedShards<'a> {
     let mut changed = BTreeMap::new();
-    let mut add = |database, id, name| {
-        let shards = changed.entry((database, id)).or_insert(Shards::Named(BTreeSet::new()));
-        if let Shards::Named(names) = shards {
-            names.insert(name);
-        }
-    };
+    let mut add = |database, id, name| add_shard(&mut changed, database, id, name);
 
     for (database, plan) in entry.database_entries("Plan", "Collections") {
         for shard in plan.child("shards").children() {

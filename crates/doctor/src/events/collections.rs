@@ -132,6 +132,12 @@ fn changes(old: &Collection<'_>, new: &Collection<'_>) -> Vec<String> {
     for (verb, these, others) in [("added", &after, &before), ("dropped", &before, &after)] {
         for (_, index) in these.iter().filter(|(id, _)| !others.contains_key(*id)) {
             let fields = index.get("fields").and_then(Value::as_array).unwrap_or_default();
+            // The link to a view is an index, too, but has no list of fields.
+            if fields.is_empty() {
+                changes.push(format!("{verb} an index of type {}", plain(index.get("type"))));
+                continue;
+            }
+
             let fields = listed(fields.iter().map(|field| plain(field.get("name").or(Some(field)))));
             changes.push(format!("{verb} the {} index on {fields}", plain(index.get("type"))));
         }

@@ -27,10 +27,9 @@ impl Leaders {
                     && let Some((old, new)) = shard(entry.before).zip(shard(entry.after))
                     && let Some((former, leader)) = old.leader().zip(new.leader())
                     && former != leader
+                    && !new.is_replicated_by_log()
                 {
-                    let job = responsible_job(&new, jobs);
-                    let job = job.as_ref().map(|job| jobs::reported_id(entry.after, job));
-                    timeline.add(new_leader(entry, Affected::shard(&new), former, leader, job));
+                    timeline.add(new_shard_leader(entry, &new, former, leader, jobs));
                 }
             }
         }
@@ -49,6 +48,9 @@ impl Leaders {
                     self.former_log_leaders.insert(key, former);
                 }
                 (Some(former), Some(leader)) if former != leader => {
+                    for shard in log.shards() {
+                        timeline.add(new_shard_leader(entry, &shard, &former, leader, jobs));
+                    }
                     timeline.add(new_leader(entry, Affected::log(&log), &former, leader, None));
                 }
                 _ => {}
@@ -66,6 +68,12 @@ fn responsible_job(shard: &Shard<'_>, changed_jobs: &[Job]) -> Option<Job> {
     changed
         .cloned()
         .or_else(|| Job::find_open(shard.tree(), prototype.lock().holders().first()?))
+}
+
+fn new_shard_leader(entry: &LogEntry<'_>, shard: &Shard<'_>, former: &str, leader: &str, jobs: &[Job]) -> Occurrence {
+    let job = responsible_job(shard, jobs);
+    let job = job.as_ref().map(|job| jobs::reported_id(entry.after, job));
+    new_leader(entry, Affected::shard(shard), former, leader, job)
 }
 
 fn new_leader(entry: &LogEntry<'_>, affected: Affected, former: &str, leader: &str, job: Option<&str>) -> Occurrence {

@@ -17,28 +17,15 @@ pub(super) enum Affected {
 
 impl Affected {
     pub(super) fn collection(collection: &Collection<'_>) -> Self {
-        Self::part_of(collection, None)
+        Self::Collection(Subject::of(collection, None))
     }
 
     pub(super) fn shard(shard: &Shard<'_>) -> Self {
-        let shards = shard.collection.plan.at("shards").value();
-        let total = shards
-            .and_then(|shards| shards.as_object())
-            .map_or(0, |shards| shards.len());
-        Self::part_of(&shard.collection, Some((shard.name.to_owned(), total)))
+        Self::Collection(Subject::of(&shard.collection, Some(shard.name)))
     }
 
     pub(super) fn log(log: &Log<'_>) -> Self {
         Self::Log(format!("{}/{}", log.database, log.id))
-    }
-
-    fn part_of(collection: &Collection<'_>, shard: Option<(String, usize)>) -> Self {
-        let is_system_collection = collection.name().is_some_and(|name| name.starts_with('_'));
-        Self::Collection(Subject {
-            name: collection.full_name(),
-            is_system_collection,
-            shard,
-        })
     }
 
     /// The full name of the collection or log.

@@ -12,13 +12,14 @@ use super::timeline::Timeline;
 use crate::Severity;
 
 /// The parts of the tree that have an entry for each server.
-const SERVER_PARTS: [(&str, &str); 7] = [
+const SERVER_PARTS: [(&str, &str); 8] = [
     ("Plan", "DBServers"),
     ("Plan", "Coordinators"),
     ("Current", "DBServers"),
     ("Current", "ServersKnown"),
     ("Current", "ServersRegistered"),
     ("Supervision", "Health"),
+    ("Target", "FailedServers"),
     ("Target", "MapUniqueToShortID"),
 ];
 
@@ -54,7 +55,7 @@ impl Servers {
                 timeline.add(occurrence.servers([id]));
             }
 
-            if before.is_lost() != after.is_lost() {
+            if before.is_down() != after.is_down() || before.blocks_writes() != after.blocks_writes() {
                 changes.lost_or_back.push(id);
             }
             if before.reboot_id() != after.reboot_id() {

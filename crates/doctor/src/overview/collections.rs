@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use agencysh_model::{Collection, Shard, Snapshot, Tree};
+use agencysh_model::{Collection, Log, Shard, Snapshot, Tree};
 
 use super::{CollectionHealth, Problem, Replica, ReplicaState, ShardHealth};
 use crate::Impact;
@@ -13,8 +13,8 @@ use crate::finding::Affected;
 struct Harms<'a> {
     /// By database, collection id and shard; without a shard, the collection as a whole.
     collections: HashMap<(&'a str, &'a str, Option<&'a str>), usize>,
-    /// By database and log id.
-    logs: HashMap<(&'a str, u64), usize>,
+    /// The problem that harms all collections, such as the read-only mode.
+    cluster: Option<usize>,
 }
 
 impl<'a> Harms<'a> {
@@ -29,9 +29,8 @@ impl<'a> Harms<'a> {
                             .entry((database, id, shard.as_deref()))
                             .or_insert(index);
                     }
-                    Affected::Log { database, id } => {
-                        let Ok(id) = id.parse() else { continue };
-                        harms.logs.entry((database, id)).or_insert(index);
+                    Affected::Cluster => {
+                        harms.cluster.get_or_insert(index);
                     }
                 }
             }
@@ -46,7 +45,7 @@ struct ShardReader<'a> {
     tree: &'a Tree,
     problems: &'a [Problem],
     harms: Harms<'a>,
-    /// By id, the name of a server and whether it is lost.
+    /// By id, the name of a server and whether it is down.
     servers: HashMap<&'a str, (&'a str, bool)>,
     has_current: bool,
     has_running_jobs: bool,
@@ -63,7 +62,9 @@ pub(super) fn collections(snapshot: &Snapshot, problems: &[Problem]) -> Vec<Coll
         has_running_jobs: !tree.node("Target/Pending").is_empty(),
     };
 
-    let visible = tree.collections().filter(|collection| !collection.is_building());
+    let visible = tree
+        .collections()
+        .filter(|collection| !collection.is_building() && collection.user_facing().id == collection.id);
     let mut collections: Vec<_> = visible.map(|collection| reader.collection(&collection)).collect();
     collections.sort_by(|a, b| collection_rank(a).cmp(&collection_rank(b)));
     collections
@@ -87,26 +88,28 @@ fn shard_rank(shard: &ShardHealth) -> (bool, Option<Impact>, usize, &str) {
 impl<'a> ShardReader<'a> {
     fn collection(&mut self, collection: &Collection<'a>) -> CollectionHealth {
         let Collection { database, id, .. } = *collection;
-        let logs = if self.harms.logs.is_empty() {
-            Vec::new()
-        } else {
-            self.tree.shard_logs(database, id)
-        };
-        let logs: HashMap<&str, u64> = logs.into_iter().collect();
+        let parts = collection.parts();
 
-        let mut shards: Vec<ShardHealth> = collection
-            .shards()
-            .map(|shard| self.shard(&shard, logs.get(shard.name)))
-            .collect();
+        let mut shards = Vec::new();
+        for part in parts.iter().chain([collection]) {
+            let logs: HashMap<&str, u64> = self.tree.shard_logs(database, part.id).into_iter().collect();
+            for shard in part.shards() {
+                let log = logs
+                    .get(shard.name)
+                    .and_then(|id| self.tree.log(database, id.to_string().into()));
+                shards.push(self.shard(&shard, log));
+            }
+        }
         shards.sort_by(|a, b| shard_rank(a).cmp(&shard_rank(b)));
 
-        let own = self.harms.collections.get(&(database, id, None)).copied();
+        let ids = parts.iter().map(|part| part.id).chain([id]);
+        let own = ids.filter_map(|id| self.harms.collections.get(&(database, id, None)).copied());
         let problem = shards.iter().filter_map(|shard| shard.problem).chain(own).min();
         CollectionHealth {
             name: collection.full_name(),
             database: database.to_owned(),
             id: id.to_owned(),
-            is_system: collection.name().is_some_and(|name| name.starts_with('_')),
+            is_system: collection.is_system(),
             replication_factor: collection.replication_factor(),
             write_concern: collection.write_concern(),
             harm: problem.map(|index| self.problems[index].finding.impact),
@@ -115,19 +118,25 @@ impl<'a> ShardReader<'a> {
         }
     }
 
-    fn shard(&mut self, shard: &Shard<'a>, log: Option<&u64>) -> ShardHealth {
+    fn shard(&mut self, shard: &Shard<'a>, log: Option<Log<'a>>) -> ShardHealth {
         let Collection { database, id, .. } = shard.collection;
         let own = self.harms.collections.get(&(database, id, Some(shard.name)));
-        let of_log = log.and_then(|log| self.harms.logs.get(&(database, *log)));
         let of_collection = self.harms.collections.get(&(database, id, None));
-        let problem = [own, of_log, of_collection].into_iter().flatten().min().copied();
-
-        let in_sync = shard.in_sync();
-        let replicas = shard
-            .planned()
+        let problem = [own, of_collection, self.harms.cluster.as_ref()]
             .into_iter()
-            .map(|id| self.replica(id, &in_sync))
-            .collect();
+            .flatten()
+            .min()
+            .copied();
+
+        let (leader, mut servers, in_sync) = match log {
+            Some(log) => {
+                let in_sync = log.participants().into_iter().filter(|id| log.is_in_sync(id));
+                (log.leader(), log.participants(), in_sync.collect())
+            }
+            None => (shard.leader(), shard.planned(), shard.in_sync()),
+        };
+        servers.sort_by_key(|id| Some(*id) != leader);
+        let replicas = servers.into_iter().map(|id| self.replica(id, &in_sync)).collect();
         let job = if self.has_running_jobs {
             shard.running_job()
         } else {
@@ -138,6 +147,7 @@ impl<'a> ShardReader<'a> {
             name: shard.name.to_owned(),
             harm: problem.map(|index| self.problems[index].finding.impact),
             problem,
+            has_leader: leader.is_some(),
             replicas,
             job: job.map(str::to_owned),
         }
@@ -145,14 +155,14 @@ impl<'a> ShardReader<'a> {
 
     fn replica(&mut self, id: &'a str, in_sync: &[&str]) -> Replica {
         let server = self.tree.server(id);
-        let (name, is_lost) = *self
+        let (name, is_down) = *self
             .servers
             .entry(id)
-            .or_insert_with(|| (server.name(), server.is_lost()));
+            .or_insert_with(|| (server.name(), server.is_down()));
 
         let state = if !self.has_current {
             ReplicaState::Unknown
-        } else if is_lost {
+        } else if is_down {
             ReplicaState::Lost
         } else if in_sync.contains(&id) {
             ReplicaState::InSync

@@ -1,11 +1,14 @@
 //! The answer to "is anything unavailable?".
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use agencysh_model::Snapshot;
 
-use super::{CollectionHealth, Problem};
+use super::{CollectionHealth, Problem, ReplicaState};
 use crate::checks::{SUPERVISION_MAINTENANCE, Tag};
+use crate::finding::{Subject, subject_phrase};
 use crate::waiting::has_no_leader;
-use crate::words::count;
+use crate::words::{count, listed};
 use crate::{Finding, Impact};
 
 /// Number of consequences that a headline names.
@@ -18,7 +21,14 @@ pub(super) fn headline(snapshot: &Snapshot, problems: &[Problem], collections: &
     let degraded = degraded_collections(collections);
 
     if findings.iter().any(|finding| finding.impact == Impact::Unavailable) {
-        outage_headline(&findings, degraded)
+        let parts = [
+            outages(&findings),
+            down_servers(snapshot, collections),
+            Vec::from_iter(degraded),
+        ];
+        format!("Unavailable: {}", parts.concat().join("; "))
+    } else if snapshot.is_starting() && !problems.iter().any(Problem::is_harmful) {
+        "The cluster is still starting".to_owned()
     } else if snapshot.tree.is_whole() {
         no_outage_headline(snapshot, &findings, degraded)
     } else {
@@ -39,21 +49,57 @@ fn degraded_collections(collections: &[CollectionHealth]) -> Option<String> {
     }
 }
 
-fn outage_headline(findings: &[&Finding], degraded: Option<String>) -> String {
-    let outages: Vec<_> = findings
-        .iter()
-        .filter(|finding| finding.impact == Impact::Unavailable)
+/// A phrase for each consequence, with all collections that suffer it for whatever cause.
+fn outages(findings: &[&Finding]) -> Vec<String> {
+    let mut outages: Vec<(&str, BTreeSet<&Subject>)> = Vec::new();
+    for finding in findings.iter().filter(|finding| finding.impact == Impact::Unavailable) {
+        match outages
+            .iter_mut()
+            .find(|(predicate, _)| *predicate == finding.predicate)
+        {
+            Some((_, subjects)) => subjects.extend(&finding.subjects),
+            None => outages.push((&finding.predicate, finding.subjects.iter().collect())),
+        }
+    }
+
+    let omitted = outages.len().saturating_sub(MAX_CONSEQUENCES);
+    let named = outages.into_iter().take(MAX_CONSEQUENCES).map(|(predicate, subjects)| {
+        if subjects.is_empty() {
+            return predicate.to_owned();
+        }
+        format!("{} {predicate}", subject_phrase(&Vec::from_iter(subjects)))
+    });
+    named
+        .chain((omitted > 0).then(|| count(omitted, "more outage")))
+        .collect()
+}
+
+/// Phrases such as "DBServer0002 and DBServer0003 have FAILED", about the servers of the unavailable shards.
+fn down_servers(snapshot: &Snapshot, collections: &[CollectionHealth]) -> Vec<String> {
+    let shards = collections.iter().flat_map(|collection| &collection.shards);
+    let names: BTreeSet<&str> = shards
+        .filter(|shard| shard.harm == Some(Impact::Unavailable))
+        .flat_map(|shard| &shard.replicas)
+        .filter(|replica| replica.state == ReplicaState::Lost)
+        .map(|replica| &*replica.server)
         .collect();
 
-    let named = outages.iter().take(MAX_CONSEQUENCES);
-    let mut parts: Vec<String> = named.map(|finding| finding.consequence.clone()).collect();
-    parts.dedup();
-    if outages.len() > MAX_CONSEQUENCES {
-        parts.push(count(outages.len() - MAX_CONSEQUENCES, "more outage"));
+    let mut by_state: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for name in names {
+        let state = match snapshot.tree.find_server(name).filter(|server| server.is_planned()) {
+            None => "left the cluster",
+            Some(server) if server.is_failed() => "FAILED",
+            Some(server) if server.has_shut_down() => "shut down",
+            Some(_) => "stopped responding",
+        };
+        by_state.entry(state).or_default().push(name);
     }
-    parts.extend(degraded);
 
-    format!("Unavailable: {}", parts.join("; "))
+    let phrases = by_state.into_iter().map(|(state, names)| {
+        let verb = if names.len() == 1 { "has" } else { "have" };
+        format!("{} {verb} {state}", listed(names))
+    });
+    phrases.collect()
 }
 
 fn partial_tree_headline(snapshot: &Snapshot) -> String {

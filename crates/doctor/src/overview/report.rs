@@ -62,7 +62,7 @@ pub struct CollectionHealth {
     pub harm: Option<Impact>,
     /// The index in [`Overview::problems`] of the problem that does this harm.
     pub problem: Option<usize>,
-    /// The worst first, then by number.
+    /// The worst first, then by number. A SmartGraph's edge collection has those of its hidden parts.
     pub shards: Vec<ShardHealth>,
 }
 
@@ -75,6 +75,8 @@ pub struct ShardHealth {
     pub harm: Option<Impact>,
     /// The index in [`Overview::problems`] of the problem that does this harm; its `cause` is the reason.
     pub problem: Option<usize>,
+    /// False if no replica is the leader, as during the election of a replicated log.
+    pub has_leader: bool,
     /// As planned, the leader first.
     pub replicas: Vec<Replica>,
     /// The id of a running job that changes it.
@@ -98,7 +100,7 @@ pub enum ReplicaState {
     InSync,
     /// The leader does not report it as in sync.
     Behind,
-    /// Its server is `FAILED` or has left the cluster.
+    /// Its server is down or has left the cluster.
     Lost,
     /// The tree was read without Current.
     Unknown,

@@ -10,7 +10,10 @@ use crate::words::listed;
 
 pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
     let tree = &snapshot.tree;
-    let shards = replica_counts(tree.shards().map(|shard| (shard.leader(), shard.planned())));
+    let shards = replica_counts(tree.shards().map(|shard| match shard.log() {
+        Some(log) => (log.leader(), log.participants()),
+        None => (shard.leader(), shard.planned()),
+    }));
     let logs = replica_counts(tree.logs().map(|log| (log.leader(), log.participants())));
 
     let mut servers = Vec::new();

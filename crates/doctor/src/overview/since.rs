@@ -57,7 +57,9 @@ impl<'a> Onsets<'a> {
             let Affected::Collection { database, id, .. } = affected else {
                 return None;
             };
-            onsets.get(&*tree.collection(database, id)?.full_name()).copied()
+            onsets
+                .get(&*tree.collection(database, id)?.user_facing().full_name())
+                .copied()
         });
         times.min()
     }

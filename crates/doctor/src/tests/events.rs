@@ -262,10 +262,10 @@ fn the_election_of_a_log_is_an_outage_and_a_change_of_its_leader() {
     assert_eq!(
         story.texts(),
         [
-            "replicated log r/53 cannot be read or written: no leader is elected",
-            "DBServer0002 became the leader of replicated log r/53, in place of DBServer0001",
-            "replicated log r/53 can be read and written again",
-            "all replicas of replicated log r/53 are in sync again",
+            "r/c51, and replicated log r/53 cannot be read or written: no leader is elected",
+            "DBServer0002 became the leader of r/c51, and replicated log r/53, in place of DBServer0001",
+            "r/c51, and replicated log r/53 can be read and written again",
+            "all replicas of r/c51, and replicated log r/53 are in sync again",
         ]
     );
 }

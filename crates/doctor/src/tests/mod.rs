@@ -153,7 +153,10 @@ impl TestCluster {
         self.set(&format!("{path}/failoverCandidates"), json!(ids(candidates)))
     }
 
+    /// Sets the status of a DB-server as the supervision does, which lists it as failed in the same transaction.
     fn health(&mut self, letter: &str, status: &str) -> &mut Self {
+        let entry = if status == "FAILED" { json!([]) } else { Json::Null };
+        self.set(&format!("Target/FailedServers/PRMR-{letter}"), entry);
         self.set(&format!("Supervision/Health/PRMR-{letter}/Status"), json!(status))
     }
 

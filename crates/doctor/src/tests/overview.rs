@@ -41,10 +41,23 @@ fn the_headline_says_whether_anything_is_unavailable_and_how_certain_that_is() {
         (json!({}), "Nothing is unavailable".to_owned()),
         (
             status("C", "FAILED"),
-            "Unavailable: d/c30 cannot be read or written".to_owned(),
+            "Unavailable: d/c30 cannot be read or written; DBServer0003 has FAILED".to_owned(),
         ),
         (
-            status("B", "FAILED"),
+            json!({"Current/ServersRegistered/PRMR-C": null, "Current/DBServers/PRMR-C": null}),
+            "Unavailable: d/c30 cannot be read or written; DBServer0003 has shut down".to_owned(),
+        ),
+        (
+            json!({"Current/ServersRegistered/PRMR-B": null, "Current/DBServers/PRMR-B": null}),
+            "Nothing is unavailable, but 2 collections are degraded".to_owned(),
+        ),
+        (
+            json!({"Plan/Collections/d/10/writeConcern": 2, "Current/Collections/d/10/s11/servers": ids("A"),
+                "Current/Collections/d/10/s11/failoverCandidates": ids("A")}),
+            format!("{not_known} d/c10 may reject writes"),
+        ),
+        (
+            json!({"Supervision/Health/PRMR-B/Status": "FAILED", "Target/FailedServers/PRMR-B": []}),
             "Nothing is unavailable, but 2 collections are degraded".to_owned(),
         ),
         (
@@ -130,6 +143,56 @@ fn the_harm_of_a_log_is_that_of_its_shard() {
 }
 
 #[test]
+fn the_read_only_mode_harms_every_collection() {
+    let report = overview_with(json!({"Readonly": true}));
+    assert!(
+        report
+            .collections
+            .iter()
+            .all(|collection| collection.harm == Some(Impact::Unavailable))
+    );
+}
+
+#[test]
+fn the_hidden_parts_of_smart_edges_count_as_their_collection() {
+    let mut cluster = TestCluster::new();
+    cluster
+        .collection(10, "A")
+        .collection(20, "A")
+        .collection(30, "C")
+        .with(json!({
+            "Plan/Collections/d/10/shards": {}, "Plan/Collections/d/10/isSmart": true, "Current/Collections/d/10": null,
+            "Plan/Collections/d/10/shadowCollections": [20, 30],
+            "Plan/Collections/d/20/name": "_from_c10", "Plan/Collections/d/30/name": "_to_c10",
+        }));
+
+    let report = overview(&cluster.health("C", "FAILED").snapshot(), &[]);
+    assert_eq!(
+        report.problems[0].finding.consequence,
+        "d/c10 (shard s31) cannot be read or written"
+    );
+    let [edges] = &report.collections[..] else {
+        panic!("{report:?}")
+    };
+    assert_eq!((edges.harm, edges.shards.len()), (Some(Impact::Unavailable), 2));
+}
+
+#[test]
+fn work_in_progress_is_a_problem_once_it_lasts() {
+    for (time, is_problem) in [(NOW, false), (PAST, true)] {
+        for changes in [
+            json!({"Target/Finished/7": shard_job("7", "addFollower"), "Target/Finished/7/timeFinished": time,
+                "Current/Collections/d/20/s21/servers": ids("A")}),
+            json!({"Current/ReplicatedLogs/r/53/supervision/lastTimeModified": time,
+                "Plan/ReplicatedLogs/r/53/currentTerm/term": 4}),
+        ] {
+            let report = overview(&cluster().replication2().with(changes).snapshot(), &[]);
+            assert_eq!(report.problems[0].is_harmful(), is_problem, "{report:?}");
+        }
+    }
+}
+
+#[test]
 fn a_replaced_follower_does_no_harm() {
     let mut cluster = cluster();
     cluster
@@ -156,7 +219,7 @@ fn a_failover_is_an_outage_until_the_new_leader_has_taken_over() {
     }));
     assert_eq!(
         report.headline,
-        "Unavailable: d/c10 and d/c20 cannot be read or written"
+        "Unavailable: d/c10 and d/c20 cannot be read or written; DBServer0001 has FAILED"
     );
 }
 

@@ -16,6 +16,14 @@ fn cluster(changes: Json) -> Snapshot {
         .snapshot()
 }
 
+fn with_silent(snapshot: &Snapshot, id: &str) -> Snapshot {
+    let silent = [(id.to_owned(), "does not respond".to_owned())];
+    Snapshot {
+        tree: snapshot.tree.with_silent_servers(silent.into()),
+        ..snapshot.clone()
+    }
+}
+
 #[track_caller]
 fn assert_no(verdict: Verdict, reason: &str) {
     let Verdict::No(obstacles) = &verdict else {
@@ -28,21 +36,17 @@ fn assert_no(verdict: Verdict, reason: &str) {
 #[test]
 fn a_server_can_restart_if_others_take_over() {
     for server in ["PRMR-A", "PRMR-B", "PRMR-D", "AGNT-1"] {
-        assert_eq!(
-            can_restart(&cluster(json!({})), &[server], &[]),
-            Verdict::Yes,
-            "{server}"
-        );
+        assert_eq!(can_restart(&cluster(json!({})), &[server]), Verdict::Yes, "{server}");
     }
 
     let candidate = json!({"Current/Collections/d/10/s11/servers": ids("A")});
     assert_eq!(
-        can_restart(&cluster(candidate), &["PRMR-A", "AGNT-1"], &["PRMR-D"]),
+        can_restart(&with_silent(&cluster(candidate), "PRMR-D"), &["PRMR-A", "AGNT-1"]),
         Verdict::Yes
     );
 
     let maintenance = json!({"Supervision/Maintenance": FUTURE});
-    assert_eq!(can_restart(&cluster(maintenance), &["PRMR-B"], &[]), Verdict::Yes);
+    assert_eq!(can_restart(&cluster(maintenance), &["PRMR-B"]), Verdict::Yes);
 }
 
 #[test]
@@ -100,21 +104,40 @@ fn a_leader_cannot_restart_unless_the_failover_is_certain() {
             "needs 2 votes",
         ),
     ] {
-        assert_no(can_restart(&cluster(changes), &["PRMR-A"], &[]), reason);
+        assert_no(can_restart(&cluster(changes), &["PRMR-A"]), reason);
     }
 }
 
 #[test]
 fn the_servers_of_a_machine_and_those_that_do_not_respond_are_down_together() {
     let healthy = cluster(json!({}));
-    assert_no(can_restart(&healthy, &["PRMR-A", "PRMR-B"], &[]), "no running copy");
-    assert_no(can_restart(&healthy, &["PRMR-A"], &["PRMR-B"]), "no running copy");
-    assert_no(can_restart(&healthy, &["PRMR-B"], &["PRMR-A"]), "no running copy");
+    assert_no(can_restart(&healthy, &["PRMR-A", "PRMR-B"]), "no running copy");
     assert_no(
-        can_restart(&healthy, &["AGNT-1", "AGNT-2"], &[]),
+        can_restart(&with_silent(&healthy, "PRMR-B"), &["PRMR-A"]),
+        "no running copy",
+    );
+    assert_no(
+        can_restart(&with_silent(&healthy, "PRMR-A"), &["PRMR-B"]),
+        "no running copy",
+    );
+    assert_no(
+        can_restart(&healthy, &["AGNT-1", "AGNT-2"]),
         "1 of 3 agents would be left",
     );
-    assert_no(can_restart(&healthy, &["CRDN-1"], &[]), "no running coordinator");
+    assert_no(can_restart(&healthy, &["CRDN-1"]), "no running coordinator");
+}
+
+#[test]
+fn a_dead_follower_that_blocks_writes_has_to_restart_first() {
+    let mut cluster = TestCluster::new();
+    cluster
+        .collection(10, "ABC")
+        .set("Supervision/Health/PRMR-C/Status", json!("FAILED"));
+    assert_no(
+        can_restart(&cluster.snapshot(), &["PRMR-B"]),
+        "writes wait for DBServer0003",
+    );
+    assert_eq!(can_restart(&cluster.snapshot(), &["PRMR-C"]), Verdict::Yes);
 }
 
 #[test]
@@ -123,6 +146,6 @@ fn there_is_no_verdict_on_too_little_data() {
     let part = Snapshot::of_dump(root.into(), None, Agents::default());
     let invalid = cluster(json!({"Plan/Collections/d/10/shards/s11": "PRMR-A"}));
     for snapshot in [part, invalid, cluster(json!({"Plan/Collections/d": []}))] {
-        assert!(matches!(can_restart(&snapshot, &["PRMR-A"], &[]), Verdict::Unknown(_)));
+        assert!(matches!(can_restart(&snapshot, &["PRMR-A"]), Verdict::Unknown(_)));
     }
 }
