@@ -56,6 +56,7 @@ mod processes;
 mod project;
 #[cfg(feature = "emulator")]
 mod readme;
+mod recordings;
 #[cfg(feature = "emulator")]
 mod reference_pages;
 mod repl;

@@ -1,0 +1,179 @@
+//! The verdicts on dumps of real clusters agree with the reads and writes that worked there.
+//!
+//! `tests/recordings/dumps/README.md` describes the files.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+
+use agencysh::deadline::Deadline;
+use agencysh::dump::Dump;
+use agencysh::dump::source::Source;
+use agencysh_doctor::{Impact, Problem, Severity, diagnose, overview};
+use agencysh_model::{Agents, Snapshot};
+use serde::Deserialize;
+
+use crate::files::file_names;
+use crate::support::{agencysh, assert_contains};
+
+const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recordings/dumps");
+
+#[derive(Deserialize)]
+struct Truth {
+    healthy: bool,
+    unreadable: Vec<String>,
+    unwritable: Vec<String>,
+    working: Vec<String>,
+    #[serde(default)]
+    agency_cannot_know: bool,
+    #[serde(default)]
+    false_findings: Vec<String>,
+    healthy_log: Option<HealthyLog>,
+}
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum HealthyLog {
+    Whole(bool),
+    Ranges(Vec<(u64, u64)>),
+}
+
+impl HealthyLog {
+    fn contains(&self, index: u64) -> bool {
+        match self {
+            Self::Whole(is_healthy) => *is_healthy,
+            Self::Ranges(ranges) => ranges.iter().any(|(first, last)| (*first..=*last).contains(&index)),
+        }
+    }
+}
+
+/// Fails with the faults of all recordings, so that one run shows them all.
+fn check_each(faults_of: fn(&Path, &Truth) -> Vec<String>) {
+    let folder = std::env::var_os("AGENCYSH_RECORDINGS").map_or_else(|| RECORDINGS.into(), PathBuf::from);
+    let files = file_names(&folder);
+    let names: Vec<&str> = files
+        .iter()
+        .filter_map(|file| file.strip_suffix(".truth.json"))
+        .collect();
+    assert!(!names.is_empty(), "{} has no recordings", folder.display());
+
+    let mut faults = Vec::new();
+    for name in names {
+        let [truth, archive, response] =
+            ["truth.json", "zip", "json.gz"].map(|end| folder.join(format!("{name}.{end}")));
+        let truth = serde_json::from_slice(&std::fs::read(truth).unwrap()).unwrap();
+        let dump = if archive.exists() { archive } else { response };
+        faults.extend(faults_of(&dump, &truth).iter().map(|fault| format!("{name}: {fault}")));
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+fn open(dump: &Path) -> Source {
+    let dump = Dump::open(dump, &|| ControlFlow::Continue(())).unwrap();
+    Source::of_dump(dump, None, Deadline::after(None))
+}
+
+fn wrong_verdicts(dump: &Path, truth: &Truth) -> Vec<String> {
+    let snapshot = open(dump).snapshot().unwrap();
+    let report = overview(&snapshot, &[]);
+    let headline = &report.headline;
+    let mut faults = Vec::new();
+
+    for problem in &report.problems {
+        let finding = &problem.finding;
+        if truth.healthy && problem.is_harmful() || truth.false_findings.iter().any(|id| id == finding.id) {
+            faults.push(format!("false finding {}: {}", finding.id, finding.explanation));
+        }
+    }
+    let is_complete = snapshot.tree.is_whole() && snapshot.gaps.is_empty();
+    if truth.healthy != (is_complete && !report.problems.iter().any(Problem::is_harmful)) {
+        faults.push(format!("healthy should be {}: {headline}", truth.healthy));
+    }
+
+    let has_doubt = headline.starts_with("Cannot tell") || headline.starts_with("Nothing is known");
+    if truth.agency_cannot_know && has_doubt {
+        return faults;
+    }
+
+    let broken = [&truth.unreadable[..], &truth.unwritable].concat();
+    if (report.impact == Some(Impact::Unavailable)) == broken.is_empty() {
+        faults.push(format!("{broken:?} failed: {headline}"));
+    }
+    for name in broken.iter().chain(&truth.working) {
+        match report.collections.iter().find(|collection| collection.name == *name) {
+            Some(collection) if (collection.harm == Some(Impact::Unavailable)) == broken.contains(name) => {}
+            Some(collection) => faults.push(format!("{name} has the wrong harm {:?}", collection.harm)),
+            None => faults.push(format!("{name} is not listed")),
+        }
+    }
+    faults
+}
+
+/// The first warning or error of each kind in the healthy parts of a log.
+fn false_alarms(dump: &Path, truth: &Truth) -> Vec<String> {
+    let Some(healthy) = &truth.healthy_log else {
+        return Vec::new();
+    };
+
+    let mut alarms = BTreeMap::new();
+    let mut judged = 0;
+    let gap = open(dump).history(&mut |revision| {
+        if !healthy.contains(revision.index) {
+            return;
+        }
+        judged += 1;
+
+        let snapshot = Snapshot::of_dump(revision.tree.clone(), revision.time, Agents::default());
+        for finding in diagnose(&snapshot, &[])
+            .iter()
+            .filter(|finding| finding.severity < Severity::Notice)
+        {
+            let alarm = format!("{} at index {}: {}", finding.id, revision.index, finding.explanation);
+            alarms.entry(finding.id).or_insert(alarm);
+        }
+    });
+
+    assert_eq!(gap.unwrap(), None);
+    assert!(judged > 0 || matches!(healthy, HealthyLog::Whole(false)));
+    alarms.into_values().collect()
+}
+
+#[test]
+fn unavailable_is_what_could_not_be_read_or_written() {
+    check_each(wrong_verdicts);
+}
+
+#[test]
+fn healthy_work_raises_no_alarm_at_any_index() {
+    check_each(false_alarms);
+}
+
+#[test]
+fn each_log_replays_to_its_tree() {
+    check_each(|dump, _| {
+        let result = agencysh(&["replay", "--verify", dump.to_str().unwrap()]);
+        Vec::from_iter((result.code != Some(0)).then(|| [result.stdout, result.stderr].concat()))
+    });
+}
+
+#[test]
+fn a_cluster_that_is_starting_is_said_to_be() {
+    let result = agencysh(&["status", &format!("{RECORDINGS}/fresh.json.gz"), "--at", "30"]);
+    assert_eq!(result.stdout.lines().next(), Some("The cluster is still starting"));
+}
+
+#[test]
+fn a_lost_quorum_is_told_by_the_term_of_the_log() {
+    let dump = format!("{RECORDINGS}/two-servers-lost.json.gz");
+    let status = agencysh(&["status", &dump]).stdout;
+    assert_contains(
+        &status,
+        "Unavailable: r2/events and shop/carts cannot be read or written; r2/pair and shop/ledger cannot be written; \
+         DBServer0002 and DBServer0004 have FAILED",
+    );
+    assert_contains(&status, "r2/events cannot be read or written\n    since: 05:55:55");
+
+    let events = agencysh(&["events", &dump, "--since", "05:55:00", "--collection", "r2/events"]).stdout;
+    assert_contains(&events, "no leader is elected");
+    assert!(!events.contains("DBServer0002"), "{events}");
+}
