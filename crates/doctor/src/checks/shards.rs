@@ -266,7 +266,11 @@ fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
             cause,
         );
         let next_step = format!("agencysh shard move {} {} OTHER_SERVER", word(shard.name), word(name));
-        problems.push(problem.of_shard(shard).servers([server.id]).next(next_step));
+        let problem = problem.of_shard(shard).servers([server.id]).next(next_step);
+
+        // A clean-out ends when the log has lost the participant. The list of the shard follows a moment later.
+        let has_left = shard.log().is_some_and(|log| !log.participants().contains(&server.id));
+        problems.push(problem.in_progress_if(has_left));
     }
     problems
 }

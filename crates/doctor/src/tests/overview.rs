@@ -193,6 +193,13 @@ fn work_in_progress_is_a_problem_once_it_lasts() {
 }
 
 #[test]
+fn a_shard_may_trail_its_log_after_a_clean_out() {
+    let changes = json!({"Target/CleanedServers": ids("D"), "Plan/Collections/r/51/shards/s52": ids("ABCD")});
+    let report = overview(&cluster().replication2().with(changes).snapshot(), &[]);
+    assert_eq!(report.impact, Some(Impact::Note));
+}
+
+#[test]
 fn a_replaced_follower_does_no_harm() {
     let mut cluster = cluster();
     cluster
