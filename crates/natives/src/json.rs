@@ -112,8 +112,8 @@ pub(super) mod natives {
     ///
     /// `json::parse(text: string) -> any`
     ///
-    /// Null becomes `()`, and of repeated keys the last one counts. An integer from 2^63 to 2^64 - 1 is a `LargeInteger`,
-    /// here as in all responses: it can be printed, compared and stored, and `to_float()` rounds it for calculations.
+    /// Null becomes `()`, and of repeated keys the last one counts. Here as in all responses, an integer from 2^63 to
+    /// 2^64 - 1 is a `LargeInteger`: it can be printed, compared and stored; `to_float()` rounds it for calculations.
     /// Errors: `json.malformed` (number 37) with line and column, also beyond 200 levels.
     /// arangosh equivalent: `JSON.parse(text)`.
     ///

@@ -65,7 +65,7 @@ impl AgencyClient {
     /// Runs reads and writes in one request on the leader's newest state; returns status and one result per item.
     ///
     /// Items are `["/path", …]` or `[operations, preconditions, id]` with absolute paths. A log index among the results
-    /// is committed, and so is all that the items before it have read. Later reads may see uncommitted writes of others.
+    /// is committed, and so is all that the items before it have read. Later reads may see uncommitted writes.
     ///
     /// # Errors
     /// As for [`Self::write`]. The outcome is also unknown if the results of reads were lost with the response.
