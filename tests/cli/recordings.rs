@@ -177,3 +177,14 @@ fn a_lost_quorum_is_told_by_the_term_of_the_log() {
     assert_contains(&events, "no leader is elected");
     assert!(!events.contains("DBServer0002"), "{events}");
 }
+
+#[test]
+fn a_server_that_returns_from_an_orderly_shutdown_blocks_no_writes() {
+    let result = agencysh(&[
+        "status",
+        &format!("{RECORDINGS}/rolling-restart.json.gz"),
+        "--at",
+        "525",
+    ]);
+    assert!(result.stdout.starts_with("Nothing"), "{}", result.stdout);
+}

@@ -8,7 +8,8 @@ use std::collections::HashMap;
 use std::time::{Duration, SystemTime};
 
 use crate::{
-    BOOTSTRAP_DONE_SUFFIX, Job, JobKind, JobState, Log, Role, STATUS_SERVING, Server, Shard, Snapshot, Tree, paths,
+    BOOTSTRAP_DONE_SUFFIX, Job, JobKind, JobState, Log, Role, STATUS_SERVING, STATUS_SHUTDOWN, Server, Shard, Snapshot,
+    Tree, paths,
 };
 
 /// The time that healthy servers get to carry out a step of the supervision. They normally need about a second.
@@ -76,6 +77,11 @@ impl Server<'_> {
     /// Returns whether leaders keep waiting for it although it is down. They give up on a follower only once it has
     /// lost its registration or is in `Target/FailedServers`, and neither happens if it dies during a maintenance.
     pub fn blocks_writes(&self) -> bool {
+        // A server that returns from an orderly shutdown registers before its health record changes.
+        if self.health().at("SyncStatus").string() == Some(STATUS_SHUTDOWN) && self.silence().is_none() {
+            return false;
+        }
+
         let registration = self.entry(paths::REGISTERED_SERVERS);
         let has_list = registration.tree().node(paths::FAILED_SERVERS).unrecorded().exists();
         has_list && self.is_down() && self.is_planned() && registration.exists() && !self.is_listed_as_failed()
@@ -159,7 +165,7 @@ impl Shard<'_> {
         let Some(job) = self.running_job().and_then(|id| Job::find(tree, JobState::Pending, id)) else {
             // After an aborted move, the leader that has resigned takes over again by itself.
             let resigned = self.reported().first().and_then(|entry| entry.strip_prefix('_'));
-            return resigned.is_some_and(|id| self.servers.first() == Some(&id) && are_healthy(tree, &[id]));
+            return resigned.is_some_and(|id| self.servers.first() == Some(&id)) && self.is_settling(snapshot);
         };
 
         let age = snapshot.since(tree.node(job.path()).at("timeStarted").time());
