@@ -160,7 +160,13 @@ fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> Nati
     }
 
     let change = fix(&snapshot, ids);
-    let remaining = diagnose(change.result(), ids);
+    let before = diagnose(&snapshot, ids);
+    let mut remaining = diagnose(change.result(), ids);
+    // A notice that appears only with the fix says that the cluster has yet to carry it out.
+    remaining.retain(|finding| {
+        let is_old = |old: &Finding| old.id == finding.id && old.paths.contains(&finding.path);
+        finding.severity < Severity::Notice || before.iter().any(is_old)
+    });
 
     for finding in &remaining {
         session.note(&format!(

@@ -17,7 +17,7 @@ use crate::words::plain;
 checks! {
     "database-missing": Entries["Current/Databases"] => missing;
     "database-creation-stuck": Entries["Plan/Databases"] => creation_stuck;
-    "database-without-collections": Databases => without_collections;
+    "database-without-collections": Databases => without_collections, HealthUncertain;
     "system-collection-missing": Databases => system_collection_missing;
     "database-missing-on-server": Databases => missing_on_server;
     "database-error": Databases => error;
@@ -139,7 +139,11 @@ fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem
         return None;
     }
 
-    let cause = "it has no collections, not even system collections, as its creation did not end";
+    let cause = if has_entries(tree, "Current/Collections", entry.key) {
+        "it has no collections in the Plan, although DB-servers report some"
+    } else {
+        "it has no collections, not even system collections, as its creation did not end"
+    };
     Some(
         Degraded
             .at(&entry.node, UNUSABLE, cause)

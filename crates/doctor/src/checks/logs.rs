@@ -11,7 +11,7 @@ use crate::words::{count, listed, names, plain, server_with_state, servers_with_
 checks! {
     "log-without-leader": Logs if has_database => without_leader, Replicas;
     "log-leader-gone": Logs if has_database => leader_gone, Replicas;
-    "log-term-not-established": Logs if has_database => term_not_established, Replicas;
+    "log-term-not-established": Logs if has_database => term_not_established, Replicas, HealthUncertain;
     "log-cannot-commit": Logs if has_database => cannot_commit, HealthUncertain;
     "log-write-concern-unmet": Logs if has_database => write_concern_unmet, Replicas;
     "log-leader-invalid": Logs => leader_invalid;

@@ -119,7 +119,11 @@ fn silent(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
             server_with_state(snapshot, server.id)
         ),
     };
-    let consequence = format!("requests that need {} may hang", server.name());
+    let consequence = if server.has_shut_down() {
+        format!("{} has shut down", server.name())
+    } else {
+        format!("requests that need {} may hang", server.name())
+    };
     Some(Degraded.at(&server.health(), consequence, cause))
 }
 

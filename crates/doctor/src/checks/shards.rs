@@ -10,6 +10,7 @@ use super::{NO_ACCESS, NO_WRITES, REPLICA_LESS, satellite_replicas};
 use crate::Impact::{Degraded, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
+use crate::repair::server::START_FAILOVER;
 use crate::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
 use crate::waiting::why_waiting;
 use crate::words::{count, names, plain, server_with_state, servers_with_state, start_again, word};
@@ -146,7 +147,8 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
         let cause = format!("the leader is {state}, and no follower has taken over yet, though one has all writes");
         (
             cause,
-            format!("agencysh jobs; if the supervision does not act: {failover}"),
+            missed_failover_advice(snapshot, lost)
+                .unwrap_or_else(|| format!("agencysh jobs; if the supervision does not act: {failover}")),
         )
     };
 
@@ -155,6 +157,21 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
         .of_shard(shard)
         .servers([lost])
         .next(next_step)
+}
+
+/// The advice for a server that has failed without a failover, for which waiting does not help.
+fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<String> {
+    let server = snapshot.tree.server(id);
+    if !server.is_failed() || !server.is_planned() || server.is_listed_as_failed() {
+        return None;
+    }
+
+    let name = word(server.name());
+    Some(if server.has_maintenance(snapshot.now) {
+        format!("start {name} again; or agencysh server maintenance {name} off, then {START_FAILOVER}")
+    } else {
+        format!("start {name} again; or {START_FAILOVER}")
+    })
 }
 
 /// The planned servers, each once.
@@ -176,7 +193,8 @@ fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
     if matches!(shard.outage(), Some(Outage::WaitsForFollowers(ids)) if ids.iter().any(|awaited| awaited == id)) {
         let cause = format!("writes wait for the follower on {state}, whose failover has not begun");
         let problem = Unavailable.at(&shard.plan(), NO_WRITES, cause).of_shard(shard);
-        return problem.servers([id]).next(start_again(snapshot, &[id]));
+        let next_step = missed_failover_advice(snapshot, id).unwrap_or_else(|| start_again(snapshot, &[id]));
+        return problem.servers([id]).next(next_step);
     }
     if !is_replaced(shard, id) {
         return lost_server(snapshot, shard, id);
@@ -222,7 +240,7 @@ fn unknown_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem 
         .at(&shard.plan(), "may not fail over", cause)
         .of_shard(shard)
         .servers([id])
-        .next("agencysh doctor --fix server-not-planned")
+        .next(format!("restart {}", names(snapshot, [id])))
 }
 
 /// The step that takes a server which has left the cluster out of the group of a shard; `None` if that is not safe.
@@ -266,11 +284,7 @@ fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
             cause,
         );
         let next_step = format!("agencysh shard move {} {} OTHER_SERVER", word(shard.name), word(name));
-        let problem = problem.of_shard(shard).servers([server.id]).next(next_step);
-
-        // A clean-out ends when the log has lost the participant. The list of the shard follows a moment later.
-        let has_left = shard.log().is_some_and(|log| !log.participants().contains(&server.id));
-        problems.push(problem.in_progress_if(has_left));
+        problems.push(problem.of_shard(shard).servers([server.id]).next(next_step));
     }
     problems
 }
