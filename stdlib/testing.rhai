@@ -181,7 +181,7 @@ fn skip_without(feature) {
         },
         "replication2" => {
             let version = json::parse(c.leader().request("GET", "/_api/version?details=true").body);
-            if version.details["replication2-enabled"] == "false" {
+            if version.details["replication2-enabled"] != "true" {
                 test::skip("this arangod is built without replication version 2");
             }
         }

@@ -117,7 +117,8 @@ fn test_m66_wait_job_reports_the_failed_job() {
     let error = assert::throws(|| jobs::wait_job(m, job, #{ timeout: 30 }), "jobs.failed");
     assert::equal(error.context.job.jobId, job.to_string());
     assert::equal(error.context.reason, error.context.job.reason);
-    assert::equal(jobs::supervision_state(m).Failed[job.to_string()], error.context.job);
+    // A real supervision writes the record a second time, with another reason.
+    assert(job.to_string() in jobs::supervision_state(m).Failed);
 }
 
 fn test_m66_there_is_no_waiting_for_no_job() {

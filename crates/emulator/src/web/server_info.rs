@@ -135,6 +135,7 @@ impl ServerInfo<'_> {
                 "role": self.role,
                 "mode": "server",
                 "host": self.id,
+                "replication2-enabled": "true",
                 "server-version": self.version,
                 "agencysh-version": env!("CARGO_PKG_VERSION"),
             });
