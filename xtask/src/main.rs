@@ -15,6 +15,7 @@ mod features;
 mod links;
 mod package;
 mod python;
+mod real;
 mod vscode;
 mod width;
 mod workspace;
@@ -57,6 +58,11 @@ enum Task {
     ///
     /// Needs python3, node, npm, git, PyPI, the npm registry and GitHub.
     Compatibility(compatibility::Options),
+    /// Run the tour, the scenarios, the standard library's tests and a play of work and incidents on real servers
+    ///
+    /// The play reads and writes each collection, and compares `status`, `shards` and `can-restart` with the result.
+    /// Its dumps, and those of failed tests, are in target/real.
+    Real(real::Options),
     /// Print the statements of the specifications with their tests
     Conformance,
     /// List the lines that are longer than 120 columns
@@ -97,6 +103,7 @@ fn run() -> Result<()> {
         Task::Crates => crates::run(),
         Task::Vscode(options) => vscode::run(&options),
         Task::Compatibility(options) => compatibility::run(&options),
+        Task::Real(options) => real::run(&options),
         Task::Conformance => conformance::run(),
         Task::Width => width::run(),
         Task::Links => links::run(),

@@ -1,0 +1,123 @@
+//! `cargo xtask real`: runs our scripts against a real arangod, and compares the diagnosis with what really works.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, ensure};
+use clap::ValueEnum;
+use xshell::{Cmd, Shell, cmd};
+
+use crate::workspace;
+
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// The parts to run [default: all]
+    #[arg(value_enum, value_name = "PART")]
+    parts: Vec<Part>,
+    /// The server to test against [default: the emulator, `agencysh arangod`]
+    #[arg(long, value_name = "PROGRAM", value_parser = workspace::parse_program)]
+    arangod: Option<PathBuf>,
+    /// Run only the tests with this word in their name
+    #[arg(long, value_name = "WORD")]
+    filter: Option<String>,
+    /// Save the dumps of the play with their truth, by default where `cargo test` reads them
+    #[arg(long, value_name = "DIR", value_parser = workspace::parse_path, requires = "arangod")]
+    #[arg(num_args = 0..=1, require_equals = true)]
+    record: Option<Option<PathBuf>>,
+    /// The agencysh to run; the dumps are always judged by this checkout [default: a development build]
+    #[arg(long, value_name = "PROGRAM", value_parser = workspace::parse_program)]
+    program: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Part {
+    /// scripts/tour.rhai
+    Tour,
+    /// scripts/scenarios
+    Scenarios,
+    /// The tests of the standard library
+    Stdlib,
+    /// The play of healthy work, which must raise no alarm
+    Work,
+    /// The play of incidents, in which the diagnosis must name the collections that fail
+    Incidents,
+    /// The play of fixes, after which all collections must work
+    Fixes,
+}
+
+pub(crate) fn run(options: &Options) -> Result<()> {
+    let sh = workspace::shell()?;
+    let program = match &options.program {
+        Some(program) => program.clone(),
+        None => workspace::build_program(&sh, "dev")?,
+    };
+    let parts = match options.parts.as_slice() {
+        [] => Part::value_variants(),
+        selected => selected,
+    };
+
+    // A run takes long, so one failure does not hide the results of the other parts.
+    let mut failed = Vec::new();
+    for part in parts {
+        let result = match part {
+            Part::Tour => tour(&sh, &program, options),
+            Part::Scenarios => test(&sh, &program, "scripts/scenarios", options),
+            Part::Stdlib => test(&sh, &program, "tests/stdlib", options),
+            Part::Work => play(&sh, &program, "work", options),
+            Part::Incidents => play(&sh, &program, "incidents", options),
+            Part::Fixes => play(&sh, &program, "fixes", options),
+        };
+        if let Err(error) = result {
+            failed.push(format!("{part:?}: {error:#}"));
+        }
+    }
+
+    ensure!(failed.is_empty(), "these parts have failed:\n{}", failed.join("\n"));
+    Ok(())
+}
+
+/// The folder for the dumps of the play and of failed tests.
+fn output_dir() -> PathBuf {
+    workspace::target_dir().join("real")
+}
+
+fn run_on_servers(command: Cmd<'_>, options: &Options) -> Result<()> {
+    let command = match &options.arangod {
+        Some(arangod) => command.arg("--arangod").arg(arangod),
+        None => command,
+    };
+    Ok(command.run()?)
+}
+
+fn tour(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
+    run_on_servers(cmd!(sh, "{program} run --processes scripts/tour.rhai"), options)
+}
+
+fn test(sh: &Shell, program: &Path, path: &str, options: &Options) -> Result<()> {
+    let output = output_dir();
+    let filter = options.filter.as_ref().map(|word| format!("--filter={word}"));
+    let command = cmd!(sh, "{program} test {path} {filter...} --backend processes --jobs 1");
+    run_on_servers(command.arg("--output-directory").arg(output), options)
+}
+
+/// Runs a file of `xtask/real`, which judges the live cluster. Then its dumps are judged like the committed recordings.
+fn play(sh: &Shell, program: &Path, name: &str, options: &Options) -> Result<()> {
+    let dumps = output_dir().join(name);
+    sh.remove_path(&dumps)?;
+    sh.create_dir(&dumps)?;
+    let _program = sh.push_env("AGENCYSH_PROGRAM", program);
+    let _recordings = sh.push_env("AGENCYSH_RECORDINGS", &dumps);
+
+    let played = test(sh, program, &format!("xtask/real/{name}_test.rhai"), options);
+    // A state that is judged wrongly makes the most useful recording.
+    if let Some(folder) = &options.record {
+        let folder = folder.as_deref().unwrap_or(Path::new("tests/recordings/dumps"));
+        workspace::copy_contents(sh, &dumps, folder)?;
+    }
+    played?;
+
+    // A filter may have selected only tests that record nothing.
+    if sh.read_dir(&dumps)?.is_empty() {
+        return Ok(());
+    }
+    Ok(cmd!(sh, "cargo test --locked --test cli recordings").run()?)
+}
