@@ -23,7 +23,7 @@ import "wait" as wait;
 /// ```rhai
 /// import "agency_agents" as agents;
 /// import "agency_manager" as am;
-/// assert_eq(agents::request(am::current(), "/_api/agency/config", "GET", ()).code, 200);
+/// assert::equal(agents::request(am::current(), "/_api/agency/config", "GET", ()).code, 200);
 /// ```
 fn request(m, path, method, body) {
     request(m, path, method, body, #{})
@@ -50,7 +50,7 @@ fn request(m, path, method, body, options) {
 /// import "agency_manager" as am;
 /// let manager = am::current();
 /// let agent = agents::agents(manager)[0];
-/// assert_eq(agents::agent_request(manager, agent, "/_api/agency/config", "GET", (), #{ direct: true }).code, 200);
+/// assert::equal(agents::agent_request(manager, agent, "/_api/agency/config", "GET", (), #{ direct: true }).code, 200);
 /// ```
 fn agent_request(m, agent, path, method, body) {
     agent_request(m, agent, path, method, body, #{})
@@ -170,7 +170,7 @@ fn is_complete(m) {
 /// import "agency_agents" as agents;
 /// import "agency_manager" as am;
 /// let manager = am::current();
-/// assert_eq(agents::has_more_running(manager), false);
+/// assert::equal(agents::has_more_running(manager), false);
 /// ```
 fn has_more_running(m) {
     let cluster = calls::cluster_of(m);
@@ -195,7 +195,7 @@ fn has_more_running(m) {
 /// import "agency_agents" as agents;
 /// import "agency_manager" as am;
 /// let manager = am::current();
-/// assert_eq(agents::wait_ready(manager, #{ force: true }).leader, agents::leader(manager));
+/// assert::equal(agents::wait_ready(manager, #{ force: true }).leader, agents::leader(manager));
 /// ```
 fn wait_ready(m) {
     wait_ready(m, #{})

@@ -17,7 +17,7 @@ const CAS_TIMEOUT_SECONDS = 30.0;
 ///
 /// ```rhai
 /// import "agency_calls" as calls;
-/// assert_eq(calls::agency_of(#{ agency: agency::current() }, #{ timeout: 5 }).get("Test/none"), ());
+/// assert::equal(calls::agency_of(#{ agency: agency::current() }, #{ timeout: 5 }).get("Test/none"), ());
 /// ```
 fn agency_of(m, options) {
     errors::check_options(options, ["timeout"]);
@@ -42,7 +42,7 @@ fn agency_of(m, options) {
 ///
 /// ```rhai
 /// import "agency_calls" as calls;
-/// assert_eq(calls::cluster_of(agency::current()), ());
+/// assert::equal(calls::cluster_of(agency::current()), ());
 /// ```
 fn cluster_of(m) {
     if type_of(m) == "map" { m.cluster } else { () }
@@ -58,7 +58,7 @@ fn cluster_of(m) {
 /// ```rhai
 /// import "agency_calls" as calls;
 /// try { calls::with_context("read", "a/b", || throw "oops"); }
-/// catch (e) { assert_eq([e.context.op, e.context.key], ["read", "a/b"]); }
+/// catch (e) { assert::equal([e.context.op, e.context.key], ["read", "a/b"]); }
 /// ```
 fn with_context(operation, key, action) {
     try {
@@ -85,7 +85,7 @@ fn with_context(operation, key, action) {
 /// let agency = agency::current();
 /// agency.set("Test/until_applied", 1);
 /// let attempt = || if agency.cas("Test/until_applied", 1, 2) { "applied" } else { () };
-/// assert_eq(calls::until_applied("Test/until_applied", attempt), "applied");
+/// assert::equal(calls::until_applied("Test/until_applied", attempt), "applied");
 /// ```
 fn until_applied(key, attempt) {
     let start = time::monotonic();

@@ -9,7 +9,7 @@
 ///
 /// ```rhai
 /// import "agency_keys" as keys;
-/// assert_eq(keys::segments("/a//b/"), ["a", "b"]);
+/// assert::equal(keys::segments("/a//b/"), ["a", "b"]);
 /// ```
 fn segments(key) {
     key.split("/").filter(|segment| segment != "")
@@ -24,7 +24,7 @@ fn segments(key) {
 /// ```rhai
 /// import "agency_keys" as keys;
 /// let tree = #{ arango: #{ Target: #{ Note: () } } };
-/// assert_eq(keys::find(tree, "Target/Note"), #{ exists: true, value: () });
+/// assert::equal(keys::find(tree, "Target/Note"), #{ exists: true, value: () });
 /// assert(!keys::find(tree, "Target/Nothing").exists);
 /// ```
 fn find(tree, path) {
@@ -46,8 +46,8 @@ fn find(tree, path) {
 ///
 /// ```rhai
 /// import "agency_keys" as keys;
-/// assert_eq(keys::joined(["a", "b"]), "a, b");
-/// assert_eq(keys::joined(["a", "b"], "/"), "a/b");
+/// assert::equal(keys::joined(["a", "b"]), "a, b");
+/// assert::equal(keys::joined(["a", "b"], "/"), "a/b");
 /// ```
 fn joined(parts) {
     joined(parts, ", ")
@@ -69,7 +69,7 @@ fn joined(parts, separator) {
 ///
 /// ```rhai
 /// import "agency_keys" as keys;
-/// assert_eq(keys::normal("/arango/a//b/"), "a/b");
+/// assert::equal(keys::normal("/arango/a//b/"), "a/b");
 /// ```
 fn normal(key) {
     if type_of(key) != "string" {
@@ -91,7 +91,7 @@ fn normal(key) {
 ///
 /// ```rhai
 /// import "agency_keys" as keys;
-/// assert_eq(keys::writable("/a"), "a");
+/// assert::equal(keys::writable("/a"), "a");
 /// ```
 fn writable(key) {
     let key = normal(key);
@@ -109,7 +109,7 @@ fn writable(key) {
 ///
 /// ```rhai
 /// import "agency_keys" as keys;
-/// assert_eq(keys::normal_members(#{ "/a/": 1 }), #{ a: 1 });
+/// assert::equal(keys::normal_members(#{ "/a/": 1 }), #{ a: 1 });
 /// ```
 fn normal_members(members) {
     let normalized = #{};
@@ -133,7 +133,7 @@ fn normal_members(members) {
 ///
 /// ```rhai
 /// import "agency_keys" as keys;
-/// assert_eq(keys::normal_envelope([[#{ "/a/": 1 }, #{}, "/id/"], ["/b/"]]), [[#{ a: 1 }, #{}, "/id/"], ["b"]]);
+/// assert::equal(keys::normal_envelope([[#{ "/a/": 1 }, #{}, "/id/"], ["/b/"]]), [[#{ a: 1 }, #{}, "/id/"], ["b"]]);
 /// ```
 fn normal_envelope(envelope) {
     envelope.map(|item| {
@@ -155,7 +155,7 @@ fn normal_envelope(envelope) {
 ///
 /// ```rhai
 /// import "agency_keys" as keys;
-/// assert_eq(keys::names([[#{ a: 1 }], ["b"]]), "a, b");
+/// assert::equal(keys::names([[#{ a: 1 }], ["b"]]), "a, b");
 /// ```
 fn names(envelope) {
     let keys = [];
@@ -175,7 +175,7 @@ fn names(envelope) {
 ///
 /// ```rhai
 /// import "agency_keys" as keys;
-/// assert_eq(keys::absolute_envelope([[#{ "arango/a": 1 }]]), [[#{ "/arango/a": 1 }]]);
+/// assert::equal(keys::absolute_envelope([[#{ "arango/a": 1 }]]), [[#{ "/arango/a": 1 }]]);
 /// ```
 fn absolute_envelope(body) {
     body.map(|item| {

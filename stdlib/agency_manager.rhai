@@ -22,7 +22,7 @@ import "agency_keys" as keys;
 /// ```rhai
 /// import "agency_manager" as am;
 /// let manager = am::current();
-/// assert_eq(am::get_at(manager, "Plan/Databases/_system/name"), "_system");
+/// assert::equal(am::get_at(manager, "Plan/Databases/_system/name"), "_system");
 /// ```
 fn current() {
     let m = #{ agency: agency::current(), cluster: () };
@@ -95,8 +95,8 @@ fn connect(endpoints, options) {
 /// ```rhai
 /// import "agency_manager" as am;
 /// let server = #{ arguments: ["--server.jwt-secret", "s3cret"], jwt_secret: "other" };
-/// assert_eq(am::credentials_of(server), #{ jwt_secret: "s3cret" });
-/// assert_eq(am::credentials_of(#{}), #{ username: "root", password: "" });
+/// assert::equal(am::credentials_of(server), #{ jwt_secret: "s3cret" });
+/// assert::equal(am::credentials_of(#{}), #{ username: "root", password: "" });
 /// ```
 fn credentials_of(server) {
     let known = ["restart_arguments", "arguments", "jwt_secret", "jwt_secret_file", "username", "password"];
@@ -130,7 +130,7 @@ fn credentials_of(server) {
 /// ```rhai
 /// import "agency_manager" as am;
 /// let taken = am::snapshot(agency::current());
-/// assert_eq(taken.agencySize, taken.urls.len());
+/// assert::equal(taken.agencySize, taken.urls.len());
 /// ```
 fn snapshot(m) {
     snapshot(m, #{})
@@ -171,7 +171,7 @@ fn snapshot(m, options) {
 /// ```rhai
 /// import "agency_manager" as am;
 /// let taken = am::snapshot(agency::current());
-/// assert_eq(am::snapshot(am::restore(taken)), taken);
+/// assert::equal(am::snapshot(am::restore(taken)), taken);
 /// ```
 fn restore(taken) {
     restore(taken, #{})
@@ -201,8 +201,8 @@ fn restore(taken, options) {
 /// import "agency_manager" as am;
 /// let manager = am::current();
 /// am::set_at(manager, "Shop/stock", 7);
-/// assert_eq(am::get_at(manager, "Shop/stock"), 7);
-/// assert_eq(am::get_at(manager, "Shop/owner", "nobody"), "nobody");
+/// assert::equal(am::get_at(manager, "Shop/stock"), 7);
+/// assert::equal(am::get_at(manager, "Shop/owner", "nobody"), "nobody");
 /// ```
 fn get_at(m, key) {
     get_at(m, key, (), #{})
@@ -235,7 +235,7 @@ fn get_at(m, key, fallback, options) {
 /// import "agency_manager" as am;
 /// let manager = am::current();
 /// am::set_at(manager, "Shop/stock", 7);
-/// assert_eq(am::get_tree(manager, "Shop/stock"), #{ arango: #{ Shop: #{ stock: 7 } } });
+/// assert::equal(am::get_tree(manager, "Shop/stock"), #{ arango: #{ Shop: #{ stock: 7 } } });
 /// ```
 fn get_tree(m, key) {
     get_tree(m, key, #{})
@@ -257,7 +257,7 @@ fn get_tree(m, key, options) {
 /// let manager = am::current();
 /// am::set_at(manager, "Shop", #{ open: true, stock: 7, owner: "Ada" });
 /// let tree = am::read(manager, ["Shop/open", "Shop/stock"]);
-/// assert_eq(am::unwrap_at("Shop", tree), #{ open: true, stock: 7 });
+/// assert::equal(am::unwrap_at("Shop", tree), #{ open: true, stock: 7 });
 /// ```
 fn read(m, keys) {
     read(m, keys, #{})
@@ -280,7 +280,7 @@ fn read(m, keys, options) {
 /// import "agency_manager" as am;
 /// let manager = am::current();
 /// assert(am::has_at(manager, "Plan/Databases/_system"));
-/// assert_eq(am::has_at(manager, "Plan/Databases/shop"), false);
+/// assert::equal(am::has_at(manager, "Plan/Databases/shop"), false);
 /// ```
 fn has_at(m, key) {
     has_at(m, key, #{})
@@ -301,8 +301,8 @@ fn has_at(m, key, options) {
 ///
 /// ```rhai
 /// import "agency_manager" as am;
-/// assert_eq(am::unwrap_at("a/b", #{ arango: #{ a: #{ b: 1 } } }), 1);
-/// assert_eq(am::unwrap_at("a/b/c", #{ arango: #{ a: #{ b: 1 } } }), ());
+/// assert::equal(am::unwrap_at("a/b", #{ arango: #{ a: #{ b: 1 } } }), 1);
+/// assert::equal(am::unwrap_at("a/b/c", #{ arango: #{ a: #{ b: 1 } } }), ());
 /// ```
 fn unwrap_at(key, tree) {
     let node = tree;
@@ -327,7 +327,7 @@ fn unwrap_at(key, tree) {
 /// import "agency_manager" as am;
 /// let manager = am::current();
 /// am::set_at(manager, "Shop/stock", 7);
-/// assert_eq(am::get_at(manager, "Shop/stock"), 7);
+/// assert::equal(am::get_at(manager, "Shop/stock"), 7);
 /// ```
 fn set_at(m, key, value) {
     set_at(m, key, value, #{})
@@ -349,7 +349,7 @@ fn set_at(m, key, value, options) {
 /// let manager = am::current();
 /// am::set_at(manager, "Shop/stock", 7);
 /// am::remove_at(manager, "Shop/stock");
-/// assert_eq(am::has_at(manager, "Shop/stock"), false);
+/// assert::equal(am::has_at(manager, "Shop/stock"), false);
 /// ```
 fn remove_at(m, key) {
     remove_at(m, key, #{})
@@ -372,7 +372,7 @@ fn remove_at(m, key, options) {
 /// let manager = am::current();
 /// let before = am::get_at(manager, "Plan/Version");
 /// am::increment_at(manager, "Plan/Version");
-/// assert_eq(am::get_at(manager, "Plan/Version"), before + 1);
+/// assert::equal(am::get_at(manager, "Plan/Version"), before + 1);
 /// ```
 fn increment_at(m, key) {
     write_operation(m, "increment", key, #{ "op": "increment" }, #{})
@@ -398,7 +398,7 @@ fn increment_at(m, key, step, options) {
 /// import "agency_manager" as am;
 /// let manager = am::current();
 /// am::write(manager, [[#{ "Shop/owner": "Ada" }, #{ "Shop/owner": #{ oldEmpty: true } }]]);
-/// assert_eq(am::get_at(manager, "Shop/owner"), "Ada");
+/// assert::equal(am::get_at(manager, "Shop/owner"), "Ada");
 /// ```
 fn write(m, envelope) {
     write(m, envelope, #{})
@@ -421,7 +421,7 @@ fn write(m, envelope, options) {
 /// import "agency_manager" as am;
 /// let results = am::transact(am::current(), [[#{ "Test/transact": 1 }], ["Test/transact"]]);
 /// assert(results[0] > 0);
-/// assert_eq(am::unwrap_at("Test/transact", results[1]), 1);
+/// assert::equal(am::unwrap_at("Test/transact", results[1]), 1);
 /// ```
 fn transact(m, envelope) {
     transact(m, envelope, #{})
@@ -447,7 +447,7 @@ fn transact(m, envelope, options) {
 /// import "agency_manager" as am;
 /// let manager = am::current();
 /// am::set_at(manager, "Test/post_op", 1);
-/// assert_eq(am::post_op(manager, "read", [["/arango/Test/post_op"]])[0].arango.Test.post_op, 1);
+/// assert::equal(am::post_op(manager, "read", [["/arango/Test/post_op"]])[0].arango.Test.post_op, 1);
 /// ```
 fn post_op(m, op, body) {
     post_op(m, op, body, #{})
@@ -488,7 +488,7 @@ fn post_op(m, op, body, options) {
 /// let before = am::get_at(manager, "Plan/Version");
 /// let options = #{ bump: ["Plan/Version"], preconditions: #{ "Test/update": #{ oldEmpty: true } } };
 /// am::update(manager, #{ "Test/update": 5 }, options);
-/// assert_eq(am::get_at(manager, "Plan/Version"), before + 1);
+/// assert::equal(am::get_at(manager, "Plan/Version"), before + 1);
 /// ```
 fn update(m, operations) {
     update(m, operations, #{})
@@ -517,7 +517,7 @@ fn update(m, operations, options) {
 /// let manager = am::current();
 /// am::set_at(manager, "Test/try_update", 1);
 /// let outcome = am::try_update(manager, #{ "Test/try_update": 2 }, #{ preconditions: #{ "Test/try_update": 5 } });
-/// assert_eq(outcome, #{ applied: false, index: (), failed: ["Test/try_update"] });
+/// assert::equal(outcome, #{ applied: false, index: (), failed: ["Test/try_update"] });
 /// ```
 fn try_update(m, operations) {
     try_update(m, operations, #{})
@@ -557,8 +557,8 @@ fn try_update(m, operations, options) {
 /// ```rhai
 /// import "agency_manager" as am;
 /// let manager = am::current();
-/// assert_eq(am::cas_add(manager, "Test/cas_add", 5), 0);
-/// assert_eq(am::cas_add(manager, "Test/cas_add", 1), 5);
+/// assert::equal(am::cas_add(manager, "Test/cas_add", 5), 0);
+/// assert::equal(am::cas_add(manager, "Test/cas_add", 1), 5);
 /// ```
 fn cas_add(m, key, delta) {
     cas_add(m, key, delta, #{})

@@ -18,7 +18,7 @@
 /// import "agency_manager" as am;
 /// import "coordinator" as coordinator;
 /// let manager = am::current();
-/// assert_eq(coordinator::send(manager, "GET", "/_api/version").code, 200);
+/// assert::equal(coordinator::send(manager, "GET", "/_api/version").code, 200);
 /// ```
 fn send(m, method, path) {
     send(m, method, path, #{})
@@ -52,7 +52,7 @@ fn send(m, method, path, options) {
 /// import "agency_manager" as am;
 /// import "coordinator" as coordinator;
 /// let manager = am::current();
-/// assert_eq(coordinator::result_of(manager, "GET", "/_api/version").server, "arango");
+/// assert::equal(coordinator::result_of(manager, "GET", "/_api/version").server, "arango");
 /// ```
 fn result_of(m, method, path) {
     result_of(m, method, path, #{})
@@ -75,8 +75,8 @@ fn result_of(m, method, path, options) {
 /// ```rhai
 /// import "coordinator" as coordinator;
 /// let error = coordinator::status_error(#{ code: 403, body: "" }, "GET", "/x");
-/// assert_eq(error.kind, "agency.forbidden");
-/// assert_eq(error.code, 403);
+/// assert::equal(error.kind, "agency.forbidden");
+/// assert::equal(error.code, 403);
 /// ```
 fn status_error(response, method, path) {
     let kind = switch response.code {
@@ -104,7 +104,7 @@ fn status_error(response, method, path) {
 /// import "agency_manager" as am;
 /// import "coordinator" as coordinator;
 /// let manager = am::current();
-/// assert_eq(coordinator::server_id(manager, "dbserver1"), cluster::current().find("dbserver1").id);
+/// assert::equal(coordinator::server_id(manager, "dbserver1"), cluster::current().find("dbserver1").id);
 /// ```
 fn server_id(m, server) {
     if type_of(server) == "Instance" {

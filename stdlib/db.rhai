@@ -10,8 +10,8 @@
 //! import "db" as db;
 //! let orders = db::create("orders", #{ numberOfShards: 3, replicationFactor: 2 });
 //! orders.insert([#{ coins: 3 }, #{ coins: 8 }]);
-//! assert_eq(orders.count(), 2);
-//! assert_eq(db::query("FOR order IN orders FILTER order.coins > @least RETURN order.coins", #{ least: 5 }), [8]);
+//! assert::equal(orders.count(), 2);
+//! assert::equal(db::query("FOR order IN orders FILTER order.coins > @least RETURN order.coins", #{ least: 5 }), [8]);
 //! ```
 
 import "db/adapter" as adapter;

@@ -22,7 +22,7 @@ import "wait" as wait;
 /// import "health" as health;
 /// let dbserver = cluster::current().find("dbserver1");
 /// dbserver.restart();
-/// assert_eq(health::reboot_id(agency::current(), dbserver.id), 2);
+/// assert::equal(health::reboot_id(agency::current(), dbserver.id), 2);
 /// ```
 fn reboot_id(m, server) {
     am::get_at(m, reboot_id_key(id_of(m, server)))
@@ -38,7 +38,7 @@ fn reboot_id(m, server) {
 /// ```rhai
 /// import "health" as health;
 /// let dbserver = cluster::current().find("dbserver1");
-/// assert_eq(health::bump_reboot_id(agency::current(), dbserver.id), 2);
+/// assert::equal(health::bump_reboot_id(agency::current(), dbserver.id), 2);
 /// ```
 fn bump_reboot_id(m, server) {
     let key = reboot_id_key(id_of(m, server));
@@ -83,7 +83,7 @@ fn is_in_current(m, server) {
 /// ```rhai
 /// import "health" as health;
 /// let dbserver = cluster::current().find("dbserver1");
-/// assert_eq(health::status(agency::current(), dbserver.id), "GOOD");
+/// assert::equal(health::status(agency::current(), dbserver.id), "GOOD");
 /// ```
 fn status(m, server) {
     am::get_at(m, status_key(id_of(m, server)))
@@ -209,7 +209,7 @@ fn all_healthy_pred(m) {
 /// let agency = agency::current();
 /// let version = agency.get("Plan/Version");
 /// agency.increment("Plan/Version");
-/// assert_eq(health::wait_plan_version(agency, version + 1), version + 1);
+/// assert::equal(health::wait_plan_version(agency, version + 1), version + 1);
 /// ```
 fn wait_plan_version(m, version) {
     wait_plan_version(m, version, #{})

@@ -31,8 +31,8 @@ const FAIL_POINTS_PATH = "/_admin/debug/failat";
 /// let quick_failure = #{ supervision_grace_period: 2, supervision_ok_threshold: 1.5 };
 /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 } + quick_failure);
 /// let server = im::suspend_and_wait_failed(cluster, "dbserver1");
-/// assert_eq(server.state, "suspended");
-/// assert_eq(cluster.agency().get(`Supervision/Health/${server.id}/Status`), "FAILED");
+/// assert::equal(server.state, "suspended");
+/// assert::equal(cluster.agency().get(`Supervision/Health/${server.id}/Status`), "FAILED");
 /// ```
 fn suspend_and_wait_failed(c, server) {
     suspend_and_wait_failed(c, server, #{})
@@ -65,8 +65,8 @@ fn suspend_and_wait_failed(c, server, options) {
 /// import "instance_manager" as im;
 /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 2 });
 /// for server in cluster.instances("dbserver") { server.suspend(); }
-/// assert_eq(im::resume_and_wait_healthy(cluster).map(|server| server.name), ["dbserver1", "dbserver2"]);
-/// assert_eq(im::resume_and_wait_healthy(cluster), []);
+/// assert::equal(im::resume_and_wait_healthy(cluster).map(|server| server.name), ["dbserver1", "dbserver2"]);
+/// assert::equal(im::resume_and_wait_healthy(cluster), []);
 /// ```
 fn resume_and_wait_healthy(c) {
     resume_and_wait_healthy(c, (), #{})
@@ -109,8 +109,8 @@ fn resume_and_wait_healthy(c, server, options) {
 /// import "instance_manager" as im;
 /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
 /// cluster.find("dbserver1").suspend();
-/// assert_eq(im::resume_all(cluster).len(), 1);
-/// assert_eq(cluster.find("dbserver1").state, "running");
+/// assert::equal(im::resume_all(cluster).len(), 1);
+/// assert::equal(cluster.find("dbserver1").state, "running");
 /// ```
 fn resume_all(c) {
     let suspended = cluster_of(c).instances().filter(|instance| instance.state == "suspended");
@@ -218,7 +218,7 @@ fn set_maintenance(c, on) {
 /// ```rhai
 /// import "instance_manager" as im;
 /// let cluster = cluster::launch(#{ agents: 1, dbservers: 2 });
-/// assert_eq(im::fail_at(cluster, "LogicalCollection::insert", #{ role: "dbserver" }), ["dbserver1", "dbserver2"]);
+/// assert::equal(im::fail_at(cluster, "LogicalCollection::insert", #{ role: "dbserver" }), ["dbserver1", "dbserver2"]);
 /// ```
 fn fail_at(c, point) {
     fail_at(c, point, #{})
@@ -242,7 +242,7 @@ fn fail_at(c, point, selection) {
 /// let cluster = cluster::launch(#{ agents: 1, dbservers: 1 });
 /// im::fail_at(cluster, "LogicalCollection::insert", #{ server: "dbserver1" });
 /// im::clear_fail_at(cluster);
-/// assert_eq(im::fail_points(cluster, "dbserver1"), []);
+/// assert::equal(im::fail_points(cluster, "dbserver1"), []);
 /// ```
 fn clear_fail_at(c) {
     clear_fail_at(c, (), #{})
@@ -284,7 +284,7 @@ fn has_fail_points(c, server) {
 /// import "instance_manager" as im;
 /// let cluster = cluster::launch(#{ agents: 1, dbservers: 1 });
 /// im::fail_at(cluster, "SynchronizeShard::disable", #{ server: "dbserver1" });
-/// assert_eq(im::fail_points(cluster, "dbserver1"), ["SynchronizeShard::disable"]);
+/// assert::equal(im::fail_points(cluster, "dbserver1"), ["SynchronizeShard::disable"]);
 /// ```
 fn fail_points(c, server) {
     json::parse(debug_request(instance_of(cluster_of(c), server), "GET", global::FAIL_POINTS_PATH + "/all"))
@@ -301,7 +301,7 @@ fn fail_points(c, server) {
 /// ```rhai
 /// import "instance_manager" as im;
 /// let cluster = cluster::current();
-/// assert_eq(im::wait_agents(cluster).leader, cluster.agency().leader());
+/// assert::equal(im::wait_agents(cluster).leader, cluster.agency().leader());
 /// ```
 fn wait_agents(c) {
     wait_agents(c, #{})
@@ -325,7 +325,7 @@ fn wait_agents(c, options) {
 /// import "instance_manager" as im;
 /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
 /// cluster.find("dbserver1").kill();
-/// assert_eq(im::restart_ended(cluster).map(|server| server.name), ["dbserver1"]);
+/// assert::equal(im::restart_ended(cluster).map(|server| server.name), ["dbserver1"]);
 /// ```
 fn restart_ended(c) {
     let cluster = cluster_of(c);
@@ -360,7 +360,7 @@ fn restart_ended(c) {
 /// ```rhai
 /// import "instance_manager" as im;
 /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
-/// assert_eq(im::upgrade_all(cluster), ["agent1", "dbserver1"]);
+/// assert::equal(im::upgrade_all(cluster), ["agent1", "dbserver1"]);
 /// ```
 fn upgrade_all(c) {
     upgrade_all(c, #{})
@@ -412,7 +412,7 @@ fn upgrade_all(c, options) {
 ///
 /// ```rhai
 /// import "instance_manager" as im;
-/// assert_eq(im::log_asserts(cluster::current()), #{ asserts: [], oversized: [] });
+/// assert::equal(im::log_asserts(cluster::current()), #{ asserts: [], oversized: [] });
 /// ```
 fn log_asserts(c) {
     log_asserts(c, #{})

@@ -23,7 +23,7 @@ import "wait" as wait;
 ///
 /// ```rhai
 /// import "jobs" as jobs;
-/// assert_eq(jobs::op_set_leader("PRMR-a"), #{ operation: "set-leader", participant: "PRMR-a" });
+/// assert::equal(jobs::op_set_leader("PRMR-a"), #{ operation: "set-leader", participant: "PRMR-a" });
 /// ```
 fn op_set_leader(server) {
     #{ operation: "set-leader", participant: server }
@@ -38,7 +38,7 @@ fn op_set_leader(server) {
 ///
 /// ```rhai
 /// import "jobs" as jobs;
-/// assert_eq(jobs::op_add_participant("PRMR-a"), #{ operation: "add-participant", participant: "PRMR-a" });
+/// assert::equal(jobs::op_add_participant("PRMR-a"), #{ operation: "add-participant", participant: "PRMR-a" });
 /// ```
 fn op_add_participant(server) {
     #{ operation: "add-participant", participant: server }
@@ -53,7 +53,7 @@ fn op_add_participant(server) {
 ///
 /// ```rhai
 /// import "jobs" as jobs;
-/// assert_eq(jobs::op_remove_participant("PRMR-a"), #{ operation: "remove-participant", participant: "PRMR-a" });
+/// assert::equal(jobs::op_remove_participant("PRMR-a"), #{ operation: "remove-participant", participant: "PRMR-a" });
 /// ```
 fn op_remove_participant(server) {
     #{ operation: "remove-participant", participant: server }
@@ -75,7 +75,7 @@ fn op_remove_participant(server) {
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
 /// let job = jobs::create_reconfigure(agency, "shop", log.logId, [jobs::op_set_leader(log.followers[0])]);
 /// jobs::wait_job(agency, job);
-/// assert_eq(replicated_log::leader_in_plan(agency, "shop", log.logId).leader, log.followers[0]);
+/// assert::equal(replicated_log::leader_in_plan(agency, "shop", log.logId).leader, log.followers[0]);
 /// ```
 fn create_reconfigure(m, database, id, operations) {
     if type_of(id) != "i64" {
@@ -119,7 +119,7 @@ fn create_reconfigure(m, database, id, operations) {
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
 /// let job = jobs::create_reconfigure(agency, "shop", log.logId, [jobs::op_set_leader(log.followers[0])]);
-/// assert_eq(jobs::job_status(agency, job).state, "ToDo");
+/// assert::equal(jobs::job_status(agency, job).state, "ToDo");
 /// ```
 fn job_status(m, job) {
     let records = parts::values(m, job_keys(job));
@@ -178,7 +178,7 @@ fn in_state_pred(m, job, state) {
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
 /// let job = jobs::create_reconfigure(agency, "shop", log.logId, [jobs::op_set_leader(log.followers[0])]);
 /// jobs::wait_job(agency, job, #{ timeout: 60 });
-/// assert_eq(jobs::job_status(agency, job).state, "Finished");
+/// assert::equal(jobs::job_status(agency, job).state, "Finished");
 /// ```
 fn wait_job(m, job) {
     wait_job(m, job, #{})
@@ -233,7 +233,7 @@ fn supervision_state(m) {
 /// import "jobs" as jobs;
 /// let manager = am::current();
 /// let job = jobs::resign_leadership(manager, "dbserver1");
-/// assert_eq(jobs::job_status(manager, job).state, "Finished");
+/// assert::equal(jobs::job_status(manager, job).state, "Finished");
 /// ```
 fn resign_leadership(m, server) {
     resign_leadership(m, server, #{})

@@ -27,7 +27,7 @@ const PLAN = 1;
 /// import "log_edits" as log_edits;
 /// let agency = agency::current();
 /// log_edits::set_target(agency, "shop", 7, #{ id: 7, participants: #{} });
-/// assert_eq(agency.get("Target/ReplicatedLogs/shop/7/id"), 7);
+/// assert::equal(agency.get("Target/ReplicatedLogs/shop/7/id"), 7);
 /// ```
 fn set_target(m, database, id, spec) {
     set_part(m, database, id, global::TARGET, spec);
@@ -45,7 +45,7 @@ fn set_target(m, database, id, spec) {
 /// import "log_edits" as log_edits;
 /// let agency = agency::current();
 /// log_edits::set_plan(agency, "shop", 7, #{ id: 7, currentTerm: #{ term: 1 } });
-/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm/term"), 1);
+/// assert::equal(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm/term"), 1);
 /// ```
 fn set_plan(m, database, id, spec) {
     set_part(m, database, id, global::PLAN, spec);
@@ -64,7 +64,7 @@ fn set_plan(m, database, id, spec) {
 /// let agency = agency::current();
 /// agency.set("Target/ReplicatedLogs/shop/7", #{ id: 7 });
 /// log_edits::set_target_participants(agency, "shop", 7, #{ "PRMR-a": #{} });
-/// assert_eq(agency.get("Target/ReplicatedLogs/shop/7/participants").keys(), ["PRMR-a"]);
+/// assert::equal(agency.get("Target/ReplicatedLogs/shop/7/participants").keys(), ["PRMR-a"]);
 /// ```
 fn set_target_participants(m, database, id, participants) {
     parts::check_flags(participants);
@@ -85,7 +85,7 @@ fn set_target_participants(m, database, id, participants) {
 /// let agency = agency::current();
 /// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7 });
 /// log_edits::set_plan_participants_config(agency, "shop", 7, #{ generation: 2, participants: #{} });
-/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/participantsConfig/generation"), 2);
+/// assert::equal(agency.get("Plan/ReplicatedLogs/shop/7/participantsConfig/generation"), 2);
 /// ```
 fn set_plan_participants_config(m, database, id, config) {
     check_integer(database, id, config, "generation");
@@ -105,7 +105,7 @@ fn set_plan_participants_config(m, database, id, config) {
 /// let agency = agency::current();
 /// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, currentTerm: #{ term: 1 } });
 /// log_edits::set_plan_term(agency, "shop", 7, 5);
-/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm"), #{ term: 5 });
+/// assert::equal(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm"), #{ term: 5 });
 /// ```
 fn set_plan_term(m, database, id, number) {
     check_integer(database, id, #{ term: number }, "term");
@@ -126,7 +126,7 @@ fn set_plan_term(m, database, id, number) {
 /// let agency = agency::current();
 /// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7 });
 /// log_edits::set_plan_term_spec(agency, "shop", 7, #{ term: 2 });
-/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm/term"), 2);
+/// assert::equal(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm/term"), 2);
 /// ```
 fn set_plan_term_spec(m, database, id, spec) {
     check_integer(database, id, spec, "term");
@@ -148,7 +148,7 @@ fn set_plan_term_spec(m, database, id, spec) {
 /// let agency = agency::current();
 /// agency.set("Target/ReplicatedLogs/shop/7", #{ id: 7, participants: #{ "PRMR-a": #{}, "PRMR-b": #{} } });
 /// log_edits::update_target_participants(agency, "shop", 7, #{ "PRMR-a": (), "PRMR-c": #{ forced: true } });
-/// assert_eq(agency.get("Target/ReplicatedLogs/shop/7/participants").keys(), ["PRMR-b", "PRMR-c"]);
+/// assert::equal(agency.get("Target/ReplicatedLogs/shop/7/participants").keys(), ["PRMR-b", "PRMR-c"]);
 /// ```
 fn update_target_participants(m, database, id, changes) {
     let change = |old| merge(old ?? #{}, changes);
@@ -169,7 +169,7 @@ fn update_target_participants(m, database, id, changes) {
 /// import "log_edits" as log_edits;
 /// let agency = agency::current();
 /// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, participantsConfig: #{ generation: 4, participants: #{} } });
-/// assert_eq(log_edits::update_plan_participants(agency, "shop", 7, #{ "PRMR-a": #{} }), 5);
+/// assert::equal(log_edits::update_plan_participants(agency, "shop", 7, #{ "PRMR-a": #{} }), 5);
 /// ```
 fn update_plan_participants(m, database, id, changes) {
     let change = |old| next_config(old, changes);
@@ -190,8 +190,8 @@ fn update_plan_participants(m, database, id, changes) {
 /// let agency = agency::current();
 /// let term = #{ term: 3, leader: #{ serverId: "PRMR-a", rebootId: 1 } };
 /// agency.set("Plan/ReplicatedLogs/shop/7", #{ id: 7, currentTerm: term });
-/// assert_eq(log_edits::trigger_election(agency, "shop", 7), 4);
-/// assert_eq(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm"), #{ term: 4 });
+/// assert::equal(log_edits::trigger_election(agency, "shop", 7), 4);
+/// assert::equal(agency.get("Plan/ReplicatedLogs/shop/7/currentTerm"), #{ term: 4 });
 /// ```
 fn trigger_election(m, database, id) {
     let operations = |term| #{ "currentTerm/term": #{ op: "increment" }, "currentTerm/leader": #{ op: "delete" } };

@@ -17,7 +17,7 @@ import "options" as options;
 ///
 /// ```rhai
 /// import "log_parts" as parts;
-/// assert_eq(parts::keys("shop", 7)[1], "Plan/ReplicatedLogs/shop/7");
+/// assert::equal(parts::keys("shop", 7)[1], "Plan/ReplicatedLogs/shop/7");
 /// ```
 fn keys(database, id) {
     if type_of(id) != "i64" {
@@ -42,7 +42,7 @@ fn keys(database, id) {
 /// import "log_parts" as parts;
 /// let agency = agency::current();
 /// agency.set("Test/values", 1);
-/// assert_eq(parts::values(agency, ["Test/values", "Test/none"]), [1, ()]);
+/// assert::equal(parts::values(agency, ["Test/values", "Test/none"]), [1, ()]);
 /// ```
 fn values(m, keys) {
     let tree = am::read(m, keys);
@@ -61,7 +61,7 @@ fn values(m, keys) {
 /// ```rhai
 /// import "log_parts" as parts;
 /// let flags = #{ allowedInQuorum: true, allowedAsLeader: true, forced: false };
-/// assert_eq(parts::participants_for(["a"]), #{ a: flags });
+/// assert::equal(parts::participants_for(["a"]), #{ a: flags });
 /// ```
 fn participants_for(servers) {
     participants_for(servers, #{})
@@ -91,7 +91,7 @@ fn participants_for(servers, flags) {
 /// ```rhai
 /// import "log_parts" as parts;
 /// let config = #{ effectiveWriteConcern: 1, waitForSync: false };
-/// assert_eq(parts::participants_config(2, config, ["a"]).participants.keys(), ["a"]);
+/// assert::equal(parts::participants_config(2, config, ["a"]).participants.keys(), ["a"]);
 /// ```
 fn participants_config(generation, config, servers) {
     let participants = if type_of(servers) == "map" { servers } else { participants_for(servers) };
@@ -110,8 +110,8 @@ fn participants_config(generation, config, servers) {
 /// import "log_parts" as parts;
 /// let agency = agency::current();
 /// agency.set("Current/ServersKnown/PRMR-a/rebootId", 4);
-/// assert_eq(parts::term_spec(agency, 2, ["PRMR-a"], "PRMR-a").leader, #{ serverId: "PRMR-a", rebootId: 4 });
-/// assert_eq(parts::term_spec(agency, 2, ["PRMR-a"]), #{ term: 2 });
+/// assert::equal(parts::term_spec(agency, 2, ["PRMR-a"], "PRMR-a").leader, #{ serverId: "PRMR-a", rebootId: 4 });
+/// assert::equal(parts::term_spec(agency, 2, ["PRMR-a"]), #{ term: 2 });
 /// ```
 fn term_spec(m, number, servers) {
     term_spec(m, number, servers, ())
@@ -147,8 +147,8 @@ fn term_spec(m, number, servers, leader) {
 /// let agency = agency::current();
 /// agency.set("Plan/DBServers", #{ "PRMR-a": "none", "PRMR-b": "none" });
 /// agency.set("Supervision/Health", #{ "PRMR-a": #{ Status: "GOOD" }, "PRMR-b": #{ Status: "BAD" } });
-/// assert_eq(parts::able_servers(agency), ["PRMR-a"]);
-/// assert_eq(parts::able_servers(agency, true).len, 2);
+/// assert::equal(parts::able_servers(agency), ["PRMR-a"]);
+/// assert::equal(parts::able_servers(agency, true).len, 2);
 /// ```
 fn able_servers(m) {
     able_servers(m, false)
@@ -203,7 +203,7 @@ fn check_flags(participants) {
 ///
 /// ```rhai
 /// import "log_parts" as parts;
-/// assert_eq(parts::default_flags(), #{ allowedInQuorum: true, allowedAsLeader: true, forced: false });
+/// assert::equal(parts::default_flags(), #{ allowedInQuorum: true, allowedAsLeader: true, forced: false });
 /// ```
 fn default_flags() {
     #{ allowedInQuorum: true, allowedAsLeader: true, forced: false }
@@ -239,7 +239,7 @@ fn check_config(config, write_concern) {
 ///
 /// ```rhai
 /// import "log_parts" as parts;
-/// assert_eq(parts::setting("a/b", 1), #{ "a/b": #{ op: "set", "new": 1 } });
+/// assert::equal(parts::setting("a/b", 1), #{ "a/b": #{ op: "set", "new": 1 } });
 /// ```
 fn setting(key, value) {
     let operations = #{};
@@ -253,7 +253,7 @@ fn setting(key, value) {
 ///
 /// ```rhai
 /// import "log_parts" as parts;
-/// assert_eq(parts::only_if("a/b", #{ old: 1 }), #{ "a/b": #{ old: 1 } });
+/// assert::equal(parts::only_if("a/b", #{ old: 1 }), #{ "a/b": #{ old: 1 } });
 /// ```
 fn only_if(key, condition) {
     let conditions = #{};
@@ -269,7 +269,7 @@ fn only_if(key, condition) {
 ///
 /// ```rhai
 /// import "log_parts" as parts;
-/// assert_eq(parts::not_found("shop", 7, "no plan", "plan").kind, "log.not_found");
+/// assert::equal(parts::not_found("shop", 7, "no plan", "plan").kind, "log.not_found");
 /// ```
 fn not_found(database, id, message, missing) {
     errors::of_kind("log.not_found", message, #{ database: database, log_id: id, missing: missing })

@@ -15,7 +15,7 @@
 /// ```rhai
 /// import "assert" as assert;
 /// import "options" as options;
-/// assert_eq(options::checked(#{ timeout: 5 }, #{ timeout: 30, tries: 3 }), #{ timeout: 5, tries: 3 });
+/// assert::equal(options::checked(#{ timeout: 5 }, #{ timeout: 30, tries: 3 }), #{ timeout: 5, tries: 3 });
 /// let error = assert::throws(|| options::checked(#{ tomeout: 5 }, #{ timeout: 30 }), "argument.invalid");
 /// assert(error.message.contains("timeout"));
 /// ```

@@ -13,7 +13,7 @@
 ///
 /// ```rhai
 /// import "output" as output;
-/// assert_eq(term::capture(|| output::show(#{ leader: "AGNT-1" }, "leader: AGNT-1")), "leader: AGNT-1\n");
+/// assert::equal(term::capture(|| output::show(#{ leader: "AGNT-1" }, "leader: AGNT-1")), "leader: AGNT-1\n");
 /// ```
 fn show(value, text) {
     if type_of(text) == "array" {
@@ -35,8 +35,8 @@ fn show(value, text) {
 ///
 /// ```rhai
 /// import "output" as output;
-/// assert_eq(output::plain("UNLOCKED"), "UNLOCKED");
-/// assert_eq(output::plain([1]), "[\n  1\n]");
+/// assert::equal(output::plain("UNLOCKED"), "UNLOCKED");
+/// assert::equal(output::plain([1]), "[\n  1\n]");
 /// ```
 fn plain(value) {
     if type_of(value) == "string" { term::escape(value) } else { json::stringify(value, 2) }
@@ -51,7 +51,7 @@ fn plain(value) {
 /// ```rhai
 /// import "assert" as assert;
 /// import "output" as output;
-/// assert_eq(output::typed_strictly("hello"), "hello");
+/// assert::equal(output::typed_strictly("hello"), "hello");
 /// assert::throws(|| output::typed_strictly("{a: 1}"), "usage.value");
 /// ```
 fn typed_strictly(text) {
@@ -72,8 +72,8 @@ fn typed_strictly(text) {
 ///
 /// ```rhai
 /// import "output" as output;
-/// assert_eq(output::typed("[1, true]"), [1, true]);
-/// assert_eq(output::typed("tcp://a:1"), "tcp://a:1");
+/// assert::equal(output::typed("[1, true]"), [1, true]);
+/// assert::equal(output::typed("tcp://a:1"), "tcp://a:1");
 /// ```
 fn typed(text) {
     try {

@@ -24,7 +24,7 @@ import "wait" as wait;
 ///
 /// ```rhai
 /// import "recovery" as recovery;
-/// assert_eq(recovery::log_id_of_shard("s4711"), 4711);
+/// assert::equal(recovery::log_id_of_shard("s4711"), 4711);
 /// ```
 fn log_id_of_shard(shard) {
     if type_of(shard) != "string" || !test::is_found(shard, "^s[0-9]{1,18}$") {
@@ -46,7 +46,7 @@ fn log_id_of_shard(shard) {
 /// import "recovery" as recovery;
 /// let agency = agency::current();
 /// agency.set("Plan/Collections/shop/20", #{ name: "c", shards: #{ s21: [], s22: [] } });
-/// assert_eq(recovery::shards_to_logs(agency, "shop", "c"), #{ s21: 21, s22: 22 });
+/// assert::equal(recovery::shards_to_logs(agency, "shop", "c"), #{ s21: 21, s22: 22 });
 /// ```
 fn shards_to_logs(m, database, collection) {
     shards_and_logs(m, database, collection).shards_to_logs
@@ -66,7 +66,7 @@ fn shards_to_logs(m, database, collection) {
 /// let sheaves = [#{ replicatedLog: 31 }, #{ replicatedLog: 30 }];
 /// agency.set("Plan/CollectionGroups/shop/19", #{ id: 19, shardSheaves: sheaves });
 /// agency.set("Plan/Collections/shop/20", #{ name: "c", groupId: 19, shardsR2: ["s21", "s22"] });
-/// assert_eq(recovery::shards_and_logs(agency, "shop", "c").logs, [31, 30]);
+/// assert::equal(recovery::shards_and_logs(agency, "shop", "c").logs, [31, 30]);
 /// ```
 fn shards_and_logs(m, database, collection) {
     let plan = plan_of(m, database);
@@ -164,7 +164,7 @@ fn recover_collection(m, database, collection, options) {
 /// let manager = am::current();
 /// let dbserver = cluster::current().find("dbserver3");
 /// dbserver.kill();
-/// assert_eq(recovery::remove_server(manager, dbserver.id), "removed");
+/// assert::equal(recovery::remove_server(manager, dbserver.id), "removed");
 /// ```
 fn remove_server(m, server) {
     remove_server(m, server, #{})
@@ -200,7 +200,7 @@ fn remove_server(m, server, options) {
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create(manager, "shop", #{ writeConcern: 2, waitForSync: false });
 /// recovery::set_leader(manager, "shop", log.logId, log.followers[0]);
-/// assert_eq(replicated_log::leader_in_target(manager, "shop", log.logId), log.followers[0]);
+/// assert::equal(replicated_log::leader_in_target(manager, "shop", log.logId), log.followers[0]);
 /// ```
 fn set_leader(m, database, id, server) {
     let path = `${leader_path(database, id)}/${coordinator::server_id(m, server)}`;
@@ -224,7 +224,7 @@ fn set_leader(m, database, id, server) {
 /// let log = replicated_log::create(manager, "shop", #{ writeConcern: 2, waitForSync: false });
 /// recovery::set_leader(manager, "shop", log.logId, log.leader);
 /// recovery::unset_leader(manager, "shop", log.logId);
-/// assert_eq(replicated_log::leader_in_target(manager, "shop", log.logId), ());
+/// assert::equal(replicated_log::leader_in_target(manager, "shop", log.logId), ());
 /// ```
 fn unset_leader(m, database, id) {
     coordinator::result_of(m, "DELETE", leader_path(database, id)).result

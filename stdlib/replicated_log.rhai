@@ -36,8 +36,8 @@ const CURRENT = 2;
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
 /// let state = replicated_log::read_log(agency, "shop", log.logId);
-/// assert_eq(state.target.config.writeConcern, 2);
-/// assert_eq(state.plan.currentTerm.term, log.term);
+/// assert::equal(state.target.config.writeConcern, 2);
+/// assert::equal(state.plan.currentTerm.term, log.term);
 /// ```
 fn read_log(m, database, id) {
     let stored = parts::values(m, parts::keys(database, id));
@@ -58,7 +58,7 @@ fn read_log(m, database, id) {
 /// let agency = agency::current();
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
-/// assert_eq(replicated_log::leader_in_plan(agency, "shop", log.logId).leader, log.leader);
+/// assert::equal(replicated_log::leader_in_plan(agency, "shop", log.logId).leader, log.leader);
 /// ```
 fn leader_in_plan(m, database, id) {
     let leader = planned_leader(m, database, id);
@@ -82,8 +82,8 @@ fn leader_in_plan(m, database, id) {
 /// let agency = agency::current();
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
-/// assert_eq(replicated_log::try_leader_in_plan(agency, "shop", log.logId).leader, log.leader);
-/// assert_eq(replicated_log::try_leader_in_plan(agency, "shop", 4711), ());
+/// assert::equal(replicated_log::try_leader_in_plan(agency, "shop", log.logId).leader, log.leader);
+/// assert::equal(replicated_log::try_leader_in_plan(agency, "shop", 4711), ());
 /// ```
 fn try_leader_in_plan(m, database, id) {
     let leader = planned_leader(m, database, id);
@@ -103,7 +103,7 @@ fn try_leader_in_plan(m, database, id) {
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
 /// agency.set(`Target/ReplicatedLogs/shop/${log.logId}/leader`, log.leader);
-/// assert_eq(replicated_log::leader_in_target(agency, "shop", log.logId), log.leader);
+/// assert::equal(replicated_log::leader_in_target(agency, "shop", log.logId), log.leader);
 /// ```
 fn leader_in_target(m, database, id) {
     let target = am::get_at(m, parts::keys(database, id)[global::TARGET]);
@@ -133,7 +133,7 @@ fn leader_in_target(m, database, id) {
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
 /// print(`${log.leader} leads log ${log.logId} in term ${log.term}`);
-/// assert_eq(log.followers.len(), 2);
+/// assert::equal(log.followers.len(), 2);
 /// ```
 fn create(m, database, config) {
     create(m, database, config, #{})
@@ -187,7 +187,7 @@ fn create(m, database, config, options) {
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let config = #{ effectiveWriteConcern: 2, waitForSync: false };
 /// let log = replicated_log::create_plan_only(agency::current(), "shop", config, 3);
-/// assert_eq(log.term, 1);
+/// assert::equal(log.term, 1);
 /// ```
 fn create_plan_only(m, database, config) {
     create_plan_only(m, database, config, #{})
@@ -233,7 +233,7 @@ fn create_plan_only(m, database, config, options) {
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
 /// replicated_log::delete_target(agency, "shop", log.logId, #{ wait_gone: true });
-/// assert_eq(agency.exists(`Plan/ReplicatedLogs/shop/${log.logId}`), false);
+/// assert::equal(agency.exists(`Plan/ReplicatedLogs/shop/${log.logId}`), false);
 /// ```
 fn delete_target(m, database, id) {
     delete_target(m, database, id, #{})
@@ -258,7 +258,7 @@ fn delete_target(m, database, id, options) {
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create_plan_only(agency, "shop", #{ effectiveWriteConcern: 2, waitForSync: false });
 /// replicated_log::delete_plan(agency, "shop", log.logId);
-/// assert_eq(agency.exists(`Plan/ReplicatedLogs/shop/${log.logId}`), false);
+/// assert::equal(agency.exists(`Plan/ReplicatedLogs/shop/${log.logId}`), false);
 /// ```
 fn delete_plan(m, database, id) {
     delete_plan(m, database, id, #{})

@@ -140,7 +140,7 @@ private fn left_behind(options, before) {
 /// ```rhai
 /// import "suites" as suites;
 /// agency::current().set("Testing/a", 1);
-/// assert_eq(suites::keys_at(agency::current(), "Testing", "the key "), ["the key a"]);
+/// assert::equal(suites::keys_at(agency::current(), "Testing", "the key "), ["the key a"]);
 /// ```
 fn keys_at(m, key, prefix) {
     let value = am::get_at(m, key, #{});
@@ -156,7 +156,7 @@ fn keys_at(m, key, prefix) {
 /// ```rhai
 /// import "suites" as suites;
 /// agency::current().set("Target/ReplicatedLogs/shop/5", #{ id: 5 });
-/// assert_eq(suites::jobs_and_logs(agency::current()), ["the replicated log shop/5"]);
+/// assert::equal(suites::jobs_and_logs(agency::current()), ["the replicated log shop/5"]);
 /// ```
 fn jobs_and_logs(m) {
     let descriptions = [];
@@ -206,7 +206,7 @@ fn collections(m) {
 /// ```rhai
 /// import "suites" as suites;
 /// agency::current().set("Supervision/Health", #{ "PRMR-1": #{ Status: "BAD" }, "PRMR-2": #{ Status: "GOOD" } });
-/// assert_eq(suites::servers_not_good(agency::current()), ["the server PRMR-1, which is BAD"]);
+/// assert::equal(suites::servers_not_good(agency::current()), ["the server PRMR-1, which is BAD"]);
 /// ```
 fn servers_not_good(m) {
     let descriptions = [];
@@ -231,7 +231,7 @@ fn servers_not_good(m) {
 /// let directory = fs::temp_dir();
 /// let tree = suites::report([], #{ directory: directory, suite: "logs" });
 /// assert(!tree.status && tree.crashed);
-/// assert_eq(fs::read(directory + "/UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), "false\n");
+/// assert::equal(fs::read(directory + "/UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), "false\n");
 /// ```
 fn report(results, options) {
     let is_complete = !results.is_empty();

@@ -98,7 +98,7 @@ private fn write_mark(m, name, operations, options) {
 /// ```rhai
 /// import "testing" as testing;
 /// let hooks = testing::log_fixture(cluster::current(), "shop");
-/// assert_eq(hooks.keys(), ["set_up", "set_up_all", "tear_down", "tear_down_all"]);
+/// assert::equal(hooks.keys(), ["set_up", "set_up_all", "tear_down", "tear_down_all"]);
 /// ```
 fn log_fixture(cluster, database) {
     log_fixture(cluster, database, #{})
@@ -148,7 +148,7 @@ fn log_fixture(cluster, database, options) {
 /// ```rhai
 /// import "testing" as testing;
 /// cluster::suspend("dbserver1");
-/// assert_eq(testing::resume_all(cluster::current()), 1);
+/// assert::equal(testing::resume_all(cluster::current()), 1);
 /// ```
 fn resume_all(cluster) {
     let resumed = im::resume_all(cluster).len();
@@ -213,8 +213,8 @@ fn skip_without(feature) {
 ///     test_has_version: || assert::is_true(agency::current().exists("Plan/Version")),
 ///     test_has_databases: || assert::not_empty(agency::current().get("Plan/Databases")),
 /// });
-/// assert_eq(result.total, 2);
-/// assert_eq(result.failed, 0);
+/// assert::equal(result.total, 2);
+/// assert::equal(result.failed, 0);
 /// ```
 fn run_suite(name, suite) {
     run_suite(name, suite, #{})
@@ -239,7 +239,7 @@ fn run_suite(name, suite, options) {
 /// let m = agency::current();
 /// let check = testing::isolation_checks().find(|check| check.name == "agency");
 /// m.set("Target/ToDo/5", #{});
-/// assert_eq(check.look.call(m), ["the job 5 in ToDo"]);
+/// assert::equal(check.look.call(m), ["the job 5 in ToDo"]);
 /// ```
 fn isolation_checks() {
     [

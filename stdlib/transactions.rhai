@@ -17,7 +17,7 @@ const MAX_SHOWN_LOSSES = 5;
 /// ```rhai
 /// import "transactions" as transactions;
 /// let changes = [#{ path: "/arango/a", before: 1, after: 2 }];
-/// assert_eq(transactions::change_lines(changes), ["would change /arango/a: 1 -> 2"]);
+/// assert::equal(transactions::change_lines(changes), ["would change /arango/a: 1 -> 2"]);
 /// ```
 fn change_lines(changes) {
     changes.map(|change| {

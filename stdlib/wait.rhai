@@ -146,7 +146,7 @@ fn predicate(label, agency, paths, check) {
 /// ```rhai
 /// import "wait" as wait;
 /// let databases = wait::retry(|| agency::current().get("Plan/Databases"), #{ timeout: 5 });
-/// assert_eq(databases.keys(), ["_system"]);
+/// assert::equal(databases.keys(), ["_system"]);
 /// ```
 fn retry(action) {
     retry(action, #{})
@@ -214,7 +214,7 @@ fn retry(action, options) {
 ///
 /// ```rhai
 /// import "wait" as wait;
-/// assert_eq(wait::policy("startup").pauses, [0.5]);
+/// assert::equal(wait::policy("startup").pauses, [0.5]);
 /// ```
 fn policy(name) {
     switch name {
@@ -238,7 +238,7 @@ fn policy(name) {
 ///
 /// ```rhai
 /// import "wait" as wait;
-/// assert_eq([0, 5, 100].map(|round| wait::pause_of("poll", round)), [0.1, 0.3, 0.5]);
+/// assert::equal([0, 5, 100].map(|round| wait::pause_of("poll", round)), [0.1, 0.3, 0.5]);
 /// ```
 fn pause_of(policy_name, round) {
     let policy = policy(policy_name);
@@ -263,7 +263,7 @@ fn pause_of(policy_name, round) {
 ///
 /// ```rhai
 /// import "wait" as wait;
-/// assert_eq(wait::remaining(), ());
+/// assert::equal(wait::remaining(), ());
 /// wait::with_deadline(5, || print(`${wait::remaining()} s are left`));
 /// ```
 fn remaining() {
@@ -302,7 +302,7 @@ fn clamp(seconds) {
 /// ```rhai
 /// import "wait" as wait;
 /// let databases = wait::with_deadline(5, || agency::current().get("Plan/Databases"));
-/// assert_eq(databases.keys(), ["_system"]);
+/// assert::equal(databases.keys(), ["_system"]);
 /// ```
 fn with_deadline(seconds, action) {
     time::with_deadline(seconds, action)

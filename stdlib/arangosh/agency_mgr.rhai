@@ -7,7 +7,7 @@
 //! import "arangosh/agency_mgr" as agencyMgr;
 //! agencyMgr::set("Test/counter", 1);
 //! agencyMgr::increaseVersion("Test/counter");
-//! assert_eq(agencyMgr::getAt("Test/counter"), 2);
+//! assert::equal(agencyMgr::getAt("Test/counter"), 2);
 //! ```
 
 import "agency_agents" as agents;

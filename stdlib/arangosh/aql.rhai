@@ -3,8 +3,8 @@
 //! ```rhai
 //! import "arangosh/aql" as aql;
 //! let built = aql::aql(["RETURN ", " + ", ""], [7, 7]);
-//! assert_eq(built.query, "RETURN @value0 + @value0");
-//! assert_eq(built.bindVars.value0, 7);
+//! assert::equal(built.query, "RETURN @value0 + @value0");
+//! assert::equal(built.bindVars.value0, 7);
 //! ```
 
 /// Returns `query` and `bindVars` for the strings of a template and the values between them.

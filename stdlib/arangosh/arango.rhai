@@ -5,7 +5,7 @@
 //!
 //! ```rhai
 //! import "arangosh/arango" as connection;
-//! assert_eq(connection::GET("/_api/version").server, "arango");
+//! assert::equal(connection::GET("/_api/version").server, "arango");
 //! assert(connection::GET_RAW("/no/such/path").error);
 //! ```
 

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/arango_collection" as collections;
-//! assert_eq(collections::ArangoCollection.TYPE_EDGE, 3);
+//! assert::equal(collections::ArangoCollection.TYPE_EDGE, 3);
 //! ```
 
 import "arangosh/support/api" as api;

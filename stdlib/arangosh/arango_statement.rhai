@@ -3,7 +3,7 @@
 //! ```rhai
 //! import "arangosh/arango_statement" as statements;
 //! let statement = js::construct(statements::ArangoStatement, js::require("arangosh/db"), #{ query: "RETURN 1" });
-//! assert_eq(statement.getQuery(), "RETURN 1");
+//! assert::equal(statement.getQuery(), "RETURN 1");
 //! ```
 
 import "arangosh/support/api" as api;

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/arango_transaction" as transactions;
-//! assert_eq(js::construct(transactions::ArangoTransaction, js::require("arangosh/db"), 4711).id(), "4711");
+//! assert::equal(js::construct(transactions::ArangoTransaction, js::require("arangosh/db"), 4711).id(), "4711");
 //! ```
 
 import "arangosh/support/api" as api;

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/arangodb" as arangodb;
-//! assert_eq(arangodb::member("ERROR_ARANGO_CONFLICT"), 1200);
+//! assert::equal(arangodb::member("ERROR_ARANGO_CONFLICT"), 1200);
 //! ```
 
 export const ArangoError = js::builtin("ArangoError");

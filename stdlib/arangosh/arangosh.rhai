@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/arangosh" as arangosh;
-//! assert_eq(arangosh::checkRequestResult(#{ error: false, result: 5 }).result, 5);
+//! assert::equal(arangosh::checkRequestResult(#{ error: false, result: 5 }).result, 5);
 //! ```
 
 import "arangosh/support/requests" as requests;

@@ -8,7 +8,7 @@
 //! import "arangosh/db" as db;
 //! let orders = db::_create("orders", #{ numberOfShards: 2 });
 //! orders.update(orders.insert(#{ _key: "17", coins: 3 }), #{ paid: true });
-//! assert_eq(orders.document("17").paid, true);
+//! assert::equal(orders.document("17").paid, true);
 //! ```
 
 import "arangosh/support/api" as api;

@@ -3,7 +3,7 @@
 //! ```rhai
 //! import "arangosh/crypto" as arangodb_crypto;
 //! let token = arangodb_crypto::jwtEncode("secret", #{ iss: "arangodb" }, "HS256");
-//! assert_eq(arangodb_crypto::jwtDecode("secret", token).iss, "arangodb");
+//! assert::equal(arangodb_crypto::jwtDecode("secret", token).iss, "arangodb");
 //! ```
 
 import "arangosh/support/values" as values;

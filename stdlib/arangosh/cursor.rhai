@@ -3,7 +3,7 @@
 //! ```rhai
 //! import "arangosh/db" as db;
 //! let cursor = db::_query("FOR n IN 1..5 RETURN n", #{}, #{ batchSize: 2, count: true });
-//! assert_eq([cursor.count(), cursor.next(), cursor.toArray().len], [5, 1, 4]);
+//! assert::equal([cursor.count(), cursor.next(), cursor.toArray().len], [5, 1, 4]);
 //! ```
 
 import "arangosh/support/api" as api;

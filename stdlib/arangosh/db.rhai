@@ -5,7 +5,7 @@
 //!
 //! ```rhai
 //! import "arangosh/db" as db;
-//! assert_eq(db::_name(), "_system");
+//! assert::equal(db::_name(), "_system");
 //! assert(db::_version().starts_with("3."));
 //! ```
 

@@ -4,7 +4,7 @@
 //! import "arangosh/process" as node_process;
 //! let variables = node_process::get_env();
 //! variables.RETRIES = 3;
-//! assert_eq(variables.RETRIES, "3");
+//! assert::equal(variables.RETRIES, "3");
 //! ```
 
 import "arangosh/support/servers" as servers;

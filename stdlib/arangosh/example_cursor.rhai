@@ -4,7 +4,7 @@
 //! import "arangosh/db" as db;
 //! let orders = db::_create("orders");
 //! orders.insert([#{ paid: true }, #{ paid: true }, #{ paid: false }]);
-//! assert_eq(orders.byExample(#{ paid: true }).skip(1).toArray().len, 1);
+//! assert::equal(orders.byExample(#{ paid: true }).skip(1).toArray().len, 1);
 //! ```
 
 import "arangosh/support/api" as api;

@@ -5,7 +5,7 @@
 //! import "arangosh/fs" as files;
 //! let file = files::join([fs::temp_dir(), "notes.txt"]);
 //! files::write(file, "text");
-//! assert_eq(files::read(file), "text");
+//! assert::equal(files::read(file), "text");
 //! ```
 
 import "arangosh/support/values" as values;

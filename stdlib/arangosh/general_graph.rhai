@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/general_graph" as graphs;
-//! assert_eq(graphs::_relation("knows", "people", "people").from, ["people"]);
+//! assert::equal(graphs::_relation("knows", "people", "people").from, ["people"]);
 //! ```
 
 import "arangosh/support/api" as api;

@@ -5,7 +5,7 @@
 //! import "arangosh/support/graphs" as graphs;
 //! let knows = general_graph::_relation("knows", "people", "people");
 //! let graph = graphs::handle_of(#{ _key: "social", edgeDefinitions: [knows], orphanCollections: [] });
-//! assert_eq(graph.people.name(), "people");
+//! assert::equal(graph.people.name(), "people");
 //! ```
 
 import "arangosh/support/api" as api;

@@ -3,7 +3,7 @@
 //! ```rhai
 //! import "arangosh/support/graphs" as graphs;
 //! let graph = graphs::handle_of(#{ _key: "social", edgeDefinitions: [], orphanCollections: ["towns"] });
-//! assert_eq(graph.towns.name(), "towns");
+//! assert::equal(graph.towns.name(), "towns");
 //! ```
 
 import "arangosh/support/api" as api;

@@ -6,7 +6,7 @@
 //! ```rhai
 //! import "arangosh/instance_manager" as instanceManager;
 //! let agents = instanceManager::get_arangods().filter(|server| server.isAgent());
-//! assert_eq(js::size(agents), instanceManager::get_options().agencySize);
+//! assert::equal(js::size(agents), instanceManager::get_options().agencySize);
 //! ```
 
 import "arangosh/support/fail_points" as fail_points;

@@ -2,8 +2,8 @@
 //!
 //! ```rhai
 //! import "arangosh/internal" as internal;
-//! assert_eq(internal::download(base_url + "/json").code, 200);
-//! assert_eq(internal::pathForTesting("client/agency"), "tests/js/client/agency");
+//! assert::equal(internal::download(base_url + "/json").code, 200);
+//! assert::equal(internal::pathForTesting("client/agency"), "tests/js/client/agency");
 //! ```
 
 import "arangosh/support/downloads" as downloads;

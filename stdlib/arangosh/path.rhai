@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/path" as path;
-//! assert_eq(path::resolve(["/var", "log", "../lib/"]), "/var/lib");
+//! assert::equal(path::resolve(["/var", "log", "../lib/"]), "/var/lib");
 //! ```
 
 export const sep = fs::SEPARATOR;

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/process" as node_process;
-//! assert_eq(node_process::cwd(), fs::current_dir());
+//! assert::equal(node_process::cwd(), fs::current_dir());
 //! ```
 
 import "arangosh/support/environment" as environment;

@@ -8,7 +8,7 @@
 //! db::_createDatabase("ledger", #{ replicationVersion: "2" });
 //! db::_useDatabase("ledger");
 //! let log = db::_createReplicatedLog(#{ config: #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false } });
-//! assert_eq(log.at(log.insert(#{ coins: 3 }).index).payload.coins, 3);
+//! assert::equal(log.at(log.insert(#{ coins: 3 }).index).payload.coins, 3);
 //! ```
 
 import "arangosh/support/requests" as requests;

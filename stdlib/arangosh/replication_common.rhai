@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/replication_common" as replication;
-//! assert_eq(replication::compareTicks("99", "100"), -1);
+//! assert::equal(replication::compareTicks("99", "100"), -1);
 //! ```
 
 import "arangosh/support/values" as values;

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/request" as request;
-//! assert_eq(request::get(base_url + "/json").json.answer, 42);
+//! assert::equal(request::get(base_url + "/json").json.answer, 42);
 //! ```
 
 import "arangosh/support/downloads" as downloads;

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/satellite_graph" as graphs;
-//! assert_eq(graphs::_relation("knows", "people", "people").from, ["people"]);
+//! assert::equal(graphs::_relation("knows", "people", "people").from, ["people"]);
 //! ```
 
 import "arangosh/general_graph" as common;

@@ -4,7 +4,7 @@
 //! import "arangosh/db" as db;
 //! let statement = db::_createStatement("RETURN @n + 1");
 //! statement.bind("n", 2);
-//! assert_eq(statement.execute().next(), 3);
+//! assert::equal(statement.execute().next(), 3);
 //! ```
 
 import "arangosh/support/api" as api;

@@ -3,7 +3,7 @@
 //! ```rhai
 //! import "arangosh/test_helper" as helper;
 //! let agent = helper::getAgents()[0];
-//! assert_eq(helper::getEndpointById(agent.id), agent.url);
+//! assert::equal(helper::getEndpointById(agent.id), agent.url);
 //! ```
 
 import "arangosh/test_helper_common" as common;

@@ -3,7 +3,7 @@
 //! ```rhai
 //! import "arangosh/test_helper_agency" as helper_agency;
 //! helper_agency::set("Test/colour", "green");
-//! assert_eq(helper_agency::get("Test/colour").arango.Test.colour, "green");
+//! assert::equal(helper_agency::get("Test/colour").arango.Test.colour, "green");
 //! ```
 
 import "agency_manager" as am;

@@ -5,7 +5,7 @@
 //! ```rhai
 //! import "arangosh/test_helper_common" as helper;
 //! let agent = helper::getAgents()[0];
-//! assert_eq(helper::getEndpointById(agent.id), agent.endpoint);
+//! assert::equal(helper::getEndpointById(agent.id), agent.endpoint);
 //! ```
 
 import "agency_manager" as am;

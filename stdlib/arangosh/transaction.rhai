@@ -5,7 +5,7 @@
 //! ```rhai
 //! import "arangosh/db" as db;
 //! let begun_elsewhere = db::_createTransaction("4711");
-//! assert_eq(begun_elsewhere.collection("orders").name(), "orders");
+//! assert::equal(begun_elsewhere.collection("orders").name(), "orders");
 //! ```
 
 import "arangosh/support/api" as api;

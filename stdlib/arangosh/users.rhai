@@ -7,7 +7,7 @@
 //! import "arangosh/users" as users;
 //! users::save("clerk", "secret");
 //! users::grantDatabase("clerk", "_system", "ro");
-//! assert_eq(users::permission("clerk", "_system"), "ro");
+//! assert::equal(users::permission("clerk", "_system"), "ro");
 //! ```
 
 import "arangosh/support/api" as api;

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "db/adapter" as adapter;
-//! assert_eq(adapter::options(#{ return_new: true }, ["return_new"]), #{ returnNew: true });
+//! assert::equal(adapter::options(#{ return_new: true }, ["return_new"]), #{ returnNew: true });
 //! ```
 
 /// Calls a method of an object of arangosh, and returns the result as maps and arrays.

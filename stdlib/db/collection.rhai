@@ -12,7 +12,7 @@
 //! import "db" as db;
 //! let orders = db::create("orders");
 //! let order = orders.insert(#{ coins: 3 });
-//! assert_eq(orders.update(order, #{ paid: true }, #{ return_new: true })["new"].coins, 3);
+//! assert::equal(orders.update(order, #{ paid: true }, #{ return_new: true })["new"].coins, 3);
 //! ```
 
 import "db/adapter" as adapter;

@@ -5,8 +5,8 @@
 //! ```rhai
 //! import "db" as db;
 //! let cursor = db::cursor("FOR n IN 1..3 RETURN n", #{}, #{ batch_size: 2 });
-//! assert_eq(cursor.next(), 1);
-//! assert_eq(cursor.rest(), [2, 3]);
+//! assert::equal(cursor.next(), 1);
+//! assert::equal(cursor.rest(), [2, 3]);
 //! ```
 
 import "db/adapter" as adapter;

@@ -533,7 +533,7 @@ pub mod natives {
     /// operand.
     ///
     /// ```rhai
-    /// assert_eq(js::expectation_text(3, "to be above", [5]), "expected 3 to be above 5");
+    /// assert::equal(js::expectation_text(3, "to be above", [5]), "expected 3 to be above 5");
     /// ```
     fn expectation_text(ctx: &Call, subject: Dynamic, claim: Dynamic, operands: Dynamic) -> Result {
         let claim = to_string(ctx, &claim)?;

@@ -19,7 +19,7 @@ pub mod natives {
     /// arangosh equivalent: `a & b`.
     ///
     /// ```rhai
-    /// assert_eq(js::bit_and("6", 3), 2);
+    /// assert::equal(js::bit_and("6", 3), 2);
     /// ```
     fn bit_and(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
         combine(ctx, &a, &b, |a, b| a & b)
@@ -32,8 +32,8 @@ pub mod natives {
     /// arangosh equivalent: `a | b`.
     ///
     /// ```rhai
-    /// assert_eq(js::bit_or(-3.5, 0), -3);
-    /// assert_eq(js::bit_or(4294967297, 2), 3);
+    /// assert::equal(js::bit_or(-3.5, 0), -3);
+    /// assert::equal(js::bit_or(4294967297, 2), 3);
     /// ```
     fn bit_or(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
         combine(ctx, &a, &b, |a, b| a | b)
@@ -46,7 +46,7 @@ pub mod natives {
     /// arangosh equivalent: `a ^ b`.
     ///
     /// ```rhai
-    /// assert_eq(js::bit_xor(6, 3), 5);
+    /// assert::equal(js::bit_xor(6, 3), 5);
     /// ```
     fn bit_xor(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
         combine(ctx, &a, &b, |a, b| a ^ b)
@@ -59,7 +59,7 @@ pub mod natives {
     /// arangosh equivalent: `~value`.
     ///
     /// ```rhai
-    /// assert_eq(js::bit_not(-1), 0);
+    /// assert::equal(js::bit_not(-1), 0);
     /// ```
     fn bit_not(ctx: &Call, value: Dynamic) -> Result<INT> {
         Ok((!to_int32(ctx, &value)?).into())
@@ -72,8 +72,8 @@ pub mod natives {
     /// arangosh equivalent: `a << b`.
     ///
     /// ```rhai
-    /// assert_eq(js::shift_left(1, 31), -2147483648);
-    /// assert_eq(js::shift_left(1, 33), 2);
+    /// assert::equal(js::shift_left(1, 31), -2147483648);
+    /// assert::equal(js::shift_left(1, 33), 2);
     /// ```
     fn shift_left(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
         combine(ctx, &a, &b, |a, b| a.wrapping_shl(b.cast_unsigned()))
@@ -86,7 +86,7 @@ pub mod natives {
     /// arangosh equivalent: `a >> b`.
     ///
     /// ```rhai
-    /// assert_eq(js::shift_right(-8, 1), -4);
+    /// assert::equal(js::shift_right(-8, 1), -4);
     /// ```
     fn shift_right(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
         combine(ctx, &a, &b, |a, b| a.wrapping_shr(b.cast_unsigned()))
@@ -99,7 +99,7 @@ pub mod natives {
     /// arangosh equivalent: `a >>> b`.
     ///
     /// ```rhai
-    /// assert_eq(js::shift_right_unsigned(-1, 0), 4294967295);
+    /// assert::equal(js::shift_right_unsigned(-1, 0), 4294967295);
     /// ```
     fn shift_right_unsigned(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
         combine(ctx, &a, &b, |a, b| a.cast_unsigned().wrapping_shr(b.cast_unsigned()))
@@ -112,7 +112,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.imul(a, b)`.
     ///
     /// ```rhai
-    /// assert_eq(js::imul(2166136228, 16777619), -468965076);
+    /// assert::equal(js::imul(2166136228, 16777619), -468965076);
     /// ```
     fn imul(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
         combine(ctx, &a, &b, i32::wrapping_mul)

@@ -305,7 +305,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let Server = js::class("Server", #{ constructor: |port| { this.port = port; }, url: || `tcp://:${this.port}` });
-    /// assert_eq(js::construct(Server, 8529).url(), "tcp://:8529");
+    /// assert::equal(js::construct(Server, 8529).url(), "tcp://:8529");
     /// ```
     fn class(ctx: &Call, name: Dynamic, parent: Dynamic, body: Optional) -> Result {
         match body {
@@ -324,7 +324,7 @@ pub mod natives {
     /// ```rhai
     /// let Server = js::constructor("Server", |port| { this.port = port; });
     /// Server.prototype.url = || `tcp://:${this.port}`;
-    /// assert_eq(js::construct(Server, 8529).url(), "tcp://:8529");
+    /// assert::equal(js::construct(Server, 8529).url(), "tcp://:8529");
     /// ```
     fn constructor(ctx: &Call, name: Dynamic, function: Dynamic) -> Result {
         let class = Class {
@@ -349,8 +349,8 @@ pub mod natives {
     /// let base = js::object(#{ n: 1, twice: || this.n * 2 });
     /// let derived = js::create(base);
     /// derived.n = 5;
-    /// assert_eq(derived.twice(), 10);
-    /// assert_eq(base.n, 1);
+    /// assert::equal(derived.twice(), 10);
+    /// assert::equal(base.n, 1);
     /// ```
     fn create(ctx: &Call, prototype: Dynamic) -> Result {
         let object = to_object(&prototype);
@@ -375,7 +375,7 @@ pub mod natives {
     /// ```rhai
     /// let base = js::object(#{ n: 1 });
     /// let derived = js::set_prototype(js::object(), base);
-    /// assert_eq(derived.n, 1);
+    /// assert::equal(derived.n, 1);
     /// js::assert_exception(|| js::set_prototype(base, derived));
     /// ```
     fn set_prototype(ctx: &Call, object: Dynamic, prototype: Dynamic) -> Result {
@@ -405,7 +405,7 @@ pub mod natives {
     /// arangosh equivalent: `Object.prototype.toString.call(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::class_text([1]), "[object Array]");
+    /// assert::equal(js::class_text([1]), "[object Array]");
     /// ```
     fn class_text(value: Dynamic) -> ImmutableString {
         super::class_text(&value)
@@ -420,7 +420,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let Pair = js::class("Pair", #{ constructor: |a, b| { this.sum = a + b; } });
-    /// assert_eq(js::construct(Pair, 1, 2).sum, 3);
+    /// assert::equal(js::construct(Pair, 1, 2).sum, 3);
     /// ```
     fn construct(ctx: &Call, class: Dynamic, args: Rest) -> Result {
         super::construct(ctx, &class, args.0)
@@ -435,7 +435,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let Pair = js::class("Pair", #{ constructor: |a, b| { this.sum = a + b; } });
-    /// assert_eq(js::construct_with(Pair, [1, 2]).sum, 3);
+    /// assert::equal(js::construct_with(Pair, [1, 2]).sum, 3);
     /// ```
     fn construct_with(ctx: &Call, class: Dynamic, args: Dynamic) -> Result {
         super::construct(ctx, &class, elements_of(&args))
@@ -452,7 +452,7 @@ pub mod natives {
     /// ```rhai
     /// let A = js::class("A", #{ text: || "a" });
     /// let B = js::class("B", A, #{ text: || js::call_super(A, "text", this) + "b" });
-    /// assert_eq(js::construct(B).text(), "ab");
+    /// assert::equal(js::construct(B).text(), "ab");
     /// ```
     fn call_super(ctx: &Call, parent: Dynamic, name: Dynamic, this: Dynamic, args: Rest) -> Result {
         let name = to_string(ctx, &name)?;
@@ -495,7 +495,7 @@ pub mod natives {
     /// ```rhai
     /// let A = js::class("A", #{ sum: |a, b| a + b });
     /// let B = js::class("B", A, #{ sum: || js::apply_super(A, "sum", this, [1, 2]) });
-    /// assert_eq(js::construct(B).sum(), 3);
+    /// assert::equal(js::construct(B).sum(), 3);
     /// ```
     fn apply_super(ctx: &Call, parent: Dynamic, name: Dynamic, this: Dynamic, args: Dynamic) -> Result {
         call_super(ctx, parent, name, this, Rest(elements_of(&args)))

@@ -90,7 +90,7 @@ pub mod natives {
     /// arangosh equivalent: `print(value)`.
     ///
     /// ```rhai
-    /// assert_eq(term::capture(|| js::print_line(4.0, "a", (), js::NULL)), "4 a undefined null\n");
+    /// assert::equal(term::capture(|| js::print_line(4.0, "a", (), js::NULL)), "4 a undefined null\n");
     /// ```
     fn print_line(ctx: &Call, values: Rest) -> Result<()> {
         write_line(ctx, &words(ctx, &values.0)?.join(" "))
@@ -105,7 +105,7 @@ pub mod natives {
     /// arangosh equivalent: `console.log(format, value)`, `console.info(format, value)`.
     ///
     /// ```rhai
-    /// assert_eq(term::capture(|| js::console_log("%s leads %d", "A", 4, "shards")), "A leads 4 shards\n");
+    /// assert::equal(term::capture(|| js::console_log("%s leads %d", "A", 4, "shards")), "A leads 4 shards\n");
     /// ```
     fn console_log(ctx: &Call, values: Rest) -> Result<()> {
         write_line(ctx, &format(ctx, &values.0)?)

@@ -57,8 +57,8 @@ pub mod natives {
     /// ```rhai
     /// let account = js::object(#{ entries: [], add: |n| { this.entries.push(n); } });
     /// account.add(5);
-    /// assert_eq(account.entries[0], 5);
-    /// assert_eq(js::keys(account), ["entries", "add"]);
+    /// assert::equal(account.entries[0], 5);
+    /// assert::equal(js::keys(account), ["entries", "add"]);
     /// ```
     fn object(ctx: &Call, properties: Optional) -> Result {
         match properties {
@@ -78,8 +78,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let list = js::list([1, 2]);
-    /// assert_eq(list.push(3), 3);
-    /// assert_eq(js::list("abc").join("-"), "a-b-c");
+    /// assert::equal(list.push(3), 3);
+    /// assert::equal(js::list("abc").join("-"), "a-b-c");
     /// ```
     fn list(ctx: &Call, elements: Optional) -> Result {
         match elements {
@@ -98,8 +98,8 @@ pub mod natives {
     /// arangosh equivalent: `Array.from(elements, callback)`.
     ///
     /// ```rhai
-    /// assert_eq(js::list_from("ab", |letter, index| letter + index).join(), "a0,b1");
-    /// assert_eq(js::list_from(#{ length: 2 }, |value, index| index), [0, 1]);
+    /// assert::equal(js::list_from("ab", |letter, index| letter + index).join(), "a0,b1");
+    /// assert::equal(js::list_from(#{ length: 2 }, |value, index| index), [0, 1]);
     /// ```
     fn list_from(ctx: &Call, elements: Dynamic, callback: Optional) -> Result {
         let source = to_js(elements);
@@ -127,7 +127,7 @@ pub mod natives {
     /// arangosh equivalent: `Array.of(element)`.
     ///
     /// ```rhai
-    /// assert_eq(js::list_with(3), [3]);
+    /// assert::equal(js::list_with(3), [3]);
     /// ```
     fn list_with(elements: Rest) -> Dynamic {
         to_js(elements.0.into())
@@ -141,7 +141,7 @@ pub mod natives {
     /// arangosh equivalent: `new Array(length)`.
     ///
     /// ```rhai
-    /// assert_eq(js::list_of(3).fill("x").join(""), "xxx");
+    /// assert::equal(js::list_of(3).fill("x").join(""), "xxx");
     /// ```
     fn list_of(ctx: &Call, length: Dynamic) -> Result {
         array_of_length(ctx, &length).map(new_array)
@@ -156,8 +156,8 @@ pub mod natives {
     /// arangosh equivalent: `for (element of value)`, `[a, b] = value`.
     ///
     /// ```rhai
-    /// assert_eq(js::iterate("ab"), ["a", "b"]);
-    /// assert_eq(js::iterate(js::map_of([["a", 1]]))[0][1], 1);
+    /// assert::equal(js::iterate("ab"), ["a", "b"]);
+    /// assert::equal(js::iterate(js::map_of([["a", 1]]))[0][1], 1);
     /// ```
     fn iterate(ctx: &Call, value: Dynamic) -> Result {
         collection::iterable(ctx, value)
@@ -171,7 +171,7 @@ pub mod natives {
     /// arangosh equivalent: `[...a, ...b]`.
     ///
     /// ```rhai
-    /// assert_eq(js::chain([1], js::set([2, 3])).len, 3);
+    /// assert::equal(js::chain([1], js::set([2, 3])).len, 3);
     /// ```
     fn chain(ctx: &Call, parts: Rest) -> Result {
         let parts = parts.0.iter().map(|part| collection::iterate(ctx, part));
@@ -187,7 +187,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let set = js::set([1, 2, 1]);
-    /// assert_eq(set.size, 2);
+    /// assert::equal(set.size, 2);
     /// assert(set.has(2));
     /// assert(!set.has("2"));
     /// ```
@@ -205,7 +205,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let ports = js::map_of([[8530, "a"]]);
-    /// assert_eq(ports.set(8531, "b").get(8530), "a");
+    /// assert::equal(ports.set(8531, "b").get(8530), "a");
     /// ```
     fn map_of(ctx: &Call, pairs: Optional) -> Result {
         entries::create(ctx, Kind::Map, &pairs.unwrap_or_default()).map(Into::into)

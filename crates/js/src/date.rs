@@ -302,7 +302,7 @@ pub mod natives {
     /// arangosh equivalent: `new Date(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::date("2024-02-28T23:59:30Z").getTime(), 1709164770000);
+    /// assert::equal(js::date("2024-02-28T23:59:30Z").getTime(), 1709164770000);
     /// ```
     fn date(ctx: &Call, args: Rest) -> Result {
         Ok(JsObject::new(Kind::Date(construct(ctx, &args.0)?)).into())
@@ -316,7 +316,7 @@ pub mod natives {
     /// arangosh equivalent: `Date.UTC(year, month)`.
     ///
     /// ```rhai
-    /// assert_eq(js::date_utc(1970, 0, 2), 86400000);
+    /// assert::equal(js::date_utc(1970, 0, 2), 86400000);
     /// ```
     fn date_utc(ctx: &Call, args: Rest) -> Result {
         from_arguments(ctx, &args.0).map(from_number)
@@ -343,7 +343,7 @@ pub mod natives {
     /// arangosh equivalent: `Date.parse(text)`.
     ///
     /// ```rhai
-    /// assert_eq(js::parse_date("1970-01-01T00:00:01Z"), 1000);
+    /// assert::equal(js::parse_date("1970-01-01T00:00:01Z"), 1000);
     /// ```
     fn parse_date(ctx: &Call, text: Dynamic) -> Result {
         Ok(from_number(parse(&coercion::to_string(ctx, &text)?)))

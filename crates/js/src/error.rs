@@ -153,7 +153,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let error = js::error("no leader");
-    /// assert_eq(`${error}`, "Error: no leader");
+    /// assert::equal(`${error}`, "Error: no leader");
     /// ```
     fn error(ctx: &Call, message: Optional, name: Optional) -> Result {
         Ok(create(ctx, &text_or(ctx, name, "Error")?, &text_or(ctx, message, "")?).into())
@@ -168,7 +168,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let error = js::arango_error(#{ errorNum: 1200, errorMessage: "conflict" });
-    /// assert_eq(`${error}`, "ArangoError 1200: conflict");
+    /// assert::equal(`${error}`, "ArangoError 1200: conflict");
     /// ```
     fn arango_error(ctx: &Call, options: Optional) -> Result {
         let error = JsObject::new(Kind::Error);

@@ -220,7 +220,7 @@ pub mod natives {
     /// arangosh equivalent: `function(argument)`.
     ///
     /// ```rhai
-    /// assert_eq(js::invoke(|a, b| [a, b].len, 1), 2);
+    /// assert::equal(js::invoke(|a, b| [a, b].len, 1), 2);
     /// ```
     fn invoke(ctx: &Call, function: Dynamic, args: Rest) -> Result {
         call(ctx, &function, None, args.0)
@@ -235,7 +235,7 @@ pub mod natives {
     /// arangosh equivalent: `function.call(this, argument)`.
     ///
     /// ```rhai
-    /// assert_eq(js::call_on(#{ n: 5 }, |add| this.n + add, 2), 7);
+    /// assert::equal(js::call_on(#{ n: 5 }, |add| this.n + add, 2), 7);
     /// ```
     fn call_on(ctx: &Call, this: Dynamic, function: Dynamic, args: Rest) -> Result {
         call(ctx, &function, Some(&to_js(this)), args.0)
@@ -250,7 +250,7 @@ pub mod natives {
     /// arangosh equivalent: `function.apply(this, arguments)`, `function(...arguments)`.
     ///
     /// ```rhai
-    /// assert_eq(js::apply(|a, b| a + b, (), [1, 2]), 3);
+    /// assert::equal(js::apply(|a, b| a + b, (), [1, 2]), 3);
     /// ```
     fn apply(ctx: &Call, function: Dynamic, this: Dynamic, args: Dynamic) -> Result {
         call(ctx, &function, Some(&to_js(this)), elements_of(&args))
@@ -264,7 +264,7 @@ pub mod natives {
     /// arangosh equivalent: `object[name](...arguments)`.
     ///
     /// ```rhai
-    /// assert_eq(js::apply_method(js::list([1]), "concat", [[2], 3]).join(), "1,2,3");
+    /// assert::equal(js::apply_method(js::list([1]), "concat", [[2], 3]).join(), "1,2,3");
     /// ```
     fn apply_method(ctx: &Call, object: Dynamic, name: Dynamic, args: Dynamic) -> Result {
         call_method(ctx, &to_js(object), &to_string(ctx, &name)?, &elements_of(&args))
@@ -277,7 +277,7 @@ pub mod natives {
     /// arangosh equivalent: `function.bind(this, argument)`.
     ///
     /// ```rhai
-    /// assert_eq(js::invoke(js::bind(|a, b| this.n + a + b, #{ n: 1 }, 2), 3), 6);
+    /// assert::equal(js::invoke(js::bind(|a, b| this.n + a + b, #{ n: 1 }, 2), 3), 6);
     /// ```
     fn bind(function: Dynamic, this: Dynamic, args: Rest) -> Dynamic {
         Function::Bound {
@@ -297,7 +297,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let count = js::variadic(1, |first, rest| rest.len);
-    /// assert_eq(js::invoke(count, "a", "b", "c"), 2);
+    /// assert::equal(js::invoke(count, "a", "b", "c"), 2);
     /// ```
     fn variadic(ctx: &Call, fixed: Dynamic, function: Dynamic) -> Result {
         /// More parameters than any function has.
@@ -320,8 +320,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let log = js::list();
-    /// assert_eq(js::finally(|| 5, || { log.push("end"); }), 5);
-    /// assert_eq(log.len, 1);
+    /// assert::equal(js::finally(|| 5, || { log.push("end"); }), 5);
+    /// assert::equal(log.len, 1);
     /// ```
     fn finally(ctx: &Call, action: Dynamic, cleanup: Dynamic) -> Result {
         let result = call(ctx, &action, None, Vec::new());
@@ -338,8 +338,8 @@ pub mod natives {
     /// arangosh equivalent: `try { … } finally { return … }`.
     ///
     /// ```rhai
-    /// assert_eq(js::overriding_finally(|| { throw "lost"; }, || 5), 5);
-    /// assert_eq(js::overriding_finally(|| 1, || ()), 1);
+    /// assert::equal(js::overriding_finally(|| { throw "lost"; }, || 5), 5);
+    /// assert::equal(js::overriding_finally(|| 1, || ()), 1);
     /// ```
     fn overriding_finally(ctx: &Call, action: Dynamic, cleanup: Dynamic) -> Result {
         let result = call(ctx, &action, None, Vec::new());

@@ -217,7 +217,7 @@ pub mod natives {
     /// arangosh equivalent: `JSON.parse(text, reviver)`.
     ///
     /// ```rhai
-    /// assert_eq(js::parse("{\"a\": [1, 4.0]}").a[1], 4);
+    /// assert::equal(js::parse("{\"a\": [1, 4.0]}").a[1], 4);
     /// ```
     fn parse(ctx: &Call, text: Dynamic, reviver: Optional) -> Result {
         let value = serde_json::from_str(&to_string(ctx, &text)?)
@@ -240,8 +240,8 @@ pub mod natives {
     /// arangosh equivalent: `JSON.stringify(value, replacer, indent)`.
     ///
     /// ```rhai
-    /// assert_eq(js::stringify(#{ a: [1, 2.0, ()], b: (), c: js::NULL }), `{"a":[1,2,null],"c":null}`);
-    /// assert_eq(js::stringify(#{ a: 1, b: 2 }, ["b"]), `{"b":2}`);
+    /// assert::equal(js::stringify(#{ a: [1, 2.0, ()], b: (), c: js::NULL }), `{"a":[1,2,null],"c":null}`);
+    /// assert::equal(js::stringify(#{ a: 1, b: 2 }, ["b"]), `{"b":2}`);
     /// ```
     fn stringify(ctx: &Call, value: Dynamic, replacer: Optional, indent: Optional) -> Result {
         super::stringify(ctx, &value, &indent.unwrap_or_default(), replacer.unwrap_or_default())

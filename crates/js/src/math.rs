@@ -65,7 +65,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.floor(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::floor(-3.5), -4);
+    /// assert::equal(js::floor(-3.5), -4);
     /// ```
     fn floor(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::floor)
@@ -78,7 +78,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.ceil(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::ceil(3.2), 4);
+    /// assert::equal(js::ceil(3.2), 4);
     /// ```
     fn ceil(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::ceil)
@@ -91,8 +91,8 @@ pub mod natives {
     /// arangosh equivalent: `Math.round(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::round(2.5), 3);
-    /// assert_eq(js::round(-2.5), -2);
+    /// assert::equal(js::round(2.5), 3);
+    /// assert::equal(js::round(-2.5), -2);
     /// ```
     fn round(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, round_half_up)
@@ -105,7 +105,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.trunc(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::trunc(-3.5), -3);
+    /// assert::equal(js::trunc(-3.5), -3);
     /// ```
     fn trunc(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::trunc)
@@ -119,7 +119,7 @@ pub mod natives {
     /// arangosh equivalent: `_.floor(number, decimals)`.
     ///
     /// ```rhai
-    /// assert_eq(js::floor_to(1290, -2), 1200);
+    /// assert::equal(js::floor_to(1290, -2), 1200);
     /// ```
     fn floor_to(ctx: &Call, number: Dynamic, decimals: Optional) -> Result {
         to_decimals(ctx, &number, decimals, f64::floor)
@@ -133,7 +133,7 @@ pub mod natives {
     /// arangosh equivalent: `_.ceil(number, decimals)`.
     ///
     /// ```rhai
-    /// assert_eq(js::ceil_to(6.004, 2), 6.01);
+    /// assert::equal(js::ceil_to(6.004, 2), 6.01);
     /// ```
     fn ceil_to(ctx: &Call, number: Dynamic, decimals: Optional) -> Result {
         to_decimals(ctx, &number, decimals, f64::ceil)
@@ -147,7 +147,7 @@ pub mod natives {
     /// arangosh equivalent: `_.round(number, decimals)`.
     ///
     /// ```rhai
-    /// assert_eq(js::round_to(1.005, 2), 1.01);
+    /// assert::equal(js::round_to(1.005, 2), 1.01);
     /// ```
     fn round_to(ctx: &Call, number: Dynamic, decimals: Optional) -> Result {
         to_decimals(ctx, &number, decimals, round_half_up)
@@ -160,7 +160,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.abs(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::abs(-3), 3);
+    /// assert::equal(js::abs(-3), 3);
     /// ```
     fn abs(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::abs)
@@ -173,8 +173,8 @@ pub mod natives {
     /// arangosh equivalent: `Math.sign(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::sign(-3), -1);
-    /// assert_eq(js::sign(0), 0);
+    /// assert::equal(js::sign(-3), -1);
+    /// assert::equal(js::sign(0), 0);
     /// ```
     fn sign(ctx: &Call, number: Dynamic) -> Result {
         // `signum` is 1 for 0
@@ -189,7 +189,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.max(a, b)`.
     ///
     /// ```rhai
-    /// assert_eq(js::max(3, 9, 4), 9);
+    /// assert::equal(js::max(3, 9, 4), 9);
     /// ```
     fn max(ctx: &Call, numbers: Rest) -> Result {
         extreme(ctx, &numbers.0, Ordering::Greater)
@@ -203,7 +203,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.min(a, b)`.
     ///
     /// ```rhai
-    /// assert_eq(js::min(3, 9, 4), 3);
+    /// assert::equal(js::min(3, 9, 4), 3);
     /// ```
     fn min(ctx: &Call, numbers: Rest) -> Result {
         extreme(ctx, &numbers.0, Ordering::Less)
@@ -216,7 +216,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.sqrt(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::sqrt(81), 9);
+    /// assert::equal(js::sqrt(81), 9);
     /// ```
     fn sqrt(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::sqrt)
@@ -229,7 +229,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.exp(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::exp(0), 1);
+    /// assert::equal(js::exp(0), 1);
     /// ```
     fn exp(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::exp)
@@ -242,7 +242,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.log(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::log(1), 0);
+    /// assert::equal(js::log(1), 0);
     /// ```
     fn log(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::ln)
@@ -255,7 +255,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.log2(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::log2(8), 3);
+    /// assert::equal(js::log2(8), 3);
     /// ```
     fn log2(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::log2)
@@ -268,7 +268,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.log10(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::log10(1000), 3);
+    /// assert::equal(js::log10(1000), 3);
     /// ```
     fn log10(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::log10)
@@ -281,7 +281,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.sin(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::sin(0), 0);
+    /// assert::equal(js::sin(0), 0);
     /// ```
     fn sin(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::sin)
@@ -294,7 +294,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.cos(number)`.
     ///
     /// ```rhai
-    /// assert_eq(js::cos(0), 1);
+    /// assert::equal(js::cos(0), 1);
     /// ```
     fn cos(ctx: &Call, number: Dynamic) -> Result {
         apply(ctx, &number, f64::cos)
@@ -307,7 +307,7 @@ pub mod natives {
     /// arangosh equivalent: `Math.atan2(y, x)`.
     ///
     /// ```rhai
-    /// assert_eq(js::atan2(0, -1), js::builtin("Math.PI"));
+    /// assert::equal(js::atan2(0, -1), js::builtin("Math.PI"));
     /// ```
     fn atan2(ctx: &Call, y: Dynamic, x: Dynamic) -> Result {
         Ok(from_number(to_number(ctx, &y)?.atan2(to_number(ctx, &x)?)))

@@ -103,8 +103,8 @@ pub mod natives {
     /// arangosh equivalent: `value[key]`.
     ///
     /// ```rhai
-    /// assert_eq(js::property("abc", 1), "b");
-    /// assert_eq(js::property(5, "name"), ());
+    /// assert::equal(js::property("abc", 1), "b");
+    /// assert::equal(js::property(5, "name"), ());
     /// ```
     fn property(ctx: &Call, value: Dynamic, key: Dynamic) -> Result {
         of_any(ctx, value, &key)
@@ -117,8 +117,8 @@ pub mod natives {
     /// arangosh equivalent: `value?.a?.b`.
     ///
     /// ```rhai
-    /// assert_eq(js::optional(#{ term: #{ leader: "A" } }, "term", "leader"), "A");
-    /// assert_eq(js::optional(#{ term: js::NULL }, "term", "leader"), ());
+    /// assert::equal(js::optional(#{ term: #{ leader: "A" } }, "term", "leader"), "A");
+    /// assert::equal(js::optional(#{ term: js::NULL }, "term", "leader"), ());
     /// ```
     fn optional(ctx: &Call, value: Dynamic, keys: Rest) -> Result {
         let mut value = value;
@@ -140,7 +140,7 @@ pub mod natives {
     /// arangosh equivalent: the right side of `const { a } = value`.
     ///
     /// ```rhai
-    /// assert_eq([js::to_object("abc").length, js::to_object(5).name], [3, ()]);
+    /// assert::equal([js::to_object("abc").length, js::to_object(5).name], [3, ()]);
     /// ```
     fn to_object(ctx: &Call, value: Dynamic) -> Result {
         let value = with_properties(ctx, value)?;
@@ -166,7 +166,7 @@ pub mod natives {
     /// ```rhai
     /// let list = js::list();
     /// js::set_member(list, 1, "b");
-    /// assert_eq(list.len, 2);
+    /// assert::equal(list.len, 2);
     /// ```
     fn set_member(ctx: &Call, object: Dynamic, key: Dynamic, value: Dynamic) -> Result {
         let value = to_js(value);
@@ -190,8 +190,8 @@ pub mod natives {
     /// js::concat_member(plan, "shards", ["s2"]);
     /// let before = plan.shards;
     /// js::concat_member(plan, "shards", "s3");
-    /// assert_eq(before, ["s1", "s2"]);
-    /// assert_eq(plan.shards, ["s1", "s2", "s3"]);
+    /// assert::equal(before, ["s1", "s2"]);
+    /// assert::equal(plan.shards, ["s1", "s2", "s3"]);
     /// ```
     fn concat_member(ctx: &Call, object: Dynamic, key: Dynamic, values: Rest) -> Result<()> {
         let object = target_object(ctx, &object)?;
@@ -265,7 +265,7 @@ pub mod natives {
     /// ```rhai
     /// let server = js::object(#{ id: "A", port: 8529 });
     /// js::delete(server, "port");
-    /// assert_eq(js::keys(server), ["id"]);
+    /// assert::equal(js::keys(server), ["id"]);
     /// ```
     fn delete(ctx: &Call, object: Dynamic, key: Dynamic) -> Result<bool> {
         if let Some(object) = JsObject::of(&with_properties(ctx, object)?) {
@@ -283,7 +283,7 @@ pub mod natives {
     /// arangosh equivalent: `Object.keys(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::keys(js::object(#{ b: 1, a: 2 })), ["b", "a"]);
+    /// assert::equal(js::keys(js::object(#{ b: 1, a: 2 })), ["b", "a"]);
     /// ```
     fn keys(ctx: &Call, value: Dynamic) -> Result {
         Ok(list_of_names(own_keys(&with_properties(ctx, value)?)))
@@ -299,7 +299,7 @@ pub mod natives {
     /// ```rhai
     /// let server = js::create(#{ role: "agent" });
     /// server.id = "A";
-    /// assert_eq(js::keys_in(server), ["id", "role"]);
+    /// assert::equal(js::keys_in(server), ["id", "role"]);
     /// ```
     fn keys_in(value: Dynamic) -> Dynamic {
         let mut names = own_keys(&value);
@@ -319,7 +319,7 @@ pub mod natives {
     /// arangosh equivalent: `Object.getOwnPropertyNames(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::property_names(["x"]), ["0", "length"]);
+    /// assert::equal(js::property_names(["x"]), ["0", "length"]);
     /// ```
     fn property_names(ctx: &Call, value: Dynamic) -> Result {
         let value = with_properties(ctx, value)?;
@@ -344,7 +344,7 @@ pub mod natives {
     /// arangosh equivalent: `Object.values(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::values(#{ a: 1, b: 2 }), [1, 2]);
+    /// assert::equal(js::values(#{ a: 1, b: 2 }), [1, 2]);
     /// ```
     fn values(ctx: &Call, value: Dynamic) -> Result {
         let entries = own_entries(ctx, &with_properties(ctx, value)?)?;
@@ -359,7 +359,7 @@ pub mod natives {
     /// arangosh equivalent: `Object.entries(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::entries(#{ a: 1 })[0], ["a", 1]);
+    /// assert::equal(js::entries(#{ a: 1 })[0], ["a", 1]);
     /// ```
     fn entries(ctx: &Call, value: Dynamic) -> Result {
         own_pairs(ctx, &with_properties(ctx, value)?)
@@ -373,7 +373,7 @@ pub mod natives {
     /// arangosh equivalent: `Object.fromEntries(pairs)`, `_.fromPairs(pairs)`.
     ///
     /// ```rhai
-    /// assert_eq(js::from_entries([["a", 1]]).a, 1);
+    /// assert::equal(js::from_entries([["a", 1]]).a, 1);
     /// ```
     fn from_entries(ctx: &Call, pairs: Dynamic) -> Result {
         collection::from_entries(ctx, &pairs)
@@ -388,7 +388,7 @@ pub mod natives {
     /// arangosh equivalent: `Object.assign(target, ...sources)`, `{ ...a, ...b }`, `_.extend(target, ...sources)`.
     ///
     /// ```rhai
-    /// assert_eq(js::assign(#{}, #{ a: 1 }, #{ b: 2 }).keys(), ["a", "b"]);
+    /// assert::equal(js::assign(#{}, #{ a: 1 }, #{ b: 2 }).keys(), ["a", "b"]);
     /// ```
     fn assign(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
         collection::assign(ctx, target, &sources.0)
@@ -402,7 +402,7 @@ pub mod natives {
     /// arangosh equivalent: `const { name, ...rest } = value`.
     ///
     /// ```rhai
-    /// assert_eq(js::keys(js::rest(#{ a: 1, b: 2 }, "a")), ["b"]);
+    /// assert::equal(js::keys(js::rest(#{ a: 1, b: 2 }, "a")), ["b"]);
     /// ```
     fn rest(ctx: &Call, value: Dynamic, names: Rest) -> Result {
         let entries = own_entries(ctx, &with_properties(ctx, value)?)?;
@@ -424,8 +424,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let server = js::define_property(#{ port: 8529 }, "url", #{ get: || `tcp://:${this.port}` });
-    /// assert_eq(server.url, "tcp://:8529");
-    /// assert_eq(js::keys(server), ["port"]);
+    /// assert::equal(server.url, "tcp://:8529");
+    /// assert::equal(js::keys(server), ["port"]);
     /// ```
     fn define_property(ctx: &Call, object: Dynamic, key: Dynamic, descriptor: Dynamic) -> Result {
         let object = target_object(ctx, &to_js(object))?;

@@ -270,7 +270,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let request = js::require("arangosh/request");
-    /// assert_eq(js::typeof(request.get), "function");
+    /// assert::equal(js::typeof(request.get), "function");
     /// ```
     fn require(ctx: &Call, path: Dynamic) -> Result {
         if !path.is_string() {
@@ -303,7 +303,7 @@ pub mod natives {
     /// ```rhai
     /// const module_ = js::current_module();
     /// module_.exports.port = 8529;
-    /// assert_eq(js::current_module().exports.port, 8529);
+    /// assert::equal(js::current_module().exports.port, 8529);
     /// ```
     fn current_module(ctx: &Call) -> Result {
         let file = link::calling_file(ctx);
@@ -333,7 +333,7 @@ pub mod natives {
     /// ```rhai
     /// const globals = js::globals();
     /// globals.retries = 3;
-    /// assert_eq(js::globals().retries, 3);
+    /// assert::equal(js::globals().retries, 3);
     /// ```
     fn globals(ctx: &Call) -> Result {
         let globals = run_of(ctx)?.extension::<Globals>();
@@ -348,7 +348,7 @@ pub mod natives {
     /// arangosh equivalent: `__filename`.
     ///
     /// ```rhai
-    /// assert_eq(js::script_file(), js::current_module().filename);
+    /// assert::equal(js::script_file(), js::current_module().filename);
     /// ```
     fn script_file(ctx: &Call) -> Result<String> {
         Ok(super::script_file(ctx))

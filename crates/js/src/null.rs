@@ -90,7 +90,7 @@ pub mod natives {
     /// arangosh equivalent: the left side of `??`.
     ///
     /// ```rhai
-    /// assert_eq(js::defined(js::NULL) ?? "none", "none");
+    /// assert::equal(js::defined(js::NULL) ?? "none", "none");
     /// ```
     fn defined(value: Dynamic) -> Dynamic {
         if super::is_null(&value) {

@@ -253,8 +253,8 @@ pub mod natives {
     /// arangosh equivalent: `parseInt(text, radix)`.
     ///
     /// ```rhai
-    /// assert_eq(js::parse_int("42abc"), 42);
-    /// assert_eq(js::parse_int("ff", 16), 255);
+    /// assert::equal(js::parse_int("42abc"), 42);
+    /// assert::equal(js::parse_int("ff", 16), 255);
     /// ```
     fn parse_int(ctx: &Call, text: Dynamic, radix: Optional) -> Result {
         let radix = to_number(ctx, &radix.unwrap_or_default())?.trunc();
@@ -269,7 +269,7 @@ pub mod natives {
     /// arangosh equivalent: `parseFloat(text)`.
     ///
     /// ```rhai
-    /// assert_eq(js::parse_float("2.50 s"), 2.5);
+    /// assert::equal(js::parse_float("2.50 s"), 2.5);
     /// ```
     fn parse_float(ctx: &Call, text: Dynamic) -> Result {
         Ok(from_number(super::parse_float(&to_string(ctx, &text)?)))

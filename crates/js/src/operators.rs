@@ -93,7 +93,7 @@ pub mod natives {
     /// arangosh equivalent: `a || b`.
     ///
     /// ```rhai
-    /// assert_eq(js::or("", "none"), "none");
+    /// assert::equal(js::or("", "none"), "none");
     /// ```
     fn or(a: Dynamic, b: Dynamic) -> Dynamic {
         to_js(if coercion::truthy(&a) { a } else { b })
@@ -107,7 +107,7 @@ pub mod natives {
     /// arangosh equivalent: `a && b`.
     ///
     /// ```rhai
-    /// assert_eq(js::and(1, "b"), "b");
+    /// assert::equal(js::and(1, "b"), "b");
     /// ```
     fn and(a: Dynamic, b: Dynamic) -> Dynamic {
         to_js(if coercion::truthy(&a) { b } else { a })
@@ -121,8 +121,8 @@ pub mod natives {
     /// arangosh equivalent: `String(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::text([1, [2, ()]]), "1,2,");
-    /// assert_eq(js::text(4.0), "4");
+    /// assert::equal(js::text([1, [2, ()]]), "1,2,");
+    /// assert::equal(js::text(4.0), "4");
     /// ```
     fn text(ctx: &Call, value: Dynamic) -> Result<ImmutableString> {
         to_string(ctx, &value)
@@ -136,7 +136,7 @@ pub mod natives {
     /// arangosh equivalent: `Number(value)`, `+value`.
     ///
     /// ```rhai
-    /// assert_eq(js::number("8.5"), 8.5);
+    /// assert::equal(js::number("8.5"), 8.5);
     /// ```
     fn number(ctx: &Call, value: Dynamic) -> Result {
         to_number(ctx, &value).map(from_number)
@@ -150,8 +150,8 @@ pub mod natives {
     /// arangosh equivalent: `a + b`.
     ///
     /// ```rhai
-    /// assert_eq(js::add(1, 2), 3);
-    /// assert_eq(js::add("a", 1), "a1");
+    /// assert::equal(js::add(1, 2), 3);
+    /// assert::equal(js::add("a", 1), "a1");
     /// ```
     fn add(ctx: &Call, a: Dynamic, b: Dynamic) -> Result {
         super::add(ctx, &a, &b)
@@ -165,7 +165,7 @@ pub mod natives {
     /// arangosh equivalent: `++value`.
     ///
     /// ```rhai
-    /// assert_eq(js::increment("5"), 6);
+    /// assert::equal(js::increment("5"), 6);
     /// ```
     fn increment(ctx: &Call, value: Dynamic) -> Result {
         calculate(ctx, &value, &Dynamic::ONE, |a, b| a + b)
@@ -181,7 +181,7 @@ pub mod natives {
     /// ```rhai
     /// let last = 0;
     /// for i in 0..js::range_end("2.5") { last = i; }
-    /// assert_eq(last, 2);
+    /// assert::equal(last, 2);
     /// ```
     fn range_end(ctx: &Call, limit: Dynamic) -> Result<INT> {
         let limit = to_number(ctx, &limit)?;
@@ -196,7 +196,7 @@ pub mod natives {
     /// arangosh equivalent: `a - b`.
     ///
     /// ```rhai
-    /// assert_eq(js::sub("5", 2), 3);
+    /// assert::equal(js::sub("5", 2), 3);
     /// ```
     fn sub(ctx: &Call, a: Dynamic, b: Dynamic) -> Result {
         calculate(ctx, &a, &b, |a, b| a - b)
@@ -210,7 +210,7 @@ pub mod natives {
     /// arangosh equivalent: `-value`.
     ///
     /// ```rhai
-    /// assert_eq(js::negate("5"), -5);
+    /// assert::equal(js::negate("5"), -5);
     /// ```
     fn negate(ctx: &Call, value: Dynamic) -> Result {
         Ok(from_number(-to_number(ctx, &value)?))
@@ -224,7 +224,7 @@ pub mod natives {
     /// arangosh equivalent: `a * b`.
     ///
     /// ```rhai
-    /// assert_eq(js::mul("3", "4"), 12);
+    /// assert::equal(js::mul("3", "4"), 12);
     /// ```
     fn mul(ctx: &Call, a: Dynamic, b: Dynamic) -> Result {
         calculate(ctx, &a, &b, |a, b| a * b)
@@ -238,8 +238,8 @@ pub mod natives {
     /// arangosh equivalent: `a / b`.
     ///
     /// ```rhai
-    /// assert_eq(js::div(7, 2), 3.5);
-    /// assert_eq(js::div(6, 2), 3);
+    /// assert::equal(js::div(7, 2), 3.5);
+    /// assert::equal(js::div(6, 2), 3);
     /// ```
     fn div(ctx: &Call, a: Dynamic, b: Dynamic) -> Result {
         calculate(ctx, &a, &b, |a, b| a / b)
@@ -252,7 +252,7 @@ pub mod natives {
     /// arangosh equivalent: `a % b`.
     ///
     /// ```rhai
-    /// assert_eq(js::rem(-7, 3), -1);
+    /// assert::equal(js::rem(-7, 3), -1);
     /// ```
     fn rem(ctx: &Call, a: Dynamic, b: Dynamic) -> Result {
         calculate(ctx, &a, &b, |a, b| a % b)
@@ -265,7 +265,7 @@ pub mod natives {
     /// arangosh equivalent: `base ** exponent`, `Math.pow(base, exponent)`.
     ///
     /// ```rhai
-    /// assert_eq(js::pow(2, -1), 0.5);
+    /// assert::equal(js::pow(2, -1), 0.5);
     /// ```
     fn pow(ctx: &Call, base: Dynamic, exponent: Dynamic) -> Result {
         calculate(ctx, &base, &exponent, power)
@@ -368,7 +368,7 @@ pub mod natives {
     /// arangosh equivalent: `typeof value`.
     ///
     /// ```rhai
-    /// assert_eq(js::typeof(1.5), "number");
+    /// assert::equal(js::typeof(1.5), "number");
     /// ```
     #[rhai_fn(name = "typeof")]
     pub fn type_of(value: Dynamic) -> ImmutableString {
@@ -385,7 +385,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let list = js::list([1, 2, 3]);
-    /// assert_eq(js::handle(list).filter(|n| n < list.len).len, 2);
+    /// assert::equal(js::handle(list).filter(|n| n < list.len).len, 2);
     /// ```
     fn handle(value: Dynamic) -> Dynamic {
         value
@@ -398,7 +398,7 @@ pub mod natives {
     /// Members that are functions or `()` are omitted; `js::NULL` becomes `()`.
     ///
     /// ```rhai
-    /// assert_eq(js::plain(js::object(#{ list: [1] })), #{ list: [1] });
+    /// assert::equal(js::plain(js::object(#{ list: [1] })), #{ list: [1] });
     /// ```
     fn plain(value: Dynamic) -> Dynamic {
         to_plain(&value)
@@ -414,7 +414,7 @@ pub mod natives {
     /// let a = js::value(#{ list: [] });
     /// let b = a;
     /// b.list.push(1);
-    /// assert_eq(a.list.len, 1);
+    /// assert::equal(a.list.len, 1);
     /// ```
     fn value(value: Dynamic) -> Dynamic {
         from_data(value)

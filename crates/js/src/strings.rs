@@ -47,7 +47,7 @@ pub mod natives {
     /// arangosh equivalent: `text.trim()`.
     ///
     /// ```rhai
-    /// assert_eq(js::trim(" a "), "a");
+    /// assert::equal(js::trim(" a "), "a");
     /// ```
     fn trim(ctx: &Call, text: Dynamic, args: Rest) -> Result {
         method(ctx, text, "trim", &args)
@@ -64,8 +64,8 @@ pub mod natives {
     /// arangosh equivalent: `text.replace(pattern, replacement)`.
     ///
     /// ```rhai
-    /// assert_eq(js::replace("a.b.c", ".", "-"), "a-b.c");
-    /// assert_eq(js::replace("s1 s2", js::regex("s(\\d)", "g"), "$1s"), "1s 2s");
+    /// assert::equal(js::replace("a.b.c", ".", "-"), "a-b.c");
+    /// assert::equal(js::replace("s1 s2", js::regex("s(\\d)", "g"), "$1s"), "1s 2s");
     /// ```
     fn replace(ctx: &Call, text: Dynamic, args: Rest) -> Result {
         method(ctx, text, "replace", &args)
@@ -81,8 +81,8 @@ pub mod natives {
     /// arangosh equivalent: `text.split(separator, limit)`.
     ///
     /// ```rhai
-    /// assert_eq(js::split("a,b", ",").len, 2);
-    /// assert_eq(js::split("a1b22c", js::regex("\\d+")).join(), "a,b,c");
+    /// assert::equal(js::split("a,b", ",").len, 2);
+    /// assert::equal(js::split("a1b22c", js::regex("\\d+")).join(), "a,b,c");
     /// ```
     fn split(ctx: &Call, text: Dynamic, args: Rest) -> Result {
         method(ctx, text, "split", &args)
@@ -99,7 +99,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let found = js::matches("term 12", js::regex("term (\\d+)"));
-    /// assert_eq(found[1], "12");
+    /// assert::equal(found[1], "12");
     /// assert(js::matches("abc", js::regex("\\d")) == js::NULL);
     /// ```
     fn matches(ctx: &Call, text: Dynamic, args: Rest) -> Result {
@@ -113,7 +113,7 @@ pub mod natives {
     /// arangosh equivalent: `String.fromCharCode(code)`.
     ///
     /// ```rhai
-    /// assert_eq(js::char_code(97, 98), "ab");
+    /// assert::equal(js::char_code(97, 98), "ab");
     /// ```
     fn char_code(ctx: &Call, codes: Rest) -> Result<String> {
         let codes = codes.0.iter().map(|code| Ok(to_integer(ctx, code)? as u16));
@@ -127,7 +127,7 @@ pub mod natives {
     /// arangosh equivalent: `encodeURIComponent(text)`.
     ///
     /// ```rhai
-    /// assert_eq(js::encode_uri_component("a b/c"), "a%20b%2Fc");
+    /// assert::equal(js::encode_uri_component("a b/c"), "a%20b%2Fc");
     /// ```
     fn encode_uri_component(ctx: &Call, text: Dynamic) -> Result<String> {
         Ok(utf8_percent_encode(&to_string(ctx, &text)?, URI_COMPONENT).to_string())
@@ -140,7 +140,7 @@ pub mod natives {
     /// arangosh equivalent: `encodeURI(text)`.
     ///
     /// ```rhai
-    /// assert_eq(js::encode_uri("http://a/b c"), "http://a/b%20c");
+    /// assert::equal(js::encode_uri("http://a/b c"), "http://a/b%20c");
     /// ```
     fn encode_uri(ctx: &Call, text: Dynamic) -> Result<String> {
         Ok(utf8_percent_encode(&to_string(ctx, &text)?, URI).to_string())
@@ -154,7 +154,7 @@ pub mod natives {
     /// arangosh equivalent: `decodeURIComponent(text)`.
     ///
     /// ```rhai
-    /// assert_eq(js::decode_uri_component("a%20b%2Fc"), "a b/c");
+    /// assert::equal(js::decode_uri_component("a%20b%2Fc"), "a b/c");
     /// ```
     fn decode_uri_component(ctx: &Call, text: Dynamic) -> Result<ImmutableString> {
         decode(ctx, &to_string(ctx, &text)?)
@@ -168,7 +168,7 @@ pub mod natives {
     /// arangosh equivalent: `decodeURI(text)`.
     ///
     /// ```rhai
-    /// assert_eq(js::decode_uri("a%20b%2Fc"), "a b%2Fc");
+    /// assert::equal(js::decode_uri("a%20b%2Fc"), "a b%2Fc");
     /// ```
     fn decode_uri(ctx: &Call, text: Dynamic) -> Result<ImmutableString> {
         let mut text = to_string(ctx, &text)?.to_string();

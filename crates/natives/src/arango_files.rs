@@ -18,7 +18,7 @@ pub(super) mod natives {
     /// ```rhai
     /// let path = fs::temp_dir() + "/collection.json";
     /// fs::write(path, `{"name": "orders"}`);
-    /// assert_eq(arango::send_file("/_api/collection", path).name, "orders");
+    /// assert::equal(arango::send_file("/_api/collection", path).name, "orders");
     /// ```
     fn send_file(run: &Run, path: &str, file: &str, headers: Option<Map>) -> Result<Dynamic> {
         run.deadline.check()?;

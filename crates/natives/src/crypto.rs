@@ -80,7 +80,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_MD5`, `crypto.md5(text)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::md5("abc"), "900150983cd24fb0d6963f7d28e17f72");
+    /// assert::equal(crypto::md5("abc"), "900150983cd24fb0d6963f7d28e17f72");
     /// ```
     fn md5(run: &Run, value: Dynamic) -> Result<String> {
         hash(run, "md5", &value)
@@ -95,7 +95,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_SHA1`, `crypto.sha1(text)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::sha1("abc"), "a9993e364706816aba3e25717850c26c9cd0d89d");
+    /// assert::equal(crypto::sha1("abc"), "a9993e364706816aba3e25717850c26c9cd0d89d");
     /// ```
     fn sha1(run: &Run, value: Dynamic) -> Result<String> {
         hash(run, "sha1", &value)
@@ -110,7 +110,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_SHA224`, `crypto.sha224(text)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::sha224("abc"), "23097d223405d8228642a477bda255b32aadbce4bda0b3f7e36c9da7");
+    /// assert::equal(crypto::sha224("abc"), "23097d223405d8228642a477bda255b32aadbce4bda0b3f7e36c9da7");
     /// ```
     fn sha224(run: &Run, value: Dynamic) -> Result<String> {
         hash(run, "sha224", &value)
@@ -125,7 +125,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_SHA256`, `crypto.sha256(text)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::sha256("abc"), "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+    /// assert::equal(crypto::sha256("abc"), "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
     /// ```
     fn sha256(run: &Run, value: Dynamic) -> Result<String> {
         hash(run, "sha256", &value)
@@ -140,7 +140,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_SHA384`, `crypto.sha384(text)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::sha384("abc").sub_string(0, 16), "cb00753f45a35e8b");
+    /// assert::equal(crypto::sha384("abc").sub_string(0, 16), "cb00753f45a35e8b");
     /// ```
     fn sha384(run: &Run, value: Dynamic) -> Result<String> {
         hash(run, "sha384", &value)
@@ -155,7 +155,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_SHA512`, `crypto.sha512(text)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::sha512("abc").sub_string(0, 16), "ddaf35a193617aba");
+    /// assert::equal(crypto::sha512("abc").sub_string(0, 16), "ddaf35a193617aba");
     /// ```
     fn sha512(run: &Run, value: Dynamic) -> Result<String> {
         hash(run, "sha512", &value)
@@ -170,7 +170,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_HMAC`, `crypto.hmac(key, message, algorithm)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::hmac("Jefe", "what do ya want for nothing?", "md5"), "750c783e6ab0b503eaa86e310a5db738");
+    /// assert::equal(crypto::hmac("Jefe", "what do ya want for nothing?", "md5"), "750c783e6ab0b503eaa86e310a5db738");
     /// ```
     fn hmac(run: &Run, key: Dynamic, message: Dynamic, algorithm: Option<&str>) -> Result<String> {
         super::hmac(run, &key, &message, algorithm.unwrap_or("sha256")).map(hex::encode)
@@ -189,7 +189,7 @@ pub(super) mod natives {
     /// `crypto.pbkdf2(salt, password, iterations, keyLength, algorithm)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::pbkdf2("salt", "password", 2, 20), "ea6c014dc72d6f8ccd1ed92ace1d41f0d8de8957");
+    /// assert::equal(crypto::pbkdf2("salt", "password", 2, 20), "ea6c014dc72d6f8ccd1ed92ace1d41f0d8de8957");
     /// ```
     fn pbkdf2(
         run: &Run,
@@ -233,7 +233,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_BASE64ENCODE`, `internal.base64Encode(value)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::base64_encode("agency"), "YWdlbmN5");
+    /// assert::equal(crypto::base64_encode("agency"), "YWdlbmN5");
     /// ```
     fn base64_encode(run: &Run, value: Dynamic) -> Result<String> {
         // a multiple of three bytes is encoded without padding
@@ -248,7 +248,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_BASE64DECODE`, `internal.base64Decode(text)`, which returned `""` for invalid input.
     ///
     /// ```rhai
-    /// assert_eq(crypto::base64_decode("YWdlbmN5").as_string(), "agency");
+    /// assert::equal(crypto::base64_decode("YWdlbmN5").as_string(), "agency");
     /// ```
     fn base64_decode(text: &str) -> Result<Blob> {
         STANDARD.decode(text).map_err(|error| bad_encoding("base64", &error))
@@ -262,7 +262,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `buffer.toString("hex")`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::hex_encode("az"), "617a");
+    /// assert::equal(crypto::hex_encode("az"), "617a");
     /// ```
     fn hex_encode(run: &Run, value: Dynamic) -> Result<String> {
         encode_in_chunks(run, &value, CHUNK_BYTES, |chunk| hex::encode(chunk))
@@ -277,7 +277,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `Buffer(text, "hex")`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::hex_decode("617A").as_string(), "az");
+    /// assert::equal(crypto::hex_decode("617A").as_string(), "az");
     /// ```
     fn hex_decode(text: &str) -> Result<Blob> {
         hex::decode(text).map_err(|error| bad_encoding("hexadecimal", &error))
@@ -315,7 +315,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `crypto.hotpGenerate(key, counter)`.
     ///
     /// ```rhai
-    /// assert_eq(crypto::hotp("12345678901234567890", 0), "755224");
+    /// assert::equal(crypto::hotp("12345678901234567890", 0), "755224");
     /// ```
     fn hotp(run: &Run, key: Dynamic, counter: INT) -> Result<String> {
         one_time_password(run, &key, integer_in_range(counter, 0, INT::MAX, "counter")?)
@@ -331,7 +331,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let code = crypto::totp("12345678901234567890");
-    /// assert_eq(code.len, 6);
+    /// assert::equal(code.len, 6);
     /// ```
     fn totp(run: &Run, key: Dynamic, step: Option<INT>) -> Result<String> {
         let step: u64 = integer_in_range(step.unwrap_or(TOTP_STEP_SECONDS), 1, INT::MAX, "step")?;

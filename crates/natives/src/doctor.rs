@@ -51,7 +51,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Supervision/Shards/s17", "9001");
     /// let finding = doctor::findings(model::read(agency), ["lock-stale"])[0];
-    /// assert_eq(finding.consequence, "s17 can neither move nor fail over");
+    /// assert::equal(finding.consequence, "s17 can neither move nor fail over");
     /// assert(agency.write(finding.transaction).applied);
     /// ```
     fn findings(model: Model, ids: Option<Array>) -> Result<Dynamic> {
@@ -82,7 +82,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Supervision/Shards/s17", "9001");
     /// let event = doctor::events(agency).find(|event| event.kind == "lock-stale");
-    /// assert_eq(event.text, "shard s17 is locked by job 9001, which is not running");
+    /// assert::equal(event.text, "shard s17 is locked by job 9001, which is not running");
     /// ```
     fn events(run: &Run, source: Dynamic) -> Result<Dynamic> {
         let source = if let Some(agency) = source.read_lock::<AgencyClient>() {

@@ -83,9 +83,9 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// env::set("RETRIES", "5");
-    /// assert_eq(env::get("RETRIES"), "5");
-    /// assert_eq(env::get("SHOP_REGION"), ());
-    /// assert_eq(env::get("SHOP_REGION", "north"), "north");
+    /// assert::equal(env::get("RETRIES"), "5");
+    /// assert::equal(env::get("SHOP_REGION"), ());
+    /// assert::equal(env::get("SHOP_REGION", "north"), "north");
     /// ```
     fn get(run: &Run, name: &str, default: Option<Dynamic>) -> Result<Dynamic> {
         run.check_env_variable(name)?;
@@ -105,9 +105,9 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// env::set("ANSWER", 42);
-    /// assert_eq(env::get("ANSWER"), "42");
+    /// assert::equal(env::get("ANSWER"), "42");
     /// env::set("ANSWER", ());
-    /// assert_eq(env::has("ANSWER"), false);
+    /// assert::equal(env::has("ANSWER"), false);
     /// ```
     fn set(run: &Run, name: &str, value: Dynamic) -> Result<()> {
         run.check_env_variable(name)?;
@@ -143,7 +143,7 @@ pub(super) mod natives {
     /// ```rhai
     /// env::set("RETRIES", "5");
     /// env::remove("RETRIES");
-    /// assert_eq(env::get("RETRIES"), ());
+    /// assert::equal(env::get("RETRIES"), ());
     /// ```
     fn remove(run: &Run, name: &str) -> Result<()> {
         set(run, name, Dynamic::UNIT)
@@ -173,7 +173,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// env::set("ANSWER", "42");
-    /// assert_eq(env::all().ANSWER, "42");
+    /// assert::equal(env::all().ANSWER, "42");
     /// ```
     fn all(run: &Run) -> Result<Map> {
         run.require(Permission::Environment)?;

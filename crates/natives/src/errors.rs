@@ -37,7 +37,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let error = errors::normalize("the shop is closed");
-    /// assert_eq(error.message, "the shop is closed");
+    /// assert::equal(error.message, "the shop is closed");
     /// ```
     fn normalize(error: Dynamic) -> Map {
         let error = expand_trees(error);
@@ -107,7 +107,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let error = errors::make(10, "the port must be a number");
-    /// assert_eq(error.error_num, 10);
+    /// assert::equal(error.error_num, 10);
     /// ```
     fn make(number: INT, message: &str, context: Option<Map>) -> Result<Map> {
         let kind = ErrorCode::from_number(number).map_or("error", |error| error.name());
@@ -123,8 +123,8 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let error = errors::of_kind("shop.closed", "the shop is closed", #{ opens_at: 9 });
-    /// assert_eq(error.kind, "shop.closed");
-    /// assert_eq(error.context.opens_at, 9);
+    /// assert::equal(error.kind, "shop.closed");
+    /// assert::equal(error.context.opens_at, 9);
     /// ```
     fn of_kind(kind: &str, message: &str, context: Option<Map>) -> Result<Map> {
         Ok(with_context(&plain(kind, message), context))
@@ -157,7 +157,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `String(error)`.
     ///
     /// ```rhai
-    /// assert_eq(errors::text(errors::make(10, "bad port")), "ArangoError 10: bad port");
+    /// assert::equal(errors::text(errors::make(10, "bad port")), "ArangoError 10: bad port");
     /// ```
     fn text(run: &Run, error: Dynamic) -> Result<String> {
         let location = EngineError::from_caught(&error).and_then(|error| {
@@ -181,7 +181,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `internal.errors`.
     ///
     /// ```rhai
-    /// assert_eq(errors::message_of(36), "disabled");
+    /// assert::equal(errors::message_of(36), "disabled");
     /// ```
     fn message_of(number: INT) -> Result<Dynamic> {
         Ok(ErrorCode::from_number(number).map_or(Dynamic::UNIT, |error| error.message().into()))
@@ -195,7 +195,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `internal.errors.ERROR_NAME.code`.
     ///
     /// ```rhai
-    /// assert_eq(errors::number_of("HTTP_PRECONDITION_FAILED"), 412);
+    /// assert::equal(errors::number_of("HTTP_PRECONDITION_FAILED"), 412);
     /// ```
     fn number_of(name: &str) -> Result<Dynamic> {
         Ok(ErrorCode::from_name(name).map_or(Dynamic::UNIT, |error| INT::from(error).into()))

@@ -1,6 +1,6 @@
-//! The two forms of the example in a doc comment: the script that a test runs, and the text that readers see.
+//! Shows the example of a doc comment to readers.
 //!
-//! A doc comment states results as assertions, such as `assert_eq(log::level("agency"), "INFO");`. Readers see
+//! A doc comment states results as assertions, such as `assert::equal(log::level("agency"), "INFO");`. Readers see
 //! `log::level("agency");  // => "INFO"`, so every result that they see has been checked.
 
 use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
@@ -8,26 +8,7 @@ use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
 /// A result that would end beyond this column goes below its expression.
 const MAX_COLUMNS: usize = 100;
 
-/// Returns an example as a script: `assert_eq` and `assert` are replaced by the functions that they stand for.
-pub(crate) fn as_script(example: &str) -> String {
-    let tokens = tokenize(example);
-    let words: Vec<&str> = tokens.iter().map(|token| token.text(example)).collect();
-
-    let mut script = String::new();
-    for (index, &word) in words.iter().enumerate() {
-        // not a method or a member of a module, such as `console.assert(`
-        let is_qualified = matches!(words[..index].last(), Some(&("." | "?." | "::")));
-        let is_call = !is_qualified && words.get(index + 1) == Some(&"(");
-        script.push_str(match word {
-            "assert_eq" if is_call => "assert::equal",
-            "assert" if is_call => "assert::is_true",
-            _ => word,
-        });
-    }
-    script
-}
-
-/// Returns a script with its top-level `assert::equal` and `assert::is_true` as `EXPRESSION;  // => RESULT`.
+/// Returns a script with its top-level `assert::equal` and `assert` as `EXPRESSION;  // => RESULT`.
 ///
 /// Those in a block or a closure stay: there the assertion is what the example shows.
 pub(crate) fn with_results(script: &str) -> String {
@@ -41,10 +22,12 @@ pub(crate) fn with_results(script: &str) -> String {
         let begins_statement = outer[..index]
             .last()
             .is_none_or(|token| matches!(token.text(script), ";" | "}"));
-        let Some(&[module, _, function, open, close, end]) = outer.get(index..index + 6) else {
-            break;
+        let (function, open, close, end) = match outer[index..] {
+            [_, colons, function, open, close, end, ..] if colons.text(script) == "::" => (function, open, close, end),
+            [function, open, close, end, ..] => (function, open, close, end),
+            _ => break,
         };
-        let is_assertion = module.text(script) == "assert" && open.text(script) == "(" && end.text(script) == ";";
+        let is_assertion = first.text(script) == "assert" && open.text(script) == "(" && end.text(script) == ";";
         // the comment would hide what follows on the line
         let ends_line = script[end.end..].lines().next().is_none_or(str::is_empty);
         if !(begins_statement && is_assertion && ends_line) {
@@ -97,8 +80,8 @@ fn claim<'a>(function: &str, arguments: &'a str) -> Option<(&'a str, &'a str)> {
 
     match (function, commas.as_slice(), arguments.strip_prefix('!')) {
         ("equal", [comma], _) => Some((arguments[..comma.start].trim(), arguments[comma.end..].trim())),
-        ("is_true", [], Some(negated)) if is_one_operand => Some((negated, "false")),
-        ("is_true", [], _) => Some((arguments, "true")),
+        ("assert", [], Some(negated)) if is_one_operand => Some((negated, "false")),
+        ("assert", [], _) => Some((arguments, "true")),
         _ => None,
     }
 }
@@ -116,27 +99,15 @@ fn annotated(expression: &str, result: &str) -> String {
 mod tests {
     use super::*;
 
-    fn shown(example: &str) -> String {
-        with_results(&as_script(example))
-    }
-
-    #[test]
-    fn only_calls_of_the_short_names_are_replaced() {
-        assert_eq!(
-            as_script("assert_eq(a, 1); assert(b);"),
-            "assert::equal(a, 1); assert::is_true(b);"
-        );
-
-        let others = "console.assert(a); chai::assert(a); assert::fail(\"assert(a)\"); my_assert(a);";
-        assert_eq!(as_script(others), others);
-    }
-
     #[test]
     fn an_assertion_is_shown_as_an_expression_with_its_result() {
         for (example, expected) in [
-            ("assert_eq(f(a, b), [1, 2]);", "f(a, b);  // => [1, 2]"),
-            ("assert_eq(`${f(1, 2)}, `, \");\");", "`${f(1, 2)}, `;  // => \");\""),
-            ("assert_eq(\n    a,\n    1,\n);", "a;  // => 1"),
+            ("assert::equal(f(a, b), [1, 2]);", "f(a, b);  // => [1, 2]"),
+            (
+                "assert::equal(`${f(1, 2)}, `, \");\");",
+                "`${f(1, 2)}, `;  // => \");\"",
+            ),
+            ("assert::equal(\n    a,\n    1,\n);", "a;  // => 1"),
             ("assert(a < b);", "a < b;  // => true"),
             ("assert(!m::f(a || b).c);", "m::f(a || b).c;  // => false"),
             ("assert(!a && b);", "!a && b;  // => true"),
@@ -146,7 +117,7 @@ mod tests {
                 "if a { f(); }\na;  // => true\n// then\nb;  // => true\ng();\n",
             ),
         ] {
-            assert_eq!(shown(example), expected);
+            assert_eq!(with_results(example), expected);
         }
     }
 
@@ -154,19 +125,25 @@ mod tests {
     fn a_long_result_goes_below_its_expression() {
         let long = "1".repeat(MAX_COLUMNS);
 
-        assert_eq!(shown(&format!("assert_eq(a, {long});")), format!("a;\n// => {long}"));
-        assert_eq!(shown("assert_eq(a, [\n    1,\n]);"), "a;\n// => [\n//     1,\n// ]");
+        assert_eq!(
+            with_results(&format!("assert::equal(a, {long});")),
+            format!("a;\n// => {long}")
+        );
+        assert_eq!(
+            with_results("assert::equal(a, [\n    1,\n]);"),
+            "a;\n// => [\n//     1,\n// ]"
+        );
     }
 
     #[test]
     fn other_assertions_stay() {
         for script in [
             "fn test_it() {\n    assert::equal(a, 1);\n}",
-            "let verify = || assert::is_true(a);",
+            "let verify = || assert(a);",
             "assert::equal(a, 1, \"a message\");",
             "assert::equal(a, 1); f();",
             "assert::equal(a, /* one */ 1);",
-            "assert::less(a, 1);",
+            "assert::contains(a, 1);",
         ] {
             assert_eq!(with_results(script), script);
         }

@@ -118,8 +118,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `JSON.parse(text)`.
     ///
     /// ```rhai
-    /// assert_eq(json::parse(`{"a": [1, null]}`).a[0], 1);
-    /// assert_eq(json::parse("3"), 3);
+    /// assert::equal(json::parse(`{"a": [1, null]}`).a[0], 1);
+    /// assert::equal(json::parse("3"), 3);
     /// ```
     fn parse(run: &Run, text: &str) -> Result<Dynamic> {
         parse_text(run, text.as_bytes())
@@ -137,7 +137,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let plan = json::tree(`{"s1": ["DB1", "DB2"], "s2": ["DB2"]}`);
-    /// assert_eq(plan.values().filter(|servers| "DB1" in servers).len(), 1);
+    /// assert::equal(plan.values().filter(|servers| "DB1" in servers).len(), 1);
     /// ```
     fn tree(run: &Run, text: &str) -> Result<Dynamic> {
         parse_tree(run, text.as_bytes())
@@ -153,7 +153,7 @@ pub(super) mod natives {
     /// ```rhai
     /// let path = fs::temp_dir() + "/tree.json";
     /// fs::write(path, `{"a": [1, 2]}`);
-    /// assert_eq(json::read_tree(path).a[-1], 2);
+    /// assert::equal(json::read_tree(path).a[-1], 2);
     /// ```
     fn read_tree(run: &Run, path: &str) -> Result<Dynamic> {
         parse_tree(run, &utf16_to_utf8(fs::read_blob(run, path)?))
@@ -170,7 +170,7 @@ pub(super) mod natives {
     /// ```rhai
     /// let path = fs::temp_dir() + "/a.json";
     /// fs::write(path, `{"a": 1}`);
-    /// assert_eq(json::read(path).a, 1);
+    /// assert::equal(json::read(path).a, 1);
     /// ```
     fn read(run: &Run, path: &str) -> Result<Dynamic> {
         parse_text(run, &utf16_to_utf8(fs::read_blob(run, path)?))
@@ -186,7 +186,7 @@ pub(super) mod natives {
     /// `argument.invalid` for functions and other values that JSON cannot represent (all number 10).
     ///
     /// ```rhai
-    /// assert_eq(json::query(#{ a: [1, 2, 3] }, ".a | map(. * 2) | add"), [12]);
+    /// assert::equal(json::query(#{ a: [1, 2, 3] }, ".a | map(. * 2) | add"), [12]);
     /// ```
     fn query(run: &Run, value: Dynamic, program: &str) -> Result<Array> {
         agencysh_runtime::query(run, &value, program)
@@ -202,8 +202,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `JSON.stringify(value, null, indent)`.
     ///
     /// ```rhai
-    /// assert_eq(json::stringify(#{ a: [1, 2.0, ()] }), `{"a":[1,2.0,null]}`);
-    /// assert_eq(json::stringify([1], 2), "[\n  1\n]");
+    /// assert::equal(json::stringify(#{ a: [1, 2.0, ()] }), `{"a":[1,2.0,null]}`);
+    /// assert::equal(json::stringify([1], 2), "[\n  1\n]");
     /// ```
     fn stringify(run: &Run, value: Dynamic, indent: Option<INT>) -> Result<String> {
         let indent = integer_in_range(indent.unwrap_or_default(), 0, MAX_INDENT, "indent")?;
@@ -222,7 +222,7 @@ pub(super) mod natives {
     /// Errors: `argument.invalid` for functions and other values that JSON cannot represent.
     ///
     /// ```rhai
-    /// assert_eq(json::to_yaml(#{ a: [1, "x"], b: "1" }), "a:\n- 1\n- x\nb: \"1\"\n");
+    /// assert::equal(json::to_yaml(#{ a: [1, "x"], b: "1" }), "a:\n- 1\n- x\nb: \"1\"\n");
     /// ```
     fn to_yaml(value: Dynamic) -> Result<String> {
         super::to_yaml(&value)
@@ -237,8 +237,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `_.get(value, path)`.
     ///
     /// ```rhai
-    /// assert_eq(json::get(#{ a: [#{ b: 7 }] }, "/a/0/b"), 7);
-    /// assert_eq(json::get(#{}, ["x", "y"]), ());
+    /// assert::equal(json::get(#{ a: [#{ b: 7 }] }, "/a/0/b"), 7);
+    /// assert::equal(json::get(#{}, ["x", "y"]), ());
     /// ```
     fn get(value: Dynamic, path: Dynamic) -> Result<Dynamic> {
         value_at(&value, &path)
@@ -254,7 +254,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `_.set(value, path, part)`.
     ///
     /// ```rhai
-    /// assert_eq(json::set(#{}, "/a/b", 1).a.b, 1);
+    /// assert::equal(json::set(#{}, "/a/b", 1).a.b, 1);
     /// ```
     fn set(value: Dynamic, path: Dynamic, part: Dynamic) -> Result<Dynamic> {
         let segments = path_segments(&path)?;
@@ -274,7 +274,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `_.defaults(b, a)`, `Object.assign({}, a, b)`.
     ///
     /// ```rhai
-    /// assert_eq(json::merge(#{ a: 1, b: 1 }, #{ b: 2 }).b, 2);
+    /// assert::equal(json::merge(#{ a: 1, b: 1 }, #{ b: 2 }).b, 2);
     /// ```
     fn merge(mut a: Map, b: Map) -> Result<Map> {
         a.extend(b);

@@ -182,8 +182,8 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let token = jwt::encode("secret", #{ user: "root" });
-    /// assert_eq(token.split(".").len, 3);
-    /// assert_eq(jwt::decode("secret", token).user, "root");
+    /// assert::equal(token.split(".").len, 3);
+    /// assert::equal(jwt::decode("secret", token).user, "root");
     /// ```
     fn encode(key: Dynamic, claims: Map, algorithm: Option<&str>) -> Result<String> {
         super::encode(&bytes(&key, "the key")?, &to_json(&claims.into())?, algorithm)
@@ -202,7 +202,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let token = jwt::encode("secret", #{ user: "root" }, "HS512");
-    /// assert_eq(jwt::decode("secret", token, "HS512").user, "root");
+    /// assert::equal(jwt::decode("secret", token, "HS512").user, "root");
     /// ```
     fn decode(key: Dynamic, token: &str, algorithm: Option<&str>) -> Result<Dynamic> {
         let key = Key::parse(&bytes(&key, "the key")?)?;
@@ -246,7 +246,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let token = jwt::encode("secret", #{ a: 1 });
-    /// assert_eq(jwt::decode_unverified(token).header.alg, "HS256");
+    /// assert::equal(jwt::decode_unverified(token).header.alg, "HS256");
     /// ```
     fn decode_unverified(token: &str) -> Result<Map> {
         let token = split(token)?;
@@ -268,7 +268,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let token = jwt::server_token("secret");
-    /// assert_eq(jwt::decode("secret", token).iss, "arangodb");
+    /// assert::equal(jwt::decode("secret", token).iss, "arangodb");
     /// ```
     fn server_token(secret: &str) -> Result<String> {
         // only validates the secret, as a server does
@@ -288,7 +288,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `crypto.jwtCanonicalAlgorithmName(name)`, `crypto.jwtAlgorithms`.
     ///
     /// ```rhai
-    /// assert_eq(jwt::algorithm_name("hs256"), "HS256");
+    /// assert::equal(jwt::algorithm_name("hs256"), "HS256");
     /// ```
     fn algorithm_name(name: &str) -> Result<String> {
         Ok(algorithm(name)?.0.to_owned())

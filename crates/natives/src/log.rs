@@ -129,7 +129,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_LOG_LEVEL`, `internal.logLevel()`.
     ///
     /// ```rhai
-    /// assert_eq(log::level("agencystore"), "WARNING");
+    /// assert::equal(log::level("agencystore"), "WARNING");
     /// ```
     fn level(run: &Run, topic: Option<&str>) -> Result<String> {
         let level = run.extension::<LogLevels>().level(topic.unwrap_or(GENERAL_TOPIC))?;
@@ -144,7 +144,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `internal.logLevel(true)`.
     ///
     /// ```rhai
-    /// assert_eq(log::levels().requests, "FATAL");
+    /// assert::equal(log::levels().requests, "FATAL");
     /// ```
     fn levels(run: &Run) -> Result<Map> {
         let topics = topic_levels(&run.extension::<LogLevels>());

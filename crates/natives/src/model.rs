@@ -181,8 +181,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let cluster = model::read(agency::current());
-    /// assert_eq(cluster.get("Plan/Databases/_system/name"), "_system");
-    /// assert_eq(model::read(agency::current(), ["Plan"]).get("Sync"), ());
+    /// assert::equal(cluster.get("Plan/Databases/_system/name"), "_system");
+    /// assert::equal(model::read(agency::current(), ["Plan"]).get("Sync"), ());
     /// ```
     fn read(run: &Run, source: Dynamic, paths: Option<Array>) -> Result<Model> {
         let paths = paths
@@ -214,7 +214,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let read = model::read_paths(["Plan/Version"]);
-    /// assert_eq([read.tree.arango.Plan.Version, read.gap], [1, ()]);
+    /// assert::equal([read.tree.arango.Plan.Version, read.gap], [1, ()]);
     /// ```
     #[options("dump", "at", "fallback")]
     fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
@@ -247,7 +247,7 @@ pub mod natives {
     /// `path` is relative to `/arango` unless it begins with `/`. A map or an array is a `Tree`, see `json::tree`.
     ///
     /// ```rhai
-    /// assert_eq(model::read(#{ arango: #{ Plan: #{ Version: 7 } } }).get("Plan/Version"), 7);
+    /// assert::equal(model::read(#{ arango: #{ Plan: #{ Version: 7 } } }).get("Plan/Version"), 7);
     /// ```
     fn get(model: &mut Model, path: &str) -> Dynamic {
         model.0.tree.get(&absolute_path(path)).map(to_tree).unwrap_or_default()
@@ -262,7 +262,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let state = model::read(agency::current()).agents();
-    /// assert_eq(state.agents.filter(|agent| agent.leading).map(|agent| agent.id), [state.leader_id]);
+    /// assert::equal(state.agents.filter(|agent| agent.leading).map(|agent| agent.id), [state.leader_id]);
     /// ```
     fn agents(model: &mut Model) -> Dynamic {
         let mut state = json!(model.0.agents);
@@ -281,7 +281,8 @@ pub mod natives {
     /// ```rhai
     /// let health = #{ "PRMR-1": #{ ShortName: "DBServer0001", Status: "FAILED" } };
     /// let servers = model::read(#{ arango: #{ Supervision: #{ Health: health } } }).servers();
-    /// assert_eq(servers.filter(|server| server.status == "FAILED").map(|server| server.short_name), ["DBServer0001"]);
+    /// let failed = servers.filter(|server| server.status == "FAILED");
+    /// assert::equal(failed.map(|server| server.short_name), ["DBServer0001"]);
     /// ```
     fn servers(model: &mut Model) -> Dynamic {
         from_json(server_rows(&model.0.tree))
@@ -303,7 +304,7 @@ pub mod natives {
     ///     Plan: #{ Collections: #{ shop: #{ "7": #{ name: "orders", shards: #{ s8: ["A", "B", "C"] } } } } },
     ///     Current: #{ Collections: #{ shop: #{ "7": #{ s8: report } } } },
     /// } }).shards()[0];
-    /// assert_eq([shard.in_sync, shard.complete_copies], [["A"], ["A", "C"]]);
+    /// assert::equal([shard.in_sync, shard.complete_copies], [["A"], ["A", "C"]]);
     /// ```
     fn shards(run: &Run, model: &mut Model) -> Result<Array> {
         shard_rows(run, &model.0.tree)
@@ -319,7 +320,7 @@ pub mod natives {
     /// ```rhai
     /// let plan = #{ currentTerm: #{ term: 2 }, participantsConfig: #{ participants: #{ A: #{}, B: #{} } } };
     /// let logs = model::read(#{ arango: #{ Plan: #{ ReplicatedLogs: #{ shop: #{ "12": plan } } } } }).logs();
-    /// assert_eq(logs.filter(|log| log.leader == ()).map(|log| log.id), ["12"]);
+    /// assert::equal(logs.filter(|log| log.leader == ()).map(|log| log.id), ["12"]);
     /// ```
     fn logs(model: &mut Model) -> Array {
         let rows = model.0.tree.logs().map(|log| {

@@ -26,7 +26,7 @@ pub struct NativeDoc {
     pub arangosh_equivalent: String,
     /// The example as readers see it, with results in comments: `EXPRESSION;  // => RESULT`.
     pub example: String,
-    /// The example as a test runs it, with an assertion for each result.
+    /// The example as it is written and as a test runs it, with an assertion for each result.
     pub example_test: String,
     /// True for methods of a value, false for functions of the namespace.
     pub is_method: bool,
@@ -106,8 +106,8 @@ impl NativeDoc {
                 continue;
             }
             if in_example {
-                doc.example.push_str(line);
-                doc.example.push('\n');
+                doc.example_test.push_str(line);
+                doc.example_test.push('\n');
                 continue;
             }
 
@@ -154,7 +154,6 @@ impl NativeDoc {
         }
 
         doc.is_method = !doc.signature.callee.starts_with(&format!("{namespace}::"));
-        doc.example_test = example::as_script(&doc.example);
         doc.example = match namespace {
             // their examples are about assertions
             "assert" | assertions::CHECK => doc.example_test.clone(),
@@ -186,7 +185,7 @@ mod tests {
 
     #[test]
     fn readers_see_results_where_the_test_has_assertions() {
-        let comment = "/// Adds.\n///\n/// ```rhai\n/// assert_eq(1 + 1, 2);\n/// ```";
+        let comment = "/// Adds.\n///\n/// ```rhai\n/// assert::equal(1 + 1, 2);\n/// ```";
 
         let doc = NativeDoc::parse("math", "add", comment);
 

@@ -237,9 +237,9 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_IS_IP`, `internal.isIP(text)`.
     ///
     /// ```rhai
-    /// assert_eq(net::ip_version("1.2.3.4"), 4);
-    /// assert_eq(net::ip_version("::1"), 6);
-    /// assert_eq(net::ip_version("01.2.3.4"), 0);
+    /// assert::equal(net::ip_version("1.2.3.4"), 4);
+    /// assert::equal(net::ip_version("::1"), 6);
+    /// assert::equal(net::ip_version("01.2.3.4"), 0);
     /// ```
     fn ip_version(text: &str) -> Result<INT> {
         Ok(match text.parse() {

@@ -103,7 +103,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let pin = random::digits(6);
-    /// assert_eq(pin.len, 6);
+    /// assert::equal(pin.len, 6);
     /// ```
     fn digits(run: &Run, length: INT) -> Result<String> {
         random_string(run, length, DIGITS)
@@ -119,7 +119,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let collection_name = "orders_" + random::alphanumeric(8);
-    /// assert_eq(collection_name.len, 15);
+    /// assert::equal(collection_name.len, 15);
     /// ```
     fn alphanumeric(run: &Run, length: INT) -> Result<String> {
         random_string(run, length, ALPHANUMERIC)
@@ -136,7 +136,7 @@ pub(super) mod natives {
     /// ```rhai
     /// let salt = random::salt(16);
     /// let hash = crypto::sha256(salt + "password");
-    /// assert_eq(salt.len, 16);
+    /// assert::equal(salt.len, 16);
     /// ```
     fn salt(run: &Run, length: INT) -> Result<String> {
         let length = integer_in_range(length, 1, MAX_LENGTH, "length")?;
@@ -153,7 +153,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let key = crypto::hex_encode(random::bytes(32));
-    /// assert_eq(key.len, 64);
+    /// assert::equal(key.len, 64);
     /// ```
     fn bytes(run: &Run, length: INT) -> Result<Blob> {
         secure_bytes(run, integer_in_range(length, 0, MAX_LENGTH, "length")?)
@@ -169,7 +169,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let client_id = random::uuid_v4();
-    /// assert_eq(client_id.len, 36);
+    /// assert::equal(client_id.len, 36);
     /// ```
     fn uuid_v4(run: &Run) -> Result<String> {
         let bytes = secure_bytes(run, 16)?.try_into().unwrap_or_default();
@@ -211,8 +211,8 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let nonce = random::nonce();
-    /// assert_eq(random::check_nonce(nonce), true);
-    /// assert_eq(random::check_nonce(nonce), false);
+    /// assert::equal(random::check_nonce(nonce), true);
+    /// assert::equal(random::check_nonce(nonce), false);
     /// ```
     fn check_nonce(run: &Run, nonce: &str) -> Result<bool> {
         let is_valid = nonce.len() == NONCE_LENGTH
@@ -260,7 +260,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let victims = random::sample(["dbserver1", "dbserver2", "dbserver3"], 2);
-    /// assert_eq(victims.len, 2);
+    /// assert::equal(victims.len, 2);
     /// ```
     fn sample(run: &Run, mut list: Array, size: INT) -> Result<Array> {
         let size = integer_in_range(size, 0, INT::MAX, "size")?;
@@ -296,7 +296,7 @@ pub(super) mod natives {
     /// random::seed(7);
     /// let first = random::digits(10);
     /// random::seed(7);
-    /// assert_eq(random::digits(10), first);
+    /// assert::equal(random::digits(10), first);
     /// ```
     fn seed(run: &Run, number: INT) -> Result<()> {
         seed_generator(run, number.cast_unsigned());

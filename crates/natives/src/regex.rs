@@ -207,7 +207,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// assert(regex::is_match("DBServer0001", `^DBServer\d+$`));
-    /// assert_eq(regex::is_match("Coordinator0001", `^DBServer\d+$`), false);
+    /// assert::equal(regex::is_match("Coordinator0001", `^DBServer\d+$`), false);
     /// ```
     fn is_match(run: &Run, text: &str, pattern: &str) -> Result<bool> {
         Ok(cached_regex(run, pattern)?.is_match(text))
@@ -225,9 +225,9 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let found = regex::find("term 7, index 42", `index (?<number>\d+)`);
-    /// assert_eq(found.text, "index 42");
-    /// assert_eq(found.named.number, "42");
-    /// assert_eq(regex::find("term 7", `index \d+`), ());
+    /// assert::equal(found.text, "index 42");
+    /// assert::equal(found.named.number, "42");
+    /// assert::equal(regex::find("term 7", `index \d+`), ());
     /// ```
     fn find(run: &Run, text: &str, pattern: &str) -> Result<Dynamic> {
         let regex = cached_regex(run, pattern)?;
@@ -249,7 +249,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let pairs = regex::find_all("a=1 b=2", `(\w)=(\d)`);
-    /// assert_eq(pairs.map(|pair| pair.groups[2]), ["1", "2"]);
+    /// assert::equal(pairs.map(|pair| pair.groups[2]), ["1", "2"]);
     /// ```
     fn find_all(run: &Run, text: &str, pattern: &str) -> Result<Array> {
         let mut matches = Array::new();
@@ -270,8 +270,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `text.replace(/pattern/g, replacement)`.
     ///
     /// ```rhai
-    /// assert_eq(regex::replace("2026-12-20", `(\d+)-(\d+)-(\d+)`, "$3.$2.$1"), "20.12.2026");
-    /// assert_eq(regex::replace("term 7", `\d+`, |found| found.text.parse_int() + 1), "term 8");
+    /// assert::equal(regex::replace("2026-12-20", `(\d+)-(\d+)-(\d+)`, "$3.$2.$1"), "20.12.2026");
+    /// assert::equal(regex::replace("term 7", `\d+`, |found| found.text.parse_int() + 1), "term 8");
     /// ```
     fn replace(ctx: &Call, run: &Run, text: &str, pattern: &str, replacement: Dynamic) -> Result<String> {
         let regex = cached_regex(run, pattern)?;
@@ -317,7 +317,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `text.split(/pattern/)`.
     ///
     /// ```rhai
-    /// assert_eq(regex::split("a, b;c", `[,;]\s*`), ["a", "b", "c"]);
+    /// assert::equal(regex::split("a, b;c", `[,;]\s*`), ["a", "b", "c"]);
     /// ```
     fn split(run: &Run, text: &str, pattern: &str) -> Result<Array> {
         Ok(cached_regex(run, pattern)?
@@ -333,7 +333,7 @@ pub(super) mod natives {
     /// ```rhai
     /// let pattern = "^" + regex::escape("3.12");
     /// assert(regex::is_match("3.12.4", pattern));
-    /// assert_eq(regex::is_match("3012", pattern), false);
+    /// assert::equal(regex::is_match("3012", pattern), false);
     /// ```
     fn escape(text: &str) -> Result<String> {
         let mut escaped = String::with_capacity(text.len());

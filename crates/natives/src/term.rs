@@ -134,8 +134,8 @@ pub(super) mod natives {
     /// The escape sequences are those of JSON, so JSON keeps its meaning. With `keep_lines`, line feeds and tabs stay.
     ///
     /// ```rhai
-    /// assert_eq(term::escape("a\nb\x1b[2J"), "a\\nb\\u001b[2J");
-    /// assert_eq(term::escape("a\nb\r", true), "a\nb\\r");
+    /// assert::equal(term::escape("a\nb\x1b[2J"), "a\\nb\\u001b[2J");
+    /// assert::equal(term::escape("a\nb\r", true), "a\nb\\r");
     /// ```
     fn escape(text: &str, keep_lines: Option<bool>) -> Result<String> {
         if keep_lines.unwrap_or_default() {
@@ -169,7 +169,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `internal.inspect(value)`.
     ///
     /// ```rhai
-    /// assert_eq(term::pretty([1]), "[ \n  1 \n]");
+    /// assert::equal(term::pretty([1]), "[ \n  1 \n]");
     /// ```
     fn pretty(run: &Run, value: Dynamic) -> Result<String> {
         format_value(run, &value, true)
@@ -182,7 +182,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `internal.inspect(value, {prettyPrint: false})`.
     ///
     /// ```rhai
-    /// assert_eq(term::compact(#{ a: 1, b: [1, "x"] }), `{ "a" : 1, "b" : [ 1, "x" ] }`);
+    /// assert::equal(term::compact(#{ a: 1, b: [1, "x"] }), `{ "a" : 1, "b" : [ 1, "x" ] }`);
     /// ```
     fn compact(run: &Run, value: Dynamic) -> Result<String> {
         format_value(run, &value, false)
@@ -324,7 +324,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// term::set_pretty(true);
-    /// assert_eq(term::capture(|| print([1])), "[ \n  1 \n]\n");
+    /// assert::equal(term::capture(|| print([1])), "[ \n  1 \n]\n");
     /// ```
     fn set_pretty(run: &Run, enabled: bool) -> Result<()> {
         *lock(&run.extension::<OutputStyle>().pretty) = Some(enabled);
@@ -339,7 +339,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// term::set_color(false);
-    /// assert_eq(term::color("red"), "");
+    /// assert::equal(term::color("red"), "");
     /// ```
     fn set_color(run: &Run, enabled: bool) -> Result<()> {
         *lock(&run.extension::<OutputStyle>().color) = Some(enabled);
@@ -355,7 +355,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `internal.startCaptureMode()`, `internal.stopCaptureMode()`.
     ///
     /// ```rhai
-    /// assert_eq(term::capture(|| print("a", 1)), "a 1\n");
+    /// assert::equal(term::capture(|| print("a", 1)), "a 1\n");
     /// ```
     fn capture(ctx: &Call, run: &Run, f: FnPtr) -> Result<String> {
         let text = Arc::new(Mutex::new(String::new()));

@@ -134,7 +134,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `new Date().toISOString()`.
     ///
     /// ```rhai
-    /// assert_eq(time::iso8601(0), "1970-01-01T00:00:00.000Z");
+    /// assert::equal(time::iso8601(0), "1970-01-01T00:00:00.000Z");
     /// ```
     fn iso8601(run: &Run, timestamp: Option<Dynamic>) -> Result<String> {
         let moment = date_time(run, timestamp)?;
@@ -152,8 +152,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `Date.parse(text)`.
     ///
     /// ```rhai
-    /// assert_eq(time::parse_iso8601("1970-01-01T00:00:01.500Z"), 1.5);
-    /// assert_eq(time::parse_iso8601("1970-01-02"), 86400.0);
+    /// assert::equal(time::parse_iso8601("1970-01-01T00:00:01.500Z"), 1.5);
+    /// assert::equal(time::parse_iso8601("1970-01-02"), 86400.0);
     /// ```
     fn parse_iso8601(text: &str) -> Result<FLOAT> {
         let text = text.trim();
@@ -222,7 +222,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// time::set_deadline(60);
-    /// assert_eq(time::clear_deadline(), false);
+    /// assert::equal(time::clear_deadline(), false);
     /// ```
     fn clear_deadline(run: &Run) -> Result<bool> {
         Ok(run.deadline.set_script_timeout(None))
@@ -239,7 +239,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let plan = time::with_deadline(5, || agency::current().get("Plan"));
-    /// assert_eq(plan.Databases.keys(), ["_system"]);
+    /// assert::equal(plan.Databases.keys(), ["_system"]);
     /// ```
     fn with_deadline(ctx: &Call, run: &Run, seconds: Dynamic, action: FnPtr) -> Result<Dynamic> {
         let seconds = number(&seconds, "seconds")?;
@@ -265,7 +265,7 @@ pub(super) mod natives {
     /// Never negative; `()` without a deadline.
     ///
     /// ```rhai
-    /// assert_eq(time::deadline_remaining(), ());
+    /// assert::equal(time::deadline_remaining(), ());
     /// time::set_deadline(60);
     /// print(`${time::deadline_remaining()} s are left`);
     /// ```
@@ -280,7 +280,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// time::set_deadline(60);
-    /// assert_eq(time::deadline_reached(), false);
+    /// assert::equal(time::deadline_reached(), false);
     /// ```
     fn deadline_reached(run: &Run) -> Result<bool> {
         Ok(run.deadline.remaining().is_some_and(|remaining| remaining.is_zero()))

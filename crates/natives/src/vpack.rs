@@ -16,8 +16,8 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let bytes = vpack::encode([1, "a", ()]);
-    /// assert_eq(vpack::decode(bytes), [1, "a", ()]);
-    /// assert_eq(vpack::encode("abc").len, 4);
+    /// assert::equal(vpack::decode(bytes), [1, "a", ()]);
+    /// assert::equal(vpack::encode("abc").len, 4);
     /// ```
     fn encode(value: Dynamic) -> Result<Blob> {
         Ok(vpack::encode(&Value::from(to_json(&value)?)))
@@ -36,7 +36,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let bytes = vpack::encode(#{ name: "orders", shards: 3 });
-    /// assert_eq(vpack::decode(bytes).shards, 3);
+    /// assert::equal(vpack::decode(bytes).shards, 3);
     /// ```
     fn decode(bytes: Blob) -> Result<Dynamic> {
         let value = vpack::decode_lenient(&bytes)

@@ -2,7 +2,8 @@
 //!
 //! ```rhai
 //! import "arangosh/support/api" as api;
-//! assert_eq(api::send(#{ route: "version" }, "GET /_api/{route}", #{ query: #{ details: true } }).server, "arango");
+//! let version = api::send(#{ route: "version" }, "GET /_api/{route}", #{ query: #{ details: true } });
+//! assert::equal(version.server, "arango");
 //! ```
 
 import "arangosh/support/requests" as requests;

@@ -4,7 +4,7 @@
 //!
 //! ```rhai
 //! import "arangosh/support/documents" as documents;
-//! assert_eq(documents::collection_name(#{ _id: "orders/17" }), "orders");
+//! assert::equal(documents::collection_name(#{ _id: "orders/17" }), "orders");
 //! ```
 
 import "arangosh/support/api" as api;

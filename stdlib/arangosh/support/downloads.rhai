@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/support/downloads" as downloads;
-//! assert_eq(downloads::native_options(#{ followRedirects: false }), #{ follow_redirects: false });
+//! assert::equal(downloads::native_options(#{ followRedirects: false }), #{ follow_redirects: false });
 //! ```
 
 import "arangosh/support/values" as values;

@@ -5,7 +5,7 @@
 //! let variables = environment::variables();
 //! variables.COLOUR = "green";
 //! environment::apply();
-//! assert_eq(env::get("COLOUR"), "green");
+//! assert::equal(env::get("COLOUR"), "green");
 //! ```
 
 const STATE = js::object();

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/support/queries" as queries;
-//! assert_eq(queries::body_of("RETURN 1", (), #{ batchSize: 5 }, ()).batchSize, 5);
+//! assert::equal(queries::body_of("RETURN 1", (), #{ batchSize: 5 }, ()).batchSize, 5);
 //! ```
 
 import "arangosh/support/api" as api;

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/support/requests" as requests;
-//! assert_eq(requests::send("GET", "/_api/version").server, "arango");
+//! assert::equal(requests::send("GET", "/_api/version").server, "arango");
 //! ```
 
 import "arangosh/support/values" as values;

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/support/transactions" as transactions;
-//! assert_eq(transactions::body_of(#{ collections: #{ write: "orders" } }).collections.write[0], "orders");
+//! assert::equal(transactions::body_of(#{ collections: #{ write: "orders" } }).collections.write[0], "orders");
 //! ```
 
 import "arangosh/support/api" as api;

@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/support/values" as values;
-//! assert_eq(values::given_or(js::NULL, 5), 5);
+//! assert::equal(values::given_or(js::NULL, 5), 5);
 //! ```
 
 /// Returns a value, or a default in place of undefined and null.

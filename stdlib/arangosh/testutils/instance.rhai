@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/testutils/instance" as inst;
-//! assert_eq(inst::instanceRole.dbServer, "dbserver");
+//! assert::equal(inst::instanceRole.dbServer, "dbserver");
 //! ```
 
 export const instanceRole = js::object(#{

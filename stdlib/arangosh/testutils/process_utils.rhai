@@ -3,7 +3,7 @@
 //! ```rhai
 //! import "arangosh/testutils/process_utils" as pu;
 //! let options = pu::makeAuthorizationHeaders(#{ username: "root", password: "" });
-//! assert_eq(options.headers.Authorization, "Basic cm9vdDo=");
+//! assert::equal(options.headers.Authorization, "Basic cm9vdDo=");
 //! ```
 
 import "arangosh/support/values" as values;

@@ -4,7 +4,7 @@
 //! import "arangosh/testutils/test_utils" as tu;
 //! let options = js::object(#{ agencySize: 1 });
 //! tu::CopyIntoObject(options, #{ agencySize: 3 });
-//! assert_eq(options.agencySize, 3);
+//! assert::equal(options.agencySize, 3);
 //! ```
 
 import "arangosh/internal" as internal;

@@ -219,8 +219,8 @@ pub mod natives {
     /// arangosh equivalent: the name itself.
     ///
     /// ```rhai
-    /// assert_eq(js::list(["1", "2.5"]).map(js::builtin("Number")), [1, 2.5]);
-    /// assert_eq(js::builtin("Math").floor(2.5), 2);
+    /// assert::equal(js::list(["1", "2.5"]).map(js::builtin("Number")), [1, 2.5]);
+    /// assert::equal(js::builtin("Math").floor(2.5), 2);
     /// ```
     fn builtin(ctx: &Call, path: Dynamic) -> Result {
         value(ctx, &to_string(ctx, &path)?)

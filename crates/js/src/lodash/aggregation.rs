@@ -121,7 +121,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let sorted = js::sort_by([#{ id: "b", n: 1 }, #{ id: "a", n: 1 }], ["n", "id"]);
-    /// assert_eq(sorted[0].id, "a");
+    /// assert::equal(sorted[0].id, "a");
     /// ```
     fn sort_by(ctx: &Call, collection: Dynamic, iteratees: Rest) -> Result {
         sort(ctx, &collection, &concat(iteratees.0), &Dynamic::UNIT)
@@ -135,7 +135,7 @@ pub mod natives {
     /// arangosh equivalent: `_.orderBy(collection, iteratees, orders)`.
     ///
     /// ```rhai
-    /// assert_eq(js::order_by([#{ n: 1 }, #{ n: 2 }], ["n"], ["desc"])[0].n, 2);
+    /// assert::equal(js::order_by([#{ n: 1 }, #{ n: 2 }], ["n"], ["desc"])[0].n, 2);
     /// ```
     fn order_by(ctx: &Call, collection: Dynamic, by: Optional, orders: Optional) -> Result {
         sort(ctx, &collection, &by.unwrap_or_default(), &orders.unwrap_or_default())
@@ -149,7 +149,7 @@ pub mod natives {
     /// arangosh equivalent: `_.groupBy(collection, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::group_by([1, 2, 3], |n| n % 2)["1"], [1, 3]);
+    /// assert::equal(js::group_by([1, 2, 3], |n| n % 2)["1"], [1, 3]);
     /// ```
     fn group_by(ctx: &Call, collection: Dynamic, iteratee: Optional) -> Result {
         group(ctx, &collection, &iteratee.unwrap_or_default()).map(new_object)
@@ -163,7 +163,7 @@ pub mod natives {
     /// arangosh equivalent: `_.countBy(collection, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::count_by([1, 2, 3], |n| n % 2)["1"], 2);
+    /// assert::equal(js::count_by([1, 2, 3], |n| n % 2)["1"], 2);
     /// ```
     fn count_by(ctx: &Call, collection: Dynamic, iteratee: Optional) -> Result {
         let groups = group(ctx, &collection, &iteratee.unwrap_or_default())?.into_entries();
@@ -179,7 +179,7 @@ pub mod natives {
     /// arangosh equivalent: `_.keyBy(collection, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::key_by([#{ id: "a", n: 1 }], "id").a.n, 1);
+    /// assert::equal(js::key_by([#{ id: "a", n: 1 }], "id").a.n, 1);
     /// ```
     fn key_by(ctx: &Call, collection: Dynamic, iteratee: Dynamic) -> Result {
         let iteratee = Iteratee::new(&iteratee);
@@ -198,7 +198,7 @@ pub mod natives {
     /// arangosh equivalent: `_.sum(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::sum([1, 2, 3]), 6);
+    /// assert::equal(js::sum([1, 2, 3]), 6);
     /// ```
     fn sum(ctx: &Call, list: Dynamic) -> Result {
         total(ctx, &list, &Dynamic::UNIT)
@@ -212,7 +212,7 @@ pub mod natives {
     /// arangosh equivalent: `_.sumBy(list, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::sum_by([#{ size: 1 }, #{ size: 2 }], "size"), 3);
+    /// assert::equal(js::sum_by([#{ size: 1 }, #{ size: 2 }], "size"), 3);
     /// ```
     fn sum_by(ctx: &Call, list: Dynamic, iteratee: Optional) -> Result {
         total(ctx, &list, &iteratee.unwrap_or_default())
@@ -225,7 +225,7 @@ pub mod natives {
     /// arangosh equivalent: `_.max(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::max_of([3, 9, 4]), 9);
+    /// assert::equal(js::max_of([3, 9, 4]), 9);
     /// ```
     fn max_of(ctx: &Call, list: Dynamic) -> Result {
         extreme(ctx, &list, &Dynamic::UNIT, Ordering::Greater)
@@ -238,7 +238,7 @@ pub mod natives {
     /// arangosh equivalent: `_.min(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::min_of([3, 9, 4]), 3);
+    /// assert::equal(js::min_of([3, 9, 4]), 3);
     /// ```
     fn min_of(ctx: &Call, list: Dynamic) -> Result {
         extreme(ctx, &list, &Dynamic::UNIT, Ordering::Less)
@@ -252,7 +252,7 @@ pub mod natives {
     /// arangosh equivalent: `_.maxBy(list, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::max_by([#{ size: 2 }, #{ size: 1 }], "size").size, 2);
+    /// assert::equal(js::max_by([#{ size: 2 }, #{ size: 1 }], "size").size, 2);
     /// ```
     fn max_by(ctx: &Call, list: Dynamic, iteratee: Dynamic) -> Result {
         extreme(ctx, &list, &iteratee, Ordering::Greater)
@@ -266,7 +266,7 @@ pub mod natives {
     /// arangosh equivalent: `_.minBy(list, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::min_by([#{ size: 2 }, #{ size: 1 }], "size").size, 1);
+    /// assert::equal(js::min_by([#{ size: 2 }, #{ size: 1 }], "size").size, 1);
     /// ```
     fn min_by(ctx: &Call, list: Dynamic, iteratee: Dynamic) -> Result {
         extreme(ctx, &list, &iteratee, Ordering::Less)

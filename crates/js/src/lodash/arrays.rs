@@ -118,7 +118,7 @@ pub mod natives {
     /// arangosh equivalent: `_.uniq(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::uniq([2, 1, 2]), [2, 1]);
+    /// assert::equal(js::uniq([2, 1, 2]), [2, 1]);
     /// ```
     fn uniq(ctx: &Call, list: Dynamic) -> Result {
         distinct(ctx, values_of(ctx, &list)?, &Dynamic::UNIT)
@@ -132,7 +132,7 @@ pub mod natives {
     /// arangosh equivalent: `_.uniqBy(list, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::uniq_by([1, 2, 3], |n| n % 2), [1, 2]);
+    /// assert::equal(js::uniq_by([1, 2, 3], |n| n % 2), [1, 2]);
     /// ```
     fn uniq_by(ctx: &Call, list: Dynamic, iteratee: Optional) -> Result {
         distinct(ctx, values_of(ctx, &list)?, &iteratee.unwrap_or_default())
@@ -145,7 +145,7 @@ pub mod natives {
     /// arangosh equivalent: `_.union(list, ...others)`.
     ///
     /// ```rhai
-    /// assert_eq(js::union([1, 2], [2, 3]), [1, 2, 3]);
+    /// assert::equal(js::union([1, 2], [2, 3]), [1, 2, 3]);
     /// ```
     fn union(ctx: &Call, lists: Rest) -> Result {
         distinct(ctx, values_of_all(ctx, &lists.0)?, &Dynamic::UNIT)
@@ -158,7 +158,7 @@ pub mod natives {
     /// arangosh equivalent: `_.difference(list, ...others)`.
     ///
     /// ```rhai
-    /// assert_eq(js::difference([1, 2, 3], [2], [3]), [1]);
+    /// assert::equal(js::difference([1, 2, 3], [2], [3]), [1]);
     /// ```
     fn difference(ctx: &Call, list: Dynamic, others: Rest) -> Result {
         select(ctx, &list, values_of_all(ctx, &others.0)?, Keep::Distinct)
@@ -171,7 +171,7 @@ pub mod natives {
     /// arangosh equivalent: `_.without(list, ...values)`.
     ///
     /// ```rhai
-    /// assert_eq(js::without(["a", "b", "a"], "a"), ["b"]);
+    /// assert::equal(js::without(["a", "b", "a"], "a"), ["b"]);
     /// ```
     fn without(ctx: &Call, list: Dynamic, values: Rest) -> Result {
         select(ctx, &list, values.0, Keep::Distinct)
@@ -184,7 +184,7 @@ pub mod natives {
     /// arangosh equivalent: `_.intersection(...lists)`.
     ///
     /// ```rhai
-    /// assert_eq(js::intersection([1, 2, 3], [3, 2]), [2, 3]);
+    /// assert::equal(js::intersection([1, 2, 3], [3, 2]), [2, 3]);
     /// ```
     fn intersection(ctx: &Call, lists: Rest) -> Result {
         let mut common = distinct(ctx, values_of(ctx, arg(&lists.0, 0))?, &Dynamic::UNIT)?;
@@ -203,7 +203,7 @@ pub mod natives {
     /// arangosh equivalent: `_.intersectionWith(...lists, isEqual)`.
     ///
     /// ```rhai
-    /// assert_eq(js::intersection_with([[1], [2]], [[2]], js::builtin("lodash.isEqual")), [[2]]);
+    /// assert::equal(js::intersection_with([[1], [2]], [[2]], js::builtin("lodash.isEqual")), [[2]]);
     /// ```
     fn intersection_with(ctx: &Call, mut lists: Rest) -> Result {
         let Some(is_equal) = lists.0.pop_if(|last| is_function(last)) else {
@@ -233,7 +233,7 @@ pub mod natives {
     /// arangosh equivalent: `_.concat(list, ...others)`.
     ///
     /// ```rhai
-    /// assert_eq(js::concat([1], 2, [3, 4]).len, 4);
+    /// assert::equal(js::concat([1], 2, [3, 4]).len, 4);
     /// ```
     fn concat(values: Rest) -> Dynamic {
         collection::concat(values.0)
@@ -246,7 +246,7 @@ pub mod natives {
     /// arangosh equivalent: `_.flatten(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::flatten([[1], [2, 3]]).len, 3);
+    /// assert::equal(js::flatten([[1], [2, 3]]).len, 3);
     /// ```
     fn flatten(ctx: &Call, list: Dynamic) -> Result {
         Ok(collection::concat(values_of(ctx, &list)?))
@@ -259,7 +259,7 @@ pub mod natives {
     /// arangosh equivalent: `_.flattenDeep(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::flatten_deep([[1], [2, [3]]]).len, 3);
+    /// assert::equal(js::flatten_deep([[1], [2, [3]]]).len, 3);
     /// ```
     fn flatten_deep(ctx: &Call, list: Dynamic) -> Result {
         call_method(ctx, &new_array(values_of(ctx, &list)?), "flat", &[f64::INFINITY.into()])
@@ -272,7 +272,7 @@ pub mod natives {
     /// arangosh equivalent: `_.zip(list, ...others)`.
     ///
     /// ```rhai
-    /// assert_eq(js::zip(["a", "b"], [1, 2])[1], ["b", 2]);
+    /// assert::equal(js::zip(["a", "b"], [1, 2])[1], ["b", 2]);
     /// ```
     fn zip(ctx: &Call, lists: Rest) -> Result {
         let rows = super::zip(ctx, &lists.0)?;
@@ -287,7 +287,7 @@ pub mod natives {
     /// arangosh equivalent: `_.zipWith(...lists, combine)`.
     ///
     /// ```rhai
-    /// assert_eq(js::zip_with([1, 2], [10, 20], |a, b| a + b), [11, 22]);
+    /// assert::equal(js::zip_with([1, 2], [10, 20], |a, b| a + b), [11, 22]);
     /// ```
     fn zip_with(ctx: &Call, mut lists: Rest) -> Result {
         let Some(combine) = lists.0.pop_if(|last| is_function(last)) else {
@@ -307,8 +307,8 @@ pub mod natives {
     /// arangosh equivalent: `_.range(start, end, step)`.
     ///
     /// ```rhai
-    /// assert_eq(js::range(3), [0, 1, 2]);
-    /// assert_eq(js::range(2, 8, 3), [2, 5]);
+    /// assert::equal(js::range(3), [0, 1, 2]);
+    /// assert::equal(js::range(2, 8, 3), [2, 5]);
     /// ```
     fn range(ctx: &Call, start: Dynamic, end: Optional, step: Optional) -> Result {
         let args: Vec<Dynamic> = [Some(start), end, step].into_iter().flatten().collect();
@@ -322,7 +322,7 @@ pub mod natives {
     /// arangosh equivalent: `_.compact(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::compact([0, 1, "", "a", ()]), [1, "a"]);
+    /// assert::equal(js::compact([0, 1, "", "a", ()]), [1, "a"]);
     /// ```
     fn compact(ctx: &Call, list: Dynamic) -> Result {
         Ok(new_array(values_of(ctx, &list)?.into_iter().filter(truthy).collect()))
@@ -335,7 +335,7 @@ pub mod natives {
     /// arangosh equivalent: `_.indexOf(list, value, start)`.
     ///
     /// ```rhai
-    /// assert_eq(js::index_of(["a", "b"], "b"), 1);
+    /// assert::equal(js::index_of(["a", "b"], "b"), 1);
     /// ```
     fn index_of(ctx: &Call, list: Dynamic, value: Dynamic, start: Optional) -> Result {
         if is_nil(&list) {
@@ -351,7 +351,7 @@ pub mod natives {
     /// arangosh equivalent: `_.fill(list, value, start, end)`.
     ///
     /// ```rhai
-    /// assert_eq(js::fill([1, 2, 3], 0, 1), [1, 0, 0]);
+    /// assert::equal(js::fill([1, 2, 3], 0, 1), [1, 0, 0]);
     /// ```
     fn fill(ctx: &Call, list: Dynamic, value: Dynamic, start: Optional, end: Optional) -> Result {
         let args = [value, start.unwrap_or_default(), end.unwrap_or_default()];
@@ -366,7 +366,7 @@ pub mod natives {
     /// arangosh equivalent: `_.join(list, separator)`.
     ///
     /// ```rhai
-    /// assert_eq(js::join([1, 2], "-"), "1-2");
+    /// assert::equal(js::join([1, 2], "-"), "1-2");
     /// ```
     fn join(ctx: &Call, list: Dynamic, separator: Optional) -> Result {
         let array = new_array(values_of(ctx, &list)?);
@@ -380,7 +380,7 @@ pub mod natives {
     /// arangosh equivalent: `_.reverse(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::reverse([1, 2]), [2, 1]);
+    /// assert::equal(js::reverse([1, 2]), [2, 1]);
     /// ```
     fn reverse(ctx: &Call, list: Dynamic) -> Result {
         call_method(ctx, &to_js(list), "reverse", &[])

@@ -57,7 +57,7 @@ pub mod natives {
     /// ```rhai
     /// let names = js::list();
     /// js::each(#{ a: 1, b: 2 }, |value, name| { names.push(name); });
-    /// assert_eq(names.join(), "a,b");
+    /// assert::equal(names.join(), "a,b");
     /// ```
     fn each(ctx: &Call, collection: Dynamic, action: Dynamic) -> Result {
         let collection = to_js(collection);
@@ -78,7 +78,7 @@ pub mod natives {
     /// arangosh equivalent: `_.map(collection, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::map([#{ id: 1 }, #{ id: 2 }], "id"), [1, 2]);
+    /// assert::equal(js::map([#{ id: 1 }, #{ id: 2 }], "id"), [1, 2]);
     /// ```
     fn map(ctx: &Call, collection: Dynamic, iteratee: Dynamic) -> Result {
         collection::map(ctx, &collection, &Iteratee::new(&iteratee))
@@ -92,7 +92,7 @@ pub mod natives {
     /// arangosh equivalent: `_.flatMap(collection, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::flat_map([1, 2], |n| [n, n]), [1, 1, 2, 2]);
+    /// assert::equal(js::flat_map([1, 2], |n| [n, n]), [1, 1, 2, 2]);
     /// ```
     fn flat_map(ctx: &Call, collection: Dynamic, iteratee: Optional) -> Result {
         let results = map(ctx, collection, iteratee.unwrap_or_default())?;
@@ -109,7 +109,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let servers = [#{ id: "A", role: "agent" }, #{ id: "B", role: "dbserver" }];
-    /// assert_eq(js::filter(servers, #{ role: "agent" })[0].id, "A");
+    /// assert::equal(js::filter(servers, #{ role: "agent" })[0].id, "A");
     /// ```
     fn filter(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
         select(ctx, &collection, &predicate, Accept::Truthy)
@@ -123,7 +123,7 @@ pub mod natives {
     /// arangosh equivalent: `_.reject(collection, predicate)`.
     ///
     /// ```rhai
-    /// assert_eq(js::reject([1, 2, 3], |n| n == 2), [1, 3]);
+    /// assert::equal(js::reject([1, 2, 3], |n| n == 2), [1, 3]);
     /// ```
     fn reject(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
         select(ctx, &collection, &predicate, Accept::Falsy)
@@ -137,7 +137,7 @@ pub mod natives {
     /// arangosh equivalent: `_.partition(collection, predicate)`.
     ///
     /// ```rhai
-    /// assert_eq(js::partition([1, 2, 3], |n| n > 1)[0], [2, 3]);
+    /// assert::equal(js::partition([1, 2, 3], |n| n > 1)[0], [2, 3]);
     /// ```
     fn partition(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
         let (mut accepted, mut rejected) = (Vec::new(), Vec::new());
@@ -160,7 +160,7 @@ pub mod natives {
     /// arangosh equivalent: `_.find(collection, predicate)`.
     ///
     /// ```rhai
-    /// assert_eq(js::find([1, 2, 3], |n| n > 1), 2);
+    /// assert::equal(js::find([1, 2, 3], |n| n > 1), 2);
     /// ```
     fn find(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
         let entry = find_entry(ctx, &collection, &predicate)?;
@@ -175,7 +175,7 @@ pub mod natives {
     /// arangosh equivalent: `_.findIndex(list, predicate, start)`.
     ///
     /// ```rhai
-    /// assert_eq(js::find_index([1, 2, 3], |n| n > 1), 1);
+    /// assert::equal(js::find_index([1, 2, 3], |n| n > 1), 1);
     /// ```
     fn find_index(ctx: &Call, list: Dynamic, predicate: Optional, start: Optional) -> Result {
         let list = to_js(list);
@@ -192,7 +192,7 @@ pub mod natives {
     /// arangosh equivalent: `_.findLastIndex(list, predicate, start)`.
     ///
     /// ```rhai
-    /// assert_eq(js::find_last_index([1, 2, 3], |n| n < 3), 1);
+    /// assert::equal(js::find_last_index([1, 2, 3], |n| n < 3), 1);
     /// ```
     fn find_last_index(ctx: &Call, list: Dynamic, predicate: Optional, start: Optional) -> Result {
         let list = to_js(list);
@@ -209,7 +209,7 @@ pub mod natives {
     /// arangosh equivalent: `_.findKey(object, predicate)`.
     ///
     /// ```rhai
-    /// assert_eq(js::find_key(#{ a: 1, b: 2 }, |n| n > 1), "b");
+    /// assert::equal(js::find_key(#{ a: 1, b: 2 }, |n| n > 1), "b");
     /// ```
     fn find_key(ctx: &Call, object: Dynamic, predicate: Dynamic) -> Result {
         let entry = find_entry(ctx, &object, &predicate)?;
@@ -253,7 +253,7 @@ pub mod natives {
     /// arangosh equivalent: `_.reduce(collection, combine, start)`.
     ///
     /// ```rhai
-    /// assert_eq(js::reduce(#{ a: 1, b: 2 }, |sum, value| sum + value, 10), 13);
+    /// assert::equal(js::reduce(#{ a: 1, b: 2 }, |sum, value| sum + value, 10), 13);
     /// ```
     fn reduce(ctx: &Call, collection: Dynamic, combine: Dynamic, start: Optional) -> Result {
         let start = start.map(to_js);
@@ -290,7 +290,7 @@ pub mod natives {
     /// arangosh equivalent: `_.times(count, action)`.
     ///
     /// ```rhai
-    /// assert_eq(js::times(3, |n| n * 2), [0, 2, 4]);
+    /// assert::equal(js::times(3, |n| n * 2), [0, 2, 4]);
     /// ```
     fn times(ctx: &Call, count: Dynamic, action: Dynamic) -> Result {
         let count = to_integer(ctx, &count)?.max(0);

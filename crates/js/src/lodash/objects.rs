@@ -94,8 +94,8 @@ pub mod natives {
     /// arangosh equivalent: `_.get(value, path, default)`, `value[path]`.
     ///
     /// ```rhai
-    /// assert_eq(js::get(#{ a: [#{ b: 1 }] }, "a[0].b"), 1);
-    /// assert_eq(js::get(#{}, "a.b", "none"), "none");
+    /// assert::equal(js::get(#{ a: [#{ b: 1 }] }, "a[0].b"), 1);
+    /// assert::equal(js::get(#{}, "a.b", "none"), "none");
     /// ```
     fn get(ctx: &Call, value: Dynamic, path: Dynamic, default: Optional) -> Result {
         let property = path::get(ctx, &value, &path)?;
@@ -114,7 +114,7 @@ pub mod natives {
     /// arangosh equivalent: `_.set(object, path, value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::set_path(#{}, "a.b[0]", 1).a.b, [1]);
+    /// assert::equal(js::set_path(#{}, "a.b[0]", 1).a.b, [1]);
     /// ```
     fn set_path(ctx: &Call, object: Dynamic, path: Dynamic, value: Dynamic) -> Result {
         let object = to_js(object);
@@ -132,8 +132,8 @@ pub mod natives {
     /// arangosh equivalent: `_.keys(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::keys_of(#{ a: 1 }), ["a"]);
-    /// assert_eq(js::keys_of(()), []);
+    /// assert::equal(js::keys_of(#{ a: 1 }), ["a"]);
+    /// assert::equal(js::keys_of(()), []);
     /// ```
     fn keys_of(value: Dynamic) -> Dynamic {
         new_array(own_keys(&value).into_iter().map(Into::into).collect())
@@ -147,8 +147,8 @@ pub mod natives {
     /// arangosh equivalent: `_.values(value)`, `_.toArray(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::values_of(#{ a: 1 }), [1]);
-    /// assert_eq(js::values_of(()), []);
+    /// assert::equal(js::values_of(#{ a: 1 }), [1]);
+    /// assert::equal(js::values_of(()), []);
     /// ```
     fn values_of(ctx: &Call, value: Dynamic) -> Result {
         collection::values(ctx, &value)
@@ -162,8 +162,8 @@ pub mod natives {
     /// arangosh equivalent: `_.toPairs(value)`, `_.entries(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::entries_of(#{ a: 1 }), [["a", 1]]);
-    /// assert_eq(js::entries_of(()), []);
+    /// assert::equal(js::entries_of(#{ a: 1 }), [["a", 1]]);
+    /// assert::equal(js::entries_of(()), []);
     /// ```
     fn entries_of(ctx: &Call, value: Dynamic) -> Result {
         match class_name(&value) {
@@ -181,7 +181,7 @@ pub mod natives {
     /// arangosh equivalent: `_.defaults(target, ...sources)`.
     ///
     /// ```rhai
-    /// assert_eq(js::defaults(#{ tries: 5 }, #{ tries: 1, delay: 2 }).tries, 5);
+    /// assert::equal(js::defaults(#{ tries: 5 }, #{ tries: 1, delay: 2 }).tries, 5);
     /// ```
     fn defaults(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
         let object = target_object(ctx, &to_js(target))?;
@@ -205,7 +205,7 @@ pub mod natives {
     /// arangosh equivalent: `_.merge(target, ...sources)`.
     ///
     /// ```rhai
-    /// assert_eq(js::merge(#{ a: #{ x: 1 } }, #{ a: #{ y: 2 } }).a.keys(), ["x", "y"]);
+    /// assert::equal(js::merge(#{ a: #{ x: 1 } }, #{ a: #{ y: 2 } }).a.keys(), ["x", "y"]);
     /// ```
     fn merge(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
         let object = target_object(ctx, &to_js(target))?;
@@ -225,7 +225,7 @@ pub mod natives {
     /// let a = js::object(#{ n: 1 });
     /// let b = js::clone(a);
     /// b.n = 2;
-    /// assert_eq(a.n, 1);
+    /// assert::equal(a.n, 1);
     /// ```
     fn clone(value: Dynamic) -> Dynamic {
         deep::clone(&value)
@@ -240,7 +240,7 @@ pub mod natives {
     /// ```rhai
     /// let a = js::object(#{ list: [1] });
     /// js::clone_deep(a).list.push(2);
-    /// assert_eq(a.list.len, 1);
+    /// assert::equal(a.list.len, 1);
     /// ```
     fn clone_deep(value: Dynamic) -> Dynamic {
         deep::clone_deep(&value)
@@ -286,7 +286,7 @@ pub mod natives {
     /// arangosh equivalent: `_.size(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::size(#{ a: 1, b: 2 }), 2);
+    /// assert::equal(js::size(#{ a: 1, b: 2 }), 2);
     /// ```
     fn size(value: Dynamic) -> Dynamic {
         from_len(size_of(&value))
@@ -300,7 +300,7 @@ pub mod natives {
     /// arangosh equivalent: `_.mapValues(object, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::map_values(#{ a: 1 }, |n| n + 1).a, 2);
+    /// assert::equal(js::map_values(#{ a: 1 }, |n| n + 1).a, 2);
     /// ```
     fn map_values(ctx: &Call, object: Dynamic, iteratee: Dynamic) -> Result {
         let mut properties = Properties::default();
@@ -319,7 +319,7 @@ pub mod natives {
     /// arangosh equivalent: `_.mapKeys(object, iteratee)`.
     ///
     /// ```rhai
-    /// assert_eq(js::map_keys(#{ a: 1 }, |value, name| name + value).a1, 1);
+    /// assert::equal(js::map_keys(#{ a: 1 }, |value, name| name + value).a1, 1);
     /// ```
     fn map_keys(ctx: &Call, object: Dynamic, iteratee: Dynamic) -> Result {
         let mut properties = Properties::default();
@@ -338,7 +338,7 @@ pub mod natives {
     /// arangosh equivalent: `_.pick(object, names)`.
     ///
     /// ```rhai
-    /// assert_eq(js::pick(#{ a: 1, b: 2 }, ["a"]).keys(), ["a"]);
+    /// assert::equal(js::pick(#{ a: 1, b: 2 }, ["a"]).keys(), ["a"]);
     /// ```
     fn pick(ctx: &Call, object: Dynamic, names: Rest) -> Result {
         let picked = JsObject::new(Kind::Plain);
@@ -358,7 +358,7 @@ pub mod natives {
     /// arangosh equivalent: `_.omit(object, names)`.
     ///
     /// ```rhai
-    /// assert_eq(js::omit(#{ a: 1, b: 2 }, ["a"]).keys(), ["b"]);
+    /// assert::equal(js::omit(#{ a: 1, b: 2 }, ["a"]).keys(), ["b"]);
     /// ```
     fn omit(ctx: &Call, object: Dynamic, names: Rest) -> Result {
         let copy = JsObject::with_properties(Kind::Plain, own_entries(ctx, &object)?.into_iter().collect());
@@ -376,7 +376,7 @@ pub mod natives {
     /// arangosh equivalent: `_.pickBy(object, predicate)`.
     ///
     /// ```rhai
-    /// assert_eq(js::pick_by(#{ a: 1, b: 2 }, |n| n > 1).keys(), ["b"]);
+    /// assert::equal(js::pick_by(#{ a: 1, b: 2 }, |n| n > 1).keys(), ["b"]);
     /// ```
     fn pick_by(ctx: &Call, object: Dynamic, predicate: Optional) -> Result {
         super::pick_by(ctx, &object, &predicate.unwrap_or_default(), Accept::Truthy)
@@ -390,7 +390,7 @@ pub mod natives {
     /// arangosh equivalent: `_.omitBy(object, predicate)`.
     ///
     /// ```rhai
-    /// assert_eq(js::omit_by(#{ a: 1, b: 2 }, |n| n > 1).keys(), ["a"]);
+    /// assert::equal(js::omit_by(#{ a: 1, b: 2 }, |n| n > 1).keys(), ["a"]);
     /// ```
     fn omit_by(ctx: &Call, object: Dynamic, predicate: Dynamic) -> Result {
         super::pick_by(ctx, &object, &predicate, Accept::Falsy)
@@ -403,7 +403,7 @@ pub mod natives {
     /// arangosh equivalent: `_.zipObject(keys, values)`.
     ///
     /// ```rhai
-    /// assert_eq(js::zip_object(["a", "b"], [1, 2]).b, 2);
+    /// assert::equal(js::zip_object(["a", "b"], [1, 2]).b, 2);
     /// ```
     fn zip_object(ctx: &Call, keys: Dynamic, values: Dynamic) -> Result {
         let mut values = collection::values_of(ctx, &values)?.into_iter();

@@ -91,7 +91,7 @@ pub mod natives {
     /// arangosh equivalent: `_.sampleSize(collection, count)`.
     ///
     /// ```rhai
-    /// assert_eq(js::uniq(js::sample_size([1, 2, 3], 2)).len, 2);
+    /// assert::equal(js::uniq(js::sample_size([1, 2, 3], 2)).len, 2);
     /// ```
     fn sample_size(ctx: &Call, collection: Dynamic, count: Optional) -> Result {
         let mut values = shuffled(ctx, &collection)?;
@@ -106,7 +106,7 @@ pub mod natives {
     /// arangosh equivalent: `_.shuffle(collection)`.
     ///
     /// ```rhai
-    /// assert_eq(js::shuffle([1, 2, 3]).sort(), [1, 2, 3]);
+    /// assert::equal(js::shuffle([1, 2, 3]).sort(), [1, 2, 3]);
     /// ```
     fn shuffle(ctx: &Call, collection: Dynamic) -> Result {
         shuffled(ctx, &collection).map(new_array)

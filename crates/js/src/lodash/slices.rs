@@ -38,7 +38,7 @@ pub mod natives {
     /// arangosh equivalent: `_.head(list)`, `_.first(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::head([7, 8]), 7);
+    /// assert::equal(js::head([7, 8]), 7);
     /// ```
     fn head(ctx: &Call, list: Dynamic) -> Result {
         element(ctx, &list, 0)
@@ -51,7 +51,7 @@ pub mod natives {
     /// arangosh equivalent: `_.last(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::last([7, 8]), 8);
+    /// assert::equal(js::last([7, 8]), 8);
     /// ```
     fn last(ctx: &Call, list: Dynamic) -> Result {
         element(ctx, &list, -1)
@@ -65,7 +65,7 @@ pub mod natives {
     /// arangosh equivalent: `_.nth(list, index)`.
     ///
     /// ```rhai
-    /// assert_eq(js::nth([7, 8, 9], -2), 8);
+    /// assert::equal(js::nth([7, 8, 9], -2), 8);
     /// ```
     fn nth(ctx: &Call, list: Dynamic, index: Optional) -> Result {
         element(ctx, &list, to_integer(ctx, &index.unwrap_or_default())?)
@@ -78,7 +78,7 @@ pub mod natives {
     /// arangosh equivalent: `_.tail(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::tail([7, 8, 9]), [8, 9]);
+    /// assert::equal(js::tail([7, 8, 9]), [8, 9]);
     /// ```
     fn tail(ctx: &Call, list: Dynamic) -> Result {
         Ok(new_array(values_of(ctx, &list)?.into_iter().skip(1).collect()))
@@ -91,7 +91,7 @@ pub mod natives {
     /// arangosh equivalent: `_.initial(list)`.
     ///
     /// ```rhai
-    /// assert_eq(js::initial([7, 8, 9]), [7, 8]);
+    /// assert::equal(js::initial([7, 8, 9]), [7, 8]);
     /// ```
     fn initial(ctx: &Call, list: Dynamic) -> Result {
         let mut elements = values_of(ctx, &list)?;
@@ -107,7 +107,7 @@ pub mod natives {
     /// arangosh equivalent: `_.take(list, count)`.
     ///
     /// ```rhai
-    /// assert_eq(js::take([1, 2, 3], 2), [1, 2]);
+    /// assert::equal(js::take([1, 2, 3], 2), [1, 2]);
     /// ```
     fn take(ctx: &Call, list: Dynamic, count: Optional) -> Result {
         let mut elements = values_of(ctx, &list)?;
@@ -123,7 +123,7 @@ pub mod natives {
     /// arangosh equivalent: `_.takeRight(list, count)`.
     ///
     /// ```rhai
-    /// assert_eq(js::take_right([1, 2, 3], 2), [2, 3]);
+    /// assert::equal(js::take_right([1, 2, 3], 2), [2, 3]);
     /// ```
     fn take_right(ctx: &Call, list: Dynamic, count: Optional) -> Result {
         Ok(new_array(split_right(ctx, &list, count)?.1))
@@ -137,7 +137,7 @@ pub mod natives {
     /// arangosh equivalent: `_.takeWhile(list, predicate)`.
     ///
     /// ```rhai
-    /// assert_eq(js::take_while([1, 2, 3, 1], |n| n < 3), [1, 2]);
+    /// assert::equal(js::take_while([1, 2, 3, 1], |n| n < 3), [1, 2]);
     /// ```
     fn take_while(ctx: &Call, list: Dynamic, predicate: Optional) -> Result {
         let end = find(
@@ -159,7 +159,7 @@ pub mod natives {
     /// arangosh equivalent: `_.drop(list, count)`.
     ///
     /// ```rhai
-    /// assert_eq(js::drop([1, 2, 3], 2), [3]);
+    /// assert::equal(js::drop([1, 2, 3], 2), [3]);
     /// ```
     fn drop(ctx: &Call, list: Dynamic, count: Optional) -> Result {
         let elements = values_of(ctx, &list)?;
@@ -175,7 +175,7 @@ pub mod natives {
     /// arangosh equivalent: `_.dropRight(list, count)`.
     ///
     /// ```rhai
-    /// assert_eq(js::drop_right([1, 2, 3], 2), [1]);
+    /// assert::equal(js::drop_right([1, 2, 3], 2), [1]);
     /// ```
     fn drop_right(ctx: &Call, list: Dynamic, count: Optional) -> Result {
         Ok(new_array(split_right(ctx, &list, count)?.0))
@@ -189,7 +189,7 @@ pub mod natives {
     /// arangosh equivalent: `_.chunk(list, size)`.
     ///
     /// ```rhai
-    /// assert_eq(js::chunk([1, 2, 3], 2)[0], [1, 2]);
+    /// assert::equal(js::chunk([1, 2, 3], 2)[0], [1, 2]);
     /// ```
     fn chunk(ctx: &Call, list: Dynamic, size: Optional) -> Result {
         let elements = values_of(ctx, &list)?;

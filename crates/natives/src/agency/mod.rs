@@ -82,7 +82,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = agency::current();
-    /// assert_eq(agency.get("Plan/Databases/_system/name"), "_system");
+    /// assert::equal(agency.get("Plan/Databases/_system/name"), "_system");
     /// ```
     fn current(ctx: &Call) -> Result<Agency> {
         current_client(&Run::of(ctx)?)
@@ -100,7 +100,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// let config = agency.config();
     /// print(`${config.leaderId} leads in term ${config.term}`);
-    /// assert_eq(agency.config(agency.leader()).configuration.id, agency.leader());
+    /// assert::equal(agency.config(agency.leader()).configuration.id, agency.leader());
     /// ```
     fn config(agency: &mut Agency, agent: Option<&str>) -> Result<Dynamic> {
         Ok(from_json(agency.config(agent)?))
@@ -117,7 +117,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop/open", true);
-    /// assert_eq(agency.state().agency.arango.Shop, #{ open: true });
+    /// assert::equal(agency.state().agency.arango.Shop, #{ open: true });
     /// ```
     fn state(run: &Run, agency: &mut Agency, agent: Option<&str>) -> Result<Dynamic> {
         Ok(agency.state_into(agent, &response_parser(run))?)
@@ -185,8 +185,8 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// let response = agency.request(#{ method: "POST", path: "/_api/agency/read", body: [["/arango/Plan"]] });
-    /// assert_eq(response.code, 200);
-    /// assert_eq(agency.request(#{ path: "/_api/agency/config", agent: agency.leader() }).code, 200);
+    /// assert::equal(response.code, 200);
+    /// assert::equal(agency.request(#{ path: "/_api/agency/config", agent: agency.leader() }).code, 200);
     /// ```
     #[required_options("method", "path", "body", "agent", "timeout")]
     fn request(run: &Run, agency: &mut AgencyClient, options: CallOptions) -> Result<Map> {
@@ -240,7 +240,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = agency::current().with_timeout(5);
-    /// assert_eq(agency.get("Plan/Databases/_system/name"), "_system");
+    /// assert::equal(agency.get("Plan/Databases/_system/name"), "_system");
     /// ```
     fn with_timeout(agency: &mut AgencyClient, seconds: Dynamic) -> Result<AgencyClient> {
         let timeout = super::seconds(&seconds, "the timeout")?;
@@ -257,7 +257,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current().with_velocypack(true);
     /// let response = agency.request(#{ path: "/_api/agency/config" });
-    /// assert_eq(response.headers["content-type"], "application/x-velocypack");
+    /// assert::equal(response.headers["content-type"], "application/x-velocypack");
     /// ```
     fn with_velocypack(agency: &mut AgencyClient, on: bool) -> AgencyClient {
         agency.clone().with_velocypack(on)

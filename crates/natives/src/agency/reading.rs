@@ -50,7 +50,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop", #{ open: true, stock: 7, owner: "Ada" });
-    /// assert_eq(agency.read(["Shop/open", "Shop/stock"]).arango.Shop, #{ open: true, stock: 7 });
+    /// assert::equal(agency.read(["Shop/open", "Shop/stock"]).arango.Shop, #{ open: true, stock: 7 });
     /// ```
     fn read(run: &Run, agency: &mut AgencyClient, paths: Dynamic) -> Result<Dynamic> {
         let paths = strings(&paths, "each path")?;
@@ -71,9 +71,9 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop/stock", 7);
-    /// assert_eq(agency.get("Shop/stock"), 7);
-    /// assert_eq(agency.get("/arango/Shop"), #{ stock: 7 });
-    /// assert_eq(agency.get("Shop/owner"), ());
+    /// assert::equal(agency.get("Shop/stock"), 7);
+    /// assert::equal(agency.get("/arango/Shop"), #{ stock: 7 });
+    /// assert::equal(agency.get("Shop/owner"), ());
     /// ```
     fn get(run: &Run, agency: &mut AgencyClient, path: &str) -> Result<Dynamic> {
         let tree = read_maps(run, agency, &[path])?;
@@ -90,7 +90,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let databases = agency::current().tree("Plan/Databases");
-    /// assert_eq(databases.keys(), ["_system"]);
+    /// assert::equal(databases.keys(), ["_system"]);
     /// ```
     fn tree(agency: &mut AgencyClient, path: &str) -> Result<Dynamic> {
         let value = agency.read_value(&[path])?;
@@ -108,7 +108,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let tree = agency::current().read_tree(["Plan/Databases", "Current/Databases"]);
-    /// assert_eq(tree.arango.Plan.Databases.keys(), ["_system"]);
+    /// assert::equal(tree.arango.Plan.Databases.keys(), ["_system"]);
     /// ```
     fn read_tree(agency: &mut AgencyClient, paths: Dynamic) -> Result<Dynamic> {
         let paths = strings(&paths, "each path")?;
@@ -126,7 +126,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// assert(agency.exists("Plan/Databases/_system"));
-    /// assert_eq(agency.exists("Plan/Databases/shop"), false);
+    /// assert::equal(agency.exists("Plan/Databases/shop"), false);
     /// ```
     fn exists(agency: &mut AgencyClient, path: &str) -> Result<bool> {
         Ok(agency.exists(path)?)

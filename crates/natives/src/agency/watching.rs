@@ -28,7 +28,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// let index = agency.set("Shop/stock", 7);
     /// let response = agency.poll(index, 5);
-    /// assert_eq(response.log[0].index, index);
+    /// assert::equal(response.log[0].index, index);
     /// ```
     fn poll(agency: &mut AgencyClient, index: INT, timeout: Dynamic) -> Result<Map> {
         let index = u64::try_from(index).map_err(|_| NativeError::bad_parameter("the index must not be negative"))?;
@@ -98,7 +98,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop/stock", 7);
-    /// assert_eq(agency.wait_until("Shop/stock", |stock| stock > 2, 5), 7);
+    /// assert::equal(agency.wait_until("Shop/stock", |stock| stock > 2, 5), 7);
     /// ```
     fn wait_until(
         ctx: &Call,
@@ -147,7 +147,7 @@ pub mod natives {
     /// let changes = agency::current().changes("Shop");
     /// // the first call returns at once; later ones wait for a change
     /// assert(changes.wait(5));
-    /// assert_eq(changes.wait(0.05), false);
+    /// assert::equal(changes.wait(0.05), false);
     /// ```
     fn wait(changes: &mut Changes, timeout: Dynamic) -> Result<bool> {
         let timeout = seconds(&timeout, "the timeout")?;

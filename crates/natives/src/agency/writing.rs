@@ -42,7 +42,7 @@ pub mod natives {
     /// let preconditions = #{ "Shop/owner": #{ oldEmpty: true } };
     /// assert(agency.write([[operations, preconditions]]).applied);
     /// // now the precondition fails
-    /// assert_eq(agency.write([[operations, preconditions]]).code, 412);
+    /// assert::equal(agency.write([[operations, preconditions]]).code, 412);
     /// ```
     fn write(agency: &mut AgencyClient, transactions: Array) -> Result<Dynamic> {
         let outcome = agency.write(&parse_transactions(&transactions)?)?;
@@ -69,8 +69,8 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Shop/stock", 7);
     /// let preview = agency.preview([[#{ "Shop/stock": #{ "op": "increment" } }]]);
-    /// assert_eq(preview.changes, [#{ path: "/arango/Shop/stock", before: 7, after: 8 }]);
-    /// assert_eq(agency.get("Shop/stock"), 7);
+    /// assert::equal(preview.changes, [#{ path: "/arango/Shop/stock", before: 7, after: 8 }]);
+    /// assert::equal(agency.get("Shop/stock"), 7);
     /// ```
     fn preview(agency: &mut AgencyClient, transactions: Array) -> Result<Dynamic> {
         let preview = agency.preview(&parse_transactions(&transactions)?)?;
@@ -91,7 +91,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Shop/stock", 6);
     /// let response = agency.transact([[#{ "Shop/stock": #{ "op": "increment" } }], ["Shop/stock"]]);
-    /// assert_eq(response.results[1].arango.Shop.stock, 7);
+    /// assert::equal(response.results[1].arango.Shop.stock, 7);
     /// ```
     fn transact(agency: &mut AgencyClient, items: Array) -> Result<Map> {
         let (code, results) = agency.transact(&parse_items(&items)?)?;
@@ -110,7 +110,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// agency.transient([[#{ "/Shop/visitors": 3 }]]);
-    /// assert_eq(agency.transient([["/Shop/visitors"]])[0].Shop.visitors, 3);
+    /// assert::equal(agency.transient([["/Shop/visitors"]])[0].Shop.visitors, 3);
     /// ```
     fn transient(agency: &mut AgencyClient, items: Array) -> Result<Dynamic> {
         Ok(from_json(agency.transient(&parse_items(&items)?)?.into()))
@@ -128,7 +128,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop", #{ open: true, stock: 7 });
-    /// assert_eq(agency.get("Shop/stock"), 7);
+    /// assert::equal(agency.get("Shop/stock"), 7);
     /// ```
     fn set(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.set(path, to_json(&value)?)?))
@@ -146,7 +146,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Shop", #{ open: true, stock: 7 });
     /// agency.remove("Shop/stock");
-    /// assert_eq(agency.get("Shop"), #{ open: true });
+    /// assert::equal(agency.get("Shop"), #{ open: true });
     /// ```
     fn remove(agency: &mut AgencyClient, path: &str) -> Result<INT> {
         Ok(to_int(agency.remove(path)?))
@@ -165,7 +165,7 @@ pub mod natives {
     /// agency.set("Shop/stock", 7);
     /// agency.increment("Shop/stock");
     /// agency.increment("Shop/stock", -5);
-    /// assert_eq(agency.get("Shop/stock"), 3);
+    /// assert::equal(agency.get("Shop/stock"), 3);
     /// ```
     fn increment(agency: &mut AgencyClient, path: &str, step: Option<INT>) -> Result<INT> {
         Ok(to_int(agency.increment(path, step.unwrap_or(1))?))
@@ -182,7 +182,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Shop/queue", ["Ada"]);
     /// agency.push("Shop/queue", "Bob");
-    /// assert_eq(agency.get("Shop/queue"), ["Ada", "Bob"]);
+    /// assert::equal(agency.get("Shop/queue"), ["Ada", "Bob"]);
     /// ```
     fn push(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.push(path, to_json(&value)?)?))
@@ -199,7 +199,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Shop/queue", ["Ada", "Bob"]);
     /// agency.pop("Shop/queue");
-    /// assert_eq(agency.get("Shop/queue"), ["Ada"]);
+    /// assert::equal(agency.get("Shop/queue"), ["Ada"]);
     /// ```
     fn pop(agency: &mut AgencyClient, path: &str) -> Result<INT> {
         Ok(to_int(agency.pop(path)?))
@@ -216,7 +216,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Shop/queue", ["Ada"]);
     /// agency.prepend("Shop/queue", "Bob");
-    /// assert_eq(agency.get("Shop/queue"), ["Bob", "Ada"]);
+    /// assert::equal(agency.get("Shop/queue"), ["Bob", "Ada"]);
     /// ```
     fn prepend(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.prepend(path, to_json(&value)?)?))
@@ -233,7 +233,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Shop/queue", ["Ada", "Bob"]);
     /// agency.shift("Shop/queue");
-    /// assert_eq(agency.get("Shop/queue"), ["Bob"]);
+    /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
     /// ```
     fn shift(agency: &mut AgencyClient, path: &str) -> Result<INT> {
         Ok(to_int(agency.shift(path)?))
@@ -250,7 +250,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Shop/queue", ["Ada", "Bob", "Ada"]);
     /// agency.erase("Shop/queue", "Ada");
-    /// assert_eq(agency.get("Shop/queue"), ["Bob"]);
+    /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
     /// ```
     fn erase(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.erase(path, to_json(&value)?)?))
@@ -267,7 +267,7 @@ pub mod natives {
     /// let agency = agency::current();
     /// agency.set("Shop/queue", ["Ada", "Bob"]);
     /// agency.replace("Shop/queue", "Ada", "Eve");
-    /// assert_eq(agency.get("Shop/queue"), ["Eve", "Bob"]);
+    /// assert::equal(agency.get("Shop/queue"), ["Eve", "Bob"]);
     /// ```
     fn replace(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.replace(path, to_json(&old)?, to_json(&new_value)?)?))
@@ -284,7 +284,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// assert(agency.cas("Shop/owner", (), "Ada"));
-    /// assert_eq(agency.cas("Shop/owner", "Bob", "Eve"), false);
+    /// assert::equal(agency.cas("Shop/owner", "Bob", "Eve"), false);
     /// assert(agency.cas("Shop/owner", "Ada", "Eve"));
     /// ```
     fn cas(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<bool> {
@@ -305,7 +305,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop/price", 20);
-    /// assert_eq(agency.update("Shop/price", |price| price * 2), 40);
+    /// assert::equal(agency.update("Shop/price", |price| price * 2), 40);
     /// ```
     fn update(ctx: &Call, agency: &mut AgencyClient, path: &str, change: FnPtr) -> Result<Dynamic> {
         let value = agency.update(path, |old| match call_with(ctx, &change, old)? {
@@ -346,7 +346,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// let index = agency.write([[#{ "Shop/stock": 7 }, #{}, "delivery-1"]]).results[0];
-    /// assert_eq(agency.inquire(["delivery-1", "delivery-2"]), [index, 0]);
+    /// assert::equal(agency.inquire(["delivery-1", "delivery-2"]), [index, 0]);
     /// ```
     fn inquire(agency: &mut AgencyClient, ids: Dynamic) -> Result<Dynamic> {
         let ids: Vec<String> = strings(&ids, "each id")?.iter().map(ToString::to_string).collect();
@@ -363,8 +363,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = agency::current();
-    /// assert_eq(agency.cas_add("Shop/next_order", 5), 0);
-    /// assert_eq(agency.cas_add("Shop/next_order", 1), 5);
+    /// assert::equal(agency.cas_add("Shop/next_order", 5), 0);
+    /// assert::equal(agency.cas_add("Shop/next_order", 1), 5);
     /// ```
     fn cas_add(agency: &mut AgencyClient, path: &str, delta: INT) -> Result<INT> {
         Ok(agency.cas_add(path, delta)?)

@@ -86,7 +86,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.getDatabaseName()`.
     ///
     /// ```rhai
-    /// assert_eq(arango::database(), "_system");
+    /// assert::equal(arango::database(), "_system");
     /// ```
     fn database(run: &Run) -> Result<String> {
         Ok(connection(run)?.database())
@@ -103,7 +103,7 @@ pub mod natives {
     /// ```rhai
     /// arango::post("/_api/database", #{ name: "shop" });
     /// arango::set_database("shop");
-    /// assert_eq(arango::get("/_api/database/current").result.name, "shop");
+    /// assert::equal(arango::get("/_api/database/current").result.name, "shop");
     /// ```
     fn set_database(run: &Run, name: &str) -> Result<bool> {
         let name = check_database_name(name)?;
@@ -119,7 +119,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.connectedUser()`.
     ///
     /// ```rhai
-    /// assert_eq(arango::user(), "");
+    /// assert::equal(arango::user(), "");
     /// ```
     fn user(run: &Run) -> Result<String> {
         Ok(target(run).current(&run.deadline)?.user().to_owned())
@@ -177,7 +177,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.getRole()`.
     ///
     /// ```rhai
-    /// assert_eq(arango::role(), "COORDINATOR");
+    /// assert::equal(arango::role(), "COORDINATOR");
     /// ```
     fn role(run: &Run) -> Result<String> {
         Ok(details(run)?.role)
@@ -191,7 +191,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.getMode()`.
     ///
     /// ```rhai
-    /// assert_eq(arango::mode(), "server");
+    /// assert::equal(arango::mode(), "server");
     /// ```
     fn mode(run: &Run) -> Result<String> {
         Ok(details(run)?.mode)
@@ -204,7 +204,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.protocol()`.
     ///
     /// ```rhai
-    /// assert_eq(arango::protocol(), "http");
+    /// assert::equal(arango::protocol(), "http");
     /// ```
     fn protocol() -> String {
         "http".to_owned()
@@ -239,7 +239,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::set_timeout(2.5);
-    /// assert_eq(arango::timeout(), 2.5);
+    /// assert::equal(arango::timeout(), 2.5);
     /// ```
     fn set_timeout(run: &Run, seconds: Dynamic) -> Result<()> {
         run.deadline.check()?;
@@ -266,7 +266,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::set_force_json(true);
-    /// assert_eq(json::parse(arango::get_raw("/_api/version").body).server, "arango");
+    /// assert::equal(json::parse(arango::get_raw("/_api/version").body).server, "arango");
     /// ```
     fn set_force_json(run: &Run, on: bool) -> Result<()> {
         run.deadline.check()?;
@@ -285,7 +285,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::set_compress(true);
-    /// assert_eq(arango::get("/_api/version").server, "arango");
+    /// assert::equal(arango::get("/_api/version").server, "arango");
     /// ```
     fn set_compress(run: &Run, on: bool) -> Result<()> {
         target(run)
@@ -305,7 +305,7 @@ pub mod natives {
     /// arangosh equivalent: `arangosh.checkRequestResult(result)`.
     ///
     /// ```rhai
-    /// assert_eq(arango::check(arango::get("/_api/version")).server, "arango");
+    /// assert::equal(arango::check(arango::get("/_api/version")).server, "arango");
     /// try {
     ///     arango::check(arango::get("/_api/collection/orders"));
     /// } catch (error) {
@@ -348,7 +348,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::reconnect(arango::endpoint(), #{ username: "root", password: "" });
-    /// assert_eq(arango::user(), "root");
+    /// assert::equal(arango::user(), "root");
     /// ```
     #[options("database", "username", "password", "jwt_secret", "jwt", "keep_credentials", "warn")]
     fn reconnect(run: &Run, endpoint: &str, options: CallOptions) -> Result<bool> {
@@ -397,7 +397,7 @@ pub mod natives {
     /// arango::post("/_api/user", #{ user: "clerk", passwd: "secret" });
     /// arango::put("/_api/user/clerk/database/_system", #{ grant: "ro" });
     /// arango::reconnect(arango::endpoint(), #{ username: "clerk", password: "secret" });
-    /// assert_eq(arango::handle() == original, false);
+    /// assert::equal(arango::handle() == original, false);
     /// arango::use_handle(original);
     /// ```
     fn handle(run: &Run) -> Result<String> {
@@ -441,7 +441,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// assert(arango::drop_handle(arango::handle()));
-    /// assert_eq(arango::is_connected(), false);
+    /// assert::equal(arango::is_connected(), false);
     /// ```
     fn drop_handle(run: &Run, handle: &str) -> Result<bool> {
         Ok(target(run).connections.drop_handle(handle))

@@ -115,9 +115,9 @@ pub mod natives {
     /// arangosh equivalent: `arango.GET`.
     ///
     /// ```rhai
-    /// assert_eq(arango::get("/_api/version").server, "arango");
+    /// assert::equal(arango::get("/_api/version").server, "arango");
     /// // an error is returned, not thrown
-    /// assert_eq(arango::get("/_api/collection/orders").code, 404);
+    /// assert::equal(arango::get("/_api/collection/orders").code, 404);
     /// ```
     fn get(run: &Run, path: &str, headers: Headers) -> Result<Dynamic> {
         body_of(run, "GET", path, Dynamic::UNIT, headers)
@@ -132,7 +132,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert_eq(arango::head("/_api/document/orders/17").code, 404);
+    /// assert::equal(arango::head("/_api/document/orders/17").code, 404);
     /// ```
     fn head(run: &Run, path: &str, headers: Headers) -> Result<Dynamic> {
         body_of(run, "HEAD", path, Dynamic::UNIT, headers)
@@ -148,7 +148,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert_eq(arango::delete("/_api/collection/orders").code, 200);
+    /// assert::equal(arango::delete("/_api/collection/orders").code, 200);
     /// ```
     fn delete(run: &Run, path: &str, body: Option<Dynamic>, headers: Headers) -> Result<Dynamic> {
         body_of(run, "DELETE", path, body.unwrap_or_default(), headers)
@@ -166,7 +166,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert_eq(arango::post("/_api/document/orders", #{ _key: "17", coins: 3 })._id, "orders/17");
+    /// assert::equal(arango::post("/_api/document/orders", #{ _key: "17", coins: 3 })._id, "orders/17");
     /// ```
     fn post(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
         body_of(run, "POST", path, body, headers)
@@ -182,7 +182,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert_eq(arango::put("/_api/collection/orders/properties", #{ waitForSync: true }).waitForSync, true);
+    /// assert::equal(arango::put("/_api/collection/orders/properties", #{ waitForSync: true }).waitForSync, true);
     /// ```
     fn put(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
         body_of(run, "PUT", path, body, headers)
@@ -200,7 +200,7 @@ pub mod natives {
     /// arango::post("/_api/collection", #{ name: "orders" });
     /// arango::post("/_api/document/orders", #{ _key: "17", coins: 3 });
     /// arango::patch("/_api/document/orders/17", #{ paid: true });
-    /// assert_eq(arango::get("/_api/document/orders/17").paid, true);
+    /// assert::equal(arango::get("/_api/document/orders/17").paid, true);
     /// ```
     fn patch(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
         body_of(run, "PATCH", path, body, headers)
@@ -233,8 +233,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let response = arango::get_raw("/_api/version");
-    /// assert_eq(response.code, 200);
-    /// assert_eq(response.parsed_body.server, "arango");
+    /// assert::equal(response.code, 200);
+    /// assert::equal(response.parsed_body.server, "arango");
     /// ```
     fn get_raw(run: &Run, path: &str, headers: Headers) -> Result<Map> {
         response_of(run, "GET", path, Dynamic::UNIT, headers)
@@ -250,7 +250,7 @@ pub mod natives {
     /// ```rhai
     /// arango::post("/_api/collection", #{ name: "orders" });
     /// arango::post("/_api/document/orders", #{ _key: "17", coins: 3 });
-    /// assert_eq(arango::head_raw("/_api/document/orders/17").code, 200);
+    /// assert::equal(arango::head_raw("/_api/document/orders/17").code, 200);
     /// ```
     fn head_raw(run: &Run, path: &str, headers: Headers) -> Result<Map> {
         response_of(run, "HEAD", path, Dynamic::UNIT, headers)
@@ -266,7 +266,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert_eq(arango::delete_raw("/_api/collection/orders").code, 200);
+    /// assert::equal(arango::delete_raw("/_api/collection/orders").code, 200);
     /// ```
     fn delete_raw(run: &Run, path: &str, body: Option<Dynamic>, headers: Headers) -> Result<Map> {
         response_of(run, "DELETE", path, body.unwrap_or_default(), headers)
@@ -281,7 +281,7 @@ pub mod natives {
     /// arangosh equivalent: `arango.POST_RAW`.
     ///
     /// ```rhai
-    /// assert_eq(arango::post_raw("/_api/collection", `{"name": "orders"}`).code, 200);
+    /// assert::equal(arango::post_raw("/_api/collection", `{"name": "orders"}`).code, 200);
     /// ```
     fn post_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
         response_of(run, "POST", path, body, headers)
@@ -297,7 +297,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert_eq(arango::put_raw("/_api/collection/orders/properties", #{ waitForSync: true }).code, 200);
+    /// assert::equal(arango::put_raw("/_api/collection/orders/properties", #{ waitForSync: true }).code, 200);
     /// ```
     fn put_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
         response_of(run, "PUT", path, body, headers)
@@ -315,7 +315,7 @@ pub mod natives {
     /// arango::post("/_api/collection", #{ name: "orders" });
     /// arango::post("/_api/document/orders", #{ _key: "17", coins: 3 });
     /// let headers = #{ "if-match": "an-old-revision" };
-    /// assert_eq(arango::patch_raw("/_api/document/orders/17", #{ paid: true }, headers).code, 412);
+    /// assert::equal(arango::patch_raw("/_api/document/orders/17", #{ paid: true }, headers).code, 412);
     /// ```
     fn patch_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
         response_of(run, "PATCH", path, body, headers)

@@ -59,7 +59,7 @@ pub mod natives {
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.suspend();
-    /// assert_eq(dbserver.state, "suspended");
+    /// assert::equal(dbserver.state, "suspended");
     /// ```
     fn suspend(run: &Run, instance: &mut Instance) -> Result<()> {
         act(run, instance, Action::Suspend)
@@ -76,7 +76,7 @@ pub mod natives {
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.suspend();
     /// dbserver.resume();
-    /// assert_eq(dbserver.state, "running");
+    /// assert::equal(dbserver.state, "running");
     /// ```
     fn resume(run: &Run, instance: &mut Instance) -> Result<()> {
         act(run, instance, Action::Resume)
@@ -95,7 +95,7 @@ pub mod natives {
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.kill();
-    /// assert_eq(dbserver.state, "stopped");
+    /// assert::equal(dbserver.state, "stopped");
     /// assert(agency::current().exists("Current/DBServers/" + dbserver.id));
     /// ```
     fn kill(run: &Run, instance: &mut Instance, signal: Option<INT>) -> Result<()> {
@@ -115,7 +115,7 @@ pub mod natives {
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.power_off();
-    /// assert_eq(dbserver.state, "stopped");
+    /// assert::equal(dbserver.state, "stopped");
     /// dbserver.restart();
     /// ```
     fn power_off(run: &Run, instance: &mut Instance) -> Result<()> {
@@ -133,7 +133,7 @@ pub mod natives {
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.stop();
-    /// assert_eq(dbserver.state, "stopped");
+    /// assert::equal(dbserver.state, "stopped");
     /// ```
     fn stop(run: &Run, instance: &mut Instance) -> Result<()> {
         act(run, instance, Action::Stop)
@@ -155,7 +155,7 @@ pub mod natives {
     /// let before = dbserver.status();
     /// dbserver.restart();
     /// assert(dbserver.pid != before.pid && dbserver.port == before.port);
-    /// assert_eq(agency::current().get("Current/ServersKnown/" + dbserver.id + "/rebootId"), 2);
+    /// assert::equal(agency::current().get("Current/ServersKnown/" + dbserver.id + "/rebootId"), 2);
     /// ```
     fn restart(run: &Run, instance: &mut Instance, arguments: Option<Dynamic>) -> Result<()> {
         let arguments = arguments.unwrap_or_else(|| rhai::Array::new().into());
@@ -217,8 +217,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let status = cluster::current().find("agent1").status();
-    /// assert_eq(status.state, "running");
-    /// assert_eq(status.exit_status, ());
+    /// assert::equal(status.state, "running");
+    /// assert::equal(status.exit_status, ());
     /// ```
     fn status(instance: &mut Instance) -> Result<Dynamic> {
         Ok(from_json(status_json(instance.server()?).into()))
@@ -265,8 +265,8 @@ pub mod natives {
     /// ```rhai
     /// let agent = cluster::current().find("agent1");
     /// let response = agent.request("GET", "/_api/agency/config");
-    /// assert_eq(response.code, 200);
-    /// assert_eq(json::parse(response.body).configuration.id, agent.id);
+    /// assert::equal(response.code, 200);
+    /// assert::equal(json::parse(response.body).configuration.id, agent.id);
     /// ```
     #[options("json", "timeout")]
     fn request(run: &Run, instance: &mut Instance, method: &str, path: &str, options: CallOptions) -> Result<Map> {

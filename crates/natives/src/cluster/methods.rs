@@ -209,7 +209,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = cluster::current().agency();
-    /// assert_eq(agency.get("Plan/DBServers").len(), 1);
+    /// assert::equal(agency.get("Plan/DBServers").len(), 1);
     /// ```
     fn agency(ctx: &Call, cluster: &mut Cluster) -> Result<AgencyClient> {
         apply_run_permissions(ctx, cluster.agency()?)
@@ -231,8 +231,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let cluster = cluster::current();
-    /// assert_eq(cluster.instances().len(), 5);
-    /// assert_eq(cluster.instances("agent").map(|agent| agent.name), ["agent1", "agent2", "agent3"]);
+    /// assert::equal(cluster.instances().len(), 5);
+    /// assert::equal(cluster.instances("agent").map(|agent| agent.name), ["agent1", "agent2", "agent3"]);
     /// ```
     fn instances(cluster: &mut Cluster, role: Option<&str>) -> Result<Array> {
         let servers = match role {
@@ -257,8 +257,8 @@ pub mod natives {
     /// ```rhai
     /// let cluster = cluster::current();
     /// let dbserver = cluster.find("dbserver1");
-    /// assert_eq(cluster.find(dbserver.id).name, "dbserver1");
-    /// assert_eq(cluster.find("DBServer0001").name, "dbserver1");
+    /// assert::equal(cluster.find(dbserver.id).name, "dbserver1");
+    /// assert::equal(cluster.find("DBServer0001").name, "dbserver1");
     /// ```
     fn find(cluster: &mut Cluster, identifier: &str) -> Result<Instance> {
         Ok(Instance::new(cluster, &cluster.find(identifier)?))
@@ -294,7 +294,7 @@ pub mod natives {
     /// import "db" as db;
     /// db::create("orders", #{ numberOfShards: 2 });
     /// let leaders = cluster::current().shards("orders").map(|shard| shard.leader().name);
-    /// assert_eq(leaders, ["dbserver1", "dbserver1"]);
+    /// assert::equal(leaders, ["dbserver1", "dbserver1"]);
     /// ```
     fn shards(cluster: &mut Cluster, collection: &str, database: Option<&str>) -> Result<Array> {
         let tree = read_tree(cluster)?;
@@ -321,7 +321,7 @@ pub mod natives {
     /// ```rhai
     /// import "db" as db;
     /// let name = db::create("orders").shard_of("first");
-    /// assert_eq(cluster::current().shard(name).collection, "orders");
+    /// assert::equal(cluster::current().shard(name).collection, "orders");
     /// ```
     fn shard(cluster: &mut Cluster, name: &str) -> Result<Shard> {
         let tree = read_tree(cluster)?;
@@ -500,7 +500,7 @@ pub mod natives {
     /// ```rhai
     /// let cluster = cluster::current();
     /// cluster.find("dbserver1").kill();
-    /// assert_eq(cluster.check_alive(), []);
+    /// assert::equal(cluster.check_alive(), []);
     /// ```
     fn check_alive(cluster: &mut Cluster) -> Result<Dynamic> {
         Ok(from_json(crashes_json(cluster.crashes()?)))
@@ -522,9 +522,9 @@ pub mod natives {
     ///
     /// ```rhai
     /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1 });
-    /// assert_eq(cluster.instances().len(), 1);
+    /// assert::equal(cluster.instances().len(), 1);
     /// assert(cluster.shutdown(#{ dump: false }).clean);
-    /// assert_eq(cluster.instances()[0].state, "stopped");
+    /// assert::equal(cluster.instances()[0].state, "stopped");
     /// ```
     #[options("dump", "maintenance", "timeout")]
     fn shutdown(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
@@ -561,11 +561,11 @@ pub mod natives {
     ///
     /// ```rhai
     /// let taken = cluster::current().snapshot();
-    /// assert_eq(taken.agencyConfig.agencySize, 3);
+    /// assert::equal(taken.agencyConfig.agencySize, 3);
     /// let roles = taken.arangods.map(|server| server.instanceRole);
-    /// assert_eq(roles.filter(|role| role != "agent"), ["dbserver", "coordinator"]);
+    /// assert::equal(roles.filter(|role| role != "agent"), ["dbserver", "coordinator"]);
     /// let again = cluster::adopt(taken);
-    /// assert_eq(again.snapshot().arangods, taken.arangods);
+    /// assert::equal(again.snapshot().arangods, taken.arangods);
     /// ```
     #[options("secrets")]
     fn snapshot(cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
@@ -587,8 +587,8 @@ pub mod natives {
     /// ```rhai
     /// let cluster = cluster::current();
     /// let before = cluster.configure_agents(#{ delayAddFollower: 7 });
-    /// assert_eq(before.agent1.delayAddFollower, 0);
-    /// assert_eq(cluster.configure_agents(before).agent1.delayAddFollower, 7);
+    /// assert::equal(before.agent1.delayAddFollower, 0);
+    /// assert::equal(cluster.configure_agents(before).agent1.delayAddFollower, 7);
     /// ```
     fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map) -> Result<Map> {
         run.require(Permission::AgencyWrites)?;
@@ -628,7 +628,7 @@ pub mod natives {
     /// ```rhai
     /// let cluster = cluster::current();
     /// let before = cluster.set_log_level("agent", "supervision", "debug");
-    /// assert_eq(before.keys(), ["agent1", "agent2", "agent3"]);
+    /// assert::equal(before.keys(), ["agent1", "agent2", "agent3"]);
     /// cluster.set_log_level((), "supervision", before.agent1);
     /// ```
     fn set_log_level(run: &Run, cluster: &mut Cluster, role: Dynamic, topic: &str, level: &str) -> Result<Map> {

@@ -96,8 +96,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
-    /// assert_eq(cluster.backend, "embedded");
-    /// assert_eq(cluster.instances("dbserver").len(), 1);
+    /// assert::equal(cluster.backend, "embedded");
+    /// assert::equal(cluster.instances("dbserver").len(), 1);
     /// assert(cluster.agency().exists("Plan/Version"));
     /// ```
     #[required_options(LAUNCH_OPTIONS)]
@@ -130,7 +130,7 @@ pub mod natives {
     /// ```rhai
     /// let agent = cluster::current().find("agent1");
     /// let adopted = cluster::adopt(#{ agents: [agent.endpoint] });
-    /// assert_eq(adopted.backend, "attached");
+    /// assert::equal(adopted.backend, "attached");
     /// assert(!adopted.capabilities().control);
     /// assert(adopted.agency().leader() in cluster::agents());
     /// ```
@@ -163,7 +163,7 @@ pub mod natives {
     /// arangosh equivalent: `global.instanceManager`.
     ///
     /// ```rhai
-    /// assert_eq(cluster::current().find("agent1").role, "agent");
+    /// assert::equal(cluster::current().find("agent1").role, "agent");
     /// ```
     fn current(run: &Run) -> Result<Cluster> {
         run.deadline.check()?;
@@ -199,7 +199,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let dbservers = cluster::servers().filter(|server| server.role == "dbserver");
-    /// assert_eq(dbservers[0].name, "dbserver1");
+    /// assert::equal(dbservers[0].name, "dbserver1");
     /// assert(agency::current().exists("Plan/DBServers/" + dbservers[0].id));
     /// ```
     fn servers(run: &Run) -> Result<Array> {
@@ -252,7 +252,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// cluster::suspend("DBServer0001");
-    /// assert_eq(cluster::current().find("DBServer0001").state, "suspended");
+    /// assert::equal(cluster::current().find("DBServer0001").state, "suspended");
     /// ```
     fn suspend(run: &Run, server: &str) -> Result<()> {
         act(run, server, &Action::Suspend)
@@ -266,7 +266,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// cluster::pause("dbserver1");
-    /// assert_eq(cluster::current().find("dbserver1").state, "suspended");
+    /// assert::equal(cluster::current().find("dbserver1").state, "suspended");
     /// ```
     fn pause(run: &Run, server: &str) -> Result<()> {
         suspend(run, server)
@@ -285,7 +285,7 @@ pub mod natives {
     /// cluster::suspend("coordinator1");
     /// cluster::resume("coordinator1");
     /// let coordinator = cluster::servers().find(|server| server.name == "coordinator1");
-    /// assert_eq(coordinator.state, "running");
+    /// assert::equal(coordinator.state, "running");
     /// ```
     fn resume(run: &Run, server: &str) -> Result<()> {
         act(run, server, &Action::Resume)
@@ -303,7 +303,7 @@ pub mod natives {
     /// ```rhai
     /// let id = cluster::servers().find(|server| server.name == "dbserver1").id;
     /// cluster::restart(id);
-    /// assert_eq(agency::current().get("Current/ServersKnown/" + id + "/rebootId"), 2);
+    /// assert::equal(agency::current().get("Current/ServersKnown/" + id + "/rebootId"), 2);
     /// ```
     fn restart(run: &Run, server: &str) -> Result<()> {
         act(run, server, &Action::Restart(Vec::new()))
@@ -318,8 +318,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let id = cluster::add_dbserver();
-    /// assert_eq(agency::current().get("Plan/DBServers/" + id), "none");
-    /// assert_eq(cluster::current().add_dbserver().name, "dbserver3");
+    /// assert::equal(agency::current().get("Plan/DBServers/" + id), "none");
+    /// assert::equal(cluster::current().add_dbserver().name, "dbserver3");
     /// ```
     fn add_dbserver(run: &Run) -> Result<ImmutableString> {
         run.require(Permission::Processes)?;

@@ -73,7 +73,7 @@ pub mod natives {
     /// ```rhai
     /// import "db" as db;
     /// let shard = db::create("orders").shard("first");
-    /// assert_eq(shard.leader().role, "dbserver");
+    /// assert::equal(shard.leader().role, "dbserver");
     /// ```
     fn leader(shard: &mut Shard) -> Result<Instance> {
         let tree = read_tree(&shard.cluster)?;
@@ -96,7 +96,7 @@ pub mod natives {
     /// ```rhai
     /// import "db" as db;
     /// let shard = db::create("orders", #{ replicationFactor: 3 }).shard("first");
-    /// assert_eq(shard.followers().len(), 2);
+    /// assert::equal(shard.followers().len(), 2);
     /// ```
     fn followers(shard: &mut Shard) -> Result<Array> {
         let tree = read_tree(&shard.cluster)?;

@@ -234,7 +234,7 @@ pub mod natives {
     /// ```rhai
     /// let cluster = cluster::current();
     /// let load = cluster.start_tool("arangobench", ["--requests", 1000]);
-    /// assert_eq(cluster.wait_tool(load, #{ timeout: 60 }).exit, 0);
+    /// assert::equal(cluster.wait_tool(load, #{ timeout: 60 }).exit, 0);
     /// ```
     #[options("timeout", "check")]
     fn wait_tool(run: &Run, _cluster: &mut Cluster, started: Map, options: CallOptions) -> Result<Map> {

@@ -126,7 +126,7 @@ pub(super) mod natives {
     ///     arguments: [#{ name: "path", help: "where", required: true }],
     ///     options: [#{ name: "limit", help: "at most", value: "N", kind: "integer", "default": "10" }],
     /// }, ["Plan/Version"]);
-    /// assert_eq(given, #{ path: "Plan/Version", limit: 10 });
+    /// assert::equal(given, #{ path: "Plan/Version", limit: 10 });
     /// ```
     fn parse(ctx: &Call, run: &Run, declaration: Map, words: Option<Array>) -> Result<Dynamic> {
         let line = CommandLine::from_declaration(&declaration)?;

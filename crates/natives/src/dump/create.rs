@@ -251,9 +251,9 @@ pub mod natives {
     /// let agency = agency::current();
     /// let options = #{ output: fs::temp_dir(), test: "test_it" };
     /// assert(dump::if_not_yet(agency, "test_failed", options).archive.ends_with(".zip"));
-    /// assert_eq(dump::if_not_yet(agency, "test_failed", options), ());
+    /// assert::equal(dump::if_not_yet(agency, "test_failed", options), ());
     /// options.dump_agency_on_error = false;
-    /// assert_eq(dump::if_not_yet(agency, "forced", options), ());
+    /// assert::equal(dump::if_not_yet(agency, "forced", options), ());
     /// ```
     #[options(COMMON_OPTIONS, IF_NOT_YET_OPTIONS)]
     fn if_not_yet(run: &Run, agency: Dynamic, reason: &str, options: CallOptions) -> Result<Dynamic> {

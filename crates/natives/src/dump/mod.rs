@@ -105,9 +105,9 @@ pub mod natives {
     /// agency.set("Test/password", "sesame");
     /// let directory = fs::temp_dir();
     /// let taken = dump::agency(agency, #{ output: directory, reason: "to see" });
-    /// assert_eq(taken.archive, `${directory}/agencydump_${cluster::current().number}.zip`);
+    /// assert::equal(taken.archive, `${directory}/agencydump_${cluster::current().number}.zip`);
     /// assert(taken.errors.is_empty() && "agencyPlan_agent1.json" in taken.files);
-    /// assert_eq(dump::open(taken.archive).tree().arango.Test.password, "***");
+    /// assert::equal(dump::open(taken.archive).tree().arango.Test.password, "***");
     /// ```
     #[options(COMMON_OPTIONS, "timeout", "reason")]
     fn agency(run: &Run, agency: Dynamic, options: CallOptions) -> Result<Map> {
@@ -126,7 +126,7 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// let taken = dump::agent(agency, agency.leader(), #{ output: fs::temp_dir(), format: "json" });
-    /// assert_eq(taken.files.len(), 4);
+    /// assert::equal(taken.files.len(), 4);
     /// assert(fs::exists(taken.archive + "/manifest.json"));
     /// ```
     #[options(COMMON_OPTIONS, "timeout", "reason")]
@@ -144,7 +144,7 @@ pub mod natives {
     /// ```rhai
     /// let path = fs::temp_dir() + "/state.json";
     /// fs::write(path, `{"agency": {"arango": {"a": 1}}, "log": []}`);
-    /// assert_eq(dump::open(path).tree().arango.a, 1);
+    /// assert::equal(dump::open(path).tree().arango.a, 1);
     /// ```
     fn open(run: &Run, path: &str) -> Result<Dump> {
         open_dump(run, path)
@@ -163,9 +163,9 @@ pub mod natives {
     /// fs::write(directory + "/a.json", `{"agency": {"arango": {"a": 1, "b": 2}}}`);
     /// fs::write(directory + "/b.json", `{"agency": {"arango": {"a": 3, "c": 2}}}`);
     /// let found = dump::diff(directory + "/a.json", directory + "/b.json");
-    /// assert_eq(found.len(), 3);
-    /// assert_eq(found[0], #{ path: "/arango/a", before: 1, after: 3 });
-    /// assert_eq(found[2], #{ path: "/arango/c", after: 2 });
+    /// assert::equal(found.len(), 3);
+    /// assert::equal(found[0], #{ path: "/arango/a", before: 1, after: 3 });
+    /// assert::equal(found[2], #{ path: "/arango/c", after: 2 });
     /// ```
     #[options("agent")]
     fn diff(run: &Run, before: Dynamic, after: Dynamic, options: CallOptions) -> Result<Array> {
@@ -197,7 +197,7 @@ pub mod natives {
     /// ```rhai
     /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// let agents = dump::open(taken.archive).agents();
-    /// assert_eq(agents[0].name, "agent1");
+    /// assert::equal(agents[0].name, "agent1");
     /// assert(agents[0].leader);
     /// ```
     fn agents(dump: &mut Dump) -> Result<Array> {
@@ -217,7 +217,7 @@ pub mod natives {
     /// ```rhai
     /// agency::current().set("Test/tree", 7);
     /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
-    /// assert_eq(dump::open(taken.archive).tree("agent1").arango.Test.tree, 7);
+    /// assert::equal(dump::open(taken.archive).tree("agent1").arango.Test.tree, 7);
     /// ```
     fn tree(run: &Run, dump: &mut Dump, agent: Option<&str>) -> Result<Dynamic> {
         Ok(to_tree(&read_part(run, |check| dump.tree(agent, check))?))
@@ -233,7 +233,7 @@ pub mod natives {
     /// ```rhai
     /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// let config = dump::open(taken.archive).config();
-    /// assert_eq(config.leaderId, agency::current().leader());
+    /// assert::equal(config.leaderId, agency::current().leader());
     /// ```
     fn config(run: &Run, dump: &mut Dump, agent: Option<&str>) -> Result<Dynamic> {
         script_value(run, &read_part(run, |check| dump.config(agent, check))?)

@@ -183,7 +183,7 @@ pub(crate) mod natives {
     /// let directory = fs::temp_dir();
     /// fs::write(directory + "/notes.txt", "hello");
     /// fs::rename(directory + "/notes.txt", directory + "/draft.txt");
-    /// assert_eq(fs::list(directory), ["draft.txt"]);
+    /// assert::equal(fs::list(directory), ["draft.txt"]);
     /// ```
     fn rename(run: &Run, from: &str, to: &str) -> Result<()> {
         let (from, to) = (&resolve_no_follow(run, from)?, &resolve_no_follow(run, to)?);
@@ -226,7 +226,7 @@ pub(crate) mod natives {
     /// let directory = fs::temp_dir();
     /// fs::write(directory + "/notes.txt", "hello");
     /// fs::copy_file(directory + "/notes.txt", directory + "/draft.txt");
-    /// assert_eq(fs::read(directory + "/draft.txt"), "hello");
+    /// assert::equal(fs::read(directory + "/draft.txt"), "hello");
     /// ```
     fn copy_file(run: &Run, from: &str, to: &str) -> Result<()> {
         super::copy_file(&resolve(run, from)?, &resolve(run, to)?, run)
@@ -246,7 +246,7 @@ pub(crate) mod natives {
     /// fs::create_dir(directory + "/logs");
     /// fs::write(directory + "/logs/agent.log", "started");
     /// fs::copy_dir(directory + "/logs", directory + "/backup");
-    /// assert_eq(fs::read(directory + "/backup/agent.log"), "started");
+    /// assert::equal(fs::read(directory + "/backup/agent.log"), "started");
     /// ```
     fn copy_dir(run: &Run, from: &str, to: &str) -> Result<()> {
         super::copy_dir(&resolve_no_follow(run, from)?, &resolve_no_follow(run, to)?, run)
@@ -265,7 +265,7 @@ pub(crate) mod natives {
     /// let directory = fs::temp_dir();
     /// fs::write(directory + "/monday.log", "started");
     /// fs::symlink("monday.log", directory + "/latest.log");
-    /// assert_eq(fs::read(directory + "/latest.log"), "started");
+    /// assert::equal(fs::read(directory + "/latest.log"), "started");
     /// ```
     fn symlink(run: &Run, target: &str, link: &str) -> Result<()> {
         let link = &resolve_no_follow(run, link)?;

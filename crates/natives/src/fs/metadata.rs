@@ -57,7 +57,7 @@ pub(crate) mod natives {
     /// let path = fs::temp_dir() + "/notes.txt";
     /// fs::write(path, "hello");
     /// assert(fs::is_file(path));
-    /// assert_eq(fs::is_file(fs::temp_dir()), false);
+    /// assert::equal(fs::is_file(fs::temp_dir()), false);
     /// ```
     fn is_file(run: &Run, path: &str) -> Result<bool> {
         let path = resolve(run, path)?;
@@ -103,7 +103,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// let path = fs::temp_dir() + "/notes.txt";
     /// fs::write(path, "hello");
-    /// assert_eq(fs::size(path), 5);
+    /// assert::equal(fs::size(path), 5);
     /// ```
     fn size(run: &Run, path: &str) -> Result<INT> {
         let path = &resolve(run, path)?;
@@ -155,8 +155,8 @@ pub(crate) mod natives {
     /// ```rhai
     /// let directory = fs::temp_dir();
     /// fs::write(directory + "/notes.txt", "hello");
-    /// assert_eq(fs::list(directory), ["notes.txt"]);
-    /// assert_eq(fs::list(directory + "/none", #{ missing_ok: true }), []);
+    /// assert::equal(fs::list(directory), ["notes.txt"]);
+    /// assert::equal(fs::list(directory + "/none", #{ missing_ok: true }), []);
     /// ```
     #[options("missing_ok")]
     fn list(run: &Run, path: &str, options: CallOptions) -> Result<Array> {
@@ -185,7 +185,7 @@ pub(crate) mod natives {
     /// let directory = fs::temp_dir();
     /// fs::create_dir(directory + "/logs");
     /// fs::write(directory + "/logs/agent.log", "");
-    /// assert_eq(fs::list_tree(directory), ["logs", "logs/agent.log"]);
+    /// assert::equal(fs::list_tree(directory), ["logs", "logs/agent.log"]);
     /// ```
     fn list_tree(run: &Run, path: &str) -> Result<Array> {
         let root = &resolve(run, path)?;

@@ -40,8 +40,8 @@ pub(crate) mod natives {
     /// arangosh equivalent: `fs.join(a, b, …)`.
     ///
     /// ```rhai
-    /// assert_eq(fs::join("a", "", "./b", "../c"), "a/c");
-    /// assert_eq(fs::join(["/", "x/"]), "/x/");
+    /// assert::equal(fs::join("a", "", "./b", "../c"), "a/c");
+    /// assert::equal(fs::join(["/", "x/"]), "/x/");
     /// ```
     #[allow(clippy::too_many_arguments, reason = "Rhai has no variable number of parameters")]
     fn join(
@@ -86,7 +86,7 @@ pub(crate) mod natives {
     /// arangosh equivalent: `fs.normalize(path)`.
     ///
     /// ```rhai
-    /// assert_eq(fs::normalize("/a//b/../c"), "/a/c");
+    /// assert::equal(fs::normalize("/a//b/../c"), "/a/c");
     /// ```
     fn normalize(path: &str) -> String {
         let is_absolute = path.starts_with('/');
@@ -123,7 +123,7 @@ pub(crate) mod natives {
     /// arangosh equivalent: `fs.safeJoin(base, relative)`.
     ///
     /// ```rhai
-    /// assert_eq(fs::safe_join("/srv/dumps", "old/../monday.zip"), "/srv/dumps/monday.zip");
+    /// assert::equal(fs::safe_join("/srv/dumps", "old/../monday.zip"), "/srv/dumps/monday.zip");
     /// assert::throws(|| fs::safe_join("/srv/dumps", "../secret"), "fs.outside_base");
     /// ```
     fn safe_join(base: &str, relative: &str) -> Result<String> {
@@ -151,8 +151,8 @@ pub(crate) mod natives {
     /// arangosh equivalent: `FS_MAKE_ABSOLUTE`, `fs.makeAbsolute(path)`.
     ///
     /// ```rhai
-    /// assert_eq(fs::absolute("x"), fs::current_dir() + "/x");
-    /// assert_eq(fs::absolute("/x"), "/x");
+    /// assert::equal(fs::absolute("x"), fs::current_dir() + "/x");
+    /// assert::equal(fs::absolute("/x"), "/x");
     /// ```
     fn absolute(path: &str) -> Result<String> {
         if path.starts_with('/') {
@@ -177,7 +177,7 @@ pub(crate) mod natives {
     /// `fs::base_name(path: string) -> string`
     ///
     /// ```rhai
-    /// assert_eq(fs::base_name("/a/b.txt"), "b.txt");
+    /// assert::equal(fs::base_name("/a/b.txt"), "b.txt");
     /// ```
     fn base_name(path: &str) -> String {
         Path::new(path)
@@ -192,8 +192,8 @@ pub(crate) mod natives {
     /// `fs::dir_name(path: string) -> string`
     ///
     /// ```rhai
-    /// assert_eq(fs::dir_name("/a/b.txt"), "/a");
-    /// assert_eq(fs::dir_name("b"), ".");
+    /// assert::equal(fs::dir_name("/a/b.txt"), "/a");
+    /// assert::equal(fs::dir_name("b"), ".");
     /// ```
     fn dir_name(path: &str) -> String {
         match path.trim_end_matches('/').rsplit_once('/') {

@@ -51,7 +51,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// let path = fs::temp_dir() + "/notes.txt";
     /// fs::write(path, "hello");
-    /// assert_eq(fs::read(path), "hello");
+    /// assert::equal(fs::read(path), "hello");
     /// ```
     fn read(run: &Run, path: &str) -> Result<String> {
         read_text(run, path)
@@ -68,7 +68,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// let path = fs::temp_dir() + "/notes.txt";
     /// fs::write(path, "hello");
-    /// assert_eq(fs::read_blob(path).len, 5);
+    /// assert::equal(fs::read_blob(path).len, 5);
     /// ```
     fn read_blob(run: &Run, path: &str) -> Result<Blob> {
         let path = &resolve(run, path)?;
@@ -88,7 +88,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// let path = fs::temp_dir() + "/notes.txt";
     /// fs::write(path, "a\r\nb");
-    /// assert_eq(fs::read_lines(path), ["a", "b"]);
+    /// assert::equal(fs::read_lines(path), ["a", "b"]);
     /// ```
     fn read_lines(run: &Run, path: &str) -> Result<Array> {
         Ok(read_text(run, path)?.lines().map(Into::into).collect())
@@ -106,7 +106,7 @@ pub(crate) mod natives {
     /// let path = fs::temp_dir() + "/agent.log";
     /// fs::write(path, "started");
     /// process::run("gzip", [path]);
-    /// assert_eq(fs::read_gzip(path + ".gz"), "started");
+    /// assert::equal(fs::read_gzip(path + ".gz"), "started");
     /// ```
     fn read_gzip(run: &Run, path: &str) -> Result<String> {
         let path = &resolve(run, path)?;
@@ -126,7 +126,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// let path = fs::temp_dir() + "/notes.txt";
     /// fs::write(path, "abc");
-    /// assert_eq(fs::adler32(path), 38600999);
+    /// assert::equal(fs::adler32(path), 38600999);
     /// ```
     fn adler32(run: &Run, path: &str) -> Result<INT> {
         let path = &resolve(run, path)?;

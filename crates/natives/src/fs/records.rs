@@ -107,7 +107,7 @@ pub(crate) mod natives {
     /// fs::write(path, "apples;7\npears;2\n");
     /// let stock = #{};
     /// fs::each_csv_row(path, |row, index| stock[row[0]] = parse_int(row[1]), #{ separator: ";" });
-    /// assert_eq(stock, #{ apples: 7, pears: 2 });
+    /// assert::equal(stock, #{ apples: 7, pears: 2 });
     /// ```
     #[options("separator", "quote")]
     fn each_csv_row(ctx: &Call, run: &Run, path: &str, f: FnPtr, options: CallOptions) -> Result<()> {
@@ -148,7 +148,7 @@ pub(crate) mod natives {
     /// fs::write(path, "{\"coins\": 3}\n{\"coins\": 8}\n");
     /// let total = 0;
     /// fs::each_json_line(path, |order, index| total += order.coins);
-    /// assert_eq(total, 11);
+    /// assert::equal(total, 11);
     /// ```
     fn each_json_line(ctx: &Call, run: &Run, path: &str, f: FnPtr) -> Result<()> {
         let path = &resolve(run, path)?;

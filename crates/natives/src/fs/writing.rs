@@ -73,7 +73,7 @@ pub(crate) mod natives {
     /// let path = fs::temp_dir() + "/notes.txt";
     /// fs::write(path, "hello");
     /// fs::write(path, "new", #{ atomic: true, "sync": true });
-    /// assert_eq(fs::read(path), "new");
+    /// assert::equal(fs::read(path), "new");
     /// ```
     #[options("sync", "atomic", "overwrite")]
     fn write(run: &Run, path: &str, content: Dynamic, options: CallOptions) -> Result<()> {
@@ -113,7 +113,7 @@ pub(crate) mod natives {
     /// let path = fs::temp_dir() + "/notes.txt";
     /// fs::write(path, "hello");
     /// fs::append(path, "!");
-    /// assert_eq(fs::read(path), "hello!");
+    /// assert::equal(fs::read(path), "hello!");
     /// ```
     fn append(run: &Run, path: &str, content: Dynamic) -> Result<()> {
         let path = &resolve_non_empty(run, path)?;

@@ -38,8 +38,8 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let response = http::request("POST", base_url + "/echo", #{ json: #{ coins: 3 }, query: #{ shop: "north" } });
-    /// assert_eq(response.code, 200);
-    /// assert_eq(json::parse(response.body).query, "shop=north");
+    /// assert::equal(response.code, 200);
+    /// assert::equal(json::parse(response.body).query, "shop=north");
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn request(run: &Run, method: &str, url: &str, options: CallOptions) -> Result<Map> {
@@ -56,9 +56,9 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let response = http::get(base_url + "/json");
-    /// assert_eq(json::parse(response.body), #{ answer: 42 });
+    /// assert::equal(json::parse(response.body), #{ answer: 42 });
     /// // a status of 400 or more is returned, not thrown
-    /// assert_eq(http::get(base_url + "/status/404").code, 404);
+    /// assert::equal(http::get(base_url + "/status/404").code, 404);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn get(run: &Run, url: &str, options: CallOptions) -> Result<Map> {
@@ -74,7 +74,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.head(url, options)`.
     ///
     /// ```rhai
-    /// assert_eq(http::head(base_url + "/json").headers["content-type"], "application/json");
+    /// assert::equal(http::head(base_url + "/json").headers["content-type"], "application/json");
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn head(run: &Run, url: &str, options: CallOptions) -> Result<Map> {
@@ -90,7 +90,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.delete(url, options)`.
     ///
     /// ```rhai
-    /// assert_eq(http::delete(base_url + "/echo").code, 200);
+    /// assert::equal(http::delete(base_url + "/echo").code, 200);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn delete(run: &Run, url: &str, options: CallOptions) -> Result<Map> {
@@ -107,7 +107,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let token = jwt::server_token("secret");
-    /// assert_eq(http::post(base_url + "/echo", `{"coins": 3}`, #{ jwt: token }).code, 200);
+    /// assert::equal(http::post(base_url + "/echo", `{"coins": 3}`, #{ jwt: token }).code, 200);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn post(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
@@ -123,7 +123,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.put(url, options)`.
     ///
     /// ```rhai
-    /// assert_eq(http::put(base_url + "/echo", `{"coins": 3}`).code, 200);
+    /// assert::equal(http::put(base_url + "/echo", `{"coins": 3}`).code, 200);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn put(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
@@ -139,7 +139,7 @@ pub(super) mod natives {
     /// arangosh equivalent: `request.patch(url, options)`.
     ///
     /// ```rhai
-    /// assert_eq(http::patch(base_url + "/echo", `{"paid": true}`).code, 200);
+    /// assert::equal(http::patch(base_url + "/echo", `{"paid": true}`).code, 200);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn patch(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
@@ -159,8 +159,8 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let path = fs::temp_dir() + "/answer.json";
-    /// assert_eq(http::download(base_url + "/json", path).code, 200);
-    /// assert_eq(json::parse(fs::read(path)).answer, 42);
+    /// assert::equal(http::download(base_url + "/json", path).code, 200);
+    /// assert::equal(json::parse(fs::read(path)).answer, 42);
     /// ```
     #[options(COMMON_OPTIONS, "overwrite")]
     fn download(run: &Run, url: &str, path: &str, options: CallOptions) -> Result<Map> {
@@ -212,8 +212,8 @@ pub(super) mod natives {
     /// arangosh equivalent: `SYS_ENDPOINT_TO_URL`, `endpointToURL(endpoint)`.
     ///
     /// ```rhai
-    /// assert_eq(http::endpoint_to_url("tcp://127.0.0.1:8529"), "http://127.0.0.1:8529");
-    /// assert_eq(http::endpoint_to_url("ssl://db:1"), "https://db:1");
+    /// assert::equal(http::endpoint_to_url("tcp://127.0.0.1:8529"), "http://127.0.0.1:8529");
+    /// assert::equal(http::endpoint_to_url("ssl://db:1"), "https://db:1");
     /// ```
     pub fn endpoint_to_url(endpoint: &str) -> String {
         let (scheme, rest) = endpoint.split_once("://").unwrap_or(("", endpoint));

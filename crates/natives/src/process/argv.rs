@@ -109,8 +109,8 @@ pub(crate) mod natives {
     /// arangosh equivalent: `internal.toArgv(map, equals)`.
     ///
     /// ```rhai
-    /// assert_eq(process::to_argv(#{ a: true, b: ["x", 5] }), ["--a", "true", "--b", "x", "--b", "5"]);
-    /// assert_eq(process::to_argv(#{ a: 1 }, true), ["--a=1"]);
+    /// assert::equal(process::to_argv(#{ a: true, b: ["x", 5] }), ["--a", "true", "--b", "x", "--b", "5"]);
+    /// assert::equal(process::to_argv(#{ a: 1 }, true), ["--a=1"]);
     /// ```
     fn to_argv(map: Map, equals: Option<bool>) -> Result<Array> {
         let equals = equals.unwrap_or_default();
@@ -147,7 +147,8 @@ pub(crate) mod natives {
     /// arangosh equivalent: `internal.parseArgv(args, start)`, where a name at the end was an error.
     ///
     /// ```rhai
-    /// assert_eq(process::parse_argv(["s", "--n", "5", "-v"]), #{ n: 5, commandSwitches: ["v"], flatCommands: ["s"] });
+    /// let parsed = process::parse_argv(["s", "--n", "5", "-v"]);
+    /// assert::equal(parsed, #{ n: 5, commandSwitches: ["v"], flatCommands: ["s"] });
     /// ```
     fn parse_argv(args: Array) -> Result<Map> {
         let argv: Vec<String> = args

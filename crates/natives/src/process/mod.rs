@@ -119,10 +119,10 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let child = process::start("sleep", [60]);
-    /// assert_eq(process::status(child.pid, #{ timeout: 0.01 }).status, "TIMEOUT");
-    /// assert_eq(process::status(child.pid).status, "RUNNING");
+    /// assert::equal(process::status(child.pid, #{ timeout: 0.01 }).status, "TIMEOUT");
+    /// assert::equal(process::status(child.pid).status, "RUNNING");
     /// process::kill(child.pid);
-    /// assert_eq(process::status(child.pid).signal, process::SIGTERM);
+    /// assert::equal(process::status(child.pid).signal, process::SIGTERM);
     /// ```
     #[options("wait", "timeout")]
     fn status(run: &Run, pid: INT, options: CallOptions) -> Result<Map> {
@@ -151,9 +151,9 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let child = process::start("sleep", [60]);
-    /// assert_eq(process::children()[0].arguments, ["sleep", "60"]);
+    /// assert::equal(process::children()[0].arguments, ["sleep", "60"]);
     /// process::kill(child.pid);
-    /// assert_eq(process::children(), []);
+    /// assert::equal(process::children(), []);
     /// ```
     fn children(run: &Run) -> Result<Array> {
         run.require(Permission::Processes)?;

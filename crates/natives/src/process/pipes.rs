@@ -129,9 +129,9 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// let child = process::start("echo", ["hello"], #{ stdout: "pipe" });
-    /// assert_eq(process::read_pipe(child.pid), "hello\n");
+    /// assert::equal(process::read_pipe(child.pid), "hello\n");
     /// // the end of the output
-    /// assert_eq(process::read_pipe(child.pid), "");
+    /// assert::equal(process::read_pipe(child.pid), "");
     /// ```
     fn read_pipe(run: &Run, pid: INT, max: Option<INT>) -> Result<String> {
         run.require(Permission::Processes)?;
@@ -165,7 +165,7 @@ pub(crate) mod natives {
     /// let child = process::start("cat", [], #{ stdin: "pipe", stdout: "pipe" });
     /// assert(process::write_pipe(child.pid, "hello"));
     /// process::close_pipe(child.pid, "write");
-    /// assert_eq(process::read_pipe(child.pid), "hello");
+    /// assert::equal(process::read_pipe(child.pid), "hello");
     /// ```
     fn write_pipe(run: &Run, pid: INT, text: Dynamic) -> Result<bool> {
         run.require(Permission::Processes)?;
@@ -206,7 +206,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// let child = process::start("cat", [], #{ stdin: "pipe" });
     /// process::close_pipe(child.pid, "write");
-    /// assert_eq(process::status(child.pid, #{ wait: true }).exit, 0);
+    /// assert::equal(process::status(child.pid, #{ wait: true }).exit, 0);
     /// ```
     fn close_pipe(run: &Run, pid: INT, side: &str) -> Result<()> {
         run.require(Permission::Processes)?;

@@ -212,8 +212,8 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// let child = process::start("sleep", [60]);
-    /// assert_eq(process::kill(child.pid, process::SIGKILL).signal, 9);
-    /// assert_eq(process::kill(child.pid).status, "NOT-FOUND");
+    /// assert::equal(process::kill(child.pid, process::SIGKILL).signal, 9);
+    /// assert::equal(process::kill(child.pid).status, "NOT-FOUND");
     /// ```
     #[options("wait", "grace", "timeout")]
     fn kill(run: &Run, pid: INT, signal: Option<INT>, options: CallOptions) -> Result<Map> {
@@ -251,7 +251,7 @@ pub(crate) mod natives {
     /// let child = process::start("sleep", [60]);
     /// assert(process::suspend(child.pid));
     /// process::kill(child.pid, process::SIGKILL);
-    /// assert_eq(process::suspend(child.pid), false);
+    /// assert::equal(process::suspend(child.pid), false);
     /// ```
     fn suspend(run: &Run, pid: INT) -> Result<bool> {
         send_job_control(run, pid, Signal::SIGSTOP)
@@ -283,7 +283,7 @@ pub(crate) mod natives {
     /// Errors: `argument.invalid` (10) for another number; `permission.processes` (11).
     ///
     /// ```rhai
-    /// assert_eq(process::signal_name(9), "SIGKILL");
+    /// assert::equal(process::signal_name(9), "SIGKILL");
     /// ```
     fn signal_name(run: &Run, number: INT) -> Result<String> {
         run.require(Permission::Processes)?;

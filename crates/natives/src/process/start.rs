@@ -269,7 +269,7 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// let child = process::start("sh", ["-c", "exit 3"]);
-    /// assert_eq(process::status(child.pid, #{ wait: true }).exit, 3);
+    /// assert::equal(process::status(child.pid, #{ wait: true }).exit, 3);
     /// ```
     #[options(START_OPTIONS)]
     fn start(run: &Run, program: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
@@ -302,8 +302,8 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// let done = process::run("cat", [], #{ input: "hello", capture: true, timeout: 10 });
-    /// assert_eq(done.status, "TERMINATED");
-    /// assert_eq(done.stdout, "hello");
+    /// assert::equal(done.status, "TERMINATED");
+    /// assert::equal(done.stdout, "hello");
     /// ```
     #[options(START_OPTIONS, "timeout", "capture", "input")]
     fn run(run: &Run, program: &str, args: Dynamic, options: CallOptions) -> Result<Map> {

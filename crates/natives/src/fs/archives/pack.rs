@@ -140,7 +140,7 @@ pub(crate) mod natives {
     /// fs::write(directory + "/logs/old/agent.log", "started");
     /// fs::zip(directory + "/logs.zip", directory + "/logs", ["old/agent.log"], "secret");
     /// fs::unzip(directory + "/logs.zip", directory + "/out", #{ password: "secret" });
-    /// assert_eq(fs::read(directory + "/out/old/agent.log"), "started");
+    /// assert::equal(fs::read(directory + "/out/old/agent.log"), "started");
     /// ```
     fn zip(run: &Run, archive: &str, base_dir: &str, names: Array, password: Option<&str>) -> Result<()> {
         ensure!(

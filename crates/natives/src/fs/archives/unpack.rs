@@ -216,7 +216,7 @@ pub(crate) mod natives {
     /// fs::write(directory + "/agent.log", "started");
     /// fs::zip(directory + "/logs.zip", directory, ["agent.log"]);
     /// fs::unzip(directory + "/logs.zip", directory + "/out");
-    /// assert_eq(fs::list(directory + "/out"), ["agent.log"]);
+    /// assert::equal(fs::list(directory + "/out"), ["agent.log"]);
     /// ```
     #[options("flatten", "overwrite", "password")]
     fn unzip(run: &Run, archive: &str, out_dir: &str, options: CallOptions) -> Result<()> {
