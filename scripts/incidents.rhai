@@ -57,17 +57,17 @@ fn clean_out(server) {
 // Each incident returns its remedy.
 
 fn only_copy_lost() {
-    let server = first_shard("carts").servers[0];
-    cluster::kill(server);
+    let server = cluster::current().find(first_shard("carts").servers[0]);
+    server.kill();
     time::sleep(250);
-    || cluster::restart(server)
+    || server.restart()
 }
 
 fn failover() {
-    let server = other_server(first_shard("carts").servers);
-    cluster::kill(server);
+    let server = cluster::current().find(other_server(first_shard("carts").servers));
+    server.kill();
     time::sleep(250);
-    || cluster::restart(server)
+    || server.restart()
 }
 
 fn move_hangs() {
@@ -84,7 +84,7 @@ fn no_free_server() {
     clean_out(server);
     time::sleep(130);
     || {
-        cluster::add_dbserver();
+        cluster::current().add_dbserver();
         clean_out(server);
     }
 }
@@ -98,13 +98,13 @@ fn maintenance_left_on() {
 }
 
 fn no_quorum() {
-    let leader = agency::current().leader();
-    let lost = [leader, cluster::agents().find(|id| id != leader)];
+    let leader = cluster::current().leader();
+    let lost = [leader, cluster::current().instances("agent").find(|agent| agent != leader)];
     for agent in lost {
-        cluster::kill(agent);
+        agent.kill();
     }
     time::sleep(180);
-    || lost.for_each(|| cluster::restart(this))
+    || lost.for_each(|| this.restart())
 }
 
 fn save(folder, name) {

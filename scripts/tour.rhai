@@ -120,7 +120,7 @@ heading("Stop the leader");
 let index = agency.set("Tour/before", "written before the stop");
 let leader = agency.leader();
 let begin = time::monotonic();
-cluster::stop(leader);
+cluster::current().find(leader).stop();
 agency.set("Tour/after", "written after the stop");
 print(`  ${leader} stopped; the next write succeeded after ${((time::monotonic() - begin) * 1000.0).to_int()} ms`);
 print(`  ${agency.leader()} is the new leader`);

@@ -248,7 +248,7 @@ fn leader_plan_is_pred(m, database, id, server) {
 /// let agency = agency::current();
 /// arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } });
 /// let log = replicated_log::create(agency, "shop", #{ writeConcern: 2, waitForSync: false });
-/// cluster::kill(log.leader);
+/// cluster::current().find(log.leader).kill();
 /// wait::wait_for(log_predicates::leader_plan_changed_pred(agency, "shop", log.logId, log.leader));
 /// ```
 fn leader_plan_changed_pred(m, database, id, old) {

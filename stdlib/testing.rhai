@@ -147,7 +147,7 @@ fn log_fixture(cluster, database, options) {
 ///
 /// ```rhai
 /// import "testing" as testing;
-/// cluster::suspend("dbserver1");
+/// cluster::current().find("dbserver1").suspend();
 /// assert::equal(testing::resume_all(cluster::current()), 1);
 /// ```
 fn resume_all(cluster) {

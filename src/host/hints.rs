@@ -73,7 +73,7 @@ mod tests {
                 "fs::read(\"/x--y\")",
                 "run; allow its folder in the `permissions` of the host",
             ),
-            ("cluster::agents()", "cluster: give the host a target with servers"),
+            ("cluster::current()", "cluster: give the host a target with servers"),
             (
                 "arango::get(\"/x\")",
                 "server: give the host a target, or use arango::reconnect(endpoint)",

@@ -99,7 +99,7 @@ fn a_missing_target_is_reported_on_first_use() {
     assert_eq!((result.stdout.as_str(), result.code), ("1\n", Some(1)));
     assert_contains(&result.stderr, "agency.no_target");
 
-    let result = agencysh(&["--endpoint", "none", "eval", "cluster::agents()"]);
+    let result = agencysh(&["--endpoint", "none", "eval", "cluster::current()"]);
     assert_contains(&result.stderr, "cluster.not_ours");
 
     let result = agencysh(&["--endpoint", "none", "get", "x"]);

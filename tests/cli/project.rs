@@ -6,7 +6,7 @@ use crate::support::{Folder, ProgramOutput, agencysh_in};
 const COUNTING_TEST: &str = r#"
 fn test_count() {
     let counts = ["agent", "dbserver", "coordinator"].map(|role| {
-        cluster::servers().filter(|server| server.role == role).len()
+        cluster::current().instances(role).len()
     });
     print("servers:", counts[0], counts[1], counts[2]);
 }

@@ -214,7 +214,7 @@ fn the_prompt_shows_leader_and_term() {
     });
 
     repl.run("let leader = a.leader();");
-    repl.run("for id in cluster::agents() { if id != leader { cluster::stop(id); } }");
+    repl.run("for s in cluster::current().instances(`agent`) { if s.id != leader { s.stop(); } }");
     wait_until("no leader in the prompt", || {
         repl.run("").contains("agencysh embedded no leader> ")
     });

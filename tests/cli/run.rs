@@ -158,7 +158,7 @@ fn the_embedded_agency_is_the_target_by_default() {
     ]);
     assert_eq!(result.stdout, "[ \n  5, \n  3, \n  1 \n]\n", "{}", result.stderr);
 
-    let result = agencysh(&["--embedded=1", "eval", "cluster::agents().len()"]);
+    let result = agencysh(&["--embedded=1", "eval", "cluster::current().instances(`agent`).len()"]);
     assert_eq!(
         (result.stdout.as_str(), result.code),
         ("1\n", Some(0)),

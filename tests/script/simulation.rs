@@ -121,7 +121,7 @@ fn an_election_is_the_same_with_the_same_seed() {
     let script = r#"
         let agency = agency::current();
         let old = agency.leader();
-        cluster::kill(old);
+        cluster::current().find(old).kill();
         [old, agency.set("Test", 1), agency.leader(), time::now()]
     "#;
     assert_eq!(run_with_seed(7, script), run_with_seed(7, script));
@@ -133,7 +133,7 @@ fn an_election_is_the_same_with_the_same_seed() {
 fn a_killed_leader_is_replaced_with_every_seed() {
     let script = r#"
         let agency = agency::current();
-        cluster::kill(agency.leader());
+        cluster::current().find(agency.leader()).kill();
         let start = time::monotonic();
         agency.set("Test", 1);
         time::monotonic() - start

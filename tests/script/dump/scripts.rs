@@ -140,7 +140,7 @@ fn m71_crashed_agents_are_skipped_with_the_reason() {
     let host = host().target(Target::simulated(3, 0, 0)).seed(1).build().unwrap();
     let script = r#"
         agency::current().leader();
-        cluster::kill("agent2");
+        cluster::current().find("agent2").kill();
         let taken = dump::agency(agency::current(), #{ output: dir });
         let agents = dump::open(taken.archive).agents();
         `${taken.skipped[0].agent} ${agents[1].state} ${agents[1].exit} ${taken.errors.len()} ${taken.files.len()}`

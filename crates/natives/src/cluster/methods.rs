@@ -369,7 +369,15 @@ pub mod natives {
         Ok(rhai::serde::to_dynamic(cluster.backend().capabilities())?)
     }
 
-    // documented together with `cluster::add_dbserver`, which has the same name in the reference
+    /// Starts another DB-server, and returns it once it is GOOD.
+    ///
+    /// `cluster.add_dbserver() -> Instance`
+    ///
+    /// Errors: `cluster.not_ours` (11) when another process has started the cluster; `cluster.start` (4).
+    ///
+    /// ```rhai
+    /// assert::equal(cluster::current().add_dbserver().name, "dbserver2");
+    /// ```
     fn add_dbserver(run: &Run, cluster: &mut Cluster) -> Result<Instance> {
         run.require(Permission::Processes)?;
         Ok(Instance::new(cluster, &cluster.add_dbserver()?))

@@ -20,7 +20,7 @@ mod wait;
 use agencysh_cluster::{Action, Cluster, Crash, Exit, Fault, Role, Server, State};
 use agencysh_runtime::prelude::*;
 use properties::{crashes_json, exit_json, paths_json, port_of, status_json};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, Instance, Shard};
 #[doc(hidden)]
@@ -53,23 +53,6 @@ const LAUNCH_OPTIONS: &[&str] = &[
     "cleanup",
     "on_crash",
 ];
-
-/// Changes the state of an instance of the run's own cluster.
-fn act(run: &Run, server: &str, action: &Action) -> Result<()> {
-    run.require(Permission::Processes)?;
-    Ok(natives::current(run)?.act(server, action)?)
-}
-
-/// An element of the result of `cluster::servers`.
-fn server_summary(server: Server) -> Dynamic {
-    from_json(json!({
-        "id": server.id.unwrap_or_default(),
-        "name": server.name,
-        "role": server.role,
-        "url": server.url,
-        "state": server.state,
-    }))
-}
 
 #[natives("cluster")]
 pub mod natives {
@@ -132,7 +115,7 @@ pub mod natives {
     /// let adopted = cluster::adopt(#{ agents: [agent.endpoint] });
     /// assert::equal(adopted.backend, "attached");
     /// assert(!adopted.capabilities().control);
-    /// assert(adopted.agency().leader() in cluster::agents());
+    /// assert::equal(adopted.agency().leader(), cluster::current().leader().id);
     /// ```
     fn adopt(run: &Run, source: Dynamic) -> Result<Cluster> {
         run.require(Permission::Processes)?;
@@ -168,161 +151,5 @@ pub mod natives {
     fn current(run: &Run) -> Result<Cluster> {
         run.deadline.check()?;
         run.extension::<Clusters>().current().cloned()
-    }
-
-    /// Lists the ids of the running agents of the run's own cluster.
-    ///
-    /// `cluster::agents() -> array`
-    ///
-    /// Errors: `cluster.not_ours` (11) when the run has no cluster; `cluster.start` (4).
-    /// arangosh equivalent: `global.instanceManager.arangods`.
-    ///
-    /// ```rhai
-    /// assert(agency::current().leader() in cluster::agents());
-    /// ```
-    fn agents(run: &Run) -> Result<Array> {
-        let mut instances = current(run)?.servers()?;
-        instances.retain(|server| server.role == Role::Agent && server.state == State::Running);
-        Ok(instances
-            .into_iter()
-            .filter_map(|agent| agent.id.map(Dynamic::from))
-            .collect())
-    }
-
-    /// Lists the servers of the run's own cluster.
-    ///
-    /// `cluster::servers() -> array`
-    ///
-    /// Each element is a map of `id`, `name` (such as `dbserver1`), `role` (`agent`, `dbserver`, `coordinator`), `url`
-    /// and `state` (`running`, `suspended`, `stopped`, `crashed`).
-    /// Errors: `cluster.not_ours` (11) when the run has no cluster; `cluster.start` (4).
-    ///
-    /// ```rhai
-    /// let dbservers = cluster::servers().filter(|server| server.role == "dbserver");
-    /// assert::equal(dbservers[0].name, "dbserver1");
-    /// assert(agency::current().exists("Plan/DBServers/" + dbservers[0].id));
-    /// ```
-    fn servers(run: &Run) -> Result<Array> {
-        Ok(current(run)?.servers()?.into_iter().map(server_summary).collect())
-    }
-
-    /// Stops a server of the run's own cluster gracefully and waits until it has ended.
-    ///
-    /// `cluster::stop(server: string) -> ()`
-    ///
-    /// `server` is any of its names, see `cluster.find`. A DB-server or coordinator unregisters from the agency.
-    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours`
-    /// (11).
-    /// arangosh equivalent: `instance.shutdownArangod(true)`.
-    ///
-    /// ```rhai
-    /// let leader = agency::current().leader();
-    /// cluster::stop(leader);
-    /// assert(!(leader in cluster::agents()));
-    /// ```
-    fn stop(run: &Run, server: &str) -> Result<()> {
-        act(run, server, &Action::Stop)
-    }
-
-    /// Kills a server of the run's own cluster, as a crash would, and waits until it has ended.
-    ///
-    /// `cluster::kill(server: string) -> ()`
-    ///
-    /// `server` is any of its names, see `cluster.find`. The server does not unregister from the agency.
-    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours`
-    /// (11).
-    ///
-    /// ```rhai
-    /// let id = cluster::servers().find(|server| server.name == "dbserver1").id;
-    /// cluster::kill("dbserver1");
-    /// assert(agency::current().exists("Current/DBServers/" + id));
-    /// ```
-    fn kill(run: &Run, server: &str) -> Result<()> {
-        act(run, server, &Action::KILL)
-    }
-
-    /// Suspends a server of the run's own cluster, as SIGSTOP does: it sends nothing, and requests to it wait.
-    ///
-    /// `cluster::suspend(server: string) -> ()`
-    ///
-    /// `server` is any of its names, see `cluster.find`.
-    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours`
-    /// (11).
-    /// arangosh equivalent: `instance.suspend()`.
-    ///
-    /// ```rhai
-    /// cluster::suspend("DBServer0001");
-    /// assert::equal(cluster::current().find("DBServer0001").state, "suspended");
-    /// ```
-    fn suspend(run: &Run, server: &str) -> Result<()> {
-        act(run, server, &Action::Suspend)
-    }
-
-    /// Suspends a server, as the command `cluster pause` does; the same as `cluster::suspend`.
-    ///
-    /// `cluster::pause(server: string) -> ()`
-    ///
-    /// Errors: those of `cluster::suspend`.
-    ///
-    /// ```rhai
-    /// cluster::pause("dbserver1");
-    /// assert::equal(cluster::current().find("dbserver1").state, "suspended");
-    /// ```
-    fn pause(run: &Run, server: &str) -> Result<()> {
-        suspend(run, server)
-    }
-
-    /// Resumes a suspended server of the run's own cluster.
-    ///
-    /// `cluster::resume(server: string) -> ()`
-    ///
-    /// `server` is any of its names, see `cluster.find`.
-    /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not suspended; `cluster.not_ours`
-    /// (11).
-    /// arangosh equivalent: `instance.resume()`.
-    ///
-    /// ```rhai
-    /// cluster::suspend("coordinator1");
-    /// cluster::resume("coordinator1");
-    /// let coordinator = cluster::servers().find(|server| server.name == "coordinator1");
-    /// assert::equal(coordinator.state, "running");
-    /// ```
-    fn resume(run: &Run, server: &str) -> Result<()> {
-        act(run, server, &Action::Resume)
-    }
-
-    /// Restarts a server of the run's own cluster with the same id and endpoint.
-    ///
-    /// `cluster::restart(server: string) -> ()`
-    ///
-    /// `server` is any of its names, see `cluster.find`; one that is running is stopped first. Returns when the server
-    /// is registered again.
-    /// Errors: `cluster.unknown_server` (10); `cluster.not_ours` (11); `cluster.start` (4).
-    /// arangosh equivalent: `instance.restartOneInstance(options)`.
-    ///
-    /// ```rhai
-    /// let id = cluster::servers().find(|server| server.name == "dbserver1").id;
-    /// cluster::restart(id);
-    /// assert::equal(agency::current().get("Current/ServersKnown/" + id + "/rebootId"), 2);
-    /// ```
-    fn restart(run: &Run, server: &str) -> Result<()> {
-        act(run, server, &Action::Restart(Vec::new()))
-    }
-
-    /// Adds a DB-server to the run's own cluster and returns its id, such as `PRMR-…`, once it is GOOD.
-    ///
-    /// `cluster::add_dbserver() -> string`
-    ///
-    /// As a method of a `Cluster` it returns the new `Instance`.
-    /// Errors: `cluster.not_ours` (11) when the run has no cluster; `cluster.start` (4).
-    ///
-    /// ```rhai
-    /// let id = cluster::add_dbserver();
-    /// assert::equal(agency::current().get("Plan/DBServers/" + id), "none");
-    /// assert::equal(cluster::current().add_dbserver().name, "dbserver3");
-    /// ```
-    fn add_dbserver(run: &Run) -> Result<ImmutableString> {
-        run.require(Permission::Processes)?;
-        Ok(current(run)?.add_dbserver()?.id.unwrap_or_default().into())
     }
 }

@@ -105,7 +105,7 @@ fn e1_all_errors_of_functions_have_all_members_and_a_position() {
         (r#"jwt::decode("k", "x")"#, "jwt::decode"),
         (r#"sleep("x")"#, "sleep"),
         ("blob(1 << 62)", "blob"),
-        ("cluster::agents()", "cluster::agents"),
+        ("cluster::current()", "cluster::current"),
         ("agency::current()", "agency::current"),
         (r#"arango::get("/x")"#, "arango::get"),
         ("arango::check(())", "arango::check"),

@@ -232,7 +232,7 @@ fn d4_all_functions_that_check_the_deadline_raise_36() {
         "net::can_connect(1)",
         r#"net::port_free("localhost:1")"#,
         "term::read_line()",
-        "cluster::agents()",
+        "cluster::current()",
         r#"agency::connect(#{ endpoints: "h" }).get("x")"#,
         r#"agency::connect(#{ endpoints: "h" }).set("x", 1)"#,
         r#"agency::connect(#{ endpoints: "h" }).poll(0, 1)"#,
