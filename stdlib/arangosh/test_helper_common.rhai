@@ -430,7 +430,7 @@ fn executeExternalAndWaitWithSanitizer(program, words, name, options) {
     for report in reports {
         // notices, such as the suppressions that were used, are no errors
         if report.contains("SUMMARY: ") || report.contains("runtime error: ") {
-            check::fail(`a sanitizer of ${program} reports:` + "\n" + report);
+            assert::soft(|| assert::fail(`a sanitizer of ${program} reports:` + "\n" + report));
         }
     }
     status

@@ -202,13 +202,6 @@ fn import_cycles_are_reported_with_their_modules() {
 #[test]
 fn all_assertions_show_their_values_and_the_line_of_the_script() {
     for (assertion, kind, text) in [
-        ("is_true(1)", "assert.is_true", "1 is not true"),
-        (
-            "is_true(false, \"ready\")",
-            "assert.is_true",
-            "ready: the condition is false",
-        ),
-        ("is_false(())", "assert.is_false", "null is not false"),
         (
             "equal(#{ a: 1 }, [\"x\"])",
             "assert.equal",
@@ -219,7 +212,6 @@ fn all_assertions_show_their_values_and_the_line_of_the_script() {
             "assert.equal",
             "sum: 1 is not the expected 1.5",
         ),
-        ("not_equal([1], [1.0])", "assert.not_equal", "both values are [ 1 ]"),
         ("throws(|| 1)", "assert.throws", "nothing was thrown"),
         (
             "throws(|| 1, \"fs.failed\")",
@@ -240,8 +232,8 @@ fn all_assertions_show_their_values_and_the_line_of_the_script() {
     }
 
     let fine = "import \"assert\" as assert; fn f() { throw 1; }
-        assert::equal(1, 1.0); assert::equal(#{ a: [1, ()] }, #{ a: [1.0, ()] }); assert::not_equal(1, \"1\");
-        assert::is_true(true); assert::is_false(false); assert::throws(|| f()); assert::throws(Fn(\"f\"));
+        assert::equal(1, 1.0); assert::equal(#{ a: [1, ()] }, #{ a: [1.0, ()] });
+        assert(true); assert::throws(|| f()); assert::throws(Fn(\"f\"));
         assert::equal(assert::throws(|| { throw () }).context.value, ());";
     assert_eq!(agencysh(&["eval", fine]).stderr, "");
 }

@@ -81,9 +81,9 @@ fn all_failed_checks_are_reported_and_the_test_continues() {
     let folder = Folder::new();
     let script = "
 fn test_a() {
-    check::equal(1, 2, \"one\");
-    check::is_true(false);
-    check::passes(|| fs::read(\"/no/such\"));
+    assert::soft(|| assert::equal(1, 2, \"one\"));
+    assert::soft(|| assert(false));
+    assert::soft(|| fs::read(\"/no/such\"));
     throw \"the end\";
 }";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
@@ -111,8 +111,8 @@ fn test_a() {
     assert_eq!(
         failures,
         [
-            ("check", "check.equal", 4),
-            ("check", "check.is_true", 5),
+            ("check", "assert.equal", 4),
+            ("check", "assert.is_true", 5),
             ("check", "fs.not_found", 6),
             ("test", "script.thrown", 7),
         ]
@@ -625,7 +625,7 @@ fn functions_see_the_constants_of_their_file() {
     let folder = Folder::new();
     let script = "const LIMIT = 3; const ITEMS = json::parse(\"[1, 2]\");
         fn limit() { global::LIMIT + global::ITEMS[1] }
-        fn test_a() { check::equal(limit(), 5); }";
+        fn test_a() { assert::equal(limit(), 5); }";
     folder.file("a_test.rhai", script);
     assert_eq!(test(&folder, &[]).code, Some(0));
 
@@ -648,7 +648,7 @@ fn every_added_test_runs_and_a_file_without_tests_fails() {
     let script = "import \"helper\" as helper;
         fn test_size() { throw \"own\"; }
         helper::add([5, -1]);
-        test::add_suite(\"t\", [[\"test_import\", || check::equal(helper::one(), 1)]], #{});";
+        test::add_suite(\"t\", [[\"test_import\", || assert::equal(helper::one(), 1)]], #{});";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     folder.file("b_test.rhai", format!("{AGENT}fn testOther() {{ throw 1; }}"));
 

@@ -19,7 +19,6 @@ fn test_m85_values_of_different_types_differ() {
         let right = pair[1];
         fails("assert.equal", || assert::equal(left, right));
         fails("assert.equal", || assert::equal(right, left));
-        assert::not_equal(left, right);
     }
 }
 
@@ -48,63 +47,21 @@ fn test_a_failure_shows_both_values_and_the_message() {
     assert::equal(error.context.expected, #{ a: "1" });
 }
 
-fn test_truth_is_a_boolean() {
-    assert::is_true(true);
-    assert::is_false(false);
-    for value in [1, "true", [], #{}, (), false] {
-        fails("assert.is_true", || assert::is_true(value));
-    }
-    for value in [0, "", [], #{}, (), true] {
-        fails("assert.is_false", || assert::is_false(value));
-    }
-}
-
 fn test_patterns() {
     assert::matches("PRMR-17", "^PRMR-[0-9]+$");
-    assert::not_matches("PRMR-17", "^AGNT");
 
     let error = fails("assert.matches", || assert::matches("abc", "^b", "the name"));
     assert::equal(error.message, "the name: \"abc\" does not match ^b");
-    fails("assert.not_matches", || assert::not_matches("abc", "b"));
 
-    // a value that is not a string fails both
     fails("assert.matches", || assert::matches(17, "17"));
-    fails("assert.not_matches", || assert::not_matches(17, "18"));
-    fails("test.bad_pattern", || assert::matches("abc", "("));
+    fails("regex.syntax", || assert::matches("abc", "("));
 }
 
-fn test_types() {
-    for pair in [
-        [1, "i64"], [1.0, "f64"], ["", "string"], [[], "array"], [#{}, "map"], [(), "()"], [true, "bool"], [|| 1, "Fn"],
-    ] {
-        assert::type_is(pair[0], pair[1]);
-    }
-
-    fails("assert.type_is", || assert::type_is("1", "i64"));
-    assert::type_is_not("1", "i64");
-    fails("assert.type_is_not", || assert::type_is_not(1, "i64"));
-}
-
-fn test_units_and_nan() {
-    assert::is_unit(());
-    assert::not_unit(0);
-    fails("assert.is_unit", || assert::is_unit(0));
-    fails("assert.is_unit", || assert::is_unit(""));
-    fails("assert.not_unit", || assert::not_unit(()));
-
-    assert::is_nan(0.0 / 0.0);
+fn test_infinity_nan_and_large_integers() {
     assert::equal(1.0 / 0.0, 1.0 / 0.0);
     fails("assert.equal", || assert::equal(1.0 / 0.0, 5));
     fails("assert.equal", || assert::equal(0.0 / 0.0, 5));
-
-    assert::not_nan(1);
-    assert::not_nan(1.5);
-    fails("assert.is_nan", || assert::is_nan(1.5));
-    fails("assert.is_nan", || assert::is_nan("NaN"));
-    fails("assert.not_nan", || assert::not_nan(0.0 / 0.0));
-
     fails("assert.equal", || assert::equal(0.0 / 0.0, 0));
-    fails("assert.less_or_equal", || assert::less_or_equal(0.0 / 0.0, 0));
     fails("assert.close", || assert::close(9007199254740993, 9007199254740992, 0));
 }
 
@@ -148,7 +105,7 @@ fn test_the_number_of_differences_is_bounded() {
 fn test_a_condition_shows_its_operands() {
     let n = 3;
     assert::equal(message_of(|| assert(n + 1 > 5)), "4 > 5 is false");
-    assert::equal(message_of(|| assert::is_false(n !in [1], "why")), "why: 3 !in [ 1 ] is true");
+    assert::equal(message_of(|| assert(!(n !in [1]), "why")), "why: 3 !in [ 1 ] is true");
     assert::equal(message_of(|| assert([n] == [4])), "[ 3 ] == [ 4 ] is false\n  [0]: 3, expected 4");
     assert::equal(
         message_of(|| assert(n > 0 && n < 2 && n == 1)),
@@ -183,27 +140,19 @@ fn test_operators_mean_in_an_assertion_what_they_mean_elsewhere() {
     }
 }
 
-fn test_order_and_tolerance() {
-    assert::less_or_equal(2, 2.0);
-    assert::greater(1.0 / 0.0, 2);
-    assert::equal(message_of(|| assert::less(2, 2)), "2 is not less than 2");
-    fails("assert.less_or_equal", || assert::less_or_equal(0.0 / 0.0, 2));
-    fails("assert.greater", || assert::greater("3", 2));
-    fails("assert.greater_or_equal", || assert::greater_or_equal(1, 2));
+fn test_tolerance() {
     fails("assert.close", || assert::close(0.0 / 0.0, 1, 0.5));
     fails("argument.invalid", || assert::close(1, 1, -1));
 }
 
-fn test_membership_and_length() {
+fn test_elements_keys_and_substrings() {
+    assert::contains("äbc", "c");
+    assert::contains(#{ a: () }, "a");
+    fails("assert.contains", || assert::contains(#{ a: "b" }, "b"));
+    fails("assert.contains", || assert::contains((), 1));
+    fails("argument.type", || assert::contains("1", 1));
     assert::contains([#{ a: 1 }], #{ a: 1.0 });
-    assert::equal(message_of(|| assert::not_contains("äbc", "c")), "\"äbc\" contains \"c\" at index 2");
     fails("assert.contains", || assert::contains([1], "1"));
-    fails("assert.not_contains", || assert::not_contains((), 1));
-    fails("assert.has_no_key", || assert::has_no_key(#{ a: () }, "a"));
-    fails("assert.has_no_key", || assert::has_no_key((), "a"));
-    assert::equal(message_of(|| assert::has_length([7], 2)), "[ 7 ] has length 1, expected 2");
-    fails("assert.is_empty", || assert::is_empty(" "));
-    fails("assert.not_empty", || assert::not_empty(#{}));
 }
 
 fn test_jsunity_and_chai_list_differences_by_their_own_equality() {

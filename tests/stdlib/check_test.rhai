@@ -1,4 +1,4 @@
-//! Soft checks, and the name of the running test. Failed checks are covered by the tests of `agencysh test`.
+//! Soft assertions, and the name of the running test. Failures are covered by the tests of `agencysh test`.
 
 import "assert" as assert;
 
@@ -15,7 +15,7 @@ fn tear_down(name) {
 }
 
 fn set_up_all() {
-    assert::is_unit(test::name());
+    assert::equal(test::name(), ());
 }
 
 fn test_a_test_knows_its_name_and_so_does_set_up() {
@@ -23,17 +23,8 @@ fn test_a_test_knows_its_name_and_so_does_set_up() {
     assert::equal(agency::current().get("Seen/set_up"), [test::name(), test::name()]);
 }
 
-fn test_checks_that_hold_are_true() {
-    assert::is_true(check::is_true(true));
-    assert::is_true(check::is_false(false));
-    assert::is_true(check::equal([1, #{ a: 2.0 }], [1.0, #{ a: 2 }]));
-    assert::is_true(check::not_equal(1, "1"));
-    assert::is_true(check::matches("abc", "^a"));
-    assert::is_true(check::not_matches("abc", "^b"));
-    assert::is_true(check::type_is(1, "i64"));
-    assert::is_true(check::is_unit(()));
-    assert::is_true(check::not_unit(1));
-    assert::is_true(check::passes(|| assert::equal(1, 1)));
+fn test_a_soft_assertion_that_holds_is_true() {
+    assert(assert::soft(|| assert::equal(1, 1)));
 }
 
 fn test_a_skip_is_an_error_of_its_kind() {

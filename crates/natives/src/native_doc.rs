@@ -2,8 +2,8 @@
 
 use agencysh_runtime::DeclaredOptions;
 
+use crate::example;
 use crate::signature::Signature;
-use crate::{assertions, example};
 
 /// The documentation of one built-in or library function, read from its doc comment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -155,8 +155,8 @@ impl NativeDoc {
 
         doc.is_method = !doc.signature.callee.starts_with(&format!("{namespace}::"));
         doc.example = match namespace {
-            // their examples are about assertions
-            "assert" | assertions::CHECK => doc.example_test.clone(),
+            // its examples are about assertions
+            "assert" => doc.example_test.clone(),
             _ => example::with_results(&doc.example_test),
         };
         doc

@@ -6,7 +6,7 @@ use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::script::stdlib;
 use rhai::Engine;
 
-use super::{DECLARED_OPTIONS, NAMESPACES, arangosh_names, assertions, errors};
+use super::{DECLARED_OPTIONS, NAMESPACES, arangosh_names, errors};
 
 pub use crate::native_doc::NativeDoc;
 pub use crate::signature::{Parameter, Signature};
@@ -34,11 +34,7 @@ fn read_reference() -> Vec<NativeDoc> {
 }
 
 fn function_doc(info: &rhai::FuncInfo) -> NativeDoc {
-    let mut comment = info.metadata.comments.join("\n");
-    // `check` has the functions of `assert`, whose comments are written for the latter
-    if info.namespace == assertions::CHECK {
-        comment = assertions::comment_for_check(&comment);
-    }
+    let comment = info.metadata.comments.join("\n");
     NativeDoc::parse(&info.namespace, &info.metadata.name, &comment)
 }
 

@@ -17,7 +17,7 @@ const MAX_CACHED: usize = 100;
 struct CompiledPatterns(Mutex<HashMap<String, Arc<Regex>>>);
 
 /// Compiles a pattern, or returns it from the cache.
-fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
+pub(crate) fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
     let cache = run.extension::<CompiledPatterns>();
     let mut compiled = lock(&cache.0);
     if let Some(regex) = compiled.get(pattern) {

@@ -49,7 +49,7 @@ def rendered(failure: Mapping[str, Any]) -> str:
 
 def _context(failure: Mapping[str, Any]) -> Iterator[str]:
     """The members of the context that the message does not show already."""
-    is_assertion = failure["kind"].startswith(("assert.", "check."))
+    is_assertion = failure["kind"].startswith("assert.")
     for key, value in (failure.get("context") or {}).items():
         if key == "func" or (is_assertion and key in _COMPARED_KEYS):
             continue

@@ -36,8 +36,8 @@ fn test_is_skipped() {
 }
 
 fn test_notes_several() {
-    check::equal(1, 2);
-    check::equal(3, 4);
+    assert::soft(|| assert::equal(1, 2));
+    assert::soft(|| assert::equal(3, 4));
 }
 """
 

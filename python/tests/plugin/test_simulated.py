@@ -65,7 +65,7 @@ def test_all_fixtures_are_simulated_with_the_seed(suite):
             assert agency_cluster.seed is None
         """
     )
-    suite.script("fn test_f() { check::equal(cluster::current().seed, 0); }")
+    suite.script("fn test_f() { assert::soft(|| assert::equal(cluster::current().seed, 0)); }")
     suite.passes("--agencysh-simulated", "--agencysh-seed=0", passed=6)
 
 

@@ -18,8 +18,7 @@ pub(super) const ARANGOSH_PREFIX: &str = "arangosh/";
 const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
     ("agency", "The agency client: reads, writes, transactions and waits."),
     ("arango", "Requests to the current server, such as a coordinator."),
-    ("assert", "Assertions that end a test when they fail."),
-    ("check", "Assertions that record a failure and let the test continue."),
+    ("assert", "Assertions for tests, besides `assert(condition, message?)`."),
     ("cluster", "Starts and controls clusters; the methods of a cluster."),
     ("crypto", "Hashes, signatures and encodings."),
     ("doctor", "The findings and events of a cluster, as data."),

@@ -55,7 +55,7 @@ fn test_membership() {
 }
 
 fn test_missing_key() {
-    assert::has_key(#{ Status: "GOOD", Endpoint: "tcp://[::1]:8530" }, "status");
+    assert::contains(#{ Status: "GOOD", Endpoint: "tcp://[::1]:8530" }, "status");
 }
 
 fn test_helper_throws() {

@@ -14,7 +14,7 @@ const SEQUENCES: &[(&str, &str)] = &[
 ];
 
 /// Functions that interpret escape sequences themselves, besides those of `regex`.
-const INTERPRETERS: &[&str] = &["eval", "matches", "not_matches", "parse", "parse_json", "regex"];
+const INTERPRETERS: &[&str] = &["eval", "matches", "parse", "parse_json", "regex"];
 
 pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
     let index = &script.source.index;

@@ -1,7 +1,5 @@
 //! Decides whether the claim of an assertion holds. Each function returns the failure, if any.
 
-use std::cmp::Ordering;
-
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::operands::{Comparison, Operands};
@@ -10,23 +8,7 @@ use rhai::EvalAltResult;
 
 use super::Failure;
 use crate::errors::natives::normalize;
-use crate::test::natives::is_found;
-
-/// Whether an assertion claims a property or its opposite, as `contains` and its negation do.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Claim {
-    Positive,
-    Negated,
-}
-
-impl Claim {
-    fn holds(self, has_property: bool) -> bool {
-        match self {
-            Self::Positive => has_property,
-            Self::Negated => !has_property,
-        }
-    }
-}
+use crate::regex::cached_regex;
 
 /// Formats a value that is the only one in its line.
 fn shown(value: &Dynamic) -> String {
@@ -39,27 +21,22 @@ fn rejected(actual: &Dynamic, problem: &str) -> Failure {
 }
 
 /// A claim about one value; `problem` is the one of [`rejected`].
-pub(super) fn about(actual: &Dynamic, holds: bool, problem: &str) -> Option<Failure> {
+fn about(actual: &Dynamic, holds: bool, problem: &str) -> Option<Failure> {
     (!holds).then(|| rejected(actual, problem))
 }
 
-/// Applies one of Rhai's comparison operators.
-fn apply(ctx: &Call, left: &Dynamic, operator: &str, right: &Dynamic) -> EngineResult<bool> {
+/// Applies Rhai's `==`.
+fn is_equal(ctx: &Call, left: &Dynamic, right: &Dynamic) -> EngineResult<bool> {
     let [mut left, mut right] = [left, right].map(to_plain);
 
     // Rhai's tolerance for floats makes all comparisons with an infinity false, and NaN equal to 0
     if let (Some(left), Some(right)) = (as_number(&left), as_number(&right))
         && !(left.is_finite() && right.is_finite())
     {
-        let sign = left.partial_cmp(&right).map(|order| match order {
-            Ordering::Less => '<',
-            Ordering::Equal => '=',
-            Ordering::Greater => '>',
-        });
-        return Ok(sign.is_some_and(|sign| operator.contains(sign)));
+        return Ok(left.total_cmp(&right).is_eq());
     }
 
-    let result = ctx.call_native_fn_raw(operator, false, &mut [&mut left, &mut right])?;
+    let result = ctx.call_native_fn_raw("==", false, &mut [&mut left, &mut right])?;
     Ok(result.as_bool() == Ok(true))
 }
 
@@ -68,7 +45,7 @@ fn as_number(value: &Dynamic) -> Option<FLOAT> {
     value.as_float().ok().or_else(|| Some(value.as_int().ok()? as FLOAT))
 }
 
-pub(super) fn is_nan(value: &Dynamic) -> bool {
+fn is_nan(value: &Dynamic) -> bool {
     value.as_float().is_ok_and(FLOAT::is_nan)
 }
 
@@ -83,7 +60,7 @@ fn differences(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> EngineResult
             return true;
         }
         // this callback cannot fail, so its error is raised afterwards
-        apply(ctx, left, "==", right).unwrap_or_else(|failure| {
+        is_equal(ctx, left, right).unwrap_or_else(|failure| {
             error = Some(failure);
             false
         })
@@ -100,27 +77,6 @@ pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<
     let headline = format!("{} is not the expected {}", brief(actual), brief(expected));
     let failure = Failure::new(differences.below(&headline));
     Ok(Some(failure.with("actual", actual).with("expected", expected)))
-}
-
-pub(super) fn not_equal(ctx: &Call, actual: &Dynamic, unexpected: &Dynamic) -> Result<Option<Failure>> {
-    if !differences(ctx, actual, unexpected)?.is_empty() {
-        return Ok(None);
-    }
-
-    let failure = Failure::new(format!("both values are {}", shown(actual)));
-    Ok(Some(failure.with("actual", actual)))
-}
-
-/// `relation` is `operator` in words.
-pub(super) fn order(
-    ctx: &Call,
-    actual: &Dynamic,
-    [operator, relation]: [&str; 2],
-    limit: &Dynamic,
-) -> Result<Option<Failure>> {
-    let holds = apply(ctx, actual, operator, limit)?;
-    let failure = about(actual, holds, &format!("is not {relation} {}", brief(limit)));
-    Ok(failure.map(|failure| failure.with("expected", limit)))
 }
 
 pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -> Result<Option<Failure>> {
@@ -148,23 +104,21 @@ pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -
     Ok(about(actual, distance <= radius, &problem).map(|failure| failure.with("expected", expected)))
 }
 
-/// The condition of `is_true` and `is_false`; the failure shows the comparisons that were evaluated in it.
-pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic, claim: Claim) -> Option<Failure> {
-    let wanted = matches!(claim, Claim::Positive);
+/// The condition of `assert`; the failure shows the comparisons in it that have failed.
+pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic) -> Option<Failure> {
     let comparisons = run.extension::<Operands>().take(ctx);
-    let mut failure = about(actual, actual.as_bool() == Ok(wanted), &format!("is not {wanted}"))?;
-
-    let mut described = comparisons.iter().map(|comparison| describe(ctx, comparison));
-    match &comparisons[..] {
-        [] if actual.is_bool() => failure.text = format!("the condition is {actual}"),
-        [] => {}
-        [only] if only.result != wanted => failure.text = described.next()?,
-        _ => {
-            let lines: Vec<String> = described.map(|text| text.replace('\n', "\n  ")).collect();
-            failure.text = format!("the condition is {actual}\n  {}", lines.join("\n  "));
-        }
+    if actual.as_bool() == Ok(true) {
+        return None;
     }
-    Some(failure)
+
+    let text = if let [only] = &comparisons[..] {
+        describe(ctx, only)
+    } else {
+        let mut lines = vec!["the condition is false".to_owned()];
+        lines.extend(comparisons.iter().map(|comparison| describe(ctx, comparison)));
+        lines.join("\n").replace('\n', "\n  ")
+    };
+    Some(Failure::new(text).with("actual", actual))
 }
 
 /// Formats a comparison with its operands and result, and with the differences of unequal operands.
@@ -189,116 +143,61 @@ fn describe(ctx: &Call, comparison: &Comparison) -> String {
     headline
 }
 
-/// The index of the first element that equals `item`.
-fn position(ctx: &Call, elements: &[Dynamic], item: &Dynamic) -> EngineResult<Option<usize>> {
-    for (index, element) in elements.iter().enumerate() {
-        if differences(ctx, element, item)?.is_empty() {
-            return Ok(Some(index));
-        }
-    }
-    Ok(None)
-}
+pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic) -> Result<Option<Failure>> {
+    let failure = |problem: &str| Some(rejected(container, problem).with("item", item));
 
-/// The negated claim is that `container` lacks `item`.
-pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic, claim: Claim) -> Result<Option<Failure>> {
-    let index = if let Some(elements) = container.read_lock::<Array>() {
-        position(ctx, &elements, item)?
+    if let Some(elements) = container.read_lock::<Array>() {
+        for element in elements.iter() {
+            if differences(ctx, element, item)?.is_empty() {
+                return Ok(None);
+            }
+        }
     } else if let Some(text) = container.read_lock::<ImmutableString>() {
-        if !item.is_string() && !item.is_char() {
-            let message = format!("a string contains only strings, not {}", brief(item));
-            return Err(NativeError::wrong_type(message));
+        if text.contains(&searched_text(item)?) {
+            return Ok(None);
         }
-        text.find(&item.to_string())
-            .map(|offset| text[..offset].chars().count())
+    } else if let Some(map) = container.read_lock::<Map>() {
+        return Ok(missing_key(&map, &searched_text(item)?).and_then(|problem| failure(&problem)));
     } else {
-        let remedy = if container.is_map() {
-            "; `has_key` is for maps"
-        } else {
-            ""
-        };
-        let problem = format!("is neither an array nor a string{remedy}");
-        return Ok(Some(rejected(container, &problem)));
-    };
+        return Ok(failure("is not an array, a map or a string"));
+    }
 
-    let problem = match index {
-        Some(index) => format!("contains {} at index {index}", brief(item)),
-        None => format!("does not contain {}", brief(item)),
-    };
-    Ok(about(container, claim.holds(index.is_some()), &problem).map(|failure| failure.with("item", item)))
+    Ok(failure(&format!("does not contain {}", brief(item))))
 }
 
-/// The negated claim is that `actual` lacks the key.
-pub(super) fn has_key(actual: &Dynamic, key: &str, claim: Claim) -> Option<Failure> {
-    let Some(map) = actual.read_lock::<Map>() else {
-        return Some(rejected(actual, "is not a map"));
-    };
-    if claim.holds(map.contains_key(key)) {
+fn searched_text(item: &Dynamic) -> Result<String> {
+    if item.is_string() || item.is_char() {
+        return Ok(item.to_string());
+    }
+    let message = format!("a key or a substring must be a string, not {}", brief(item));
+    Err(NativeError::wrong_type(message))
+}
+
+/// Says that `map` lacks the key, and which keys it has instead; `None` if it has the key.
+fn missing_key(map: &Map, key: &str) -> Option<String> {
+    if map.contains_key(key) {
         return None;
     }
 
-    let name = brief(&key.into());
-    let problem = if let Some(value) = map.get(key) {
-        format!("has the key {name}\n  its value is {}", shown(value))
-    } else {
-        let keys: Array = map.keys().map(|key| key.as_str().into()).collect();
-        let near = nearest(key, map.keys().map(|key| key.as_str()));
-        let hint = near.map(|near| format!("\n  did you mean {}?", brief(&near.into())));
-        format!(
-            "has no key {name}\n  its keys are {}{}",
-            shown(&keys.into()),
-            hint.unwrap_or_default()
-        )
-    };
-    Some(rejected(actual, &problem))
+    let keys: Array = map.keys().map(|key| key.as_str().into()).collect();
+    let near = nearest(key, map.keys().map(|key| key.as_str()));
+    let hint = near.map(|near| format!("\n  did you mean {}?", brief(&near.into())));
+    Some(format!(
+        "has no key {}\n  its keys are {}{}",
+        brief(&key.into()),
+        shown(&keys.into()),
+        hint.unwrap_or_default()
+    ))
 }
 
-/// The length of an array, a map, a blob, or of a string in characters.
-fn length_of(value: &Dynamic) -> Option<usize> {
-    if let Some(elements) = value.read_lock::<Array>() {
-        Some(elements.len())
-    } else if let Some(map) = value.read_lock::<Map>() {
-        Some(map.len())
-    } else if let Some(blob) = value.read_lock::<Blob>() {
-        Some(blob.len())
-    } else {
-        Some(value.read_lock::<ImmutableString>()?.chars().count())
-    }
-}
-
-/// `holds` judges the length of an array, a map, a string or a blob; `expected` says it in words.
-pub(super) fn length(actual: &Dynamic, holds: impl Fn(usize) -> bool, expected: &str) -> Option<Failure> {
-    let Some(length) = length_of(actual) else {
-        return Some(rejected(actual, "has no length"));
-    };
-
-    let problem = format!("has length {length}, expected {expected}");
-    about(actual, holds(length), &problem)
-}
-
-/// The negated claim is that the pattern matches nowhere.
-pub(super) fn matches(actual: &Dynamic, pattern: &str, claim: Claim) -> Result<Option<Failure>> {
+pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Option<Failure>> {
     let Some(text) = actual.read_lock::<ImmutableString>() else {
         return Ok(Some(rejected(actual, "is not a string")));
     };
 
-    let verb = match claim {
-        Claim::Positive => "does not match",
-        Claim::Negated => "matches",
-    };
-    let problem = format!("{verb} {}", without_middle(pattern, LONG_VALUE_CHARS));
-    let failure = about(actual, claim.holds(is_found(&text, pattern)?), &problem);
+    let problem = format!("does not match {}", without_middle(pattern, LONG_VALUE_CHARS));
+    let failure = about(actual, cached_regex(run, pattern)?.is_match(&text), &problem);
     Ok(failure.map(|failure| failure.with("pattern", &pattern.into())))
-}
-
-/// The negated claim is that `actual` has another type.
-pub(super) fn has_type(ctx: &Call, actual: &Dynamic, name: &str, claim: Claim) -> Option<Failure> {
-    let type_name = ctx.engine().map_type_name(actual.type_name());
-    let expected = match claim {
-        Claim::Positive => format!(", not {name}"),
-        Claim::Negated => String::new(),
-    };
-    let problem = format!("is of type {type_name}{expected}");
-    about(actual, claim.holds(type_name == name), &problem)
 }
 
 /// Calls a function of the script. Returns its result, or its error as `errors::normalize` has it.

@@ -94,9 +94,9 @@ impl ScriptError {
         self.kind.starts_with("warning.")
     }
 
-    /// Returns whether this is the failure of an assertion or a check.
+    /// Returns whether this is the failure of an assertion.
     pub fn is_assertion(&self) -> bool {
-        ["assert.", "check."].iter().any(|prefix| self.kind.starts_with(prefix))
+        self.kind.starts_with("assert.")
     }
 
     /// Adds a hint.
