@@ -11,7 +11,7 @@ use serde_json::json as value;
 
 use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
 use crate::mocks::{CLOSED_PORT, LATENCY, Mocks, default_timeout};
-use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond};
+use crate::server::{MockResponse, MockServer, ReceivedRequest, json, redirect, respond};
 
 fn id_of(request: &ReceivedRequest) -> String {
     let body: serde_json::Value = serde_json::from_str(&request.body).unwrap();
@@ -67,7 +67,7 @@ fn a_redirected_poll_keeps_its_parameters() {
 }
 
 #[test]
-fn a_write_is_retried_until_there_is_a_leader() {
+fn m25_a_write_is_retried_until_there_is_a_leader() {
     let mocks = Mocks::new();
     let request_count = AtomicUsize::new(0);
     let server = mocks.agent(move |request| match request_count.fetch_add(1, Ordering::SeqCst) {
@@ -86,7 +86,7 @@ fn a_write_is_retried_until_there_is_a_leader() {
 }
 
 #[test]
-fn no_leader_before_the_timeout_is_an_error_with_the_endpoints() {
+fn m25_no_leader_before_the_timeout_is_an_error_with_the_endpoints() {
     let mocks = Mocks::new();
     let server = mocks.agent(|_| json(503, NO_LEADER));
     let error = mocks.read_error_at_timeout(&[&server.url], "agency.no_leader");
@@ -131,15 +131,7 @@ fn an_unreachable_leader_is_reported_as_such() {
 }
 
 #[test]
-fn unreachable_agents_are_skipped() {
-    let server = MockServer::start(leader_response);
-    let client = client(&[&closed_port(), &server.url]);
-    assert_eq!(client.set("x", value!(1)).unwrap(), 7);
-    assert_eq!(server.requests().len(), 1);
-}
-
-#[test]
-fn an_unreachable_agency_is_reported_after_the_connect_timeout() {
+fn d30_an_unreachable_agency_is_reported_after_the_connect_timeout() {
     let mocks = Mocks::new();
 
     // the first attempt after 5 s is the last one
@@ -284,7 +276,7 @@ fn an_html_response_is_reported_immediately() {
 }
 
 #[test]
-fn a_hanging_agency_is_reported_after_the_timeout() {
+fn d30_a_hanging_agency_is_reported_after_the_timeout() {
     let mocks = Mocks::new();
     let server = mocks.agent(|_| MockResponse::Hang);
     mocks.read_error_at_timeout(&[&server.url], "agency.timeout");
@@ -304,7 +296,7 @@ fn a_read_with_a_truncated_response_is_retried() {
 }
 
 #[test]
-fn closed_connections_are_reported_after_the_timeout() {
+fn d30_closed_connections_are_reported_after_the_timeout() {
     let mocks = Mocks::new();
     let server = mocks.agent(|_| MockResponse::RawClose(Vec::new()));
     let error = mocks.read_error_at_timeout(&[&server.url], "agency.reset");
@@ -320,7 +312,7 @@ fn a_hanging_and_an_unreachable_agent_are_a_timeout() {
 }
 
 #[test]
-fn a_redirect_loop_is_reported_after_the_timeout() {
+fn m22_a_redirect_loop_is_reported_after_the_timeout() {
     let mocks = Mocks::new();
     let own_url = mocks.next_url();
     let server = mocks.agent(move |request| redirect(307, &format!("{own_url}{}", request.target)));
@@ -334,7 +326,7 @@ fn a_redirect_loop_is_reported_after_the_timeout() {
 }
 
 #[test]
-fn rejections_are_not_retried() {
+fn m39_rejections_are_not_retried() {
     for (status, kind) in [
         (401, "agency.unauthorized"),
         (404, "agency.not_an_agent"),

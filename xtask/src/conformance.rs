@@ -53,6 +53,7 @@ const PAGES: &[(&str, &[&str])] = &[
             "tests/script/manager_http",
             "tests/script/stdlib_",
             "tests/script/waits",
+            "tests/servers/client_retries",
             "tests/stdlib",
         ],
     ),
