@@ -137,6 +137,7 @@ impl Host {
     ///
     /// # Errors
     /// The script fails.
+    #[doc(hidden)]
     pub fn run_script(&self, path: impl AsRef<Path>, text: &str, arguments: &[impl AsRef<str>]) -> RunResult {
         let path = path.as_ref();
         self.run(&path.to_string_lossy(), text, Some(path), arguments)
@@ -358,6 +359,7 @@ impl Host {
     ///
     /// # Errors
     /// As [`Self::call`].
+    #[doc(hidden)]
     pub fn call_function(&self, function: &str, arguments: Vec<Dynamic>) -> RunResult {
         self.call_with_timeout(function, arguments, self.timeout)
     }
@@ -366,6 +368,7 @@ impl Host {
     ///
     /// # Errors
     /// There is no such function, or it fails.
+    #[doc(hidden)]
     pub fn call_in(&self, name: &str, text: &str, function: &str, arguments: Vec<Dynamic>) -> RunResult {
         self.load(Path::new(name), text)?;
         self.call_function(function, arguments)
@@ -388,7 +391,7 @@ impl Host {
         Ok(ast)
     }
 
-    /// As [`Self::call_function`], with its own timeout.
+    /// As [`Self::call`], with Rhai values and its own timeout.
     pub(super) fn call_with_timeout(
         &self,
         function: &str,

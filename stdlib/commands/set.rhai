@@ -21,7 +21,6 @@ fn command() {
         ],
         options: [
             #{ name: "string", short: "s", help: "The value is a string, even if it is or looks like JSON" },
-            #{ name: "text", help: "The same as --string" },
             #{ name: "force", short: "f", help: "Write although data is lost" },
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
             #{ name: "undo", help: "Write a file that undoes the change: `agencysh txn FILE`", value: "FILE" },
@@ -42,7 +41,7 @@ fn command() {
 
 fn main(args) {
     let agency = agency::current();
-    let value = if args.string || args.text { args.value } else { output::typed_strictly(args.value) };
+    let value = if args.string { args.value } else { output::typed_strictly(args.value) };
     let operations = #{};
     operations[args.path] = #{ "op": "set", "new": value };
 

@@ -91,7 +91,7 @@ fn values_are_read_written_and_swapped() {
         "",
     );
 
-    assert_eq!(servers.run(&["set", "Test/c", "--text", "7"]).code, Some(0));
+    assert_eq!(servers.run(&["set", "Test/c", "--string", "7"]).code, Some(0));
     assert_eq!(
         servers.json(&["get", "Test/b", "Test/c"]),
         json!({"Test/b": "plain words", "Test/c": "7"})
