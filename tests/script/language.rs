@@ -31,6 +31,27 @@ fn examples(page: &str) -> Vec<&str> {
 }
 
 #[test]
+fn an_assertion_that_holds_does_not_copy_the_variable_that_it_is_about() {
+    struct Counted(Arc<Mutex<usize>>);
+    impl Clone for Counted {
+        fn clone(&self) -> Self {
+            *self.0.lock().unwrap() += 1;
+            Self(Arc::clone(&self.0))
+        }
+    }
+
+    let copies = Arc::new(Mutex::new(0));
+    let counter = Arc::clone(&copies);
+    let mut module = Module::new();
+    module.set_native_fn("counted", move || Ok(Counted(Arc::clone(&counter))));
+
+    let script = r#"let map = #{ a: own::counted() }; let key = "b";
+        assert("a" in map && key !in map && !(key in map));"#;
+    printed_by(Host::builder().module("own", module), script).unwrap();
+    assert_eq!(*copies.lock().unwrap(), 0);
+}
+
+#[test]
 fn programs_give_the_result_of_a_plain_engine() {
     let host = Host::builder().build().unwrap();
     for program in [

@@ -108,10 +108,21 @@ fn test_a_condition_shows_its_operands() {
     assert::equal(message_of(|| assert(!(n !in [1]), "why")), "why: 3 !in [ 1 ] is true");
     assert::equal(message_of(|| assert([n] == [4])), "[ 3 ] == [ 4 ] is false\n  [0]: 3, expected 4");
     assert::equal(
-        message_of(|| assert(n > 0 && n < 2 && n == 1)),
-        "the condition is false\n  3 > 0 is true\n  3 < 2 is false"
+        message_of(|| assert(n > 0 && (n < 2 || n == 1))),
+        "the condition is false\n  3 < 2 is false\n  3 == 1 is false"
     );
     assert::equal(message_of(|| assert(n.is_even)), "the condition is false");
+}
+
+private fn assert_only_first(first, second, list) {
+    assert(first in list && second !in list && contains(list, first) && !("c" in list));
+}
+
+fn test_a_search_in_a_local_variable_shows_its_operands_as_written() {
+    assert_only_first("a", "b", ["a"]);
+    assert::equal(message_of(|| assert_only_first("a", "b", ["b"])), `"a" in [ "b" ] is false`);
+    assert::equal(message_of(|| assert_only_first("a", "b", "ab")), `"b" !in "ab" is false`);
+    assert::equal(message_of(|| assert_only_first("a", "b", "ac")), `"c" in "ac" is true`);
 }
 
 fn test_operands_are_evaluated_once_and_in_order() {

@@ -2,16 +2,18 @@
 //!
 //! A function only gets the result of its argument, and Rhai does not let us change the syntax tree of a function. So a
 //! script with comparisons in the conditions of assertions is parsed a second time, with a custom operator of the same
-//! precedence for each of them, which applies Rhai's operator and notes the operands. Positions stay as they are, and
-//! each operand is evaluated once, in the same order.
+//! precedence for each of them, which applies Rhai's operator and notes the operands if the comparison fails. Positions
+//! stay as they are, and each operand is evaluated once, in the same order.
+//!
+//! Rhai passes a variable by reference only as the first argument. In `key in map`, the two tokens therefore change
+//! places, so that the map is not copied.
 
 use std::any::TypeId;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Mutex;
 
-use rhai::{AST, ASTNode, Engine, Expr, FnCallExpr, FuncRegistration, Module, Position, Stmt, Token};
+use rhai::{AST, ASTNode, Engine, Expr, FuncRegistration, Module, Position, RhaiFunc, Shared, Stmt, Token};
 
-use crate::dispatch::add_function;
 use crate::prelude::*;
 
 const OPERATORS: [Token; 8] = [
@@ -28,12 +30,44 @@ const OPERATORS: [Token; 8] = [
 /// Rhai turns `item in container` into a call of this function.
 const CONTAINS: &str = "contains";
 
-/// Name of the custom operator that stands for `operator`. Scripts cannot write it.
-fn custom_name(operator: &Token) -> String {
-    format!("noted${}", operator.literal_syntax())
+/// How a comparison is used. Each of Rhai's operators has a custom operator for each use.
+#[derive(Debug, Clone, Copy)]
+struct Usage {
+    /// The result that the assertion expects: `false` below a `!`.
+    expected: bool,
+    /// Whether the operands have changed places.
+    is_swapped: bool,
 }
 
-/// A comparison that was evaluated in the condition of an assertion.
+impl Usage {
+    /// Name of the custom operator that stands for `operator`. Scripts cannot write it.
+    fn custom_name(self, operator: &Token) -> String {
+        format!(
+            "noted${}${}${}",
+            operator.literal_syntax(),
+            self.expected,
+            self.is_swapped
+        )
+    }
+}
+
+fn custom_operators() -> Vec<(Token, Usage)> {
+    let in_order = OPERATORS.map(|operator| (operator, false));
+    let mut all = Vec::new();
+    for (operator, is_swapped) in in_order.into_iter().chain([(Token::In, true), (Token::NotIn, true)]) {
+        all.extend([true, false].map(|expected| (operator.clone(), Usage { expected, is_swapped })));
+    }
+    all
+}
+
+/// What takes the place of a token when a script is parsed the second time.
+#[derive(Debug)]
+enum Replacement {
+    Operator(Usage),
+    Operand(Token),
+}
+
+/// A comparison that has failed in the condition of an assertion.
 #[derive(Debug, Clone)]
 pub struct Comparison {
     /// The operand before the operator.
@@ -58,16 +92,16 @@ struct Note {
 /// The comparisons in the assertions of a host.
 #[derive(Debug, Default)]
 pub struct Operands {
-    /// Positions of the operators to replace, while a script is parsed the second time.
-    replaced: Mutex<HashSet<Position>>,
-    /// The position of each replaced operator with that of its assertion.
+    /// The tokens to replace, while a script is parsed the second time.
+    replaced: Mutex<HashMap<Position, Replacement>>,
+    /// The position of each replaced token with that of its assertion.
     places: Mutex<HashSet<(Position, Position)>>,
-    /// The comparisons since the last assertion.
+    /// The failed comparisons since the last assertion.
     notes: Mutex<Vec<Note>>,
 }
 
 impl Operands {
-    /// Returns the comparisons in the condition of the assertion `call`, in the order of their evaluation.
+    /// Returns the failed comparisons in the condition of the assertion `call`, in the order of their evaluation.
     ///
     /// Those before a call of a function that has assertions of its own are missing.
     pub fn take(&self, call: &Call) -> Vec<Comparison> {
@@ -93,83 +127,112 @@ impl Operands {
 
     /// Returns `ast`, or what `parse` makes of the same text with the custom operators.
     pub(super) fn prepare<E>(&self, ast: AST, parse: impl FnOnce() -> Result<AST, E>) -> Result<AST, E> {
-        let places = operators_in_assertions(&ast);
-        if places.is_empty() {
+        let mut replaced = HashMap::new();
+        for (assertion, replacements) in assertions(&ast) {
+            lock(&self.places).extend(replacements.iter().map(|(position, _)| (*position, assertion)));
+            replaced.extend(replacements);
+        }
+        if replaced.is_empty() {
             return Ok(ast);
         }
 
-        *lock(&self.replaced) = places.iter().map(|(operator, _)| *operator).collect();
+        *lock(&self.replaced) = replaced;
         let parsed = parse();
         lock(&self.replaced).clear();
-        lock(&self.places).extend(places);
         parsed
     }
 
     /// For `Engine::on_parse_token`.
     #[inline]
     pub(super) fn token(&self, token: Token, position: Position) -> Token {
-        if OPERATORS.contains(&token) && lock(&self.replaced).contains(&position) {
-            Token::Custom(Box::new(custom_name(&token).into()))
-        } else {
-            token
+        let is_operator = OPERATORS.contains(&token);
+        if !is_operator && !matches!(token, Token::Identifier(_) | Token::StringConstant(_)) {
+            return token;
+        }
+
+        match lock(&self.replaced).get(&position) {
+            Some(Replacement::Operator(usage)) if is_operator => {
+                Token::Custom(Box::new(usage.custom_name(&token).into()))
+            }
+            Some(Replacement::Operand(other)) => other.clone(),
+            _ => token,
         }
     }
 }
 
 /// Lets `engine` parse the custom operators.
 pub(super) fn declare(engine: &mut Engine) {
-    for operator in &OPERATORS {
+    for (operator, usage) in custom_operators() {
         let precedence = operator.precedence().map_or(0, std::num::NonZeroU8::get);
         engine
-            .register_custom_operator(custom_name(operator), precedence)
+            .register_custom_operator(usage.custom_name(&operator), precedence)
             .expect("comparisons have a precedence, and the name is no symbol of Rhai");
     }
 }
 
 /// Adds the functions of the custom operators.
 pub(crate) fn register(module: &mut Module) {
-    for token in &OPERATORS {
-        let registration = FuncRegistration::new(custom_name(token));
+    for (token, usage) in custom_operators() {
         let operator = token.literal_syntax();
-        add_function(
-            module,
-            registration,
-            [TypeId::of::<Dynamic>(); 2],
-            move |call, operands| {
-                let (Some(call), [left, right]) = (call, operands) else {
-                    return Ok(Dynamic::UNIT);
-                };
-                apply_and_note(&call, left.flatten_clone(), operator, right.flatten_clone())
-            },
-        );
+        let compare = move |call: Option<Call>, operands: &mut [&mut Dynamic]| {
+            let (Some(call), [first, second]) = (call, operands) else {
+                return Ok(Dynamic::UNIT);
+            };
+            let (left, right) = if usage.is_swapped {
+                (second, first)
+            } else {
+                (first, second)
+            };
+            apply_and_note(&call, left, operator, right, usage.expected)
+        };
+
+        // for anything but a method, Rhai would copy the first argument
+        let function = RhaiFunc::Method {
+            func: Shared::new(compare),
+            has_context: true,
+            is_pure: true,
+            is_volatile: true,
+        };
+        let registration = FuncRegistration::new(usage.custom_name(&token));
+        registration.set_into_module_raw(module, [TypeId::of::<Dynamic>(); 2], function);
     }
 }
 
-fn apply_and_note(call: &Call, left: Dynamic, operator: &'static str, right: Dynamic) -> EngineResult<Dynamic> {
-    let value = apply(call, left.clone(), operator, right.clone())?;
-    if let (Ok(result), Ok(run)) = (value.as_bool(), Run::of(call)) {
+fn apply_and_note(
+    call: &Call,
+    left: &mut Dynamic,
+    operator: &'static str,
+    right: &mut Dynamic,
+    expected: bool,
+) -> EngineResult<Dynamic> {
+    let value = apply(call, left, operator, right)?;
+    if value.as_bool() == Ok(!expected)
+        && let Ok(run) = Run::of(call)
+    {
         let comparison = Comparison {
-            left,
+            left: left.flatten_clone(),
             operator,
-            right,
-            result,
+            right: right.flatten_clone(),
+            result: !expected,
         };
         run.extension::<Operands>().note(call, comparison);
     }
     Ok(value)
 }
 
-/// Evaluates a comparison as Rhai does.
-fn apply(call: &Call, mut left: Dynamic, operator: &str, mut right: Dynamic) -> EngineResult<Dynamic> {
+/// Evaluates a comparison as Rhai does. Both operands stay: a call consumes its second argument, so that is a copy.
+fn apply(call: &Call, left: &mut Dynamic, operator: &str, right: &mut Dynamic) -> EngineResult<Dynamic> {
     match operator {
-        "in" => call.call_fn_raw(CONTAINS, true, false, &mut [&mut right, &mut left]),
+        "in" => call.call_fn_raw(CONTAINS, true, false, &mut [right, &mut left.clone()]),
         "!in" => call.call_native_fn_raw("!", false, &mut [&mut apply(call, left, "in", right)?]),
-        _ => call.call_native_fn_raw(operator, false, &mut [&mut left, &mut right]),
+        _ => call.call_native_fn_raw(operator, true, &mut [left, &mut right.clone()]),
     }
 }
 
-/// Returns the position of each comparison in the condition of an assertion, with that of the assertion.
-fn operators_in_assertions(ast: &AST) -> Vec<(Position, Position)> {
+/// Returns the position of each assertion, with the replacements in its condition.
+///
+/// Goes by the name alone. That is harmless for another function `assert`, whose arguments stay the same.
+fn assertions(ast: &AST) -> Vec<(Position, Vec<(Position, Replacement)>)> {
     // a function of the script has to be called by the script, which gives it its imports and constants
     let has_own_contains = ast.iter_fn_def().any(|function| function.name == CONTAINS);
 
@@ -177,51 +240,72 @@ fn operators_in_assertions(ast: &AST) -> Vec<(Position, Position)> {
     ast.walk(&mut |nodes| {
         if let Some(ASTNode::Expr(Expr::FnCall(call, position)) | ASTNode::Stmt(Stmt::FnCall(call, position))) =
             nodes.last()
-            && is_assertion(call)
+            && call.name == "assert"
+            && !call.is_qualified()
             && let Some(condition) = call.args.first()
         {
-            let operators = comparisons(condition, has_own_contains).into_iter();
-            places.extend(operators.map(|operator| (operator, *position)));
+            places.push((*position, replacements(condition, true, has_own_contains)));
         }
         true
     });
     places
 }
 
-/// Goes by the name alone. That is harmless for another function of such a name, whose arguments stay the same.
-fn is_assertion(call: &FnCallExpr) -> bool {
-    if call.is_qualified() {
-        ["is_true", "is_false"].contains(&call.name.as_str())
-    } else {
-        call.name == "assert"
-    }
-}
-
-/// Returns the positions of the comparisons that `&&`, `||` and `!` join to a condition.
-fn comparisons(condition: &Expr, has_own_contains: bool) -> Vec<Position> {
+/// Returns the replacements for the comparisons that `&&`, `||` and `!` join to a condition.
+fn replacements(condition: &Expr, expected: bool, has_own_contains: bool) -> Vec<(Position, Replacement)> {
     let (call, position) = match condition {
         Expr::And(parts, _) | Expr::Or(parts, _) => {
             return parts
                 .iter()
-                .flat_map(|part| comparisons(part, has_own_contains))
+                .flat_map(|part| replacements(part, expected, has_own_contains))
                 .collect();
         }
         Expr::FnCall(call, position) if !call.is_qualified() => (call, *position),
         _ => return Vec::new(),
     };
 
-    let is_comparison = match (call.name.as_str(), &call.args[..]) {
-        ("!", [operand]) => return comparisons(operand, has_own_contains),
-        // Rhai evaluates the container first unless it is a variable; a custom operator evaluates it last
-        (CONTAINS, [container, item]) => {
+    let operator = |is_swapped| (position, Replacement::Operator(Usage { expected, is_swapped }));
+
+    match (call.name.as_str(), &call.args[..]) {
+        // `!in` is one token, of which Rhai makes two calls at the same position
+        ("!", [operand @ Expr::FnCall(_, inner)]) if *inner == position => {
+            replacements(operand, expected, has_own_contains)
+        }
+        ("!", [operand]) => replacements(operand, !expected, has_own_contains),
+        // in a call that is written as `contains(…)`, the item comes later
+        (CONTAINS, [container, item]) if !has_own_contains && item.start_position() < position => {
+            if let (Some(container_token), Some(item_token)) = (single_token(container), single_token(item)) {
+                return vec![
+                    (item.position(), Replacement::Operand(container_token)),
+                    operator(true),
+                    (container.position(), Replacement::Operand(item_token)),
+                ];
+            }
+
+            // Rhai evaluates the container first unless it is a variable; a custom operator evaluates it last
             let has_same_meaning = matches!(container, Expr::Variable(..))
                 || item.is_constant()
                 || only_reads(container) && only_reads(item);
-            has_same_meaning && !has_own_contains
+            if has_same_meaning {
+                vec![operator(false)]
+            } else {
+                Vec::new()
+            }
         }
-        _ => call.op_token.as_ref().is_some_and(|token| OPERATORS.contains(token)),
-    };
-    if is_comparison { vec![position] } else { Vec::new() }
+        _ if call.op_token.as_ref().is_some_and(|token| OPERATORS.contains(token)) => vec![operator(false)],
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the token of a string literal or a local variable. Neither can fail, so its position does not matter.
+///
+/// The engine does not optimize, so a constant string is always one literal.
+fn single_token(operand: &Expr) -> Option<Token> {
+    match operand {
+        Expr::StringConstant(text, _) => Some(Token::StringConstant(Box::new(text.as_str().into()))),
+        Expr::Variable(variable, Some(_), _) => Some(Token::Identifier(Box::new(variable.1.as_str().into()))),
+        _ => None,
+    }
 }
 
 /// Returns whether an expression consists of constants, arrays, variables, properties and indexes.
