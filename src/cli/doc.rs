@@ -13,6 +13,20 @@ use crate::natives::language_reference::{LANGUAGE_NAMESPACE, language_reference}
 use crate::natives::reference::{self, NativeDoc};
 use crate::natives::{NAMESPACES, Permission, required_permissions};
 
+/// The namespace for translated scripts.
+pub(super) const JS: &str = "js";
+
+/// The start of the names of the modules that imitate those of arangosh.
+pub(super) const ARANGOSH_PREFIX: &str = "arangosh/";
+
+/// The namespaces with which the list of all begins, each followed by the modules in the folder of its name.
+const CORE: [&str; 7] = ["agency", "cluster", "server", "shard", "db", "wait", "assert"];
+
+const OVERVIEW_END: &str = "
+`agencysh doc NAMESPACE` and `agencysh doc NAMESPACE::NAME` show details.
+Translated scripts also use `js` and `arangosh/*`: see `agencysh doc js` and `agencysh doc arangosh`.
+";
+
 /// Prints the reference of a function, of a namespace, or the list of all, which `list_command` prints, too.
 pub(super) fn print(name: Option<&str>, list_command: &str) -> ExitCode {
     if let Some(text) = text(name) {
@@ -89,6 +103,13 @@ pub(super) fn functions() -> &'static [NativeDoc] {
     &DOCS
 }
 
+/// The functions for hand-written scripts: all but those that exist for the translations of `port`.
+pub(super) fn own_functions() -> impl Iterator<Item = &'static NativeDoc> {
+    functions()
+        .iter()
+        .filter(|doc| doc.namespace != JS && !doc.namespace.starts_with(ARANGOSH_PREFIX))
+}
+
 /// The namespaces of the built-in functions.
 pub(super) fn namespaces() -> &'static [&'static str] {
     static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| {
@@ -103,8 +124,13 @@ pub(super) fn namespaces() -> &'static [&'static str] {
 fn text(name: Option<&str>) -> Option<String> {
     let docs = functions();
     let Some(name) = name.map(str::trim).filter(|name| !name.is_empty()) else {
-        return Some(overview(docs));
+        return Some(overview(own_functions().chain(language_reference())) + OVERVIEW_END);
     };
+    if name == "arangosh" {
+        return Some(overview(
+            docs.iter().filter(|doc| doc.namespace.starts_with(ARANGOSH_PREFIX)),
+        ));
+    }
     if let Some(text) = finding_text(name) {
         return Some(text);
     }
@@ -157,24 +183,28 @@ fn finding_summary(id: &str) -> Option<String> {
     Some(format!("{id}\n    {}\n", first_paragraph.replace('\n', "\n    ")))
 }
 
-fn overview(docs: &[NativeDoc]) -> String {
-    let mut namespaces: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+/// The names by namespace: first the core, then the others in alphabetical order, and Rhai's own functions last.
+fn overview<'a>(docs: impl Iterator<Item = &'a NativeDoc>) -> String {
+    let mut namespaces: BTreeMap<(usize, &str), Vec<&str>> = BTreeMap::new();
     for doc in docs {
-        namespaces.entry(&doc.namespace).or_default().push(&doc.name);
+        let key = (rank(&doc.namespace), doc.namespace.as_str());
+        namespaces.entry(key).or_default().push(&doc.name);
     }
-
-    let mut language_names: Vec<&str> = language_reference().iter().map(|doc| doc.name.as_str()).collect();
-    language_names.dedup();
-    namespaces.insert(LANGUAGE_NAMESPACE, language_names);
 
     let mut text = String::new();
-
-    for (namespace, names) in namespaces {
+    for ((_, namespace), mut names) in namespaces {
+        names.dedup();
         text.push_str(&format!("{namespace}\n    {}\n", names.join(" ")));
     }
-
-    text.push_str("\n`agencysh doc NAMESPACE` and `agencysh doc NAMESPACE::NAME` show details.\n");
     text
+}
+
+fn rank(namespace: &str) -> usize {
+    if namespace == LANGUAGE_NAMESPACE {
+        return usize::MAX;
+    }
+    let folder = namespace.split('/').next().unwrap_or(namespace);
+    CORE.iter().position(|name| *name == folder).unwrap_or(CORE.len())
 }
 
 fn summaries(docs: &[&NativeDoc]) -> String {

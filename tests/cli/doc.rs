@@ -32,7 +32,7 @@ fn the_declared_options_are_listed() {
 fn internal_modules_are_not_in_the_reference() {
     let all = agencysh(&["doc"]).stdout;
     let is_listed = |module: &str| all.lines().any(|line| line == module);
-    assert!(is_listed("db/collection") && is_listed("arangosh/db"), "{all}");
+    assert!(is_listed("db/collection"), "{all}");
     assert!(
         !["agency_keys", "db/adapter", "arangosh/support/api"]
             .into_iter()
@@ -53,6 +53,10 @@ fn namespaces_and_the_whole_reference_are_listed() {
     for namespace in ["agency", "cluster", "fs", "http", "time", "assert"] {
         assert!(all.lines().any(|line| line == namespace), "{namespace}: {all}");
     }
+
+    assert!(all.find("\nwait\n") < all.find("\narango\n"), "{all}");
+    assert_eq!(all.matches("arangosh/").count(), 1, "{all}");
+    assert_contains(&agencysh(&["doc", "arangosh"]).stdout, "\narangosh/db\n");
 }
 
 #[test]

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::functions::{self, ARANGOSH_PREFIX, JS};
+use super::functions;
 use super::page::{Page, escape_html};
-use crate::cli::doc;
+use crate::cli::doc::{self, ARANGOSH_PREFIX, JS};
 use crate::host::stdlib;
 use crate::natives::arangosh_names::{UNMAPPED_NAMES, UnmappedName, replaced_names, replacements};
 use crate::natives::reference::NativeDoc;

@@ -1,18 +1,12 @@
 //! A page for each namespace and each module of the standard library, and their index.
 
 use super::page::{Page, escape_html, heading_id};
-use crate::cli::doc;
+use crate::cli::doc::{self, ARANGOSH_PREFIX, JS};
 use crate::host::stdlib;
 use crate::natives::reference::{self, NativeDoc};
 use crate::natives::{Permission, RequiredPermissions, required_permissions};
 
 pub(super) const FOLDER: &str = "functions";
-
-/// The namespace for translated scripts. Its page is outside of [`FOLDER`].
-pub(super) const JS: &str = "js";
-
-/// The start of the names of the modules that imitate those of arangosh.
-pub(super) const ARANGOSH_PREFIX: &str = "arangosh/";
 
 /// What each built-in namespace is for. A module of the standard library says it in its first sentence.
 const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
