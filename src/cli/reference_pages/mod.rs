@@ -5,6 +5,7 @@
 mod arangosh;
 mod commands;
 mod functions;
+mod names;
 mod page;
 
 use std::io;
@@ -24,6 +25,7 @@ In examples, `// => VALUE` is the value of the statement before it, and `base_ur
 
 * [Commands](commands.md): usage, options and examples of each command.
 * [Functions](functions/README.md): built-in functions, methods and the standard library, by namespace.
+* [All names](names.md): the commands and functions in one list.
 * [`js`](js.md): JavaScript's values and operators, for translated scripts.
 * [arangosh's names](arangosh.md): what replaces each function and module of arangosh.
 * [Findings](findings.md): what each finding of `agencysh doctor` means, and what to do.
@@ -55,7 +57,14 @@ arangosh, the names begin with `ERROR_`.";
 
 /// Writes all pages into a folder; other files in it stay.
 pub(super) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
-    let mut pages = vec![overview(), commands::page(), arangosh::page(), findings(), errors()];
+    let mut pages = vec![
+        overview(),
+        commands::page(),
+        names::page(),
+        arangosh::page(),
+        findings(),
+        errors(),
+    ];
     pages.extend(functions::pages());
 
     match write_files(&pages, folder) {
