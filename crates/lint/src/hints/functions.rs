@@ -65,6 +65,7 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     variable_hint(call, names)
         .or_else(|| scripted_hint(call, names))
         .or_else(|| object_hint(call))
+        .or_else(|| assertion_hint(call, names))
         .or_else(|| built_in_hint(call, names))
         .or_else(|| javascript::construct_hint(&names.source.index, call.offset))
         .or_else(|| similar_name(call, names))
@@ -74,6 +75,25 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 fn object_hint(call: &FailedCall<'_>) -> Option<Hint> {
     let is_on_object = call.is_method && call.types.first() == Some(&"Object");
     is_on_object.then(|| Hint::new(format!("the value is null, or it has no method '{}'", call.name)))
+}
+
+/// Other test libraries have a function for each comparison, and take any value as a condition.
+fn assertion_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+    let text = match call.name {
+        _ if call.is_method => return None,
+        "assert_eq" => "write assert::equal(actual, expected)",
+        "assert" => "it is assert(condition: boolean, message?: string)",
+        name if names.host_functions().contains_key(name) => return None,
+        name => {
+            // the most similar name may say the opposite, as `equal` does for its negation
+            let first_word = name.strip_prefix("assert::")?.split('_').next()?;
+            if !["is", "not", "has", "less", "greater"].contains(&first_word) {
+                return None;
+            }
+            "write a condition, such as assert(a != b): a failure shows its operands"
+        }
+    };
+    Some(Hint::new(text))
 }
 
 /// Returns the hint for `name(…)` if `name`, at these bytes, is a variable.
@@ -237,6 +257,8 @@ mod tests {
             ("agency::get(\"x\")", "agency.get(path"),
             ("\"a\".sub_string(1.5)", "string.sub_string("),
             ("#{}.list.push(1)", "() here"),
+            ("assert::is_odd(1)", "write a condition"),
+            ("assert(1)", "condition: boolean"),
             ("#{}.has(1)", "'contains'"),
             ("let y = 1; let f = |a, b| a + y; f.call(1)", "|a, b| takes 2, not 1"),
             ("let y = 1; let f = || y; f.call(1)", "|| takes 0, not 1"),
