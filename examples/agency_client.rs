@@ -14,7 +14,7 @@ use agencysh::client::{ClientError, Outcome, Transaction};
 use agencysh::deadline::Deadline;
 use agencysh::emulator::agent::store::Store;
 use agencysh::http::Endpoint;
-use agencysh::{AgencyClient, Cluster};
+use agencysh::{AgencyClient, Cluster, LaunchOptions};
 use serde_json::json;
 
 type AnyError = Box<dyn std::error::Error>;
@@ -66,7 +66,7 @@ fn use_store() -> Result<AgencyValue, AnyError> {
 }
 
 fn main() -> Result<(), AnyError> {
-    let cluster = Cluster::embedded(1)?;
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0))?;
     let endpoints: Vec<String> = cluster.servers()?.into_iter().map(|agent| agent.endpoint).collect();
     let agency = connect(&endpoints)?;
     let next = use_client(&agency)?;

@@ -6,7 +6,7 @@
 
 #![allow(clippy::print_stdout, reason = "a program prints")]
 
-use agencysh::Cluster;
+use agencysh::{Cluster, LaunchOptions};
 
 /// Kills the leader; returns the id of the next one.
 fn replace_leader(cluster: &Cluster) -> Result<String, Box<dyn std::error::Error>> {
@@ -20,7 +20,7 @@ fn replace_leader(cluster: &Cluster) -> Result<String, Box<dyn std::error::Error
 }
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let cluster = Cluster::embedded(3)?;
+    let cluster = Cluster::launch(LaunchOptions::embedded(3, 0, 0))?;
     println!("the new leader is {}", replace_leader(&cluster)?);
     cluster.shutdown()?;
     Ok(())
@@ -36,7 +36,7 @@ mod tests {
 
     #[test]
     fn what_was_written_outlives_the_leader() -> Result<(), Box<dyn std::error::Error>> {
-        let cluster = Cluster::embedded(3)?;
+        let cluster = Cluster::launch(LaunchOptions::embedded(3, 0, 0))?;
         let agency = cluster.agency()?;
         let first = agency.leader()?.id;
         agency.set("Test/Before", 1.into())?;

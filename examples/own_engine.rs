@@ -8,7 +8,7 @@
 
 use std::error::Error;
 
-use agencysh::{Host, Permissions, Target};
+use agencysh::{Host, LaunchOptions, Permissions};
 use rhai::Engine;
 
 const SCRIPT: &str = r#"
@@ -33,7 +33,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     // the host has the agency and the permissions of the functions; its servers end with it
     let host = Host::builder()
-        .target(Target::embedded(1))
+        .target(LaunchOptions::embedded(1, 0, 0))
         .permissions(Permissions::all())
         .arguments(arguments)
         .build()?;
@@ -56,7 +56,10 @@ mod tests {
         let mut engine = harness_engine();
         engine.on_print(move |line| lines.lock().unwrap().push(line.to_owned()));
 
-        let host = Host::builder().target(Target::embedded(1)).build().unwrap();
+        let host = Host::builder()
+            .target(LaunchOptions::embedded(1, 0, 0))
+            .build()
+            .unwrap();
         host.register_functions(&mut engine);
         engine.run(SCRIPT).unwrap();
         engine.run(r#"print(json::tree("[1, 2]"))"#).unwrap();

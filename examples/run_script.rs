@@ -11,7 +11,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use agencysh::host::HostError;
-use agencysh::{Host, Permissions, Target};
+use agencysh::{Host, LaunchOptions, Permissions};
 
 /// The exit code of timeout(1).
 const EXIT_DEADLINE: u8 = 124;
@@ -35,7 +35,7 @@ fn main() -> ExitCode {
 /// Runs the script; returns the code that it passed to `exit`, or 0.
 fn run(script: &Path, arguments: &[String], output: impl Fn(&str) + Send + Sync + 'static) -> Result<u8, HostError> {
     let host = Host::builder()
-        .target(Target::embedded(1))
+        .target(LaunchOptions::embedded(1, 0, 0))
         .permissions(Permissions::none())
         .deadline(Duration::from_secs(60))
         .output(output)

@@ -90,8 +90,8 @@ unsafe fn configure(
 
 /// Creates a builder with these settings: a JSON object, or NULL for the defaults.
 ///
-/// All members are optional; times are in seconds: one of `embedded` (number of agents in this process),
-/// `launch` (a cluster, with the options of `cluster::launch`), `endpoints` (an array, optionally with `coordinator`)
+/// All members are optional; times are in seconds: one of `launch` (a cluster, with the options of `cluster::launch`,
+/// such as `backend`: "embedded" for servers in this process), `endpoints` (an array, optionally with `coordinator`)
 /// and `topology` (a file); `jwt_secret`, `jwt_secret_file`, `jwt_token`, or `username` and `password`; `ca_file`,
 /// `insecure`; `deadline` of each run, `timeout` of each operation, `connect_timeout`; `database`; `arguments`; `seed`;
 /// `log_levels` such as "agency=debug"; `module_folders`, `modules` (scripts by name); `temp_dir`; `pretty`, `color`;

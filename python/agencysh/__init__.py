@@ -5,7 +5,7 @@ simulates failures::
 
     import agencysh
 
-    with agencysh.Shell(embedded=3) as shell:
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 3}) as shell:
         shell.agency.set("Plan/Version", 1)
         shell.eval('agency::current().increment("Plan/Version")')
         assert shell.agency.get("Plan/Version") == 2

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Instant;
 
+use agencysh::Cluster as Servers;
 use agencysh::cluster::{ClusterError, Fault};
 use agencysh::host::{Host, HostError};
 use agencysh::os::OwnerProcess;
-use agencysh::{Cluster as Servers, Target};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyString};
@@ -16,7 +16,6 @@ use crate::agency::Agency;
 use crate::clients::ClientPool;
 use crate::cluster_json::{crash_json, instance_json};
 use crate::cluster_options::launch_options;
-use crate::shell::Shell;
 use crate::signals::{check_signals, drop_detached, run_detached, run_interruptible};
 use crate::timeouts::{self, deadline_within, remaining};
 use crate::values::from_json;
@@ -124,7 +123,7 @@ impl Cluster {
         let options = launch_options(py, agents, dbservers, coordinators, backend, arangod, launch)?;
 
         // the host prepares the cluster; the first operation starts the servers, so that Ctrl-C can interrupt it
-        let mut host = Host::builder().target(Target::Launched(Box::new(options)));
+        let mut host = Host::builder().target(options);
         if let Some(program) = program::server_program(py)? {
             host = host.server_program(program);
         }
@@ -366,18 +365,6 @@ impl Cluster {
     fn crashes<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
         let crashes = self.run(py, Servers::crashes)?;
         from_json(py, &crashes.iter().map(crash_json).collect())
-    }
-
-    /// Returns a shell for scripts on this cluster, with the settings of `Shell`::
-    ///
-    ///     with cluster.shell(deadline=60) as shell:
-    ///         shell.eval("agency::current().leader()")
-    #[pyo3(signature = (**settings))]
-    fn shell<'py>(slf: Bound<'py, Self>, settings: Option<Bound<'py, PyDict>>) -> PyResult<Bound<'py, PyAny>> {
-        let py = slf.py();
-        let settings = settings.unwrap_or_else(|| PyDict::new(py));
-        settings.set_item("cluster", slf)?;
-        py.get_type::<Shell>().call((), Some(&settings))
     }
 
     /// Returns the same cluster with a deadline ``seconds`` from now.

@@ -8,9 +8,6 @@
 //! * `callbacks`, `functions`, `sinks`: Python functions that scripts call; `exit`: their end
 //! * `values`, `absent`, `timeouts`, `errors`: conversion of values and errors
 //! * `program`: the command line
-//!
-//! `cluster` and `shell` (with its `settings`) use each other, because the two classes do so in Python:
-//! `Cluster.shell()` creates a shell, and a shell takes or provides a `Cluster`.
 
 mod absent;
 mod agency;

@@ -73,7 +73,7 @@ impl Shell {
     #[new]
     #[pyo3(
         signature = (*_arguments, **_settings),
-        text_signature = "(*, embedded=None, launch=None, endpoints=None, coordinator=None, topology=None, \
+        text_signature = "(*, launch=None, endpoints=None, coordinator=None, topology=None, \
                           cluster=None, deadline=None, timeout=None, connect_timeout=None, database=None, \
                           arguments=None, permissions=None, limits=None, seed=None, log_levels=None, modules=None, \
                           module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None, \
@@ -90,7 +90,7 @@ impl Shell {
     }
 
     #[pyo3(signature = (
-        *, embedded=None, launch=None, endpoints=None, coordinator=None, topology=None, cluster=None, deadline=None,
+        *, launch=None, endpoints=None, coordinator=None, topology=None, cluster=None, deadline=None,
         timeout=None, connect_timeout=None, database=None, arguments=None, permissions=None, limits=None, seed=None,
         log_levels=None, modules=None, module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None,
         username=None, password=None, ca_file=None, insecure=None, temp_dir=None, pretty=None, color=None,
@@ -100,7 +100,6 @@ impl Shell {
     fn __init__<'py>(
         &self,
         py: Python<'py>,
-        embedded: Option<Bound<'py, PyAny>>,
         launch: Option<Bound<'py, PyAny>>,
         endpoints: Option<Bound<'py, PyAny>>,
         coordinator: Option<Bound<'py, PyAny>>,
@@ -139,7 +138,6 @@ impl Shell {
         let run_timeout = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
 
         let host = named![
-            embedded,
             launch,
             endpoints,
             coordinator,
@@ -278,8 +276,7 @@ impl Shell {
 
     /// Runs the tests in script files and folders (``*_test.rhai``); failed tests are results, not errors.
     ///
-    /// With ``embedded`` or ``launch`` each file gets its own servers; otherwise the files run one at a time on those
-    /// of the shell.
+    /// With ``launch`` each file gets its own servers; otherwise the files run one at a time on those of the shell.
     ///
     /// * ``filter``: patterns with ``*`` and ``?`` for whole names, ``file::test`` or the name of the test; a string or
     ///   several

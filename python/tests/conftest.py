@@ -21,7 +21,7 @@ if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
 @pytest.fixture(scope="module")
 def shell() -> Iterator[agencysh.Shell]:
     """A shell with one agent, shared by the tests of a file."""
-    with agencysh.Shell(embedded=1) as shell:
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 1, "supervision": False}) as shell:
         yield shell
 
 

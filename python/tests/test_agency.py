@@ -160,7 +160,7 @@ def test_watch_ends_after_its_timeout(simulated: agencysh.Cluster) -> None:
 
 
 def test_closing_the_shell_ends_a_watch() -> None:
-    shell = agencysh.Shell(embedded=1)
+    shell = agencysh.Shell(launch={"backend": "embedded", "agents": 1})
     changes = shell.agency.watch("x")
     next(changes)
     closing = threading.Timer(0.05, shell.close)
@@ -196,7 +196,7 @@ def test_wait_until_fails_after_its_timeout(simulated: agencysh.Cluster) -> None
 
 
 def test_agents_report_their_configuration() -> None:
-    with agencysh.Shell(embedded=3) as shell:
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 3}) as shell:
         agency = shell.agency
         # the leader may change between two requests
         end = time.monotonic() + 60

@@ -103,7 +103,7 @@ def test_invalid_functions_are_rejected() -> None:
 def test_recursive_use_of_a_shell_is_an_error() -> None:
     shell: agencysh.Shell
     uses = {"run": lambda: shell.eval("1"), "close": lambda: shell.close(), "agency": lambda: shell.agency.get("x")}
-    with agencysh.Shell(embedded=1, functions={"own": uses}) as shell:
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 1}, functions={"own": uses}) as shell:
         for name in ("run", "close"):
             with pytest.raises(RuntimeError, match="the script that made this call"):
                 shell.eval(f"own::{name}()")

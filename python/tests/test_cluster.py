@@ -93,7 +93,7 @@ def test_invalid_cluster_options_are_rejected(options: dict[str, object], kind: 
 
 def test_shells_share_a_cluster() -> None:
     with agencysh.Cluster(agents=1) as cluster:
-        with cluster.shell(deadline=60) as first, agencysh.Shell(cluster=cluster) as second:
+        with agencysh.Shell(cluster=cluster, deadline=60) as first, agencysh.Shell(cluster=cluster) as second:
             first.eval('agency::current().set("x", 1)')
             assert second.eval('agency::current().get("x")') == 1
             assert second.agency.get("x") == cluster.agency.get("x") == 1
@@ -138,7 +138,12 @@ def test_a_cluster_rejects_calls_after_shutdown() -> None:
     agency = cluster.agency
     cluster.shutdown()
     cluster.shutdown()
-    for use in (cluster.instances, lambda: cluster.agency, lambda: agency.get("x"), lambda: cluster.shell()):
+    for use in (
+        cluster.instances,
+        lambda: cluster.agency,
+        lambda: agency.get("x"),
+        lambda: agencysh.Shell(cluster=cluster),
+    ):
         with pytest.raises(agencysh.AgencyshError) as raised:
             use()
         assert raised.value.kind == "host.closed"

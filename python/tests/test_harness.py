@@ -93,7 +93,8 @@ def test_scripts_cannot_catch_the_exceptions_of_test_frameworks(error: BaseExcep
 
 
 def test_a_forked_child_cannot_use_the_objects_of_its_parent() -> None:
-    with agencysh.Shell(embedded=1, deadline=60) as shell, agencysh.Cluster(agents=1) as cluster:
+    launch = {"backend": "embedded", "agents": 1}
+    with agencysh.Shell(launch=launch, deadline=60) as shell, agencysh.Cluster(agents=1) as cluster:
         agency, changes = shell.agency, cluster.agency.watch("x")
         assert shell.eval("1") == 1
         next(changes)
@@ -103,7 +104,7 @@ def test_a_forked_child_cannot_use_the_objects_of_its_parent() -> None:
             lambda: agency.get("x"),
             lambda: cluster.agency,
             lambda: cluster.kill("agent1"),
-            lambda: cluster.shell(),
+            lambda: agencysh.Shell(cluster=cluster),
             lambda: next(changes),
         ]
         for use in uses:
@@ -117,10 +118,10 @@ def test_a_forked_child_cannot_use_the_objects_of_its_parent() -> None:
 
 def test_a_forked_child_has_its_own_shells() -> None:
     def work() -> object:
-        with agencysh.Shell(embedded=1, deadline=30) as own:
+        with agencysh.Shell(launch={"backend": "embedded", "agents": 1}, deadline=30) as own:
             return own.eval('agency::current().set("x", 7); agency::current().get("x")')
 
-    with agencysh.Shell(embedded=1) as shell:
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
         shell.agency.set("x", 1)
         assert in_child(work) == "7"
         assert shell.agency.get("x") == 1
@@ -153,7 +154,7 @@ def test_by_default_scripts_only_compute_and_use_their_agency() -> None:
         'process::run("true", [])',
         'http::get("http://127.0.0.1:1")',
     ]
-    with agencysh.Shell(embedded=1) as shell:
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
         shell.eval('agency::current().set("x", 1)')
         for code in codes:
             with pytest.raises(agencysh.PermissionDenied):
@@ -201,7 +202,8 @@ def test_a_shell_can_be_subclassed_with_other_arguments() -> None:
 
 
 def test_functions_can_use_the_agency_of_their_shell() -> None:
-    with agencysh.Shell(embedded=1, functions={"own": {"set": lambda value: shell.agency.set("x", value)}}) as shell:
+    functions = {"own": {"set": lambda value: shell.agency.set("x", value)}}
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 1}, functions=functions) as shell:
         assert shell.eval('own::set(7); agency::current().get("x")') == 7
         assert shell.agency.get("x") == 7
 

@@ -58,14 +58,14 @@ WAITS = {
             cluster.agency.set("x", 1)
     """,
     "watch": """
-        with agencysh.Shell(embedded=1) as shell:
+        with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
             with shell.agency.watch("x") as changes:
                 next(changes)
                 measured(lambda: soon() or next(changes))
             shell.agency.set("x", 1)
     """,
     "wait_until": """
-        with agencysh.Shell(embedded=1) as shell:
+        with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
             measured(lambda: shell.agency.wait_until("x", lambda value: soon(), timeout=60))
             shell.agency.set("x", 1)
     """,
@@ -111,7 +111,7 @@ WAITS = {
         measured(lambda: soon() or agencysh.Cluster(agents=1, backend="processes", arangod=sys.argv[1]))
     """,
     "functions that use agencysh": """
-        with agencysh.Shell(embedded=1) as shell, agencysh.Shell() as other:
+        with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell, agencysh.Shell() as other:
             def wait(value):
                 soon()
                 other.eval("time::sleep(60)")

@@ -61,7 +61,7 @@ def test_each_file_has_its_own_servers(folder: Path) -> None:
         'fn test_alone() { if agency::current().exists("x") { throw "not alone" } agency::current().set("x", 1); }'
     )
     (folder / "more_test.rhai").write_text((folder / "some_test.rhai").read_text())
-    with agencysh.Shell(embedded=1) as shell:
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
         run = shell.test(folder, jobs=2, timeout=60)
         assert run, run.files
 

@@ -76,8 +76,7 @@ def test_settings_reach_the_script(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     "settings, text",
     [
-        ({"embedded": 3, "endpoints": "http://127.0.0.1:1"}, "cannot be used with"),
-        ({"embedded": 2}, "must be odd"),
+        ({"launch": {}, "endpoints": "http://127.0.0.1:1"}, "cannot be used with"),
         ({"deadline": -1}, "not a number of seconds"),
         ({"password": "x", "endpoints": ["http://127.0.0.1:1"]}, "needs username"),
         ({"log_levels": ["nothing=at all"]}, "log_levels"),
@@ -120,7 +119,7 @@ def test_a_shell_connects_to_existing_agents(shell: agencysh.Shell) -> None:
 
 
 def test_a_closed_shell_rejects_all_calls() -> None:
-    shell = agencysh.Shell(embedded=1)
+    shell = agencysh.Shell(launch={"backend": "embedded", "agents": 1})
     agency = shell.agency
     agency.set("x", 1)
     shell.close()

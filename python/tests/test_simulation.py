@@ -12,13 +12,13 @@ import agencysh
 
 def now(cluster: agencysh.Cluster) -> float:
     """Returns the time on the clock of the cluster."""
-    with cluster.shell() as shell:
+    with agencysh.Shell(cluster=cluster) as shell:
         return float(shell.eval("time::now()"))
 
 
 def history(seed: int) -> list[Any]:
     """Returns the leaders before and after a failover, and the log of the second."""
-    with agencysh.Cluster(backend="simulated", seed=seed) as cluster, cluster.shell() as shell:
+    with agencysh.Cluster(backend="simulated", seed=seed) as cluster, agencysh.Shell(cluster=cluster) as shell:
         first = cluster.leader()
         cluster.kill(first)
         cluster.agency.set("x", 1)

@@ -23,7 +23,7 @@ def test_other_threads_run_while_a_script_waits(with_enough_time: Any) -> None:
     thread = threading.Thread(target=count)
     thread.start()
     try:
-        with agencysh.Shell(embedded=1) as shell:
+        with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
 
             def check(wait: Callable[[], object]) -> None:
                 before = counted
@@ -46,7 +46,7 @@ def test_two_shells_run_at_the_same_time() -> None:
     results: list[Any] = []
 
     def run(number: int) -> None:
-        with agencysh.Shell(embedded=1, functions={"own": {"meet": meet}}) as shell:
+        with agencysh.Shell(launch={"backend": "embedded", "agents": 1}, functions={"own": {"meet": meet}}) as shell:
             shell.agency.set("number", number)
             results.append(shell.eval('own::meet(); agency::current().get("number")'))
 
@@ -125,7 +125,7 @@ def test_closed_shells_leave_no_thread_and_no_file(python: Any) -> None:
             return shell.agency
 
         # initializes everything that exists once per process
-        with agencysh.Shell(embedded=1) as shell:
+        with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
             use(shell)
             use_agency(shell)
         del shell
@@ -134,11 +134,11 @@ def test_closed_shells_leave_no_thread_and_no_file(python: Any) -> None:
             with agencysh.Shell() as shell:
                 use(shell)
         for number in range(20):
-            with agencysh.Shell(embedded=1, functions={"own": {"f": len}}) as shell:
+            with agencysh.Shell(launch={"backend": "embedded", "agents": 1}, functions={"own": {"f": len}}) as shell:
                 use_agency(shell)
         # neither is closed
         for number in range(10):
-            shell = agencysh.Shell(embedded=1)
+            shell = agencysh.Shell(launch={"backend": "embedded", "agents": 1})
             use(shell)
             use_agency(shell)
         cluster = agencysh.Cluster(agents=1)
@@ -155,7 +155,7 @@ def test_a_process_exits_with_open_shells(python: Any) -> None:
         """
         import threading
         import agencysh
-        shell = agencysh.Shell(embedded=3)
+        shell = agencysh.Shell(launch={"backend": "embedded", "agents": 3})
         agency = shell.agency
         agency.set("x", 1)
         changes = agency.watch("x")
@@ -194,7 +194,7 @@ def test_a_process_exits_while_a_call_of_a_daemon_thread_needs_python(python: An
             time.sleep(0.05)
 
         called = threading.Event()
-        shell = agencysh.Shell(embedded=1)
+        shell = agencysh.Shell(launch={"backend": "embedded", "agents": 1})
         agency = shell.agency
         agency.set("x", 1)
         # the daemon thread wakes up while the interpreter destroys this
@@ -213,7 +213,8 @@ def test_shells_in_reference_cycles_are_collected(python: Any) -> None:
 
         class Bank(agencysh.Shell):
             def __init__(self):
-                super().__init__(embedded=1, functions={"bank": {"balance": self.balance}}, output=self.write)
+                launch = {"backend": "embedded", "agents": 1}
+                super().__init__(launch=launch, functions={"bank": {"balance": self.balance}}, output=self.write)
                 self.agency.set("x", 1)
 
             def balance(self):
@@ -243,13 +244,14 @@ def test_cancelling_an_ended_call_does_not_interrupt_the_next_one_of_its_thread(
 
 
 def test_an_agency_keeps_its_servers() -> None:
-    for agency in (agencysh.Shell(embedded=1).agency, agencysh.Cluster(agents=1).agency):
+    launch = {"backend": "embedded", "agents": 1}
+    for agency in (agencysh.Shell(launch=launch).agency, agencysh.Cluster(agents=1).agency):
         agency.set("x", 1)
         assert agency.get("x") == 1
 
 
 def test_closing_a_shell_stops_its_servers_in_spite_of_an_agency_with_a_deadline() -> None:
-    with agencysh.Shell(embedded=1) as shell:
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
         agency = shell.cluster.within(60).agency
         agency.set("x", 1)
     with pytest.raises(agencysh.AgencyshError):

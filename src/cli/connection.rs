@@ -232,7 +232,7 @@ impl ConnectionArgs {
         }
 
         let target = self.selected_target()?;
-        Ok(target.filter(|target| !matches!(target, Target::Embedded { .. } | Target::Launched(_))))
+        Ok(target.filter(|target| !matches!(target, Target::Launched(_))))
     }
 
     /// Members of `env::options()` that describe the connection; no secrets.
@@ -327,7 +327,7 @@ impl ConnectionArgs {
     }
 
     fn simulated_target(&self, size: ClusterSize) -> CommandResult<Target> {
-        let mut options = LaunchOptions::new(BackendKind::Simulated, size.agents, size.dbservers, size.coordinators);
+        let mut options = LaunchOptions::simulated(size.agents, size.dbservers, size.coordinators);
         options
             .check()
             .map_err(|error| UsageError::option("--simulated", error))?;
@@ -340,7 +340,7 @@ impl ConnectionArgs {
     pub(super) fn target(&self) -> CommandResult<Target> {
         Ok(self
             .selected_target()?
-            .unwrap_or_else(|| Target::embedded(DEFAULT_AGENTS)))
+            .unwrap_or_else(|| LaunchOptions::embedded(DEFAULT_AGENTS, 0, 0).into()))
     }
 
     pub(super) fn target_summary(&self) -> CommandResult<TargetSummary> {
@@ -350,7 +350,6 @@ impl ConnectionArgs {
         };
 
         match self.target()? {
-            Target::Embedded { agents, .. } => summary.set_servers("embedded", agents),
             Target::Launched(options) => summary.set_servers(&options.backend.to_string(), options.agents),
             Target::Running {
                 topology: Some(file),
@@ -593,11 +592,7 @@ fn embedded_target(servers: ClusterSize) -> CommandResult<Target> {
         return Err(UsageError::option("--embedded", problem));
     }
 
-    Ok(Target::Embedded {
-        agents,
-        dbservers,
-        coordinators,
-    })
+    Ok(LaunchOptions::embedded(agents, dbservers, coordinators).into())
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use super::script_files::scripts_below;
 use super::watch::FileWatch;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt, options, output};
 use crate::client::AgencyClient;
-use crate::cluster::{BackendKind, Cluster, LaunchOptions};
+use crate::cluster::{Cluster, LaunchOptions};
 use crate::host::testing::{ClusterRequirements, LaunchOverrides, find_files, is_ported_suite};
 use crate::host::{Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from};
 use crate::natives::agency::AgencyTarget;
@@ -131,11 +131,6 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
 /// Leaves an agency without DB-servers and coordinators empty, as suites for arangosh expect.
 fn with_empty_agency(target: Target) -> Target {
     let options = match target {
-        Target::Embedded {
-            agents,
-            dbservers: 0,
-            coordinators: 0,
-        } => LaunchOptions::new(BackendKind::Embedded, agents, 0, 0),
         Target::Launched(options) if options.dbservers + options.coordinators == 0 => *options,
         other => return other,
     };

@@ -71,9 +71,9 @@ pub struct HostBuilder {
 }
 
 impl HostBuilder {
-    /// The agency that `agency::current()` returns.
-    pub fn target(mut self, target: Target) -> Self {
-        self.target = target;
+    /// The agency that `agency::current()` returns: a [`Target`], or the `LaunchOptions` of a cluster to start.
+    pub fn target(mut self, target: impl Into<Target>) -> Self {
+        self.target = target.into();
         self
     }
 
@@ -334,7 +334,7 @@ impl HostBuilder {
     /// Creates the host. Connections are opened and embedded agents started on first use.
     ///
     /// # Errors
-    /// The target has an even number of agents, or no endpoint (`cluster.pool_size`, `agency.no_endpoints`). The name
+    /// The target has an even number of agents, or no endpoint (`usage.agency_size`, `agency.no_endpoints`). The name
     /// of an added module is already in use (`host.name_taken`).
     pub fn build(self) -> Result<Host, HostError> {
         self.target.check()?;

@@ -35,17 +35,14 @@ use crate::http::EndpointError;
 pub enum HostError {
     /// The cluster options are invalid.
     #[cfg(feature = "emulator")]
-    #[error("invalid cluster options")]
-    Launch(#[source] LaunchError),
+    #[error(transparent)]
+    Launch(LaunchError),
     /// The script failed.
     #[error(transparent)]
     Script(Box<ScriptError>),
     /// The script file cannot be read.
     #[error(transparent)]
     File(#[from] ScriptFileError),
-    /// The number of agents is even.
-    #[error("the number of agents must be odd, not {agents}")]
-    PoolSize { agents: usize },
     /// A call of the library failed outside of any script.
     #[error(transparent)]
     Native(Box<ScriptError>),
@@ -89,7 +86,6 @@ impl HostError {
             Self::File(error) => error.kind(),
             #[cfg(feature = "emulator")]
             Self::Launch(error) => error.kind(),
-            Self::PoolSize { .. } => "cluster.pool_size",
             Self::Settings(error) => error.kind(),
             Self::Discovery(_) => "test.not_found",
             Self::NoTarget => "agency.no_target",

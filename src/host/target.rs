@@ -9,7 +9,7 @@ use super::clusters;
 use super::target_settings::SharedTargetSettings;
 use crate::client::{AgencyClient, ClientAuth, ClientOptions};
 #[cfg(feature = "emulator")]
-use crate::cluster::{BackendKind, Cluster, EmulatorSettings, LaunchOptions};
+use crate::cluster::{Cluster, EmulatorSettings, LaunchOptions};
 use crate::connection::{ConnectionOptions, SharedConnectionSettings};
 use crate::deadline::Deadline;
 use crate::environment::Environment;
@@ -25,17 +25,25 @@ pub enum Target {
     /// No agency.
     #[default]
     None,
-    /// Servers in this process, started on first use and stopped with the host.
-    #[cfg(feature = "emulator")]
-    Embedded {
-        /// Number of agents; must be odd.
-        agents: usize,
-        /// Number of DB-servers.
-        dbservers: usize,
-        /// Number of coordinators.
-        coordinators: usize,
-    },
-    /// A cluster with these options, with any backend, started on first use and stopped with the host.
+    /// A cluster with any backend, started on first use and stopped with the host. [`LaunchOptions`] convert to this.
+    ///
+    /// The virtual time of a simulated cluster is that of the host's scripts, too. Unless its options have a seed, it
+    /// gets that of [`HostBuilder::seed`](super::HostBuilder::seed), or a random one.
+    ///
+    /// ```
+    /// use agencysh::{Host, LaunchOptions, Permissions};
+    ///
+    /// let builder = Host::builder().permissions(Permissions::all());
+    /// let host = builder.target(LaunchOptions::simulated(3, 2, 1)).seed(7).build()?;
+    /// let status = host.eval(r#"
+    ///     let server = cluster::current().find("dbserver1");
+    ///     server.kill();
+    ///     time::sleep(60);
+    ///     agency::current().get(`Supervision/Health/${server.id}/Status`)
+    /// "#)?;
+    /// assert_eq!(status.to_json()?, "FAILED");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[cfg(feature = "emulator")]
     Launched(Box<LaunchOptions>),
     /// Running agents.
@@ -52,11 +60,16 @@ pub enum Target {
     Shared(Cluster),
 }
 
+#[cfg(feature = "emulator")]
+impl From<LaunchOptions> for Target {
+    fn from(options: LaunchOptions) -> Self {
+        Self::Launched(Box::new(options))
+    }
+}
+
 impl Target {
     pub(super) fn check(&self) -> Result<(), HostError> {
         match self {
-            #[cfg(feature = "emulator")]
-            Self::Embedded { agents, .. } if agents.is_multiple_of(2) => Err(HostError::PoolSize { agents: *agents }),
             #[cfg(feature = "emulator")]
             Self::Launched(options) => options.check().map_err(HostError::Launch),
             #[cfg(feature = "emulator")]
@@ -118,22 +131,12 @@ impl Target {
                 agency, coordinator, ..
             } => register_running(context, &settings, *agency, coordinator),
             #[cfg(feature = "emulator")]
-            Self::Embedded {
-                agents,
-                dbservers,
-                coordinators,
-            } => {
-                let options = LaunchOptions::new(BackendKind::Embedded, agents, dbservers, coordinators);
+            Self::Launched(options) => {
                 let emulator = EmulatorSettings {
                     on_start: settings.on_start.clone(),
                     ..EmulatorSettings::default()
                 };
-                let cluster = settings.create_cluster(options, emulator, &context.deadline)?;
-                clusters::register(context, settings, cluster)
-            }
-            #[cfg(feature = "emulator")]
-            Self::Launched(options) => {
-                let cluster = settings.create_cluster(*options, EmulatorSettings::default(), &context.deadline)?;
+                let cluster = settings.create_cluster(*options, emulator, &context.deadline)?;
                 clusters::register(context, settings, cluster)
             }
             #[cfg(feature = "emulator")]
@@ -143,43 +146,6 @@ impl Target {
                 clusters::register(context, settings, cluster)
             }
         })
-    }
-
-    /// Agents in this process, without other servers.
-    #[cfg(feature = "emulator")]
-    pub fn embedded(agents: usize) -> Self {
-        Self::Embedded {
-            agents,
-            dbservers: 0,
-            coordinators: 0,
-        }
-    }
-
-    /// A cluster in virtual time, which is that of the host's scripts, too. Its seed is that of
-    /// [`HostBuilder::seed`](super::HostBuilder::seed), or a random one.
-    ///
-    /// ```
-    /// use agencysh::{Host, Permissions, Target};
-    ///
-    /// let builder = Host::builder().permissions(Permissions::all());
-    /// let host = builder.target(Target::simulated(3, 2, 1)).seed(7).build()?;
-    /// let status = host.eval(r#"
-    ///     let server = cluster::current().find("dbserver1");
-    ///     server.kill();
-    ///     time::sleep(60);
-    ///     agency::current().get(`Supervision/Health/${server.id}/Status`)
-    /// "#)?;
-    /// assert_eq!(status.to_json()?, "FAILED");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    #[cfg(feature = "emulator")]
-    pub fn simulated(agents: usize, dbservers: usize, coordinators: usize) -> Self {
-        Self::Launched(Box::new(LaunchOptions::new(
-            BackendKind::Simulated,
-            agents,
-            dbservers,
-            coordinators,
-        )))
     }
 
     /// Running agents with these endpoints.

@@ -21,7 +21,7 @@ pub(super) struct SharedTargetSettings {
     pub(super) operation_timeout: Option<Duration>,
     /// Program of server processes, unless their options name one.
     pub(super) server_program: Option<PathBuf>,
-    /// Called when embedded servers are started, or the client of running agents is created.
+    /// Called when servers in this process are started, or the client of running agents is created.
     pub(super) on_start: Option<Arc<dyn Fn() + Send + Sync>>,
     /// Initial database of `arango`.
     pub(super) database: Option<String>,

@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
 use agencysh::AgencyClient;
-use agencysh::cluster::{BackendKind, LaunchOptions, Role};
+use agencysh::cluster::{LaunchOptions, Role};
 use serde_json::{Value, json};
 
 use crate::support::{Folder, ProgramOutput, output_of, program};
@@ -26,7 +26,7 @@ impl Cluster {
             supervision_ok_threshold: Some(600.0),
             supervision_grace_period: Some(1200.0),
             supervision_frequency: Some(0.1),
-            ..LaunchOptions::new(BackendKind::Embedded, 1, dbservers, dbservers.min(1))
+            ..LaunchOptions::embedded(1, dbservers, dbservers.min(1))
         };
         let servers = agencysh::Cluster::launch(options).unwrap();
         let client = servers.agency().unwrap();

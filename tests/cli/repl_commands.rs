@@ -3,6 +3,8 @@
 use std::os::unix::fs::PermissionsExt;
 use std::time::{Duration, Instant};
 
+use agencysh::LaunchOptions;
+
 use crate::repl::{READY, Repl};
 use crate::support::Folder;
 
@@ -52,7 +54,7 @@ fn unknown_commands_have_a_suggestion() {
 
 #[test]
 fn commands_of_the_program_run_in_the_session() {
-    let agency = agencysh::Cluster::embedded(1).unwrap();
+    let agency = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let endpoint = &agency.agent_urls().unwrap()[0];
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run("let kept = 41");

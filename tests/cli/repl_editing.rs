@@ -3,6 +3,8 @@
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
+use agencysh::LaunchOptions;
+
 use crate::repl::{READY, Repl};
 use crate::support::Folder;
 use crate::wait::{wait_for, wait_until};
@@ -93,7 +95,7 @@ fn s10_tab_starts_no_agency_and_sends_no_request_without_a_path() {
 #[cfg(feature = "emulator")]
 #[test]
 fn tab_connects_to_existing_targets() {
-    let agency = agencysh::Cluster::embedded(1).unwrap();
+    let agency = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let url = agency.agent_urls().unwrap().remove(0);
     let mut repl = Repl::start_with(&["--endpoint", &url]);
 

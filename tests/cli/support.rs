@@ -90,7 +90,7 @@ impl Folder {
 pub(crate) fn embedded(agents: usize, dbservers: usize, coordinators: usize) -> agencysh::Cluster {
     use agencysh::cluster::{BackendKind, LaunchOptions};
 
-    let options = LaunchOptions::new(BackendKind::Embedded, agents, dbservers, coordinators);
+    let options = LaunchOptions::embedded(agents, dbservers, coordinators);
     agencysh::Cluster::launch(options).unwrap()
 }
 

@@ -3,7 +3,7 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
-use agencysh::Cluster;
+use agencysh::{Cluster, LaunchOptions};
 use serde_json::json;
 
 use crate::page::{RunningPage, dump};
@@ -54,7 +54,7 @@ fn other_machines_need_the_token_in_the_address() {
 
 #[test]
 fn changes_of_a_running_agency_are_sent_to_the_page() {
-    let agency = Cluster::embedded(1).unwrap();
+    let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let endpoint = agency.agent_urls().unwrap().remove(0);
     let page = RunningPage::start(&["--endpoint", &endpoint]);
 

@@ -564,7 +564,7 @@ fn agents_alone_are_not_supervised() {
         heartbeat: Duration::from_millis(50),
         ..EmulatorSettings::default()
     };
-    let test = TestCluster::launch(LaunchOptions::new(BackendKind::Simulated, 1, 0, 0), settings);
+    let test = TestCluster::launch(LaunchOptions::simulated(1, 0, 0), settings);
     let config = test.agency.config(None).unwrap();
     assert_eq!(config["configuration"]["supervision"], json!(false));
     assert_eq!(test.get("Sync/HeartbeatIntervalMs"), json!(50));
@@ -892,7 +892,7 @@ fn a_write_whose_response_is_lost_is_applied_exactly_once(backend: BackendKind) 
 
 #[test]
 fn an_interrupted_restart_leaves_no_server_behind() {
-    let cluster = Cluster::simulated(1, 1, 0, SEED).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::simulated(1, 1, 0).with_seed(SEED)).unwrap();
     let url = cluster.find("dbserver1").unwrap().url;
     cluster.kill("dbserver1").unwrap();
     cluster.suspend("agent1").unwrap();

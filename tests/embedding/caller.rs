@@ -8,7 +8,7 @@ use std::thread::{self, Thread};
 use std::time::Duration;
 
 use agencysh::natives::{self, NativeError};
-use agencysh::{Host, HostError, Target};
+use agencysh::{Host, HostError, LaunchOptions};
 use rhai::{EvalAltResult, Module, NativeCallContext};
 use serde_json::json;
 
@@ -66,7 +66,7 @@ fn a_host_is_busy_inside_of_its_own_functions() {
         Ok(result.map_or_else(|error| error.kind().to_owned(), |()| "ran".to_owned()))
     });
 
-    let target = Target::embedded(1);
+    let target = LaunchOptions::embedded(1, 0, 0);
     let host = Host::builder()
         .deadline(TIMEOUT)
         .target(target)

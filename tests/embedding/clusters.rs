@@ -30,7 +30,7 @@ fn state_of(cluster: &Cluster, name: &str) -> State {
 
 #[test]
 fn an_embedded_cluster_has_no_files_and_no_seed() {
-    let cluster = Cluster::embedded(1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let backend = cluster.backend();
     assert_eq!(
         (backend.kind(), backend.root(), cluster.seed()),
@@ -40,7 +40,7 @@ fn an_embedded_cluster_has_no_files_and_no_seed() {
 
 #[test]
 fn an_agent_can_be_suspended_killed_and_restarted() {
-    let cluster = Cluster::simulated(3, 0, 0, 1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let agency = cluster.agency().unwrap();
     agency.set("Test/Number", json!(1)).unwrap();
     cluster.suspend("agent1").unwrap();
@@ -81,7 +81,7 @@ fn an_agent_can_be_suspended_killed_and_restarted() {
 
 #[test]
 fn a_partitioned_leader_is_replaced_and_catches_up() {
-    let cluster = Cluster::simulated(3, 0, 0, 1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let agency = cluster.agency().unwrap();
     let old = agency.leader().unwrap().id;
     cluster.partition(&[[&old]]).unwrap();
@@ -105,14 +105,14 @@ fn a_partitioned_leader_is_replaced_and_catches_up() {
 
 #[test]
 fn a_dbserver_can_be_added() {
-    let cluster = Cluster::simulated(1, 1, 1, 1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::simulated(1, 1, 1).with_seed(1)).unwrap();
     assert_eq!(cluster.add_dbserver().unwrap().name, "dbserver2");
     assert_eq!(cluster.servers_with(Role::DbServer).unwrap().len(), 2);
 }
 
 #[test]
 fn a_dump_is_written_to_the_given_folder() {
-    let cluster = Cluster::embedded(1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     cluster.agency().unwrap().set("Test/Number", json!(1)).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let archive = cluster.dump(folder.path()).unwrap();
@@ -185,7 +185,7 @@ fn an_attached_cluster_outlives_its_handle() {
 
 #[test]
 fn invalid_clusters_are_rejected() {
-    let even = Cluster::embedded(2).unwrap_err();
+    let even = Cluster::launch(LaunchOptions::embedded(2, 0, 0)).unwrap_err();
     assert_eq!(even.kind(), "usage.agency_size");
     let missing = HostError::from(Cluster::adopt("/no/such/topology.json").unwrap_err());
     assert!(

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use agencysh::LaunchOptions;
 use agencysh::deadline::Stop;
 use agencysh::host::{Host, HostBuilder, HostError, Permissions, ScriptError, Target};
 use agencysh::natives::Permission;
@@ -308,7 +309,10 @@ fn closures_of_modules_can_be_called_anywhere() {
 #[cfg(feature = "emulator")]
 #[test]
 fn the_embedded_agency_ends_with_its_host() {
-    let host = Host::builder().target(Target::embedded(1)).build().unwrap();
+    let host = Host::builder()
+        .target(LaunchOptions::embedded(1, 0, 0))
+        .build()
+        .unwrap();
     host.eval("agency::current().set(\"x\", 1)").unwrap();
     let outcome = host.eval("let a = agency::current(); [a.get(\"x\"), a.agents()[0].endpoint]");
     let values = outcome.unwrap().to_json().unwrap();
@@ -323,8 +327,12 @@ fn the_embedded_agency_ends_with_its_host() {
 #[cfg(feature = "emulator")]
 #[test]
 fn invalid_targets_are_rejected() {
-    let even = Host::builder().target(Target::embedded(2)).build().unwrap_err();
-    assert_eq!(even.kind(), "cluster.pool_size");
+    let even = Host::builder()
+        .target(LaunchOptions::embedded(2, 0, 0))
+        .build()
+        .unwrap_err();
+    assert_eq!(even.kind(), "usage.agency_size");
+    assert!(even.message().contains("must be odd"), "{even}");
     let none = Target::agency(Vec::new(), agencysh::client::ClientAuth::None);
     let none = Host::builder().target(none).build().unwrap_err();
     assert_eq!(none.kind(), "agency.no_endpoints");

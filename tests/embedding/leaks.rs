@@ -2,9 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::Host;
-#[cfg(feature = "emulator")]
-use agencysh::host::Target;
+use agencysh::{Host, LaunchOptions, Target};
 
 /// Resources of this process.
 #[derive(Debug)]
@@ -85,7 +83,7 @@ fn dropped_hosts_leak_nothing() {
     });
 
     #[cfg(feature = "emulator")]
-    for target in [Target::embedded(1), Target::simulated(1, 0, 0)] {
+    for target in [LaunchOptions::embedded(1, 0, 0), LaunchOptions::simulated(1, 0, 0)].map(Target::from) {
         assert_no_leak(10, 20, 256, || {
             let host = Host::builder().target(target.clone()).build().unwrap();
             let value = host.eval("agency::current().set(\"/a\", 7); agency::current().get(\"/a\")");

@@ -1,7 +1,7 @@
 //! A host does not change the state of the process.
 
 use agencysh::host::{HostSettings, Permissions};
-use agencysh::{Host, Target};
+use agencysh::{Host, LaunchOptions};
 
 /// Returns the masks of caught and ignored signals on Linux.
 fn signals() -> Vec<String> {
@@ -19,7 +19,7 @@ fn a_run_changes_no_signals_logger_folder_or_environment_of_the_process() {
     let before = state();
     let host = Host::builder()
         .permissions(Permissions::all())
-        .target(Target::embedded(1))
+        .target(LaunchOptions::embedded(1, 0, 0))
         .build()
         .unwrap();
     let script = "

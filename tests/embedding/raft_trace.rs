@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh::natives::log::{LogLevel, LogRecord};
-use agencysh::{Host, Permissions, Target};
+use agencysh::{Host, LaunchOptions, Permissions, Target};
 
 use crate::eval_json;
 
@@ -40,7 +40,7 @@ impl LoggingHost {
     }
 
     fn simulated(level: &str) -> Self {
-        Self::new(Target::simulated(3, 0, 0), level)
+        Self::new(LaunchOptions::simulated(3, 0, 0).into(), level)
     }
 
     /// The records of the agents since the last call.
@@ -65,7 +65,10 @@ fn assert_logged(records: &[LogRecord], level: LogLevel, part: &str) {
 
 #[test]
 fn debug_shows_an_election_and_no_entries() {
-    for target in [Target::simulated(3, 0, 0), Target::embedded(3)] {
+    for target in [
+        LaunchOptions::simulated(3, 0, 0).into(),
+        LaunchOptions::embedded(3, 0, 0).into(),
+    ] {
         let test = LoggingHost::new(target, "agency=debug");
         let result = eval_json(&test.host, FAILOVER);
         let (elected, term) = (result["elected"].as_str().unwrap(), &result["term"]);
@@ -117,7 +120,7 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
 
 #[test]
 fn debug_shows_compactions_and_snapshots() {
-    use agencysh::cluster::{BackendKind, EmulatorSettings, LaunchOptions};
+    use agencysh::cluster::EmulatorSettings;
     use agencysh::deadline::Deadline;
     use agencysh::emulator::agent::{AgentConfig, CompactionRule};
 
@@ -128,7 +131,7 @@ fn debug_shows_compactions_and_snapshots() {
     };
     let options = LaunchOptions {
         seed: Some(43),
-        ..LaunchOptions::new(BackendKind::Simulated, 3, 0, 0)
+        ..LaunchOptions::simulated(3, 0, 0)
     };
     let deadline = Deadline::in_environment(options.environment().unwrap());
     let cluster = agencysh::Cluster::prepare(options, settings, deadline).unwrap();
@@ -195,6 +198,11 @@ fn the_trace_is_switched_while_running_by_the_script_or_on_an_agent() {
 #[test]
 fn the_trace_does_not_change_the_schedule() {
     let script = format!("let result = {{ {FAILOVER} }}; [result, time::now(), agency::current().state().log]");
-    let run = |level| eval_json(&LoggingHost::new(Target::simulated(3, 2, 1), level).host, &script);
+    let run = |level| {
+        eval_json(
+            &LoggingHost::new(LaunchOptions::simulated(3, 2, 1).into(), level).host,
+            &script,
+        )
+    };
     assert_eq!(run("agency=trace"), run("agency=info"));
 }

@@ -30,7 +30,7 @@ const REVIEWED: &[(&str, usize, &str)] = &[
     ("javascript.rs", 1, "`SourceFiles::check` comes first"),
     ("run.rs", 1, "the host names the script"),
     ("settings/mod.rs", 2, "settings of the host"),
-    ("target.rs", 2, "options of the host, or after `restrict_launch`"),
+    ("target.rs", 1, "options of the host, or after `restrict_launch`"),
     ("discovery.rs", 3, "the user names the tests"),
     ("failure_dump.rs", 1, "`permitted_host_path`"),
 ];

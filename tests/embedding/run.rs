@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agencysh::host::Stop;
-use agencysh::{Host, Target};
+use agencysh::{Host, LaunchOptions};
 use serde_json::json;
 
 use crate::{CapturedLines, eval_json};
@@ -60,7 +60,7 @@ fn hosts_with_the_same_seed_have_the_same_random_numbers() {
 
 #[test]
 fn a_sleep_of_a_simulated_host_takes_no_real_time() {
-    let builder = Host::builder().target(Target::simulated(1, 0, 0));
+    let builder = Host::builder().target(LaunchOptions::simulated(1, 0, 0));
     let host = builder.deadline(Duration::from_secs(10 * 3600)).build().unwrap();
     let environment = host.cluster().unwrap().deadline().environment().clone();
     let before = environment.now();

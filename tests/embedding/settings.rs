@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::cluster::{BackendKind, LaunchOptions};
+use agencysh::cluster::LaunchOptions;
 use agencysh::host::{HostError, HostSettings};
 use agencysh::{Cluster, Host};
 use serde_json::{Value, json};
@@ -32,8 +32,6 @@ fn empty_settings_have_no_target_and_no_permissions() {
 
 #[test]
 fn all_kinds_of_targets_are_supported() {
-    let embedded = host(json!({"embedded": 1}));
-    assert_eq!(eval_json(&embedded, "agency::current().agents().len()"), 1);
     let launched = host(json!({"launch": {"agents": 1, "dbservers": 1, "backend": "embedded"}}));
     assert_eq!(
         eval_json(&launched, "cluster::current().instances(\"dbserver\").len()"),
@@ -56,7 +54,7 @@ fn all_kinds_of_targets_are_supported() {
 
 #[test]
 fn a_coordinator_is_the_server_of_the_arango_namespace() {
-    let cluster = Cluster::launch(LaunchOptions::new(BackendKind::Embedded, 1, 1, 1)).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
     let coordinator = cluster.find("coordinator1").unwrap();
     let agents = cluster.agency().unwrap().endpoints();
     let host = host(json!({"endpoints": agents, "coordinator": coordinator.endpoint}));
@@ -221,7 +219,7 @@ fn permissions_can_be_all_none_or_selected() {
     assert_eq!(may(json!({}), run).unwrap_err(), denied("processes"));
     assert!(may(json!({"processes": true}), run).is_ok());
 
-    let reader = host(json!({"embedded": 1, "permissions": {"read_only": true}}));
+    let reader = host(json!({"launch": {"backend": "simulated", "agents": 1}, "permissions": {"read_only": true}}));
     assert!(reader.eval("agency::current().get(\"Plan\")").is_ok());
     let error = reader.eval("agency::current().set(\"x\", 1)").unwrap_err();
     assert!(error.kind().starts_with("permission."), "{error}");
@@ -275,12 +273,12 @@ fn limits_that_are_null_have_their_defaults() {
 fn invalid_settings_are_reported_by_name() {
     for (settings, parts) in [
         (json!({"embeded": 1}), &["embeded"][..]),
-        (json!({"embedded": "one"}), &["invalid type"]),
+        (json!({"launch": "one"}), &["invalid type"]),
         (json!([]), &["object"]),
         (json!([1]), &["object"]),
         (
-            json!({"embedded": 1, "endpoints": ["tcp://h:1"]}),
-            &["embedded", "endpoints", "cannot be used"],
+            json!({"launch": {}, "endpoints": ["tcp://h:1"]}),
+            &["launch", "endpoints", "cannot be used"],
         ),
         (
             json!({"launch": {}, "topology": "t"}),
@@ -316,7 +314,7 @@ fn invalid_settings_are_reported_by_name() {
         (json!({"topology": "/no/such"}), &["topology", "/no/such"]),
         (json!({"jwt_secret": "x"}), &["jwt_secret", "endpoints"]),
         (
-            json!({"embedded": 1, "connect_timeout": 1}),
+            json!({"launch": {}, "connect_timeout": 1}),
             &["connect_timeout", "endpoints"],
         ),
         (json!({"insecure": true}), &["insecure", "topology"]),
@@ -331,7 +329,7 @@ fn invalid_settings_are_reported_by_name() {
         }
     }
 
-    assert_eq!(rejected(json!({"embedded": 2})).0, "cluster.pool_size");
+    assert_eq!(rejected(json!({"launch": {"agents": 2}})).0, "usage.agency_size");
     assert_eq!(rejected(json!({"endpoints": []})).0, "agency.no_endpoints");
     assert_eq!(rejected(json!({"modules": {"assert": ""}})).0, "host.name_taken");
 }
@@ -345,7 +343,7 @@ fn the_database_of_the_arango_namespace_can_be_set() {
 #[test]
 fn invalid_values_are_reported_with_path_and_expected_type() {
     for (settings, parts) in [
-        (json!({"embedded": -1}), &["'embedded'", "-1"][..]),
+        (json!({"seed": -1}), &["'seed'", "-1"][..]),
         (json!({"seed": 1, "deadline": "soon"}), &["'deadline'", "\"soon\""]),
         (json!({"deadline": -1}), &["deadline", "-1", "above 0"]),
         (json!({"timeout": 1e300}), &["timeout"]),

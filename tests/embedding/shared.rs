@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agencysh::cluster::State;
 use agencysh::host::Permission;
-use agencysh::{Cluster, Host, Permissions, Target};
+use agencysh::{Cluster, Host, LaunchOptions, Permissions, Target};
 use serde_json::json;
 
 use crate::eval_json;
@@ -16,7 +16,7 @@ fn host(cluster: &Cluster) -> Host {
 
 #[test]
 fn hosts_of_one_cluster_see_the_same_data() {
-    let cluster = Cluster::embedded(1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let (writer, reader) = (host(&cluster), host(&cluster));
     writer.eval("agency::current().set(\"Test/By\", \"one\")").unwrap();
 
@@ -27,7 +27,7 @@ fn hosts_of_one_cluster_see_the_same_data() {
 
 #[test]
 fn a_deadline_of_one_host_does_not_affect_the_others() {
-    let cluster = Cluster::embedded(1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let limited = Host::builder()
         .target(Target::Shared(cluster.clone()))
         .deadline(Duration::from_millis(200))
@@ -56,7 +56,7 @@ fn a_deadline_of_one_host_does_not_affect_the_others() {
 
 #[test]
 fn a_shared_cluster_ends_with_its_last_user() {
-    let cluster = Cluster::embedded(1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let host = host(&cluster);
     let url = cluster.servers().unwrap()[0].url.clone();
     let connection = std::net::TcpStream::connect(url.trim_start_matches("http://")).unwrap();
@@ -69,7 +69,7 @@ fn a_shared_cluster_ends_with_its_last_user() {
 
 #[test]
 fn scripts_and_the_program_control_the_same_servers() {
-    let cluster = Cluster::simulated(3, 0, 0, 1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let host = Host::builder()
         .target(Target::Shared(cluster.clone()))
         .permissions(Permissions::none().allow(Permission::Processes))
@@ -99,7 +99,7 @@ fn scripts_and_the_program_control_the_same_servers() {
 
 #[test]
 fn tests_can_use_a_shared_cluster() {
-    let cluster = Cluster::embedded(1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     cluster.agency().unwrap().set("Test/Number", json!(7)).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let script = "fn test_number() { if agency::current().get(\"Test/Number\") != 7 { throw \"no\" } }";

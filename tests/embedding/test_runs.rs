@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use agencysh::host::testing::{Event, Glob, Observer, Selection, StopReason, TestRun, TestSettings, Verdict};
 use agencysh::http::Endpoint;
-use agencysh::{Host, Target};
+use agencysh::{Host, LaunchOptions, Target};
 
 use crate::TIMEOUT;
 
@@ -54,11 +54,11 @@ fn expect_all_three(run: &TestRun) {
 #[test]
 fn tests_run_on_new_servers_and_on_existing_ones() {
     let folder = folder(&[("a_test.rhai", SCRIPT)]);
-    for target in [Target::None, Target::embedded(1)] {
+    for target in [Target::None, LaunchOptions::embedded(1, 0, 0).into()] {
         expect_all_three(&run(&Host::builder().target(target).build().unwrap(), folder.path()));
     }
 
-    let cluster = agencysh::Cluster::embedded(1).unwrap();
+    let cluster = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let shared = Host::builder().target(Target::Shared(cluster.clone())).build().unwrap();
     expect_all_three(&run(&shared, folder.path()));
 
@@ -130,7 +130,10 @@ fn an_interrupt_from_another_thread_ends_all_tests() {
     let folder = folder(&[("a_test.rhai", script), ("b_test.rhai", script)]);
 
     // in real time, because a simulated test would reach its timeout at once
-    let host = Host::builder().target(Target::embedded(1)).build().unwrap();
+    let host = Host::builder()
+        .target(LaunchOptions::embedded(1, 0, 0))
+        .build()
+        .unwrap();
     let handle = host.interrupt_handle();
     let (sender, begun) = mpsc::sync_channel(8);
     let paths = [folder.path().to_owned()];

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::{Host, Target};
+use agencysh::{Host, LaunchOptions, Target};
 use serde_json::json;
 
 use crate::{TIMEOUT, eval_json, wait_until};
@@ -13,7 +13,10 @@ fn hosts_on_several_threads_use_their_own_agencies() {
         let runs: Vec<_> = (0..4)
             .map(|number: i64| {
                 scope.spawn(move || {
-                    let host = Host::builder().target(Target::embedded(1)).build().unwrap();
+                    let host = Host::builder()
+                        .target(LaunchOptions::embedded(1, 0, 0))
+                        .build()
+                        .unwrap();
                     let code = format!("agency::current().set(\"Test/Number\", {number})");
                     host.eval(&code).unwrap();
                     let value = eval_json(&host, "agency::current().get(\"Test\")");
@@ -83,7 +86,7 @@ fn runs_of_one_host_from_several_threads_are_serialized() {
 #[test]
 fn a_client_is_usable_after_the_deadline_of_a_run() {
     let host = Host::builder()
-        .target(Target::embedded(1))
+        .target(LaunchOptions::embedded(1, 0, 0))
         .deadline(TIMEOUT)
         .build()
         .unwrap();
@@ -102,7 +105,10 @@ fn a_client_is_usable_after_the_deadline_of_a_run() {
 
 #[test]
 fn a_client_created_after_a_deadline_is_usable() {
-    let agent = Host::builder().target(Target::embedded(1)).build().unwrap();
+    let agent = Host::builder()
+        .target(LaunchOptions::embedded(1, 0, 0))
+        .build()
+        .unwrap();
     let agents = agent.agency().unwrap().endpoints();
     let endpoints = agents.iter().map(|text| agencysh::http::Endpoint::parse(text).unwrap());
     let target = Target::agency(endpoints.collect(), Default::default());

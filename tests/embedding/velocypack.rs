@@ -6,7 +6,7 @@ use std::time::{Duration, Instant, SystemTime};
 use agencysh::deadline::Deadline;
 use agencysh::environment::{Environment, Simulation};
 use agencysh::http::HttpError;
-use agencysh::{Host, Permissions, Target, vpack};
+use agencysh::{Host, LaunchOptions, Permissions, Target, vpack};
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request, Response};
 
@@ -103,7 +103,11 @@ impl Simulation for Wiretap {
 /// The results of [`OPERATIONS`] with a client, and the messages that have a body.
 fn run(client: &str) -> (Value, Vec<(String, Message)>) {
     let builder = || Host::builder().permissions(Permissions::all());
-    let owner = builder().target(Target::simulated(3, 0, 0)).seed(43).build().unwrap();
+    let owner = builder()
+        .target(LaunchOptions::simulated(3, 0, 0))
+        .seed(43)
+        .build()
+        .unwrap();
     let cluster = owner.cluster().unwrap();
     // starts the servers, which the host does only on first use
     cluster.servers().unwrap();

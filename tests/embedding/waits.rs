@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use agencysh::deadline::{Deadline, Stop};
 use agencysh::host::InterruptHandle;
-use agencysh::{Host, Target};
+use agencysh::{Host, LaunchOptions};
 
 use crate::TIMEOUT;
 
@@ -44,7 +44,7 @@ fn a_hook_can_end_a_waiting_client() {
     let deadline: Arc<OnceLock<Deadline>> = Arc::default();
     let shared = Arc::clone(&deadline);
     let host = Host::builder()
-        .target(Target::embedded(1))
+        .target(LaunchOptions::embedded(1, 0, 0))
         .while_waiting(move || shared.get().into_iter().for_each(Deadline::interrupt))
         .build()
         .unwrap();

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use agencysh::LaunchOptions;
 use agencysh::host::{Host, Permissions, Target};
 
 /// Runs a script with `assert`, a folder and the program in scope. Returns the host, which owns the launched servers.
@@ -37,7 +38,7 @@ fn run(script: &str) {
 /// Runs a script in virtual time; the clusters that it launches are simulated.
 fn simulate(script: &str) {
     let folder = tempfile::tempdir().unwrap();
-    run_on(Target::simulated(1, 0, 0), folder.path(), script);
+    run_on(LaunchOptions::simulated(1, 0, 0).into(), folder.path(), script);
 }
 
 #[test]

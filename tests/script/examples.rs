@@ -4,7 +4,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use agencysh::cluster::LaunchOptions;
-use agencysh::host::{Host, Permissions, Target, stdlib};
+use agencysh::host::{Host, Permissions, stdlib};
 use agencysh::natives::reference::{NativeDoc, find, reference};
 use agencysh::natives::required_permissions;
 use axum::Router;
@@ -114,13 +114,9 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
         _ => (1, 0, 0),
     };
     let target = if needs_real_time(doc) {
-        Target::Embedded {
-            agents,
-            dbservers,
-            coordinators,
-        }
+        LaunchOptions::embedded(agents, dbservers, coordinators)
     } else {
-        Target::simulated(agents, dbservers, coordinators)
+        LaunchOptions::simulated(agents, dbservers, coordinators)
     };
 
     let host = Host::builder()

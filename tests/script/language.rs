@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::host::{Host, HostBuilder, HostError, Permissions, Target};
+use agencysh::LaunchOptions;
+use agencysh::host::{Host, HostBuilder, HostError, Permissions};
 use rhai::module_resolvers::StaticModuleResolver;
 use rhai::{Engine, Module, Scope};
 
@@ -169,7 +170,7 @@ fn every_example_of_the_pages_prints_the_stated_output() {
             .map(|(_, value)| format!("{value}\n"))
             .collect();
 
-        let builder = Host::builder().target(Target::simulated(1, 2, 1));
+        let builder = Host::builder().target(LaunchOptions::simulated(1, 2, 1));
         let output = printed_by(builder, example).unwrap_or_else(|error| panic!("{example}{error}"));
         assert_eq!(output, expected, "{example}");
     }

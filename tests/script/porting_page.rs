@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use agencysh::host::{Host, Permissions, Target};
+use agencysh::LaunchOptions;
+use agencysh::host::{Host, Permissions};
 use agencysh::natives::reference::{NativeDoc, reference};
 
 const PAGE: &str = include_str!("../../docs/porting.md");
@@ -38,7 +39,7 @@ fn with_its_tests(text: &str) -> String {
 
 #[test]
 fn every_example_runs() {
-    let target = Target::simulated(1, 3, 1);
+    let target = LaunchOptions::simulated(1, 3, 1);
     let host = Host::builder()
         .permissions(Permissions::all())
         .target(target)

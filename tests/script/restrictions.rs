@@ -67,7 +67,7 @@ fn the_library_grants_access_to_the_target_only() {
 #[cfg(feature = "emulator")]
 #[test]
 fn the_target_needs_no_network_permission() {
-    let builder = host(Permissions::none()).target(Target::embedded(1));
+    let builder = host(Permissions::none()).target(LaunchOptions::embedded(1, 0, 0));
     let script = "let a = agency::current(); a.set(\"Test/x\", 5); a.get(\"Test/x\")";
     assert_eq!(eval_json(builder, script), 5);
 }
@@ -75,7 +75,7 @@ fn the_target_needs_no_network_permission() {
 #[cfg(feature = "emulator")]
 #[test]
 fn a_read_only_run_rejects_all_writes() {
-    let builder = || host(Permissions::all().read_only()).target(Target::embedded(1));
+    let builder = || host(Permissions::all().read_only()).target(LaunchOptions::embedded(1, 0, 0));
     assert_eq!(eval_json(builder(), "agency::current().get(\"Plan/Version\")"), 1);
     assert_eq!(
         eval_json(
@@ -120,7 +120,7 @@ fn a_read_only_run_rejects_all_writes() {
 #[cfg(feature = "emulator")]
 #[test]
 fn without_process_control_no_request_can_stop_a_server() {
-    let builder = || host(Permissions::all().deny(Permission::Processes)).target(Target::embedded(1));
+    let builder = || host(Permissions::all().deny(Permission::Processes)).target(LaunchOptions::embedded(1, 0, 0));
     for script in [
         "arango::delete(\"/_admin/shutdown\")",
         "http::delete(\"http://127.0.0.1:1/_admin/shutdown\")",

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agencysh::host::{HostBuilder, Stop};
-use agencysh::{Host, Permissions, Target};
+use agencysh::{Host, LaunchOptions, Permissions};
 use serde_json::{Value, json};
 
 use crate::files::file_names;
@@ -12,7 +12,7 @@ use crate::server::{MockServer, respond};
 fn builder(seed: u64) -> HostBuilder {
     Host::builder()
         .permissions(Permissions::all())
-        .target(Target::simulated(3, 1, 1))
+        .target(LaunchOptions::simulated(3, 1, 1))
         .seed(seed)
 }
 
@@ -139,7 +139,7 @@ fn a_killed_leader_is_replaced_with_every_seed() {
         time::monotonic() - start
     "#;
     for seed in 0..10 {
-        let host = builder(seed).target(Target::simulated(3, 0, 0)).build().unwrap();
+        let host = builder(seed).target(LaunchOptions::simulated(3, 0, 0)).build().unwrap();
         let elapsed = host.eval(script).unwrap().value.as_float().unwrap();
         assert!(elapsed < 5.0, "seed {seed}: {elapsed} s");
     }

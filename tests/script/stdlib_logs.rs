@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use agencysh::Cluster;
 use agencysh::host::{Host, Permissions};
+use agencysh::{Cluster, LaunchOptions};
 
 use crate::mock_network::MockNetwork;
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json, respond};
@@ -38,7 +38,7 @@ fn run_for_integers(manager: &str, code: &str) -> Vec<i64> {
 fn m48_parallel_edits_of_a_plan_have_distinct_generations_and_lose_nothing() {
     const HOSTS: i64 = 6;
     const EDITS: i64 = 8;
-    let agency = Cluster::embedded(1).unwrap();
+    let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let manager = connect_expression(&agency.agent_urls().unwrap());
     let plan = "m.set(\"Plan/ReplicatedLogs/shop/7\", #{ id: 7 }); ()";
     drop(run(&host(), &manager, plan).unwrap());

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
+use agencysh::LaunchOptions;
 use agencysh::host::{Host, HostError};
 
 const JSON: &str = r#"`{"a": {"list": [3, 1, 2.5], "name": " x ", "none": null},
@@ -110,7 +111,7 @@ fn a_large_get_mentions_tree_once() {
     let lines = Arc::new(Mutex::new(Vec::new()));
     let logged = Arc::clone(&lines);
     let host = Host::builder()
-        .target(agencysh::host::Target::embedded(1))
+        .target(LaunchOptions::embedded(1, 0, 0))
         .log_sink(move |record| logged.lock().unwrap().push(record.message.clone()))
         .build()
         .unwrap();

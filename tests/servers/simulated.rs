@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use agencysh::Cluster;
 use agencysh::client::AsyncTransport;
-use agencysh::cluster::{BackendKind, EmulatorSettings, LaunchOptions};
+use agencysh::cluster::{EmulatorSettings, LaunchOptions};
 use agencysh::deadline::Deadline;
 use agencysh::emulator::environment::Simulation;
 use agencysh::environment::Environment;
@@ -32,7 +32,7 @@ fn current() -> Option<Arc<Simulation>> {
 
 /// Options of a simulated cluster with the seed of most tests.
 pub(crate) fn options(agents: usize, dbservers: usize, coordinators: usize) -> LaunchOptions {
-    let options = LaunchOptions::new(BackendKind::Simulated, agents, dbservers, coordinators);
+    let options = LaunchOptions::simulated(agents, dbservers, coordinators);
     LaunchOptions {
         seed: Some(1),
         ..options

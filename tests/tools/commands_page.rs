@@ -1,6 +1,6 @@
 //! Runs the examples in `docs/commands.md`.
 
-use agencysh::Cluster;
+use agencysh::{Cluster, LaunchOptions};
 
 use crate::machine::JQ;
 use crate::requirements::{Test, tests};
@@ -12,7 +12,7 @@ pub(crate) const TESTS: &[Test] = tests! {
 };
 
 fn examples_in_the_documentation_have_the_shown_output() {
-    let agency = Cluster::embedded(1).unwrap();
+    let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let folder = Folder::new();
     let page = include_str!("../../docs/commands.md");
     let endpoint = &agency.agent_urls().unwrap()[0];

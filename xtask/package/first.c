@@ -4,7 +4,8 @@
 #include <stdio.h>
 
 int main(void) {
-  agencysh_host *host = agencysh_host_new("{\"embedded\": 1}", NULL);
+  const char *settings = "{\"launch\": {\"backend\": \"embedded\", \"agents\": 1}}";
+  agencysh_host *host = agencysh_host_new(settings, NULL);
   char *value = host ? agencysh_eval(host, "agency::current().get(\"Plan/Version\")", NULL) : NULL;
   printf("Plan/Version is %s\n", value ? value : "unknown");
   int status = value == NULL;

@@ -34,7 +34,8 @@ int main(void) {
   int seen = 0;
   number = 7;
 
-  agencysh_builder *builder = agencysh_builder_new("{\"embedded\": 1, \"deadline\": 60}", &error);
+  const char *settings = "{\"launch\": {\"backend\": \"embedded\", \"agents\": 1}, \"deadline\": 60}";
+  agencysh_builder *builder = agencysh_builder_new(settings, &error);
   CHECK(builder != NULL);
   CHECK(agencysh_builder_native(builder, "own", "number", 0, own_number, &held, &error));
   CHECK(agencysh_builder_output(builder, sink, &seen, &error));

@@ -56,8 +56,8 @@ int main(int count, char **arguments) {
   other = agencysh_host_new("{\"embeded\": 1}", &error);
   CHECK(error != NULL && strstr(agencysh_error_json(error), "embeded"));
   CHECK_ERROR(other == NULL, "host.settings", error);
-  other = agencysh_host_new("{\"embedded\": 2}", &error);
-  CHECK_ERROR(other == NULL, "cluster.pool_size", error);
+  other = agencysh_host_new("{\"launch\": {\"agents\": 2}}", &error);
+  CHECK_ERROR(other == NULL, "usage.agency_size", error);
 
   agencysh_host_free(host);
   return 0;

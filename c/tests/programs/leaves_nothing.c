@@ -54,7 +54,7 @@ int main(void) {
   void (*known[32])(int);
   const char *threads = "/proc/self/task";
   handlers(known, 0);
-  const char *settings = "{\"embedded\": 1, \"deadline\": 120}";
+  const char *settings = "{\"launch\": {\"backend\": \"embedded\", \"agents\": 1}, \"deadline\": 120}";
   const char *code = "let a = agency::current(); a.set(\"x\", 41); "
                      "a.increment(\"x\"); a.get(\"x\")";
 

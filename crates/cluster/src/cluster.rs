@@ -43,7 +43,8 @@ fn short_name<'a>(names: &'a Value, server: &Server) -> Option<&'a str> {
 /// ```
 /// # use agencysh_cluster::Cluster;
 /// # #[cfg(feature = "emulator")] {
-/// let cluster = Cluster::simulated(3, 0, 0, 42)?;
+/// # use agencysh_cluster::LaunchOptions;
+/// let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(42))?;
 /// let agency = cluster.agency()?;
 /// agency.set("Plan/Version", 1.into())?;
 ///
@@ -331,7 +332,8 @@ impl Cluster {
     /// ```
     /// # use agencysh_cluster::{Cluster, Fault};
     /// # #[cfg(feature = "emulator")] {
-    /// let cluster = Cluster::simulated(3, 0, 0, 42)?;
+    /// # use agencysh_cluster::LaunchOptions;
+    /// let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(42))?;
     /// let agency = cluster.agency()?;
     /// let isolated = agency.leader()?.id;
     ///

@@ -42,6 +42,7 @@ impl Cluster {
     ///
     /// # Errors
     /// As [`Self::launch`].
+    #[doc(hidden)]
     pub fn launch_with(options: LaunchOptions, settings: EmulatorSettings) -> Result<Self> {
         let deadline = Deadline::in_environment(options.environment()?);
         let cluster = Self::prepare(options, settings, deadline)?;
@@ -50,30 +51,11 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Starts agents in this process, on loopback ports, without other servers and without supervision.
-    ///
-    /// # Errors
-    /// As [`Self::launch`].
-    pub fn embedded(agents: usize) -> Result<Self> {
-        Self::launch(LaunchOptions::new(BackendKind::Embedded, agents, 0, 0))
-    }
-
-    /// Starts a cluster in a new simulation.
-    ///
-    /// # Errors
-    /// As [`Self::launch`].
-    pub fn simulated(agents: usize, dbservers: usize, coordinators: usize, seed: u64) -> Result<Self> {
-        let options = LaunchOptions::new(BackendKind::Simulated, agents, dbservers, coordinators);
-        Self::launch(LaunchOptions {
-            seed: Some(seed),
-            ..options
-        })
-    }
-
     /// Creates a cluster in the environment of `deadline`; its servers are started on first use.
     ///
     /// # Errors
     /// The options are invalid, or only one of backend and environment is simulated.
+    #[doc(hidden)]
     pub fn prepare(options: LaunchOptions, settings: EmulatorSettings, deadline: Deadline) -> Result<Self> {
         options.check()?;
         let backend: Arc<dyn Backend> = match (options.backend, Simulation::of(&deadline)) {

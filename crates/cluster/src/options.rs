@@ -65,7 +65,7 @@ const MAX_TYPO_DISTANCE: usize = 3;
 /// Maximum length of the option `name` in the name of a folder.
 const MAX_FOLDER_NAME_CHARS: usize = 64;
 
-/// Options of `cluster::launch`, with their names in scripts.
+/// Describes a cluster to start. The fields are the options of `cluster::launch` in scripts.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct LaunchOptions {
@@ -199,6 +199,23 @@ impl LaunchOptions {
             supervision,
             ..Self::default()
         }
+    }
+
+    /// As [`Self::new`], for servers in this process, on loopback ports.
+    pub fn embedded(agents: usize, dbservers: usize, coordinators: usize) -> Self {
+        Self::new(BackendKind::Embedded, agents, dbservers, coordinators)
+    }
+
+    /// As [`Self::new`], for servers in virtual time.
+    pub fn simulated(agents: usize, dbservers: usize, coordinators: usize) -> Self {
+        Self::new(BackendKind::Simulated, agents, dbservers, coordinators)
+    }
+
+    /// Sets the seed, which repeats a simulation.
+    #[must_use]
+    pub fn with_seed(mut self, seed: u64) -> Self {
+        self.seed = Some(seed);
+        self
     }
 
     /// Adds options to the [`arguments`](Self::arguments) of all roles, in place of those with the same names.

@@ -134,8 +134,6 @@ class Target:
         if not self.is_explicit:
             # each file declares its own servers
             return {}
-        if self.kind == "embedded":
-            return {"embedded": self.agents}
         return {"launch": self.launch()}
 
 

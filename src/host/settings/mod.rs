@@ -29,7 +29,7 @@ pub use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
 /// ```
 /// use agencysh::host::HostSettings;
 /// let settings = HostSettings::from_json(&serde_json::json!({
-///     "embedded": 1, "deadline": 60.0, "arguments": ["a"], "permissions": "none",
+///     "launch": {"backend": "embedded"}, "deadline": 60.0, "arguments": ["a"], "permissions": "none",
 /// }))?;
 /// let host = settings.builder()?.build()?;
 /// assert_eq!(host.eval("env::args()[0]")?.to_json()?, "a");
@@ -40,10 +40,7 @@ pub use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct HostSettings {
-    /// Number of agents in this process, must be odd. At most one of `embedded`, `launch`, `endpoints` and `topology`
-    /// is possible.
-    pub embedded: Option<usize>,
-    /// Options of a cluster, as for `cluster::launch`.
+    /// Options of a cluster, as for `cluster::launch`. At most one of `launch`, `endpoints` and `topology` is possible.
     pub launch: Option<Map<String, Value>>,
     /// Endpoints of running agents, such as `tcp://127.0.0.1:8531`.
     pub endpoints: Option<Vec<String>>,
@@ -161,30 +158,21 @@ impl HostSettings {
     }
 
     pub(crate) fn target(&self) -> Result<Target, SettingsError> {
-        let given = [
-            ("embedded", self.embedded.is_some()),
+        Self::at_most_one([
             ("launch", self.launch.is_some()),
             ("endpoints", self.endpoints.is_some()),
             ("topology", self.topology.is_some()),
-        ];
-        Self::at_most_one(given)?;
+        ])?;
         self.check_needs()?;
 
         #[cfg(not(feature = "emulator"))]
-        for &(setting, is_given) in &given[..2] {
-            if is_given {
-                let message = format!("{setting}: agencysh was built without the feature emulator");
-                return Err(SettingsError::Invalid(message));
-            }
-        }
-
-        #[cfg(feature = "emulator")]
-        if let Some(agents) = self.embedded {
-            return Ok(Target::embedded(agents));
+        if self.launch.is_some() {
+            let message = "launch: agencysh was built without the feature emulator";
+            return Err(SettingsError::Invalid(message.to_owned()));
         }
         #[cfg(feature = "emulator")]
         if let Some(launch) = &self.launch {
-            return Ok(Target::Launched(Box::new(LaunchOptions::from_map(launch)?)));
+            return Ok(LaunchOptions::from_map(launch)?.into());
         }
 
         if let Some(endpoints) = &self.endpoints {

@@ -39,10 +39,6 @@ impl LaunchOverrides {
     pub(super) fn from_target(target: &Target) -> Option<Self> {
         match target {
             Target::None => Some(Self::default()),
-            Target::Embedded { .. } => Some(Self {
-                backend: Some(BackendKind::Embedded),
-                ..Self::default()
-            }),
             Target::Launched(options) => Some(Self {
                 backend: Some(options.backend),
                 arangod: options.arangod.clone(),

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh::Cluster;
-use agencysh::host::{Host, HostBuilder, Permissions, Target};
+use agencysh::host::{Host, HostBuilder, Permissions};
+use agencysh::{Cluster, LaunchOptions};
 
 use crate::dump::support::mock_agent;
 use crate::files::file_names;
@@ -118,7 +118,7 @@ fn d102_there_is_one_dump_per_reason_and_failed_test() {
 #[test]
 fn m70_dumps_of_two_clusters_have_different_names() {
     let folder = tempfile::tempdir().unwrap();
-    let host = host().target(Target::embedded(1)).build().unwrap();
+    let host = host().target(LaunchOptions::embedded(1, 0, 0)).build().unwrap();
     let script = r#"
         let other = cluster::launch(#{ agents: 1, backend: "embedded", output_directory: dir });
         let first = dump::agency(cluster::current(), #{ output: dir });
@@ -137,7 +137,11 @@ fn m70_dumps_of_two_clusters_have_different_names() {
 #[test]
 fn m71_crashed_agents_are_skipped_with_the_reason() {
     let folder = tempfile::tempdir().unwrap();
-    let host = host().target(Target::simulated(3, 0, 0)).seed(1).build().unwrap();
+    let host = host()
+        .target(LaunchOptions::simulated(3, 0, 0))
+        .seed(1)
+        .build()
+        .unwrap();
     let script = r#"
         agency::current().leader();
         cluster::current().find("agent2").kill();
@@ -192,7 +196,7 @@ fn dumps_need_the_file_permission() {
 
 #[test]
 fn read_only_runs_may_create_dumps() {
-    let agency = Cluster::embedded(1).unwrap();
+    let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let host = host().permissions(Permissions::all().read_only()).build().unwrap();
     let script = "dump::agency(a, #{ output: dir }).errors.len()";

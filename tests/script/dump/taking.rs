@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::Cluster;
 use agencysh::auth::JwtSecret;
 use agencysh::client::ClientAuth;
 use agencysh::deadline::Stop;
@@ -10,6 +9,7 @@ use agencysh::dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpFormat, DumpOptions, DumpTarget, discover_agents,
     dump_agency,
 };
+use agencysh::{Cluster, LaunchOptions};
 use serde_json::Value;
 
 use crate::dump::support::{agent, client, files, mock_agent, options, take};
@@ -32,7 +32,7 @@ fn error_kinds(agent: &Value) -> Vec<&str> {
 
 #[test]
 fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
-    let cluster = Cluster::simulated(3, 0, 0, 1).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let client = cluster.agency().unwrap();
     client.set("Test/dump", 17.into()).unwrap();
     // followers apply the write after the next heartbeat

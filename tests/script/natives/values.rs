@@ -1,6 +1,7 @@
 //! Arrays and maps: one kind of value, whatever its size and origin.
 
-use agencysh::host::{Host, Target};
+use agencysh::LaunchOptions;
+use agencysh::host::Host;
 
 /// Operations on `v`, a map as [`TREE`].
 const OPERATIONS: [&str; 41] = [
@@ -56,7 +57,10 @@ const TREE: &str = r#"#{
 
 #[test]
 fn operations_give_the_same_for_small_and_large_responses_and_for_maps() {
-    let host = Host::builder().target(Target::embedded(1)).build().unwrap();
+    let host = Host::builder()
+        .target(LaunchOptions::embedded(1, 0, 0))
+        .build()
+        .unwrap();
     let operations: Vec<String> = OPERATIONS.iter().map(|code| format!("|v| {{ {code} }}")).collect();
     let script = format!(
         r#"let a = agency::current();

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh::Cluster;
+use agencysh::{Cluster, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::cluster::support::{TestCluster, wait_until};
@@ -112,7 +112,7 @@ fn assert_system_collections(tree: &Value, replication_factor: usize) {
 #[test]
 fn ds1_the_system_collections_exist_when_the_cluster_has_started() {
     for (dbservers, coordinators, replication_factor) in [(1, 1, 1), (2, 3, 2), (3, 1, 2)] {
-        let cluster = Cluster::simulated(1, dbservers, coordinators, 1).unwrap();
+        let cluster = Cluster::launch(LaunchOptions::simulated(1, dbservers, coordinators).with_seed(1)).unwrap();
 
         let tree = cluster.agency().unwrap().get("/arango").unwrap().unwrap();
         assert_system_collections(&tree, replication_factor);

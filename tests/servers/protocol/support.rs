@@ -8,7 +8,7 @@ use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use agencysh::Cluster;
-use agencysh::cluster::{BackendKind, ClusterError, EmulatorSettings, LaunchOptions, State};
+use agencysh::cluster::{ClusterError, EmulatorSettings, LaunchOptions, State};
 use agencysh::emulator::agent::{self, AgentConfig, Storage};
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request};
@@ -259,7 +259,7 @@ impl Agency {
         });
         let options = LaunchOptions {
             empty_agency: true,
-            ..LaunchOptions::new(BackendKind::Embedded, agents, 0, 0)
+            ..LaunchOptions::embedded(agents, 0, 0)
         };
 
         let cluster = Cluster::launch_with(options, settings)?;

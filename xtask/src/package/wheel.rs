@@ -13,7 +13,8 @@ use crate::workspace;
 const MANYLINUX: &str = "manylinux_2_17";
 
 const TEST_PYTHON: &str = r#"import agencysh
-with agencysh.Shell(embedded=1) as shell: print("Plan/Version is", shell.agency.get("Plan/Version"))"#;
+with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
+    print("Plan/Version is", shell.agency.get("Plan/Version"))"#;
 
 pub(super) fn package(packager: &Packager, python: &Path) -> Result<()> {
     // not temporary: Cargo builds everything again when the path of the linker changes

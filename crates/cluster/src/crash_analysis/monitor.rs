@@ -57,7 +57,8 @@ pub struct Incident {
 /// ```
 /// # use agencysh_cluster::{Cluster, IncidentMonitor};
 /// # #[cfg(feature = "emulator")] {
-/// let clusters = [Cluster::simulated(3, 0, 0, 42)?];
+/// # use agencysh_cluster::LaunchOptions;
+/// let clusters = [Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(42))?];
 /// let mut monitor = IncidentMonitor::new("out".into());
 ///
 /// clusters[0].kill("agent1")?;

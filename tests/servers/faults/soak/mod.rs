@@ -22,7 +22,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh::cluster::{BackendKind, Cluster, EmulatorSettings, LaunchOptions};
+use agencysh::cluster::{Cluster, EmulatorSettings, LaunchOptions};
 use agencysh::emulator::agent::CompactionRule;
 use nemesis::Nemesis;
 use rand::RngExt;
@@ -45,7 +45,7 @@ fn run(seed: u64) -> Result<Value, String> {
         seed: Some(seed),
         supervision_grace_period: Some(3.0),
         supervision_ok_threshold: Some(1.5),
-        ..LaunchOptions::new(BackendKind::Simulated, agents, 4, 1)
+        ..LaunchOptions::simulated(agents, 4, 1)
     };
     let mut settings = EmulatorSettings::default();
     if random.random_bool(0.3) {
@@ -113,7 +113,7 @@ fn a_seed_determines_every_entry_of_the_log() {
 
 /// The names of the first leader of an agency, and of its successor after it is killed.
 fn leader_and_successor(seed: u64) -> (String, String) {
-    let cluster = Cluster::simulated(3, 0, 0, seed).unwrap();
+    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(seed)).unwrap();
     let agency = cluster.agency().unwrap();
     let first = cluster.find(&agency.leader().unwrap().id).unwrap().name;
 
