@@ -14,7 +14,7 @@ use pyo3::types::{PyDict, PyString};
 
 use crate::agency::Agency;
 use crate::clients::ClientPool;
-use crate::cluster_json::{crash_json, instance_json};
+use crate::cluster_json::{crash_json, server_json};
 use crate::cluster_options::launch_options;
 use crate::signals::{check_signals, drop_detached, run_detached, run_interruptible};
 use crate::timeouts::{self, deadline_within, remaining};
@@ -67,7 +67,7 @@ impl Cluster {
     ///
     /// # Errors
     /// The cluster is closed.
-    pub(crate) fn servers(&self, py: Python<'_>) -> PyResult<Servers> {
+    pub(crate) fn handle(&self, py: Python<'_>) -> PyResult<Servers> {
         errors::check_owner(py, self.process)?;
         self.lock().clone().ok_or_else(|| errors::closed(py, "cluster"))
     }
@@ -85,7 +85,7 @@ impl Cluster {
         py: Python<'_>,
         work: impl FnOnce(&Servers) -> Result<T, ClusterError> + Send + 'static,
     ) -> PyResult<T> {
-        let servers = self.servers(py)?;
+        let servers = self.handle(py)?;
         let deadline = servers.deadline().independent();
         deadline.set_wait_hook(Arc::new(check_signals));
         deadline.set_run_timeout(remaining(deadline.environment(), self.deadline));
@@ -151,19 +151,19 @@ impl Cluster {
     /// ``"simulated"``, ``"embedded"``, ``"processes"`` or ``"attached"``.
     #[getter]
     fn backend(&self, py: Python<'_>) -> PyResult<String> {
-        Ok(self.servers(py)?.backend().kind().to_string())
+        Ok(self.handle(py)?.backend().kind().to_string())
     }
 
     /// The seed of a simulated cluster, or None.
     #[getter]
     fn seed(&self, py: Python<'_>) -> PyResult<Option<u64>> {
-        Ok(self.servers(py)?.seed())
+        Ok(self.handle(py)?.seed())
     }
 
     /// Folder with data and logs (a Path), or None.
     #[getter]
     fn root<'py>(&self, py: Python<'py>) -> PyResult<Option<Bound<'py, PyAny>>> {
-        let servers = self.servers(py)?;
+        let servers = self.handle(py)?;
         let root = py.detach(move || servers.backend().root());
         root.map(|root| path(py, root)).transpose()
     }
@@ -174,7 +174,7 @@ impl Cluster {
     #[getter]
     fn agency(&self, py: Python<'_>) -> PyResult<Agency> {
         // fails for a closed cluster, even if it has clients
-        self.servers(py)?;
+        self.handle(py)?;
 
         if self.clients.get().is_none() {
             let client = self.run(py, Servers::agency)?;
@@ -185,7 +185,7 @@ impl Cluster {
 
             // objects of `within` are not closed with their shell, which has to stop the servers
             let servers = match self.owner {
-                Owner::This | Owner::Shell => Some(self.servers(py)?),
+                Owner::This | Owner::Shell => Some(self.handle(py)?),
                 Owner::Other => None,
             };
             self.clients.get_or_init(|| Arc::new(ClientPool::new(client, servers)));
@@ -201,10 +201,10 @@ impl Cluster {
     /// ``pid``, ``url``, ``endpoint``, ``state`` (``running``, ``suspended``, ``stopped``, ``crashed``), ``exit``
     /// (None, or a dict with ``code`` and ``signal``), ``data_dir``, ``log_file``, ``arguments``::
     ///
-    ///     [server["name"] for server in cluster.instances() if server["state"] == "running"]
-    fn instances<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        let instances = self.run(py, Servers::servers)?;
-        from_json(py, &instances.iter().map(instance_json).collect())
+    ///     [server["name"] for server in cluster.servers() if server["state"] == "running"]
+    fn servers<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
+        let servers = self.run(py, Servers::servers)?;
+        from_json(py, &servers.iter().map(server_json).collect())
     }
 
     /// Returns the name of the leader, such as ``agent2``; waits for an election::
@@ -358,7 +358,7 @@ impl Cluster {
 
     /// Returns the crashes so far.
     ///
-    /// Each is a dict with ``instance`` (the name), ``pid``, ``code``, ``signal``, ``end`` (a description), ``log``
+    /// Each is a dict with ``server`` (the name), ``pid``, ``code``, ``signal``, ``end`` (a description), ``log``
     /// (its last lines), ``files`` (core files and sanitizer reports)::
     ///
     ///     assert not cluster.crashes()
@@ -373,7 +373,7 @@ impl Cluster {
     ///
     ///     cluster.within(10).agency.wait_until("Current/Version", 3)
     fn within(&self, py: Python<'_>, seconds: f64) -> PyResult<Self> {
-        let servers = self.servers(py)?;
+        let servers = self.handle(py)?;
         let deadline = deadline_within(servers.deadline().environment(), self.deadline, seconds)?;
         let mut same = Self::of(servers, Owner::Other);
         same.deadline = deadline;

@@ -3,25 +3,25 @@
 use agencysh::cluster::{Crash, Exit, Server};
 use serde_json::{Value, json};
 
-pub(crate) fn instance_json(instance: &Server) -> Value {
+pub(crate) fn server_json(server: &Server) -> Value {
     json!({
-        "name": instance.name,
-        "role": instance.role,
-        "id": instance.id,
-        "pid": instance.pid,
-        "url": instance.url,
-        "endpoint": instance.endpoint,
-        "state": instance.state,
-        "exit": instance.exit.map(|Exit { code, signal }| json!({"code": code, "signal": signal})),
-        "data_dir": instance.data_dir,
-        "log_file": instance.log_file,
-        "arguments": instance.arguments,
+        "name": server.name,
+        "role": server.role,
+        "id": server.id,
+        "pid": server.pid,
+        "url": server.url,
+        "endpoint": server.endpoint,
+        "state": server.state,
+        "exit": server.exit.map(|Exit { code, signal }| json!({"code": code, "signal": signal})),
+        "data_dir": server.data_dir,
+        "log_file": server.log_file,
+        "arguments": server.arguments,
     })
 }
 
 pub(crate) fn crash_json(crash: &Crash) -> Value {
     json!({
-        "instance": crash.server,
+        "server": crash.server,
         "pid": crash.pid,
         "code": crash.exit.code,
         "signal": crash.exit.signal,

@@ -41,7 +41,7 @@ impl ShellSettings<'_, '_> {
             builder = builder.server_program(program);
         }
         if let Some(cluster) = self.cluster {
-            builder = builder.target(Target::Shared(cluster.get().servers(py)?));
+            builder = builder.target(Target::Shared(cluster.get().handle(py)?));
         }
         if let Some(functions) = self.functions {
             for (name, module) in functions::modules(&functions, callbacks)? {

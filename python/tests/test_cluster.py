@@ -12,7 +12,7 @@ import agencysh
 
 
 def states(cluster: agencysh.Cluster) -> dict[str, str]:
-    return {server["name"]: server["state"] for server in cluster.instances()}
+    return {server["name"]: server["state"] for server in cluster.servers()}
 
 
 def test_a_cluster_survives_its_leader() -> None:
@@ -114,7 +114,7 @@ def test_a_shell_keeps_its_cluster() -> None:
         others = {agent["id"] for agent in cluster.agency.agents()} - {leader}
         assert {cluster.agency.leader(), shell.agency.leader()} <= others
 
-        url = cluster.instances()[0]["url"]
+        url = cluster.servers()[0]["url"]
         with cluster:
             pass
         assert shell.agency.get("x") == 1
@@ -123,7 +123,7 @@ def test_a_shell_keeps_its_cluster() -> None:
     with agencysh.Shell(endpoints=url, connect_timeout=0.1) as other, pytest.raises(agencysh.ConnectionFailed):
         other.agency.get("x")
     with pytest.raises(agencysh.AgencyshError):
-        cluster.instances()
+        cluster.servers()
 
 
 def test_dumps_are_archives(tmp_path: Path) -> None:
@@ -139,7 +139,7 @@ def test_a_cluster_rejects_calls_after_shutdown() -> None:
     cluster.shutdown()
     cluster.shutdown()
     for use in (
-        cluster.instances,
+        cluster.servers,
         lambda: cluster.agency,
         lambda: agency.get("x"),
         lambda: agencysh.Shell(cluster=cluster),
@@ -153,7 +153,7 @@ def test_processes_are_servers_of_this_installation(tmp_path: Path) -> None:
     with agencysh.Cluster(agents=1, backend="processes", root=tmp_path / "root", output_directory=tmp_path) as cluster:
         assert cluster.backend == "processes"
         assert cluster.root == tmp_path / "root"
-        (agent,) = cluster.instances()
+        (agent,) = cluster.servers()
         pid = agent["pid"]
         os.kill(pid, 0)
         cluster.agency.set("x", 1)
@@ -168,7 +168,7 @@ def test_processes_are_servers_of_this_installation(tmp_path: Path) -> None:
 
         cluster.restart("agent1")
         assert cluster.agency.get("x") == 1
-        (agent,) = cluster.instances()
+        (agent,) = cluster.servers()
 
     with pytest.raises(ProcessLookupError):
         os.kill(agent["pid"], 0)

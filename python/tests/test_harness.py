@@ -293,7 +293,7 @@ cluster = agencysh.Cluster(agents=1, backend="processes")
 if os.fork() == 0:
     sys.stdin.read()
     os._exit(0)
-print(cluster.instances()[0]["pid"], flush=True)
+print(cluster.servers()[0]["pid"], flush=True)
 sys.stdin.read()
 """
     environment = {**os.environ, "TMPDIR": str(tmp_path)}

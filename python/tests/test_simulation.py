@@ -69,7 +69,7 @@ def test_a_watch_lets_time_pass_only_while_it_is_awaited(simulated: agencysh.Clu
 
 def test_a_server_without_power_fails_and_returns() -> None:
     with agencysh.Cluster(dbservers=2, backend="simulated", seed=1) as cluster:
-        server = next(instance for instance in cluster.instances() if instance["name"] == "dbserver1")
+        server = next(server for server in cluster.servers() if server["name"] == "dbserver1")
         status = f"Supervision/Health/{server['id']}/Status"
         assert cluster.agency.get(status) == "GOOD"
 

@@ -116,7 +116,7 @@ def crash_message(crashes: list[dict[str, Any]]) -> str:
     """Returns a message about crashes for the user."""
     lines = []
     for crash in crashes:
-        lines.append(f"{crash['instance']} (process {crash['pid']}) crashed: {crash['end']}")
+        lines.append(f"{crash['server']} (process {crash['pid']}) crashed: {crash['end']}")
         lines.extend(f"  {line}" for line in str(crash["log"]).splitlines())
         lines.extend(f"  left behind: {file}" for file in crash["files"])
     return "\n".join(lines)

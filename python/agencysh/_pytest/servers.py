@@ -71,7 +71,7 @@ class StartedServers(Servers):
 
     def _state(self) -> list[tuple[Any, ...]]:
         members = ("name", "id", "pid", "url", "state")
-        return [tuple(instance.get(member) for member in members) for instance in self.cluster.instances()]
+        return [tuple(server.get(member) for member in members) for server in self.cluster.servers()]
 
     def close(self) -> None:
         self.cluster.__exit__(None, None, None)

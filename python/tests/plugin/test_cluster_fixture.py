@@ -16,7 +16,7 @@ def test_each_test_has_its_own_cluster(suite):
 
         @pytest.mark.parametrize("round", range(3))
         def test_is_not_affected(agency_cluster, round):
-            assert [server["state"] for server in agency_cluster.instances()] == ["running"] * 3
+            assert [server["state"] for server in agency_cluster.servers()] == ["running"] * 3
             assert not agency_cluster.agency.exists("x")
             assert agency_cluster.backend == "embedded"
     """)
@@ -30,7 +30,7 @@ def test_the_shared_agency_survives_the_kill_of_a_cluster(suite):
             agency.set("x", 1)
 
         def test_kills(agency_cluster):
-            for server in agency_cluster.instances():
+            for server in agency_cluster.servers():
                 agency_cluster.kill(server["name"])
 
         def test_b(agency):
@@ -45,7 +45,7 @@ def test_the_closest_marker_configures_the_cluster(suite):
         pytestmark = pytest.mark.agency_cluster(agents=1)
 
         def roles(cluster):
-            return [server["role"][0] for server in cluster.instances()]
+            return [server["role"][0] for server in cluster.servers()]
 
         def test_a(agency_cluster):
             assert roles(agency_cluster) == ["a"]
@@ -70,7 +70,7 @@ def test_agency_and_shell_use_the_cluster_of_the_test(suite):
             agency.set("Target/x", 1)
             assert agency_cluster.agency.get("Target/x") == 1
             assert agency_shell.eval('agency::current().get("Target/x")') == 1
-            assert agency_shell.eval("cluster::current().instances().len()") == 1
+            assert agency_shell.eval("cluster::current().servers().len()") == 1
 
         def test_b(agency):
             assert not agency.exists("Target/x")
@@ -117,7 +117,7 @@ def test_crashed_processes_fail_the_test_with_their_log(suite):
         pytestmark = pytest.mark.agency_cluster(agents=1, dbservers=1, backend="processes")
 
         def pid(cluster):
-            return next(server["pid"] for server in cluster.instances() if server["name"] == "dbserver1")
+            return next(server["pid"] for server in cluster.servers() if server["name"] == "dbserver1")
 
         def end_behind_its_back(cluster):
             os.kill(pid(cluster), signal.SIGKILL)
@@ -158,11 +158,11 @@ def test_servers_can_be_killed_suspended_and_partitioned(suite):
             agency = agency_cluster.agency
             agency.set("x", 1)
 
-            servers = agency_cluster.instances()
+            servers = agency_cluster.servers()
             follower = next(server["name"] for server in servers if server["name"] != agency_cluster.leader())
             agency_cluster.suspend(follower)
             agency.increment("x")
-            assert {server["name"]: server["state"] for server in agency_cluster.instances()}[follower] == "suspended"
+            assert {server["name"]: server["state"] for server in agency_cluster.servers()}[follower] == "suspended"
             agency_cluster.resume(follower)
 
             isolated = agency_cluster.leader()
@@ -197,7 +197,7 @@ def test_shared_processes_are_replaced_after_a_kill(suite):
 
         @pytest.mark.parametrize("what", ["kill(9)", "suspend()"])
         def test_breaks(agency, agency_shell, what):
-            agency_shell.eval("for server in cluster::current().instances() { server." + what + "; }")
+            agency_shell.eval("for server in cluster::current().servers() { server." + what + "; }")
 
         def test_after(agency):
             agency.set("x", 1)

@@ -24,12 +24,12 @@ def cluster():
 
 
 def url(cluster):
-    return cluster.instances()[0]["url"]
+    return cluster.servers()[0]["url"]
 
 
 def used(result, cluster):
     """Returns whether the tests used the agency of this cluster."""
-    return cluster.instances()[0]["id"] in result.stdout.str()
+    return cluster.servers()[0]["id"] in result.stdout.str()
 
 
 def test_precedence_is_command_line_environment_file(suite, cluster, monkeypatch):
@@ -49,7 +49,7 @@ def test_precedence_is_command_line_environment_file(suite, cluster, monkeypatch
 def test_several_endpoints_are_one_agency(suite, monkeypatch):
     suite.python("def test_a(agency):\n    assert len(agency.agents()) == 3\n    agency.set('x', 1)")
     with agencysh.Cluster(agents=3) as cluster:
-        urls = [server["url"] for server in cluster.instances()]
+        urls = [server["url"] for server in cluster.servers()]
         suite.passes(*(f"--agencysh-endpoint={url}" for url in urls), passed=1)
         monkeypatch.setenv("AGENCYSH_ENDPOINT", ", ".join(urls))
         suite.passes(passed=1)
@@ -66,7 +66,7 @@ def test_the_topology_option_names_the_agents(suite, monkeypatch):
     suite.python("""
         def test_a(agency, agency_shell):
             agency.set("x", 1)
-            assert agency_shell.eval("cluster::current().instances().len()") == 1
+            assert agency_shell.eval("cluster::current().servers().len()") == 1
             assert len(agency.agents()) == 1
     """)
     suite.script("fn cluster() { #{ agents: 1 } }\nfn test_b() { agency::current().leader(); }")

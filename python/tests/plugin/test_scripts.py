@@ -268,7 +268,7 @@ def test_tests_that_need_more_servers_are_skipped(suite):
     )
 
     with agencysh.Cluster(agents=1) as cluster:
-        result = suite.run("-rs", "--agencysh-endpoint", cluster.instances()[0]["url"])
+        result = suite.run("-rs", "--agencysh-endpoint", cluster.servers()[0]["url"])
         result.assert_outcomes(passed=1, skipped=1)
         result.stdout.fnmatch_lines(["*more_test.rhai:2: it requires 3 DB-servers, found 0"])
         assert cluster.agency.get("Target/b") == 1
@@ -277,7 +277,7 @@ def test_tests_that_need_more_servers_are_skipped(suite):
 def test_remaining_keys_on_existing_servers_are_errors(suite):
     suite.script('fn cluster() { #{ agents: 1 } }\nfn test_a() { agency::current().set("Testing/x", 1); }')
     with agencysh.Cluster(agents=1) as cluster:
-        result = suite.run("--agencysh-endpoint", cluster.instances()[0]["url"])
+        result = suite.run("--agencysh-endpoint", cluster.servers()[0]["url"])
         result.assert_outcomes(passed=1, errors=1)
         result.stdout.fnmatch_lines(["*the key Testing/x*"])
 

@@ -104,11 +104,11 @@ def test_other_tests_are_not_affected(agency):
 
 
 def test_a_new_cluster_has_all_servers(agency_cluster):
-    assert [server["state"] for server in agency_cluster.instances()] == ["running"] * 3
+    assert [server["state"] for server in agency_cluster.servers()] == ["running"] * 3
 
 
 def test_a_suspended_follower_catches_up(agency_cluster):
-    servers = agency_cluster.instances()
+    servers = agency_cluster.servers()
     follower = next(server["name"] for server in servers if server["name"] != agency_cluster.leader())
     agency_cluster.suspend(follower)
     agency_cluster.agency.set("x", 1)
