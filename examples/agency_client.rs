@@ -8,12 +8,8 @@
 
 use std::time::Duration;
 
-use agencysh::agency::json;
-use agencysh::agency::value::Value as AgencyValue;
-use agencysh::client::{ClientError, Outcome, Transaction};
-use agencysh::deadline::Deadline;
-use agencysh::emulator::agent::store::Store;
-use agencysh::http::Endpoint;
+use agencysh::client::{ClientError, Deadline, Endpoint, Outcome, Transaction};
+use agencysh::store::{self, Store, Value as AgencyValue};
 use agencysh::{AgencyClient, Cluster, LaunchOptions};
 use serde_json::json;
 
@@ -53,12 +49,12 @@ fn use_client(agency: &AgencyClient) -> Result<i64, AnyError> {
 /// The tree of an agent as a data structure, without server or threads.
 fn use_store() -> Result<AgencyValue, AnyError> {
     let mut store = Store::default();
-    let initial = json::parse(br#"{"/a/b": {"op": "set", "new": 1}, "/a/c": {"op": "push", "new": "x"}}"#)?;
+    let initial = store::parse(br#"{"/a/b": {"op": "set", "new": 1}, "/a/c": {"op": "push", "new": "x"}}"#)?;
     store.apply(initial.as_object().ok_or("no operations")?)?;
 
     // copies are cheap, and later writes do not change them
     let before = store.clone();
-    let increment = json::parse(br#"{"/a/b": {"op": "increment"}}"#)?;
+    let increment = store::parse(br#"{"/a/b": {"op": "increment"}}"#)?;
     store.apply(increment.as_object().ok_or("no operations")?)?;
     assert_ne!(before, store);
 

@@ -6,8 +6,9 @@ use std::ptr::null;
 use std::sync::{Mutex, PoisonError};
 
 use agencysh_rs::HostError;
-use agencysh_rs::deadline::Deadline;
-use agencysh_rs::natives::{ErrorName, NativeContext, NativeError, NativeResult, from_json, to_json};
+use agencysh_rs::client::Deadline;
+use agencysh_rs::host::ErrorName;
+use agencysh_rs::natives::{NativeContext, NativeError, NativeResult, from_json, to_json};
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc};
 use serde_json::Value;
 

@@ -4,9 +4,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use agencysh::AgencyClient;
-use agencysh::agency::path::{absolute_path, segments};
-use agencysh::client::{Agent, ClientError, json_excerpt};
-use agencysh::deadline::Deadline;
+use agencysh::client::{Agent, ClientError, Deadline};
+use agencysh_agency::path::{absolute_path, segments};
+use agencysh_client::json_excerpt;
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyString};

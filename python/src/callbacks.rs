@@ -4,8 +4,8 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use agencysh::deadline::{Deadline, Stop};
-use agencysh::host::{HostError, InterruptHandle, on_caller_stack};
+use agencysh::client::Deadline;
+use agencysh::host::{HostError, InterruptHandle, Stop, on_caller_stack};
 use agencysh::natives::NativeError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};

@@ -7,9 +7,9 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh::client::ClientError;
-use agencysh::deadline::{Deadline, Stop};
-use agencysh::os::OwnerProcess;
+use agencysh::client::{ClientError, Deadline};
+use agencysh::host::Stop;
+use agencysh_os::OwnerProcess;
 use pyo3::prelude::*;
 use serde_json::Value;
 

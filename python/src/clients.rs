@@ -3,10 +3,10 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use agencysh::deadline::Deadline;
-use agencysh::environment::Environment;
-use agencysh::os::OwnerProcess;
+use agencysh::client::Deadline;
 use agencysh::{AgencyClient, Cluster};
+use agencysh_client::Environment;
+use agencysh_os::OwnerProcess;
 
 use crate::signals::drop_detached;
 

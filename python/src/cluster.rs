@@ -7,7 +7,7 @@ use std::time::Instant;
 use agencysh::Cluster as Servers;
 use agencysh::cluster::{ClusterError, Fault};
 use agencysh::host::{Host, HostError};
-use agencysh::os::OwnerProcess;
+use agencysh_os::OwnerProcess;
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyString};

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use agencysh::cluster::LaunchOptions;
+use agencysh::LaunchOptions;
 use agencysh::host::HostError;
 use pyo3::prelude::*;
 use pyo3::types::PyDict;

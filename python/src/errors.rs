@@ -1,9 +1,9 @@
 //! Conversion of errors to Python exceptions; the classes are in `_errors.py`.
 
 use agencysh::client::ClientError;
-use agencysh::host::HostError;
-use agencysh::natives::{ErrorName, NativeError};
-use agencysh::os::OwnerProcess;
+use agencysh::host::{ErrorName, HostError};
+use agencysh::natives::NativeError;
+use agencysh_os::OwnerProcess;
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;

@@ -4,8 +4,7 @@ use std::sync::{Arc, OnceLock, PoisonError, RwLock, TryLockError};
 use std::time::Duration;
 
 use agencysh::Host;
-use agencysh::deadline::Stop;
-use agencysh::host::{HostError, InterruptHandle, RunGuard, RunLock, ScriptOutcome};
+use agencysh::host::{HostError, InterruptHandle, RunGuard, RunLock, ScriptOutcome, Stop};
 use pyo3::prelude::*;
 
 use crate::callbacks::Callbacks;

@@ -6,8 +6,8 @@ use std::thread::ThreadId;
 use std::time::Duration;
 
 use agencysh::host::HostError;
-use agencysh::os::OwnerProcess;
 use agencysh::{AgencyClient, Host};
+use agencysh_os::OwnerProcess;
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use agencysh::deadline::Deadline;
+use agencysh::client::Deadline;
 use agencysh::host::on_caller_stack;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;

@@ -4,18 +4,18 @@ use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use agencysh_client::{Deadline, Stop};
+use agencysh_cluster::processes::{
+    ClusterOptions, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit, WatchedCluster, rename_servers,
+};
+use agencysh_cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, ServerOption, State};
+use agencysh_dump::replay::read_tree;
+use agencysh_natives::with_causes;
 use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
 use super::help::examples;
 use super::{ExitCode, Failure, GlobalOptions, output, parse_seconds};
-use crate::cluster::processes::{
-    ClusterOptions, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit, WatchedCluster, rename_servers,
-};
-use crate::cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, ServerOption, State};
-use crate::deadline::{Deadline, Stop};
-use crate::dump::replay::read_tree;
-use crate::natives::with_causes;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use agencysh_natives::reference;
 use agencysh_os::atomic_file;
 use clap_complete::{Shell, generate};
 use rhai::Engine;
 
 use super::{ExitCode, GlobalOptions, full_command, output};
-use crate::natives::reference;
 
 /// Prints completions for a shell, or else the manual page.
 pub(super) fn print(shell: Option<Shell>) -> ExitCode {

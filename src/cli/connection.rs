@@ -5,17 +5,17 @@ use std::path::PathBuf;
 use std::sync::{Once, OnceLock};
 use std::time::Duration;
 
+use agencysh_client::environment::random_seed;
+use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
+use agencysh_natives::with_causes;
 use clap::Args;
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 
 use super::seconds::parse_seconds;
 use super::secrets::without_credentials;
 use super::{CommandResult, UsageError, output};
-use crate::cluster::{BackendKind, LaunchOptions, Topology};
-use crate::environment::random_seed;
 use crate::host::{HostSettings, SettingsError, Target};
-use crate::http::{Endpoint, TlsOptions};
-use crate::natives::with_causes;
 
 /// The server that arangosh connects to without `--server.endpoint`.
 const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";

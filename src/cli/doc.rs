@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use agencysh_doctor::{explain, finding_ids};
+use agencysh_natives::arangosh_names::{self, UnmappedName};
+use agencysh_natives::language_reference::{LANGUAGE_NAMESPACE, language_reference};
+use agencysh_natives::reference::{self, NativeDoc};
+use agencysh_natives::{NAMESPACES, Permission, required_permissions};
 use agencysh_runtime::nearest;
 
 use super::{ExitCode, output};
 use crate::host::stdlib;
-use crate::natives::arangosh_names::{self, UnmappedName};
-use crate::natives::language_reference::{LANGUAGE_NAMESPACE, language_reference};
-use crate::natives::reference::{self, NativeDoc};
-use crate::natives::{NAMESPACES, Permission, required_permissions};
 
 /// The namespace for translated scripts.
 pub(super) const JS: &str = "js";

@@ -1,8 +1,9 @@
 //! Exit codes.
 
-use crate::deadline::Stop;
+use agencysh_client::Stop;
+use agencysh_client::http::HttpError;
+
 use crate::host::{HostError, ScriptError, ScriptOutcome};
-use crate::http::HttpError;
 
 /// Exit code of the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

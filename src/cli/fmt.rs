@@ -3,6 +3,7 @@
 use std::io::{self, IsTerminal, stdin};
 use std::path::{Path, PathBuf};
 
+use agencysh_natives::{escape_within_lines, with_causes};
 use agencysh_os::atomic_file;
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_runtime::script::translation::is_javascript;
@@ -12,7 +13,6 @@ use similar::TextDiff;
 use super::output::ansi;
 use super::script_files::scripts_below;
 use super::{ExitCode, GlobalOptions, output};
-use crate::natives::{escape_within_lines, with_causes};
 
 const STDIN: &str = "-";
 

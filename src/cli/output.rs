@@ -4,12 +4,12 @@ use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use agencysh_natives::log::{LogLevel, LogRecord};
+use agencysh_natives::{self as natives, NativeResult, escape_control_characters, escape_within_lines};
 use clap::{ColorChoice, ValueEnum};
 use rhai::{Array, Dynamic, ImmutableString};
 
 use super::ExitCode;
-use crate::natives::log::{LogLevel, LogRecord};
-use crate::natives::{self, NativeResult, escape_control_characters, escape_within_lines};
 
 /// The exit code that shells report for a process killed by SIGPIPE.
 const BROKEN_PIPE: ExitCode = ExitCode(141);

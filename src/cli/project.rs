@@ -7,6 +7,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
+use agencysh_cluster::LaunchOptions;
+use agencysh_natives::{NativeContext, with_causes};
 use agencysh_os::lock;
 use agencysh_runtime::FinalSymlink;
 use nix::unistd::Uid;
@@ -15,9 +17,7 @@ use serde_json::{Map, Value};
 use toml::Spanned;
 
 use super::{CommandResult, UsageError, options, output};
-use crate::cluster::LaunchOptions;
 use crate::host::{Host, HostBuilder, read_script, shortest_path};
-use crate::natives::{NativeContext, with_causes};
 
 const FILE_NAME: &str = "agencysh.toml";
 
@@ -230,7 +230,7 @@ impl<'a> ProjectFile<'a> {
     fn error(&self, span: Range<usize>, problem: &str) -> UsageError {
         let line = self.text.bytes().take(span.start).filter(|byte| *byte == b'\n').count() + 1;
         let message = format!("{}:{line}: {problem}", self.name.display());
-        UsageError::Other(crate::natives::escape_control_characters(&message))
+        UsageError::Other(agencysh_natives::escape_control_characters(&message))
     }
 }
 

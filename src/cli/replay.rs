@@ -2,14 +2,14 @@
 
 use std::path::PathBuf;
 
+use agencysh_agency::path::absolute_path;
+use agencysh_agency::{TreeChange, timestamp};
+use agencysh_dump::replay::{RecordedLog, ReplayError, ReplayResult};
+use agencysh_natives::{escape_control_characters, with_causes};
 use clap::Args;
 
 use super::dump::short_json;
 use super::{ExitCode, GlobalOptions, output};
-use crate::agency::path::absolute_path;
-use crate::agency::{TreeChange, timestamp};
-use crate::dump::replay::{RecordedLog, ReplayError, ReplayResult};
-use crate::natives::{escape_control_characters, with_causes};
 
 #[derive(Debug, Args)]
 pub(super) struct ReplayArgs {

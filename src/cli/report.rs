@@ -4,6 +4,7 @@
 
 use std::fmt::Display;
 
+use agencysh_natives::{escape_control_characters, escape_within_lines, with_causes};
 use agencysh_runtime::difference::without_middle;
 use agencysh_runtime::script::FoldedFrame;
 use annotate_snippets::renderer::DecorStyle;
@@ -11,7 +12,6 @@ use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snip
 
 use super::output;
 use crate::host::{HostError, ScriptError};
-use crate::natives::{escape_control_characters, escape_within_lines, with_causes};
 
 /// Number of calls shown at either end of a long call stack.
 const SHOWN_FRAMES: usize = 8;

@@ -3,13 +3,13 @@
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::sync::OnceLock;
 
+use agencysh_natives::with_causes;
 use clap::Args;
 
 use super::{CommandResult, UsageError};
 use crate::host::{
     AllowList, GrantedPermissions, Limits, MAX_CALL_DEPTH, PermissionError, PermissionSettings, Permissions,
 };
-use crate::natives::with_causes;
 
 /// Heading of these options in the help.
 pub(super) const HELP_HEADING: &str = "Restrictions";

@@ -3,21 +3,22 @@
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
+use agencysh_client::AgencyClient;
+use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::{from_json, open_source};
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_runtime::script::translation::is_javascript;
 use agencysh_syntax::index::ScriptIndex;
+use agencysh_testing::{ClusterRequirements, is_ported_suite};
 
 use super::inspect::SourceOptions;
 use super::project::{Project, ProjectHosts};
 use super::script_files::scripts_below;
 use super::watch::FileWatch;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt, options, output};
-use crate::client::AgencyClient;
-use crate::cluster::{Cluster, LaunchOptions};
-use crate::host::testing::{ClusterRequirements, LaunchOverrides, find_files, is_ported_suite};
+use crate::host::testing::{LaunchOverrides, find_files};
 use crate::host::{Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from};
-use crate::natives::agency::AgencyTarget;
-use crate::natives::{from_json, open_source};
 
 const STDIN: &str = "<stdin>";
 

@@ -2,12 +2,12 @@
 
 use std::ffi::OsString;
 
+use agencysh_natives::command_line::CommandLine;
 use clap::{ArgMatches, Command};
 use rhai::{CallFnOptions, Dynamic, Engine, Map, Scope};
 
 use super::{CommandResult, ExitCode, GlobalOptions, Reporter, help, interrupt};
 use crate::host::{Host, HostError, RunResult, ScriptError, stdlib};
-use crate::natives::command_line::CommandLine;
 
 /// Adds all commands with their options.
 pub(super) fn add_all(command: Command) -> Command {

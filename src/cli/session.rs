@@ -5,17 +5,17 @@
 
 use std::sync::Arc;
 
+use agencysh_client::AgencyClient;
+use agencysh_cluster::Role;
+use agencysh_natives::cluster::Clusters;
+use agencysh_natives::{self as natives, NativeContext, NativeError, NativeResult, escape_control_characters};
 use clap::{Command, FromArgMatches, Subcommand};
 use serde_json::Value as Json;
 
 use super::admin::AdminCommand;
 use super::inspect::InspectCommand;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output, script_commands};
-use crate::client::AgencyClient;
-use crate::cluster::Role;
 use crate::host::Host;
-use crate::natives::cluster::Clusters;
-use crate::natives::{self, NativeContext, NativeError, NativeResult, escape_control_characters};
 
 /// Width of text on wide terminals, and in pipes.
 const MAX_COLUMNS: usize = 100;

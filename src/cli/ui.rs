@@ -7,16 +7,16 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::{Deadline, Stop};
+use agencysh_dump::source::Source;
+use agencysh_natives::{self as natives, NativeResult};
 use agencysh_os::atomic_file;
 use agencysh_ui::{Feed, Model, Server, standalone_page};
 use clap::Args;
 
 use super::session::Session;
 use super::{CommandResult, ExitCode, Failure, GlobalOptions, interrupt, output};
-use crate::deadline::{Deadline, Stop};
-use crate::dump::source::Source;
 use crate::host::Host;
-use crate::natives::{self, NativeResult};
 
 #[derive(Debug, Args)]
 pub(super) struct UiArgs {

@@ -32,6 +32,6 @@ impl UsageError {
 
     /// Reports another error, with its causes.
     pub(super) fn of(error: impl std::error::Error) -> Self {
-        Self::Other(crate::natives::with_causes(&error))
+        Self::Other(agencysh_natives::with_causes(&error))
     }
 }

@@ -5,6 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_client::Deadline;
+use agencysh_natives::env::HostOptions;
+use agencysh_natives::fs::TempDirectory;
+use agencysh_natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
+use agencysh_natives::{MessageAdapter, NAMESPACES, NativeContext, NativeContextBuilder, NativeResult, Permissions};
 use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -18,11 +23,6 @@ use super::run_lock::RunLock;
 use super::script_stack::ScriptStack;
 use super::target_settings::SharedTargetSettings;
 use super::{Host, HostError, InterruptHandle, Limits, ScriptError, Target, hints, stdlib};
-use crate::deadline::Deadline;
-use crate::natives::env::HostOptions;
-use crate::natives::fs::TempDirectory;
-use crate::natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
-use crate::natives::{MessageAdapter, NAMESPACES, NativeContext, NativeContextBuilder, NativeResult, Permissions};
 
 /// Called with the warnings for scripts, before they run.
 #[derive(Clone)]
@@ -121,7 +121,7 @@ impl HostBuilder {
 
     /// TLS options of `arango::reconnect`, unless the target is running agents, which have their own options.
     #[cfg(feature = "cli")]
-    pub(crate) fn tls(mut self, options: crate::http::TlsOptions) -> Self {
+    pub(crate) fn tls(mut self, options: agencysh_client::http::TlsOptions) -> Self {
         self.target_settings.tls = options;
         self
     }
@@ -291,9 +291,9 @@ impl HostBuilder {
     }
 
     /// Called regularly on threads that wait for this host, at least each
-    /// [`WAIT_HOOK_INTERVAL`](crate::deadline::WAIT_HOOK_INTERVAL), so that it can check for reasons to interrupt a
-    /// run. These are the threads that call the host, run scripts or wait in built-in functions, and those of clients
-    /// from [`Host::agency`] and [`Host::cluster`]. It must return quickly.
+    /// [`WAIT_HOOK_INTERVAL`](agencysh_client::deadline::WAIT_HOOK_INTERVAL), so that it can check for reasons to
+    /// interrupt a run. These are the threads that call the host, run scripts or wait in built-in functions, and those
+    /// of clients from [`Host::agency`] and [`Host::cluster`]. It must return quickly.
     pub fn while_waiting(mut self, hook: impl Fn() + Send + Sync + 'static) -> Self {
         self.while_waiting = Some(Arc::new(hook));
         self

@@ -3,20 +3,20 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use serde_json::{Map as JsonMap, Value};
-
-use crate::cluster::{
+use agencysh_client::Deadline;
+use agencysh_client::connection::ConnectionOptions;
+use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_cluster::{
     Attachment, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Role, Server,
     program_from_environment,
 };
-use crate::connection::ConnectionOptions;
-use crate::deadline::Deadline;
+use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::arango::ArangoTarget;
+use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
+use agencysh_natives::{FinalSymlink, NativeContext, NativeContextBuilder, NativeResult, Permission};
+use serde_json::{Map as JsonMap, Value};
+
 use crate::host::target_settings::SharedTargetSettings;
-use crate::http::{Endpoint, TlsOptions};
-use crate::natives::agency::AgencyTarget;
-use crate::natives::arango::ArangoTarget;
-use crate::natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
-use crate::natives::{FinalSymlink, NativeContext, NativeContextBuilder, NativeResult, Permission};
 
 impl SharedTargetSettings {
     /// Creates a cluster; its servers are started on first use.

@@ -3,17 +3,16 @@
 use std::borrow::Cow;
 use std::path::PathBuf;
 
+use agencysh_client::JwtSecretError;
 use agencysh_client::deadline::Stop;
+use agencysh_client::http::EndpointError;
+#[cfg(feature = "emulator")]
+use agencysh_cluster::LaunchError;
 use agencysh_natives::{NativeError, PermissionError, causes};
 use agencysh_os::ForkedError;
 use agencysh_runtime::script::{Cause, Frame, Location, ScriptError, ScriptFileError};
 use agencysh_testing::DiscoveryError;
 use serde_json::Value;
-
-use crate::auth::JwtSecretError;
-#[cfg(feature = "emulator")]
-use crate::cluster::LaunchError;
-use crate::http::EndpointError;
 
 /// Errors of hosts and runs.
 ///
@@ -192,10 +191,10 @@ impl HostError {
     }
 }
 
-impl From<crate::cluster::ClusterError> for HostError {
-    fn from(error: crate::cluster::ClusterError) -> Self {
+impl From<agencysh_cluster::ClusterError> for HostError {
+    fn from(error: agencysh_cluster::ClusterError) -> Self {
         match error {
-            crate::cluster::ClusterError::Forked(error) => error.into(),
+            agencysh_cluster::ClusterError::Forked(error) => error.into(),
             error => NativeError::from(error).into(),
         }
     }
@@ -245,10 +244,10 @@ pub enum SettingsError {
     Launch(#[from] LaunchError),
     /// The certificates in `ca_file` cannot be read.
     #[error("cannot use ca_file")]
-    Authorities(#[source] crate::http::HttpError),
+    Authorities(#[source] agencysh_client::http::HttpError),
     /// The client certificate or its key cannot be read.
     #[error("invalid client certificate")]
-    ClientCert(#[source] crate::http::HttpError),
+    ClientCert(#[source] agencysh_client::http::HttpError),
     /// A permission is invalid.
     #[error("invalid permissions")]
     Permission(#[from] PermissionError),

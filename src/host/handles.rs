@@ -4,14 +4,16 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 
-use super::testing::{self, Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget};
-use super::{Crash, Host, HostError, InterruptHandle};
-use crate::client::AgencyClient;
+use agencysh_client::AgencyClient;
+use agencysh_client::deadline::WAIT_HOOK_INTERVAL;
 #[cfg(feature = "emulator")]
-use crate::cluster::Cluster;
-use crate::deadline::WAIT_HOOK_INTERVAL;
-use crate::natives::agency::AgencyTarget;
-use crate::natives::cluster::Clusters;
+use agencysh_cluster::Cluster;
+use agencysh_cluster::Crash;
+use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::cluster::Clusters;
+
+use super::testing::{self, Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget};
+use super::{Host, HostError, InterruptHandle};
 
 impl Host {
     /// Servers of the run's clusters that have crashed so far.
@@ -22,7 +24,7 @@ impl Host {
     /// Returns whether something has failed in a suite that a script has run itself, as those of jsunity do.
     pub fn has_failed_suites(&self) -> bool {
         self.context
-            .extension::<crate::natives::test::TestRegistry>()
+            .extension::<agencysh_natives::test::TestRegistry>()
             .has_failed_suites()
     }
 

@@ -5,11 +5,10 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_os::lock;
-
-use crate::deadline::Deadline;
+use agencysh_client::Deadline;
 #[cfg(feature = "cli")]
-use crate::deadline::Stop;
+use agencysh_client::Stop;
+use agencysh_os::lock;
 
 /// Interrupts a host from any thread. Does not keep the host alive.
 #[derive(Debug, Clone)]

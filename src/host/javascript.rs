@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use agencysh_natives::{NativeError, with_causes};
 use agencysh_os::lock;
 use agencysh_port::{Files, Search, TranslateError, TranslatedFile};
 use agencysh_runtime::script::translation::{ReadCheck, TranslatedScript, Translator};
 use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 
 use super::{ErrorName, Host, ScriptError, ScriptFileError};
-use crate::natives::{NativeError, with_causes};
 
 /// Translates a file together with all that it requires, and keeps these for their imports.
 pub(super) struct CachingTranslator {

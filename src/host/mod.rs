@@ -65,7 +65,7 @@ use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
 
 pub use agencysh_client::deadline::Stop;
-pub use agencysh_cluster::Crash;
+pub use agencysh_natives::log::{LogLevel, LogRecord};
 pub use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
 pub use agencysh_runtime::script::{
     Cause, Frame, Location, ScriptError, ScriptFileError, read_script, read_script_from, stdlib,

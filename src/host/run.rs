@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::Stop;
 use agencysh_lint::{Diagnostic, Linter, stop_error};
+use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
 use agencysh_runtime::script::{read_script, strip_bom_and_shebang};
@@ -16,8 +18,6 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::{Host, HostError, ScriptError, hints};
-use crate::deadline::Stop;
-use crate::natives::{Invocation, NativeError, from_json, into_plain, to_json};
 
 /// Result of a script.
 #[derive(Debug, Clone)]
@@ -348,7 +348,7 @@ impl Host {
     #[cfg(feature = "cli")]
     pub(crate) fn run_native<T>(
         &self,
-        work: impl FnOnce(&Arc<crate::natives::NativeContext>) -> Result<T, NativeError>,
+        work: impl FnOnce(&Arc<agencysh_natives::NativeContext>) -> Result<T, NativeError>,
     ) -> Result<T, HostError> {
         let _running = self.lock_run()?;
         self.start_run(None, self.timeout);

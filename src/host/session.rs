@@ -5,6 +5,9 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_client::{AgencyClient, ClientOptions, Deadline};
+use agencysh_natives::NativeError;
+use agencysh_natives::agency::AgencyTarget;
 use agencysh_os::lock;
 use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
@@ -14,10 +17,6 @@ use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, ASTNode, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
 use super::{Host, HostError, InterruptHandle, RunResult};
-use crate::client::{AgencyClient, ClientOptions};
-use crate::deadline::Deadline;
-use crate::natives::NativeError;
-use crate::natives::agency::AgencyTarget;
 
 /// The variables that inputs can use without a declaration, and their values. They are declared on first use, which may
 /// start servers. `arango` and `db` are those of arangosh.

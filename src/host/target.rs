@@ -3,20 +3,19 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, Environment};
+#[cfg(feature = "emulator")]
+use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
+use agencysh_natives::NativeContextBuilder;
+use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::arango::ArangoTarget;
+
 use super::HostError;
 #[cfg(feature = "emulator")]
 use super::clusters;
 use super::target_settings::SharedTargetSettings;
-use crate::client::{AgencyClient, ClientAuth, ClientOptions};
-#[cfg(feature = "emulator")]
-use crate::cluster::{Cluster, EmulatorSettings, LaunchOptions};
-use crate::connection::{ConnectionOptions, SharedConnectionSettings};
-use crate::deadline::Deadline;
-use crate::environment::Environment;
-use crate::http::Endpoint;
-use crate::natives::NativeContextBuilder;
-use crate::natives::agency::AgencyTarget;
-use crate::natives::arango::ArangoTarget;
 
 /// The agency that `agency::current()` returns in scripts.
 #[derive(Debug, Clone, Default)]

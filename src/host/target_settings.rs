@@ -4,11 +4,10 @@ use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
+use agencysh_client::http::{AllowedHosts, TlsOptions};
 use agencysh_logging::server_log::ServerLog;
-
-use crate::connection::{ConnectionOptions, SharedConnectionSettings};
-use crate::http::{AllowedHosts, TlsOptions};
-use crate::natives::arango::ArangoTarget;
+use agencysh_natives::arango::ArangoTarget;
 
 /// Settings of the host that apply to every target.
 #[derive(Clone, Default)]

@@ -2,12 +2,11 @@
 
 use std::ops::ControlFlow;
 
-use agencysh::client::ClientError;
+use agencysh::client::{ClientError, Deadline, Endpoint, Request};
 use agencysh::cluster::Role;
-use agencysh::deadline::Deadline;
-use agencysh::dump::source::{Source, SourceError};
-use agencysh::http::{Endpoint, HttpClient, HttpOptions, Request};
 use agencysh::{AgencyClient, Cluster};
+use agencysh_client::http::{HttpClient, HttpOptions};
+use agencysh_dump::source::{Source, SourceError};
 use agencysh_model::{Revision, Tree};
 use flate2::Compression;
 use flate2::write::GzEncoder;

@@ -1,7 +1,7 @@
 //! `check`: static analysis of scripts.
 
 use agencysh::host::{Host, HostError, Permissions};
-use agencysh::natives::reference::reference;
+use agencysh_natives::reference::reference;
 
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains};
 

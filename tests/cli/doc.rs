@@ -1,7 +1,7 @@
 //! `doc`, `definitions` and `completions`.
 
-use agencysh::natives::arangosh_names;
-use agencysh::natives::reference::{find, reference};
+use agencysh_natives::arangosh_names;
+use agencysh_natives::reference::{find, reference};
 
 use crate::support::{Folder, agencysh, assert_contains};
 

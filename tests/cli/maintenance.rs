@@ -3,8 +3,8 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
-use agencysh::AgencyClient;
-use agencysh::cluster::{LaunchOptions, Role};
+use agencysh::cluster::Role;
+use agencysh::{AgencyClient, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::support::{Folder, ProgramOutput, output_of, program};

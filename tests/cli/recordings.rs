@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use agencysh::deadline::Deadline;
-use agencysh::dump::Dump;
-use agencysh::dump::source::Source;
+use agencysh::client::Deadline;
 use agencysh_doctor::{Impact, Problem, Severity, diagnose, overview};
+use agencysh_dump::Dump;
+use agencysh_dump::source::Source;
 use agencysh_model::{Agents, Snapshot};
 use serde::Deserialize;
 

@@ -4,11 +4,13 @@
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use agencysh::cluster::{BackendKind, ClusterError, EmulatorSettings, Fault, LaunchOptions, Role, State};
-use agencysh::emulator::agent::{AgentConfig, CompactionRule};
-use agencysh::emulator::environment::Simulation;
-use agencysh::http::{HttpClient, HttpError, HttpOptions, Request, Response};
-use agencysh::{AgencyClient, Cluster};
+use agencysh::client::{HttpError, Request, Response};
+use agencysh::cluster::{BackendKind, ClusterError, Fault, Role, State};
+use agencysh::{AgencyClient, Cluster, LaunchOptions};
+use agencysh_client::http::{HttpClient, HttpOptions};
+use agencysh_cluster::EmulatorSettings;
+use agencysh_emulator::agent::{AgentConfig, CompactionRule};
+use agencysh_emulator::environment::Simulation;
 use serde_json::{Value, json};
 
 use crate::wait::TIMEOUT;

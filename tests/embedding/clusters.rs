@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
-use agencysh::cluster::{BackendKind, LaunchOptions, Role, State};
-use agencysh::{Cluster, Host, HostError, Target};
+use agencysh::cluster::{BackendKind, Role, State};
+use agencysh::{Cluster, Host, HostError, LaunchOptions, Target};
 use serde_json::json;
 
 use crate::{eval_json, wait_until};

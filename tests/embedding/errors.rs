@@ -83,7 +83,7 @@ fn causes_are_sources_and_not_part_of_the_message() {
     );
 
     // the same for errors outside of scripts
-    let endpoint = agencysh::http::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
+    let endpoint = agencysh::client::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
     let options = agencysh::client::ClientOptions {
         endpoints: vec![endpoint],
         connect_timeout: std::time::Duration::from_millis(100),
@@ -98,7 +98,7 @@ fn causes_are_sources_and_not_part_of_the_message() {
     assert!(!error.message().contains(&sources[0]), "{error}");
 
     // and for errors without a request
-    let endpoint = agencysh::http::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
+    let endpoint = agencysh::client::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
     let target = Target::agency(vec![endpoint], Default::default());
     assert!(
         Host::builder().target(target).build().unwrap().agency().is_ok(),

@@ -4,9 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use agencysh::LaunchOptions;
-use agencysh::deadline::Stop;
-use agencysh::host::{Host, HostBuilder, HostError, Permissions, ScriptError, Target};
-use agencysh::natives::Permission;
+use agencysh::host::{Host, HostBuilder, HostError, Permission, Permissions, ScriptError, Stop, Target};
 use serde_json::json;
 
 use crate::wait::wait_for;

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::natives::log::{LogLevel, LogRecord};
+use agencysh::host::{LogLevel, LogRecord};
 use agencysh::{Host, LaunchOptions, Permissions, Target};
 
 use crate::eval_json;
@@ -120,9 +120,9 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
 
 #[test]
 fn debug_shows_compactions_and_snapshots() {
-    use agencysh::cluster::EmulatorSettings;
-    use agencysh::deadline::Deadline;
-    use agencysh::emulator::agent::{AgentConfig, CompactionRule};
+    use agencysh::client::Deadline;
+    use agencysh_cluster::EmulatorSettings;
+    use agencysh_emulator::agent::{AgentConfig, CompactionRule};
 
     let configure_agent = Arc::new(|config: &mut AgentConfig| config.compaction = CompactionRule { step: 10, keep: 5 });
     let settings = EmulatorSettings {

@@ -2,9 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::cluster::LaunchOptions;
 use agencysh::host::{HostError, HostSettings};
-use agencysh::{Cluster, Host};
+use agencysh::{Cluster, Host, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::{CapturedLines, eval_json};

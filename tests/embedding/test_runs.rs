@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
+use agencysh::client::Endpoint;
 use agencysh::host::testing::{Event, Glob, Observer, Selection, StopReason, TestRun, TestSettings, Verdict};
-use agencysh::http::Endpoint;
 use agencysh::{Host, LaunchOptions, Target};
 
 use crate::TIMEOUT;

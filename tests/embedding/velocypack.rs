@@ -3,10 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh::deadline::Deadline;
-use agencysh::environment::{Environment, Simulation};
-use agencysh::http::HttpError;
-use agencysh::{Host, LaunchOptions, Permissions, Target, vpack};
+use agencysh::client::{Deadline, HttpError};
+use agencysh::{Host, LaunchOptions, Permissions, Target};
+use agencysh_agency::vpack;
+use agencysh_client::Environment;
+use agencysh_client::environment::Simulation;
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request, Response};
 

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::thread::ThreadId;
 use std::time::Duration;
 
-use agencysh::deadline::{Deadline, Stop};
-use agencysh::host::InterruptHandle;
+use agencysh::client::Deadline;
+use agencysh::host::{InterruptHandle, Stop};
 use agencysh::{Host, LaunchOptions};
 
 use crate::TIMEOUT;

@@ -3,10 +3,10 @@
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use agencysh::cluster::LaunchOptions;
+use agencysh::LaunchOptions;
 use agencysh::host::{Host, Permissions, stdlib};
-use agencysh::natives::reference::{NativeDoc, find, reference};
-use agencysh::natives::required_permissions;
+use agencysh_natives::reference::{NativeDoc, find, reference};
+use agencysh_natives::required_permissions;
 use axum::Router;
 use axum::extract::{Path, Request};
 use axum::http::StatusCode;
@@ -218,7 +218,7 @@ fn the_options_of_launch_are_those_that_the_launcher_reads() {
 /// Returns the documentation of all built-in and library functions.
 fn all_docs() -> Vec<NativeDoc> {
     let mut docs = reference().to_vec();
-    docs.extend(agencysh::natives::reference::stdlib_reference());
+    docs.extend(agencysh_natives::reference::stdlib_reference());
     docs
 }
 

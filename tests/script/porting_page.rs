@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use agencysh::LaunchOptions;
 use agencysh::host::{Host, Permissions};
-use agencysh::natives::reference::{NativeDoc, reference};
+use agencysh_natives::reference::{NativeDoc, reference};
 
 const PAGE: &str = include_str!("../../docs/porting.md");
 
@@ -97,7 +97,7 @@ fn names_in_tables(separator: &str) -> BTreeSet<String> {
 #[test]
 fn all_functions_in_the_tables_exist() {
     let mut docs = reference().to_vec();
-    docs.extend(agencysh::natives::reference::stdlib_reference());
+    docs.extend(agencysh_natives::reference::stdlib_reference());
     let functions: BTreeSet<String> = docs.iter().map(NativeDoc::full_name).collect();
 
     let named_functions = names_in_tables("::");

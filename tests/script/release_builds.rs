@@ -2,9 +2,8 @@
 
 use std::sync::{Arc, OnceLock};
 
-use agencysh::client::ClientAuth;
+use agencysh::client::{ClientAuth, Endpoint};
 use agencysh::host::{Host, Permissions, Target};
-use agencysh::http::Endpoint;
 use serde_json::json as value;
 
 use crate::server::{MockServer, json};

@@ -290,7 +290,7 @@ fn paths_are_those_of_the_file_with_the_call() {
 fn require_reads_only_what_import_may_read() {
     let folder = folder(&[("inner/main.rhai", r#"js::require("../lib/shapes")"#)]);
     let host = Host::builder()
-        .permissions(agencysh::natives::Permissions::none())
+        .permissions(agencysh::Permissions::none())
         .build()
         .unwrap();
 

@@ -2,18 +2,17 @@
 
 use std::time::Duration;
 
+use agencysh::client::{ClientAuth, Endpoint};
 #[cfg(feature = "emulator")]
-use agencysh::Cluster;
-use agencysh::client::ClientAuth;
-#[cfg(feature = "emulator")]
-use agencysh::cluster::{BackendKind, LaunchOptions};
+use agencysh::cluster::BackendKind;
 use agencysh::host::{Host, HostBuilder, HostError, Limits, Permission, Permissions, ScriptError, Target};
-use agencysh::http::Endpoint;
 #[cfg(feature = "emulator")]
 use agencysh::natives::{
     reference::{NativeDoc, reference},
     required_permissions,
 };
+#[cfg(feature = "emulator")]
+use agencysh::{Cluster, LaunchOptions};
 
 use crate::server::{MockServer, json, redirect};
 use crate::wait::assert_eq_with_doubled_timeout;

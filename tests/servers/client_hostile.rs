@@ -6,9 +6,9 @@ mod responses;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use agencysh::client::{AgencyClient, ClientError, ClientOptions, Outcome, Transaction};
-use agencysh::deadline::{Deadline, Stop};
-use agencysh::http::Endpoint;
+use agencysh::AgencyClient;
+use agencysh::client::{ClientError, ClientOptions, Deadline, Endpoint, Outcome, Transaction};
+use agencysh::host::Stop;
 use serde_json::{Value, json as value};
 
 use crate::agents::{NO_LEADER, client_with};

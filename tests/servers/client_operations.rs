@@ -5,11 +5,11 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::client::{AgencyClient, ClientError, ClientOptions};
-use agencysh::deadline::Deadline;
-use agencysh::http::Endpoint;
-use agencysh::natives::agency::AgencyTarget;
-use agencysh::natives::{NativeContext, register};
+use agencysh::AgencyClient;
+use agencysh::client::{ClientError, ClientOptions, Deadline, Endpoint};
+use agencysh::natives::NativeContext;
+use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::register;
 use rhai::{Dynamic, Engine};
 use serde_json::{Value, json};
 

@@ -4,9 +4,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh::auth::{JwtSecret, verify};
-use agencysh::client::{ClientAuth, ClientError, Outcome, Transaction};
-use agencysh::deadline::Stop;
+use agencysh::client::{ClientAuth, ClientError, JwtSecret, Outcome, Transaction};
+use agencysh::host::Stop;
+use agencysh_client::auth::verify;
 use serde_json::json as value;
 
 use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};

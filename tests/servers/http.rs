@@ -2,8 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::deadline::{Deadline, Stop};
-use agencysh::http::{Auth, HttpClient, HttpError, HttpOptions, HttpPhase, Request, Response};
+use agencysh::client::{Deadline, HttpError, Request, Response};
+use agencysh::host::Stop;
+use agencysh_client::http::{Auth, HttpClient, HttpOptions, HttpPhase};
 
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
 use crate::wait::{TIMEOUT, wait_until, with_doubled_timeout};
@@ -381,7 +382,7 @@ fn unix_sockets_are_supported() {
             .unwrap();
     });
 
-    let endpoint = agencysh::http::Endpoint::parse(&format!("unix://{}", path.display())).unwrap();
+    let endpoint = agencysh::client::Endpoint::parse(&format!("unix://{}", path.display())).unwrap();
     let response = send(Request::new("GET", format!("{}/x", endpoint.url()))).unwrap();
     assert_eq!(response.body, b"hi");
 }

@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions};
-use agencysh::deadline::Deadline;
-use agencysh::environment::{Environment, Simulation};
-use agencysh::http::{Endpoint, HttpError, HttpPhase};
+use agencysh::client::{ClientError, ClientOptions, Deadline, Endpoint, HttpError};
+use agencysh_client::Environment;
+use agencysh_client::environment::Simulation;
+use agencysh_client::http::HttpPhase;
 use ureq::http::{Request, Response};
 
 use crate::server::{MockResponse, ReceivedRequest};

@@ -6,12 +6,11 @@ use std::sync::mpsc::{self, TryRecvError};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use agencysh::Cluster;
-use agencysh::client::AsyncTransport;
-use agencysh::cluster::{EmulatorSettings, LaunchOptions};
-use agencysh::deadline::Deadline;
-use agencysh::emulator::environment::Simulation;
-use agencysh::environment::Environment;
+use agencysh::client::Deadline;
+use agencysh::{Cluster, LaunchOptions};
+use agencysh_client::{AsyncTransport, Environment};
+use agencysh_cluster::EmulatorSettings;
+use agencysh_emulator::environment::Simulation;
 
 /// Virtual time after which a wait fails.
 const TIMEOUT: Duration = Duration::from_secs(120);

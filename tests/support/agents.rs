@@ -5,9 +5,7 @@
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh::client::ClientOptions;
-use agencysh::deadline::Deadline;
-use agencysh::http::Endpoint;
+use agencysh::client::{ClientOptions, Deadline, Endpoint};
 
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json, redirect};
 

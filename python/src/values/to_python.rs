@@ -1,6 +1,6 @@
 //! Conversion to Python objects.
 
-use agencysh::natives::{DataHandle, LargeInteger, of_tree, to_plain};
+use agencysh_natives::{DataHandle, LargeInteger, of_tree, to_plain};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString};

@@ -3,18 +3,18 @@
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use agencysh_client::{AgencyClient, ClientError, Outcome};
 use agencysh_doctor::repair::Decision;
 use agencysh_doctor::words::shown;
 use agencysh_doctor::{Change, Edit, Step};
 use agencysh_model::{Snapshot, Transaction, paths};
+use agencysh_natives::{self as natives, NativeError, NativeResult, Permission};
 use agencysh_os::atomic_file;
 use clap::Args;
 use serde_json::json;
 
 use super::progress::{self, JobEnd};
 use super::{ExitCode, Session, refusal_error, usage_error};
-use crate::client::{AgencyClient, ClientError, Outcome};
-use crate::natives::{self, NativeError, NativeResult, Permission};
 
 /// Number of steps, and of changed paths, that a preview lists.
 const MAX_PREVIEW_LINES: usize = 30;

@@ -11,11 +11,11 @@ mod settings;
 mod shard;
 
 use agencysh_doctor::Refusal;
+use agencysh_natives::{self as natives, NativeError, NativeResult};
 use clap::Subcommand;
 
 use super::ExitCode;
 use super::session::{Session, usage_error};
-use crate::natives::{self, NativeError, NativeResult};
 
 #[derive(Clone, Debug, Subcommand)]
 pub(super) enum AdminCommand {

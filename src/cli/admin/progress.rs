@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use agencysh_client::{AgencyClient, ChangeSubscription};
 use agencysh_model::{Job, JobState, Tree};
+use agencysh_natives::NativeResult;
 
 use super::Session;
-use crate::client::{AgencyClient, ChangeSubscription};
-use crate::natives::NativeResult;
 
 /// Longest time between two looks at the jobs; a change ends the wait earlier.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);

@@ -3,11 +3,13 @@
 use std::cell::Cell;
 use std::time::Duration;
 
+use agencysh_client::AgencyClient;
 use agencysh_doctor::Change;
 use agencysh_doctor::repair::server::{self, Replicas};
 use agencysh_doctor::repair::{job, maintenance};
 use agencysh_doctor::words::{listed, server_with_state};
 use agencysh_model::{Role, Server, Tree, paths};
+use agencysh_natives::NativeResult;
 use clap::{Subcommand, ValueEnum};
 use serde_json::json;
 
@@ -16,8 +18,6 @@ use super::progress::{self, JobEnd};
 use super::settings::wait_for_supervision;
 use super::{ExitCode, Session, refusal_error};
 use crate::cli::parse_seconds;
-use crate::client::AgencyClient;
-use crate::natives::NativeResult;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum ServerCommand {

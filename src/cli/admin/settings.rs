@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use agencysh_client::AgencyClient;
 use agencysh_doctor::repair::collection::{self, Settings};
 use agencysh_doctor::repair::maintenance;
 use agencysh_model::{Tree, paths};
+use agencysh_natives::NativeResult;
 use clap::{ArgGroup, Args, Subcommand};
 
 use super::change::{ChangeOptions, after_help};
 use super::progress::has_supervision;
 use super::{ExitCode, Session};
 use crate::cli::parse_seconds;
-use crate::client::AgencyClient;
-use crate::natives::NativeResult;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum CollectionCommand {

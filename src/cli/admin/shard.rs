@@ -4,19 +4,19 @@ use std::collections::VecDeque;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
+use agencysh_client::AgencyClient;
 use agencysh_doctor::Change;
 use agencysh_doctor::repair::rebalance::{self, Move, Rebalancing};
 use agencysh_doctor::repair::shard;
 use agencysh_doctor::words::{count, names, server_with_state};
 use agencysh_model::{Shard, Snapshot, paths};
+use agencysh_natives::{self as natives, NativeResult};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
 use super::change::{self, ChangeOptions, after_help};
 use super::progress::{JobEnd, JobWatch, has_supervision, job_end, note_if_stopped};
 use super::{ExitCode, Session, usage_error};
-use crate::client::AgencyClient;
-use crate::natives::{self, NativeResult};
 
 /// Number of times that moves are decided anew because the cluster has changed, as it does all the time meanwhile.
 const MAX_ATTEMPTS: usize = 20;

@@ -7,6 +7,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::sync::Mutex;
 
+use agencysh_emulator::agent::{LogControl, LogLevel, LogLevelError, LogMessages, TopicLevels};
 use tracing::field::{Field, Visit};
 use tracing::level_filters::LevelFilter;
 use tracing::subscriber::set_global_default;
@@ -16,7 +17,6 @@ use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::{Registry, fmt, reload};
 
 use crate::cli::output::{LogDestination, LogDestinationError, open_log_file};
-use crate::emulator::agent::{LogControl, LogLevel, LogLevelError, LogMessages, TopicLevels};
 
 type BoxedLayer = Box<dyn Layer<Registry> + Send + Sync>;
 

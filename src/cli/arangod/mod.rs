@@ -15,6 +15,14 @@ use std::fmt::Display;
 use std::net::TcpListener;
 use std::time::Duration;
 
+use agencysh_client::{JwtSecret, JwtSecretError};
+use agencysh_cluster::processes::parent_lock;
+use agencysh_emulator::agent::{
+    AgentConfig, CompactionRule, JwtSecrets, LogControl, ServerCertificate, Storage, SupervisionConfig,
+};
+use agencysh_emulator::process::{AgentProcess, MemberProcess, ServerProcessError};
+use agencysh_emulator::{ARANGODB_VERSION, CreationPolicy, MemberConfig, MemberRole};
+use agencysh_natives::with_causes;
 use agencysh_os::atomic_file;
 use clap::ColorChoice;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
@@ -24,14 +32,6 @@ pub(super) use options::supported_command;
 use super::exit::ExitCode;
 use super::output;
 use super::report::Reporter;
-use crate::auth::{JwtSecret, JwtSecretError};
-use crate::cluster::processes::parent_lock;
-use crate::emulator::agent::{
-    AgentConfig, CompactionRule, JwtSecrets, LogControl, ServerCertificate, Storage, SupervisionConfig,
-};
-use crate::emulator::process::{AgentProcess, MemberProcess, ServerProcessError};
-use crate::emulator::{ARANGODB_VERSION, CreationPolicy, MemberConfig, MemberRole};
-use crate::natives::with_causes;
 
 /// Time for an orderly shutdown after the parent process has ended.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);

@@ -6,16 +6,15 @@ use std::io::IsTerminal;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
+use agencysh_agency::{Store, TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
+use agencysh_client::{Stop, truncated};
+use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
+use agencysh_natives::{escape_control_characters, from_json, with_causes};
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 
 use super::help::examples;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
-use crate::agency::{Store, TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
-use crate::client::truncated;
-use crate::deadline::Stop;
-use crate::dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
-use crate::natives::{escape_control_characters, from_json, with_causes};
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]

@@ -4,17 +4,17 @@ use std::io::{IsTerminal, Write};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use agencysh_client::{AgencyClient, Agent, ClientOptions, Deadline};
+use agencysh_cluster::Cluster;
+use agencysh_dump::{
+    self as dump, AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget,
+    Manifest, discover_agents, dump_agency, timestamped_dump_stem,
+};
+use agencysh_natives::escape_control_characters;
+
 use super::{ArchiveFormat, DumpArgs, report_error};
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
-use crate::client::{AgencyClient, Agent, ClientOptions};
-use crate::cluster::Cluster;
-use crate::deadline::Deadline;
-use crate::dump::{
-    self, AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget, Manifest,
-    discover_agents, dump_agency, timestamped_dump_stem,
-};
 use crate::host::Target;
-use crate::natives::escape_control_characters;
 
 /// Time for an agent that has just responded to name the members of the agency again.
 const MEMBERS_TIMEOUT: Duration = Duration::from_secs(1);

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
+use agencysh_client::AgencyClient;
 use agencysh_doctor::words::{listed, names};
 use agencysh_doctor::{Verdict, can_restart};
+use agencysh_dump::source::Source;
 use agencysh_model::Snapshot;
+use agencysh_natives::NativeResult;
 use clap::Args;
 use serde_json::json;
 
 use super::{ExitCode, Session, SourceOptions, usage_error};
-use crate::client::AgencyClient;
-use crate::dump::source::Source;
-use crate::natives::NativeResult;
 
 /// Time in which a supervision with the default settings notices that a server has died.
 const DEFAULT_DETECTION_TIME: Duration = Duration::from_secs(7);

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use agencysh_doctor::words::count;
 use agencysh_doctor::{Finding, Severity, diagnose, fix};
+use agencysh_dump::source::Source;
+use agencysh_natives::{self as natives, NativeResult};
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
 use super::{ExitCode, Session, SourceArgs, usage_error};
 use crate::cli::admin::change::{ChangeOptions, ChangeOutcome};
-use crate::dump::source::Source;
-use crate::natives::{self, NativeResult};
 
 const AFTER_HELP: &str = "Examples:
   agencysh doctor --endpoint http://127.0.0.1:8531

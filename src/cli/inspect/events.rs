@@ -5,7 +5,9 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use agencysh_doctor::{Event, EventFilter, EventRecorder, Severity};
+use agencysh_dump::source::{LogPosition, Moment, Source};
 use agencysh_model::{Gap, Revision};
+use agencysh_natives::{self as natives, NativeResult};
 use agencysh_os::detached::spawn_detached;
 use clap::Args;
 use serde_json::json;
@@ -14,8 +16,6 @@ use super::layout::date_and_time;
 use super::{SourceArgs, SourceOptions};
 use crate::cli::session::{Session, usage_error};
 use crate::cli::{ExitCode, OutputFormat};
-use crate::dump::source::{LogPosition, Moment, Source};
-use crate::natives::{self, NativeResult};
 
 const AFTER_HELP: &str = "Examples:
   agencysh events dump.zip

@@ -5,12 +5,12 @@ use std::collections::HashMap;
 use agencysh_doctor::words::count;
 use agencysh_doctor::{JobSummary, job_summaries};
 use agencysh_model::Snapshot;
+use agencysh_natives::NativeResult;
 use clap::Args;
 use serde_json::{Value as Json, json};
 
 use super::layout::date_and_time;
 use super::{ExitCode, Session, SourceOptions};
-use crate::natives::NativeResult;
 
 const AFTER_HELP: &str = "Examples:
   agencysh jobs --state ToDo --state Pending

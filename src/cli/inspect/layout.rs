@@ -6,10 +6,10 @@ use agencysh_doctor::repair::find_server;
 use agencysh_doctor::words::duration;
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Role, Server, Snapshot};
+use agencysh_natives::{self as natives, NativeResult};
 use serde_json::Value as Json;
 
 use super::{Session, usage_error};
-use crate::natives::{self, NativeResult};
 
 impl Session<'_> {
     /// Prints the members `columns` of each row for people. A column without any value is left out.

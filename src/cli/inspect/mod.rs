@@ -13,13 +13,13 @@ mod size;
 mod source;
 mod status;
 
+use agencysh_natives::NativeResult;
 use clap::Subcommand;
 
 pub(super) use source::{SourceArgs, SourceOptions};
 
 use super::ExitCode;
 use super::session::{Session, usage_error};
-use crate::natives::NativeResult;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(super) enum InspectCommand {

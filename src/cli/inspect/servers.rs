@@ -2,12 +2,12 @@
 
 use agencysh_doctor::{ReplicaCounts, ServerHealth, server_health};
 use agencysh_model::{AgentState, Agents};
+use agencysh_natives::NativeResult;
 use clap::Args;
 use serde_json::{Value as Json, json};
 
 use super::layout::date_and_time;
 use super::{ExitCode, Session, SourceArgs};
-use crate::natives::NativeResult;
 
 const AFTER_HELP: &str = "SHARDS and LOGS are the numbers of leaders + followers on a server.
 

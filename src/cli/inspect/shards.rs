@@ -5,12 +5,12 @@ use std::collections::{BTreeSet, HashMap};
 use agencysh_doctor::words::count;
 use agencysh_doctor::{CollectionHealth, Impact, Overview, Replica, ReplicaState, ShardHealth, overview};
 use agencysh_model::{Role, Snapshot};
+use agencysh_natives::NativeResult;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::{ExitCode, Session, SourceArgs, usage_error};
-use crate::natives::NativeResult;
 
 const AFTER_HELP: &str = "Examples:
   agencysh shards --endpoint http://127.0.0.1:8531

@@ -3,12 +3,12 @@
 use agencysh_doctor::words::count;
 use agencysh_doctor::{Subtree, TreeSize, tree_size};
 use agencysh_model::{Snapshot, Tree, paths};
+use agencysh_natives::NativeResult;
 use clap::Args;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::{ExitCode, Session, SourceArgs};
-use crate::natives::NativeResult;
 
 const AFTER_HELP: &str = "Sizes are those of compact JSON.
 

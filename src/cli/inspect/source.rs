@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
+use agencysh_dump::source::{Moment, Source};
 use agencysh_model::Gap;
+use agencysh_natives::{self as natives, NativeResult};
 use clap::Args;
 
 use crate::cli::ExitCode;
 use crate::cli::session::Session;
-use crate::dump::source::{Moment, Source};
-use crate::natives::{self, NativeResult};
 
 /// For commands without other positional arguments.
 #[derive(Clone, Debug, Default, Args)]

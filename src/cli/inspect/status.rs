@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use agencysh_doctor::words::{count, listed};
 use agencysh_doctor::{EventRecorder, Impact, JobSummary, Overview, Problem, overview};
+use agencysh_dump::source::Source;
 use agencysh_model::{Role, Snapshot, paths};
+use agencysh_natives::{NativeError, NativeResult};
 use clap::Args;
 use serde_json::{Value as Json, json};
 
 use super::layout::{date_and_time, time_and_age};
 use super::{ExitCode, Session, SourceArgs};
 use crate::cli::output::CLEAR_SCREEN;
-use crate::dump::source::Source;
-use crate::natives::{NativeError, NativeResult};
 
 const AFTER_HELP: &str = "Examples:
   agencysh status --endpoint http://127.0.0.1:8531

@@ -3,10 +3,10 @@
 use std::io;
 use std::path::PathBuf;
 
+use agencysh_natives::with_causes;
 use agencysh_port::TranslateError;
 
 use crate::host::{HostError, ScriptFileError};
-use crate::natives::with_causes;
 
 /// Why a file has no script. Each message is complete.
 #[derive(Debug, thiserror::Error)]

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_natives::arangosh_names::{UNMAPPED_NAMES, UnmappedName, replaced_names, replacements};
+use agencysh_natives::reference::NativeDoc;
+
 use super::functions;
 use super::page::{Page, escape_html};
 use crate::cli::doc::{self, ARANGOSH_PREFIX, JS};
 use crate::host::stdlib;
-use crate::natives::arangosh_names::{UNMAPPED_NAMES, UnmappedName, replaced_names, replacements};
-use crate::natives::reference::NativeDoc;
 
 const INTRODUCTION: &str = "\
 What replaces the [globals](#globals), [functions](#functions) and [modules](#modules) of arangosh, and

@@ -1,10 +1,11 @@
 //! A page for each namespace and each module of the standard library, and their index.
 
+use agencysh_natives::reference::{self, NativeDoc};
+use agencysh_natives::{Permission, RequiredPermissions, required_permissions};
+
 use super::page::{Page, escape_html, heading_id};
 use crate::cli::doc::{self, ARANGOSH_PREFIX, JS};
 use crate::host::stdlib;
-use crate::natives::reference::{self, NativeDoc};
-use crate::natives::{Permission, RequiredPermissions, required_permissions};
 
 pub(super) const FOLDER: &str = "functions";
 

@@ -5,6 +5,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
+use agencysh_client::AgencyClient;
+use agencysh_natives::language_reference::methods_by_type;
+use agencysh_natives::reference::{self, NativeDoc, Signature};
+use agencysh_natives::{escape_control_characters, open_tree};
 use rhai::{Dynamic, Map};
 use rustyline::completion::Pair;
 use serde_json::Value;
@@ -12,11 +16,7 @@ use serde_json::Value;
 use super::cursor::{CursorContext, Receiver, unfinished_call};
 use super::tokens::KEYWORDS;
 use crate::cli::doc;
-use crate::client::AgencyClient;
 use crate::host::{AgencyProbe, Session, stdlib};
-use crate::natives::language_reference::methods_by_type;
-use crate::natives::reference::{self, NativeDoc, Signature};
-use crate::natives::{escape_control_characters, open_tree};
 
 /// Names of the methods of each type, with the name of the type in signatures.
 static METHODS: LazyLock<BTreeMap<String, BTreeSet<String>>> = LazyLock::new(methods_by_type);

@@ -4,14 +4,14 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use agencysh_client::{AgencyClient, Agent};
+use agencysh_natives::escape_control_characters;
 use agencysh_os::lock;
 
 use super::completion::REQUEST_TIMEOUT;
 use super::tokens::RESET;
 use crate::cli::connection::TargetSummary;
-use crate::client::{AgencyClient, Agent};
 use crate::host::AgencyProbe;
-use crate::natives::escape_control_characters;
 
 const BOLD_RED: &str = "\x1b[1;31m";
 const BOLD_GREEN: &str = "\x1b[1;32m";

@@ -6,6 +6,8 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use agencysh_client::{AgencyClient, truncated};
+use agencysh_natives::{self as natives, DataHandle};
 use rhai::Dynamic;
 
 use super::command::{self, Action, ReplCommand, expand_path, save_entries};
@@ -13,9 +15,7 @@ use super::completion::REQUEST_TIMEOUT;
 use super::{prompt, show};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, output, script_commands, session};
-use crate::client::{AgencyClient, truncated};
 use crate::host::{AgencyProbe, RunResult, Session, Target, stdlib};
-use crate::natives::{self, DataHandle};
 
 const HELP: &str = "\
 Enter Rhai code; its value is printed and stored as `_` and `_last`. Unfinished code continues on the next line.

@@ -3,11 +3,11 @@
 use std::io::Write;
 use std::process::{Command, Stdio};
 
+use agencysh_natives as natives;
 use rhai::Dynamic;
 
 use super::tokens::{Token, TokenKind, colorize};
 use crate::cli::output;
-use crate::natives;
 
 /// Maximum number of lines if the terminal does not report its height.
 const DEFAULT_LINES: usize = 40;

@@ -5,13 +5,13 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::sync::Mutex;
 
+use agencysh_natives::NativeContext;
 use agencysh_os::{atomic_file, lock};
 use agencysh_testing::reports::jsonl;
 
 use super::report::{ReportError, ReportOption, create_folder_of};
 use crate::cli::output;
 use crate::host::testing::{Event, Observer, TestRun};
-use crate::natives::NativeContext;
 
 /// Writes events to a file or stdout.
 #[derive(Default)]

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use agencysh_natives::NativeContext;
 use serde_json::{Value, json};
 
 use super::report::{check_path, write_file};
 use crate::cli::UsageError;
 use crate::host::testing::{TestRun, Verdict};
-use crate::natives::NativeContext;
 
 fn path(folder: &Path) -> PathBuf {
     folder.join("last-failed.json")

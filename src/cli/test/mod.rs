@@ -17,6 +17,8 @@ mod text;
 
 use std::path::{Path, PathBuf};
 
+use agencysh_natives::{NativeContext, with_causes};
+
 use super::project::Project;
 use super::watch::FileWatch;
 use super::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output, secrets};
@@ -24,7 +26,6 @@ use crate::host::HostBuilder;
 use crate::host::testing::{
     Event, FileResult, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget,
 };
-use crate::natives::{NativeContext, with_causes};
 use jsonl::JsonLines;
 use paths::TestPaths;
 use repeat::RepeatCommand;

@@ -5,6 +5,7 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use agencysh_cluster::{BackendKind, ServerOption};
 use clap::Args;
 
 use super::last_failed;
@@ -13,7 +14,6 @@ use super::report::ReportOption;
 use crate::cli::options::GlobalOptions;
 use crate::cli::seconds::parse_seconds;
 use crate::cli::{CommandResult, UsageError};
-use crate::cluster::{BackendKind, ServerOption};
 use crate::host::testing::{
     CheckNameError, FileTags, Glob, IdleClusters, LaunchOverrides, Selection, TestSettings, TestShard, TestTarget,
     validate_isolation_check,

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use agencysh_natives::with_causes;
 use agencysh_runtime::nearest;
 
 use crate::cli::{CommandResult, UsageError};
 use crate::host::Permissions;
 use crate::host::testing::{FileResult, find_files, list_tests};
-use crate::natives::with_causes;
 
 /// What the command line names.
 pub(super) struct TestPaths {

@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use agencysh_natives::NativeContext;
 use agencysh_os::atomic_file;
 use agencysh_testing::reports::{github, junit, legacy, tap};
 use clap::ValueEnum;
@@ -11,7 +12,6 @@ use clap::ValueEnum;
 use crate::cli::{Reporter, output};
 use crate::host::ScriptError;
 use crate::host::testing::TestRun;
-use crate::natives::NativeContext;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum ReportFormat {

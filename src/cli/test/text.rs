@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
+use agencysh_natives::{escape_control_characters, escape_within_lines};
 use agencysh_os::lock;
 
 use super::TestArgs;
@@ -15,7 +16,6 @@ use crate::cli::{GlobalOptions, Reporter, output};
 use crate::host::testing::{
     ClusterEvent, Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Verdict,
 };
-use crate::natives::{escape_control_characters, escape_within_lines};
 
 /// Minimum duration of a test in the list of slow tests.
 const MIN_SLOW_DURATION: Duration = Duration::from_secs(1);

@@ -6,20 +6,19 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use agencysh_client::http::{Endpoint, HttpError, TlsOptions};
+use agencysh_client::{ClientAuth, ClientOptions, JwtSecret};
+#[cfg(feature = "emulator")]
+use agencysh_cluster::LaunchOptions;
+use agencysh_cluster::{Topology, TopologyEndpoint};
+use agencysh_natives::NativeContextBuilder;
+use agencysh_natives::log::LogLevels;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use serde_path_to_error::Segment;
 
 use super::target_settings::SharedTargetSettings;
 use super::{HostBuilder, Limits, SettingsError, Target};
-use crate::auth::JwtSecret;
-use crate::client::{ClientAuth, ClientOptions};
-#[cfg(feature = "emulator")]
-use crate::cluster::LaunchOptions;
-use crate::cluster::{Topology, TopologyEndpoint};
-use crate::http::{Endpoint, HttpError, TlsOptions};
-use crate::natives::NativeContextBuilder;
-use crate::natives::log::LogLevels;
 
 pub use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
 

@@ -2,12 +2,12 @@
 
 use std::fmt;
 
+use agencysh_natives::check_variable;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error, MapAccess, Unexpected, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use crate::host::{Limits, Permission, PermissionError, Permissions};
-use crate::natives::check_variable;
 
 /// Permissions of scripts: `"all"`, `"none"`, or an object that lists the granted ones.
 #[derive(Debug, Clone, Default)]

@@ -1,10 +1,11 @@
 //! The clusters that test files use.
 
+use agencysh_natives::{NativeContext, NativeResult};
+use agencysh_testing::{ClusterRequirements, ServerRequest};
+
 #[cfg(feature = "emulator")]
 use super::launch_overrides::LaunchOverrides;
-use super::{ClusterRequirements, ServerRequest};
 use crate::host::{Host, Target};
-use crate::natives::{NativeContext, NativeResult};
 
 /// The clusters that test files use.
 #[derive(Debug, Clone)]

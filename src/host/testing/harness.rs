@@ -88,7 +88,7 @@ impl Harness {
             Ok(false) => EXIT_FAILED,
             Err(error) => {
                 // if this fails, there is still the exit code
-                let _ = writeln!(output, "error: {}", crate::natives::with_causes(&*error));
+                let _ = writeln!(output, "error: {}", agencysh_natives::with_causes(&*error));
                 EXIT_FAILED
             }
         }

@@ -4,6 +4,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_client::AgencyClient;
+use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::test::SKIPPED_KIND;
+use agencysh_natives::{NativeContext, NativeError};
 use agencysh_os::lock;
 use agencysh_runtime::script::translation::is_javascript;
 use agencysh_testing::{ClusterRequirements, Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
@@ -12,11 +16,7 @@ use serde_json::{Map, Value};
 
 use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
-use crate::client::AgencyClient;
 use crate::host::{AgencyProbe, Host, HostBuilder, HostError, ScriptError, Target};
-use crate::natives::agency::AgencyTarget;
-use crate::natives::test::SKIPPED_KIND;
-use crate::natives::{NativeContext, NativeError};
 
 /// The tests of a file in their order, each with its first line, counted from 1. Nothing of the file runs.
 ///

@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
+use agencysh_cluster::{BackendKind, Cluster, LaunchOptions, OnCrash, ServerOption};
+use agencysh_natives::test::SKIPPED_KIND;
+use agencysh_natives::{NativeContext, NativeError, NativeResult};
 use agencysh_os::lock;
+use agencysh_testing::{ClusterRequirements, ServerRequest};
 
-use super::{ClusterRequirements, ServerRequest};
-use crate::cluster::{BackendKind, Cluster, LaunchOptions, OnCrash, ServerOption};
 use crate::host::clusters::restrict_launch;
 use crate::host::{Host, Target};
-use crate::natives::test::SKIPPED_KIND;
-use crate::natives::{NativeContext, NativeError, NativeResult};
 
 /// Maximum number of idle clusters.
 const MAX_IDLE_CLUSTERS: usize = 8;

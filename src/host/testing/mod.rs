@@ -14,7 +14,11 @@ mod hosts;
 mod launch_overrides;
 mod runner;
 
-pub use agencysh_testing::*;
+pub use agencysh_testing::{
+    CheckNameError, ClusterEvent, DiscoveryError, Event, Failure, FileResult, FileTags, Glob, KeptCluster, Observer,
+    ParseShardError, Phase, Section, Selection, StopReason, TestResult, TestRun, TestSettings, TestShard, Verdict,
+    find_files, validate_isolation_check,
+};
 pub use cluster_source::TestTarget;
 pub use harness::Harness;
 pub use hosts::list_tests;

@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use agencysh_client::environment::random_seed;
 use agencysh_testing::{Observer, Runner, Selection, TestRun, TestSettings};
 use serde_json::{Map, Value};
 
 use super::TestRunCancelHandle;
 use super::cluster_source::TestTarget;
-use crate::environment::random_seed;
 use crate::host::HostBuilder;
 
 /// Runs test files.

@@ -4,9 +4,10 @@ use std::io::Write;
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use agencysh::agency::{Value, diff_trees, json};
 use agencysh::client::ClientAuth;
-use agencysh::dump::{Dump, DumpFormat, DumpOptions, dump_log_entries};
+use agencysh::store::Value;
+use agencysh_agency::{diff_trees, json};
+use agencysh_dump::{Dump, DumpFormat, DumpOptions, dump_log_entries};
 use serde_json::Value as Json;
 
 use crate::dump::support::{agent, client, mock_agent, options, take};

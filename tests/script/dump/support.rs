@@ -5,12 +5,11 @@ use std::io::Read;
 use std::path::Path;
 use std::time::Duration;
 
-use agencysh::client::{AgencyClient, ClientAuth, ClientOptions};
-use agencysh::deadline::Deadline;
-use agencysh::dump::{
+use agencysh::AgencyClient;
+use agencysh::client::{ClientAuth, ClientOptions, Deadline, Endpoint};
+use agencysh_dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget, dump_agency,
 };
-use agencysh::http::Endpoint;
 
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json};
 

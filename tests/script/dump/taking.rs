@@ -2,14 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::auth::JwtSecret;
-use agencysh::client::ClientAuth;
-use agencysh::deadline::Stop;
-use agencysh::dump::{
+use agencysh::client::{ClientAuth, JwtSecret};
+use agencysh::host::Stop;
+use agencysh::{Cluster, LaunchOptions};
+use agencysh_dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpFormat, DumpOptions, DumpTarget, discover_agents,
     dump_agency,
 };
-use agencysh::{Cluster, LaunchOptions};
 use serde_json::Value;
 
 use crate::dump::support::{agent, client, files, mock_agent, options, take};
@@ -423,7 +422,7 @@ fn a_cancelled_dump_leaves_no_files() {
         );
         let error = result.unwrap_err();
         assert!(
-            matches!(error, agencysh::dump::DumpError::Stopped(Stop::Interrupted)),
+            matches!(error, agencysh_dump::DumpError::Stopped(Stop::Interrupted)),
             "{error:?}"
         );
     }

@@ -4,8 +4,9 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
-use agencysh::deadline::Deadline;
-use agencysh::natives::{NativeContext, register};
+use agencysh::client::Deadline;
+use agencysh::natives::NativeContext;
+use agencysh_natives::register;
 use rhai::{Blob, Engine, EvalAltResult, Map, Scope};
 
 use crate::server::{FullBacklog, MockServer, redirect};

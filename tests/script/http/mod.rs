@@ -6,8 +6,9 @@ mod hanging;
 use std::io::{Read as _, Write as _};
 use std::time::{Duration, Instant};
 
-use agencysh::deadline::Deadline;
-use agencysh::natives::{NativeContext, register};
+use agencysh::client::Deadline;
+use agencysh::natives::NativeContext;
+use agencysh_natives::register;
 use rhai::{Dynamic, Engine, Map, Scope};
 
 use crate::mock_network::MockNetwork;
@@ -235,7 +236,7 @@ fn h19_velocypack_is_converted_to_json() {
     let server = MockServer::start(move |request| match request.target.as_str() {
         "/empty" => velocypack_response(b""),
         "/broken" => velocypack_response(b"\x13\x04\x31"),
-        _ => velocypack_response(&agencysh::vpack::encode(&value.clone().into())),
+        _ => velocypack_response(&agencysh_agency::vpack::encode(&value.clone().into())),
     });
 
     let response = eval_response(&server.url, "http::get(url)");
@@ -270,7 +271,7 @@ fn h19_velocypack_is_converted_to_json() {
 fn h19_large_velocypack_is_converted_to_json() {
     let value = serde_json::Value::from(vec!["0123456789"; 200_000]);
     let expected = value.to_string();
-    let packed = agencysh::vpack::encode(&value.into());
+    let packed = agencysh_agency::vpack::encode(&value.into());
     let server = MockServer::start(move |_| velocypack_response(&packed));
     assert!(text(&eval_response(&server.url, "http::get(url)"), "body") == expected);
 
@@ -323,8 +324,8 @@ fn h23_a_self_signed_server_works_unless_certificates_are_verified() {
 #[test]
 fn arango_verifies_certificates_according_to_the_options_of_the_run() {
     use agencysh::client::ClientAuth;
+    use agencysh::client::Endpoint;
     use agencysh::host::{Host, Permissions, Target};
-    use agencysh::http::Endpoint;
 
     let url = start_tls(|_| respond(200, &[], "hi"));
     let script = "arango::reconnect(url, #{ jwt: `T` }); arango::get_raw(`/x`)";

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::deadline::Deadline;
+use agencysh::client::Deadline;
 use rhai::EvalAltResult;
 
 use crate::engine::TestEngine;

@@ -2,10 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::auth::{JwtSecret, verify};
-use agencysh::client::ClientAuth;
+use agencysh::client::{ClientAuth, Endpoint, JwtSecret};
 use agencysh::host::{Host, Target};
-use agencysh::http::Endpoint;
+use agencysh_client::auth::verify;
 use serde_json::json;
 
 use crate::engine::TestEngine;

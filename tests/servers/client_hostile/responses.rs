@@ -4,7 +4,8 @@ use std::io::Write as _;
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use agencysh::http::{HttpClient, HttpError, HttpOptions, Request};
+use agencysh::client::{HttpError, Request};
+use agencysh_client::http::{HttpClient, HttpOptions};
 
 use super::*;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::http::HttpError;
+use agencysh::client::HttpError;
 use serde_json::{Value, json};
 
 use crate::cluster::support::{JsonResponse, TestCluster, wait_until};

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh::http::{HttpClient, HttpOptions, Request, Response};
+use agencysh::client::{Request, Response};
+use agencysh_client::http::{HttpClient, HttpOptions};
 use serde_json::{Value, json};
 
 use crate::cluster::support::{DATABASE, JsonResponse, TestCluster};

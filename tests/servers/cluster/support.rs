@@ -4,10 +4,10 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use agencysh::client::Transaction;
-use agencysh::cluster::{EmulatorSettings, LaunchOptions, Role};
-use agencysh::http::{HttpError, Request, Response};
-use agencysh::{AgencyClient, Cluster};
+use agencysh::client::{HttpError, Request, Response, Transaction};
+use agencysh::cluster::Role;
+use agencysh::{AgencyClient, Cluster, LaunchOptions};
+use agencysh_cluster::EmulatorSettings;
 use serde_json::{Value, json};
 
 use crate::simulated::{self, Task, try_wait_for};

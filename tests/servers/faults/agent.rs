@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use agencysh::cluster::processes::{ServerSettings, server_arguments};
+use agencysh_cluster::processes::{ServerSettings, server_arguments};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};

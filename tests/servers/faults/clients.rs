@@ -7,9 +7,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions, Outcome as WriteOutcome, Transaction};
-use agencysh::deadline::Deadline;
-use agencysh::http::Endpoint;
+use agencysh::client::{ClientError, ClientOptions, Deadline, Endpoint, Outcome as WriteOutcome, Transaction};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};

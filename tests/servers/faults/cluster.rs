@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use agencysh::client::Endpoint;
 use agencysh::cluster::Role;
-use agencysh::cluster::processes::{Installation, ServerSettings};
-use agencysh::emulator::agent::agent_id;
-use agencysh::http::Endpoint;
+use agencysh_cluster::processes::{Installation, ServerSettings};
+use agencysh_emulator::agent::agent_id;
 use serde_json::Value;
 use tempfile::TempDir;
 

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::deadline::Deadline;
-use agencysh::http::{Endpoint, HttpClient, HttpOptions, Request};
+use agencysh::client::{Deadline, Endpoint, Request};
+use agencysh_client::http::{HttpClient, HttpOptions};
 use rand::RngExt;
 use rand::rngs::StdRng;
 

@@ -1,7 +1,8 @@
 //! The general administration endpoints of an agent: log levels and shutdown.
 
-use agencysh::auth::{JwtSecret, sign};
-use agencysh::emulator::agent::JwtSecrets;
+use agencysh::client::JwtSecret;
+use agencysh_client::auth::sign;
+use agencysh_emulator::agent::JwtSecrets;
 use serde_json::{Value, json};
 
 use crate::protocol::support::{Agency, Response, send, try_send, wait_for, wait_until};

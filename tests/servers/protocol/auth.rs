@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use agencysh::auth::{JwtSecret, sign};
-use agencysh::emulator::agent::JwtSecrets;
+use agencysh::client::JwtSecret;
+use agencysh_client::auth::sign;
+use agencysh_emulator::agent::JwtSecrets;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::{Value, json};
 

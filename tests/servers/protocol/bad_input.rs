@@ -3,8 +3,9 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use agencysh::auth::{JwtSecret, sign};
-use agencysh::emulator::agent::JwtSecrets;
+use agencysh::client::JwtSecret;
+use agencysh_client::auth::sign;
+use agencysh_emulator::agent::JwtSecrets;
 use serde_json::{Value, json};
 
 use crate::protocol::support::{Agency, send, unique};

@@ -1,7 +1,7 @@
 //! V: content types of requests and responses.
 
-use agencysh::agency::value::Value;
-use agencysh::vpack;
+use agencysh_agency::value::Value;
+use agencysh_agency::vpack;
 use serde_json::json;
 
 use crate::protocol::support::{Response, send, shared, unique, wait_for};

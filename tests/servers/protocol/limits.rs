@@ -4,10 +4,11 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use agencysh::auth::{JwtSecret, sign};
-use agencysh::emulator::agent::raft::network::{RAFT_ADDRESS, raft_address};
-use agencysh::emulator::agent::raft::types::node_id;
-use agencysh::emulator::agent::{AgentConfig, JwtSecrets, ServerLimits};
+use agencysh::client::JwtSecret;
+use agencysh_client::auth::sign;
+use agencysh_emulator::agent::raft::network::{RAFT_ADDRESS, raft_address};
+use agencysh_emulator::agent::raft::types::node_id;
+use agencysh_emulator::agent::{AgentConfig, JwtSecrets, ServerLimits};
 use serde_json::json;
 
 use crate::protocol::support::{Agency, Response, TIMEOUT, send, try_send, wait_for, wait_until};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agencysh::cluster::Fault;
-use agencysh::emulator::agent::CompactionRule;
+use agencysh_emulator::agent::CompactionRule;
 use serde_json::{Value, json};
 
 use crate::protocol::support::{Agency, config, send, wait_until};

@@ -1,6 +1,6 @@
 //! F: Raft as observed by clients.
 
-use agencysh::emulator::agent::CompactionRule;
+use agencysh_emulator::agent::CompactionRule;
 use serde_json::json;
 
 use crate::protocol::support::{Agency, assert_leadership_timeout, config, send, wait_for, wait_until};

@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 
 use agencysh::cluster::ClusterError;
-use agencysh::emulator::agent::{self, AgentConfig, AgentError, AgentGuard, CompactionRule, RaftRole, Storage};
-use agencysh::emulator::in_process::StartError;
+use agencysh_emulator::agent::{self, AgentConfig, AgentError, AgentGuard, CompactionRule, RaftRole, Storage};
+use agencysh_emulator::in_process::StartError;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;

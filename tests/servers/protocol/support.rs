@@ -7,9 +7,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
-use agencysh::Cluster;
-use agencysh::cluster::{ClusterError, EmulatorSettings, LaunchOptions, State};
-use agencysh::emulator::agent::{self, AgentConfig, Storage};
+use agencysh::cluster::{ClusterError, State};
+use agencysh::{Cluster, LaunchOptions};
+use agencysh_cluster::EmulatorSettings;
+use agencysh_emulator::agent::{self, AgentConfig, Storage};
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request};
 use ureq::tls::TlsConfig;
@@ -33,7 +34,7 @@ impl Response {
     /// Decodes the body from JSON or VelocyPack.
     pub fn json(&self) -> Value {
         if self.header("content-type") == Some("application/x-velocypack") {
-            let value = agencysh::vpack::decode(&self.body);
+            let value = agencysh_agency::vpack::decode(&self.body);
             return value.unwrap_or_else(|error| panic!("{error} in {self:?}")).into();
         }
         serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error} in {self:?}"))

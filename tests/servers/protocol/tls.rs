@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::sync::{Arc, LazyLock};
 
-use agencysh::emulator::agent::{AgentConfig, ServerCertificate};
+use agencysh_emulator::agent::{AgentConfig, ServerCertificate};
 use rustls::pki_types::{CertificateDer, ServerName};
 use serde_json::json;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use agencysh::cluster::Cluster;
+use agencysh::Cluster;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use serde_json::{Value, json};

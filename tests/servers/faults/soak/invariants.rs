@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use agencysh::agency::{Store, Value as Node};
+use agencysh::Cluster;
 use agencysh::client::PollResult;
-use agencysh::cluster::{Cluster, Role};
+use agencysh::cluster::Role;
+use agencysh::store::{Store, Value as Node};
 use serde_json::{Value, json};
 
 use super::documents::{self, DATABASES};

@@ -22,8 +22,9 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh::cluster::{Cluster, EmulatorSettings, LaunchOptions};
-use agencysh::emulator::agent::CompactionRule;
+use agencysh::{Cluster, LaunchOptions};
+use agencysh_cluster::EmulatorSettings;
+use agencysh_emulator::agent::CompactionRule;
 use nemesis::Nemesis;
 use rand::RngExt;
 use serde_json::Value;

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh::cluster::{Action, Cluster, Fault, Role, Server, State};
+use agencysh::Cluster;
+use agencysh::cluster::{Action, Fault, Role, Server, State};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
@@ -266,7 +267,7 @@ impl<'a> Nemesis<'a> {
     }
 
     fn note(&mut self, text: String) {
-        let now = agencysh::dump::utc_time(self.cluster.deadline().environment().system_now());
+        let now = agencysh_dump::utc_time(self.cluster.deadline().environment().system_now());
         self.journal.push(format!("{now}  {text}"));
     }
 }

@@ -4,10 +4,11 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::client::{AsyncAgencyClient, AsyncTransport, ClientOptions, Transaction};
-use agencysh::cluster::{Cluster, Role};
-use agencysh::emulator::environment::Simulation;
-use agencysh::http::{Endpoint, Request};
+use agencysh::Cluster;
+use agencysh::client::{ClientOptions, Endpoint, Request, Transaction};
+use agencysh::cluster::Role;
+use agencysh_client::{AsyncAgencyClient, AsyncTransport};
+use agencysh_emulator::environment::Simulation;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use serde_json::{Value, json};
@@ -333,7 +334,7 @@ impl Client {
 }
 
 /// The body of a response with the expected status.
-fn body_of<E>(response: Result<agencysh::http::Response, E>, status: u16) -> Option<Value> {
+fn body_of<E>(response: Result<agencysh::client::Response, E>, status: u16) -> Option<Value> {
     let response = response.ok().filter(|response| response.status == status)?;
     Some(serde_json::from_slice(&response.body).unwrap())
 }
