@@ -9,13 +9,13 @@ fn lock(owner) { agency::current().cas("Test/Lock", (), owner) }
 fn set_up() { agency::current().remove("Test/Lock"); }
 
 fn test_free_lock_is_acquired() {
-    assert::is_true(lock("one"));
+    assert(lock("one"));
     assert::equal(agency::current().get("Test/Lock"), "one");
 }
 
 fn test_lock_is_exclusive() {
-    assert::is_true(lock("one"));
-    assert::is_false(lock("two"));
+    assert(lock("one"));
+    assert(!lock("two"));
 }
 
 fn tear_down_all() { agency::current().remove("Test"); }

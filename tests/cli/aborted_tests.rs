@@ -276,7 +276,7 @@ fn servers_of_another_program_get_cluster_options() {
         fn test_a() {
             let c = cluster::current();
             assert::equal([c.backend, c.capabilities().real_servers], ["processes", true]);
-            assert::is_true(c.instances().all(|server| "startup=debug" in server.arguments));
+            assert(c.instances().all(|server| "startup=debug" in server.arguments));
             let info = cluster_info("coordinator1");
             assert::equal(info.arangods.map(|server| server.name), ["agent1", "dbserver1", "coordinator1"]);
             assert::equal(info.arangods.map(|server| server.endpoint), c.instances().map(|server| server.endpoint));

@@ -51,9 +51,9 @@ fn m11_an_even_number_of_agents_is_rejected_before_anything_is_created() {
                 assert::throws(|| cluster::launch(options), "usage.agency_size");
             }
         }
-        assert::is_false(fs::exists(folder + "/root"));
+        assert(!fs::exists(folder + "/root"));
         let error = assert::throws(|| cluster::launch(#{ dbserver: 1 }), "argument.invalid");
-        assert::is_true(error.message.contains("did you mean 'dbservers'?"));
+        assert(error.message.contains("did you mean 'dbservers'?"));
         assert::throws(|| cluster::launch(#{ backend: "embedded", tls: true }), "cluster.unsupported");
     "#);
 }
@@ -70,7 +70,7 @@ fn m10_m14_the_default_is_three_agents_and_options_are_not_modified() {
         assert::equal(snapshot.agencyConfig.supervision, true);
         assert::equal(snapshot.agencyConfig.waitForSync, false);
         assert::equal(snapshot.options.dump_agency_on_error, true);
-        assert::is_true(c.agency().exists("Plan/Version"));
+        assert(c.agency().exists("Plan/Version"));
     "#,
     );
 }
@@ -111,11 +111,11 @@ fn m13_a_snapshot_has_secrets_only_on_request() {
             jwt_secret_file: folder + "/key",
         });
         let shown = json::stringify(c.snapshot());
-        assert::is_false(shown.contains("open-sesame"));
-        assert::is_false(shown.contains(folder + "/key"));
+        assert(!shown.contains("open-sesame"));
+        assert(!shown.contains(folder + "/key"));
 
         let whole = c.snapshot(#{ secrets: true });
-        assert::is_true(json::stringify(whole).contains("open-sesame"));
+        assert(json::stringify(whole).contains("open-sesame"));
 
         // with the secret the servers accept requests
         let again = cluster::adopt(whole);
@@ -161,9 +161,9 @@ fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
         let report = c.shutdown();
         assert::equal(report.killed, []);
         assert::equal(report.crashes, []);
-        assert::is_true(report.maintenance);
-        assert::is_true(fs::exists(report.dump));
-        assert::is_true(report.dump.ends_with(`agencydump_${c.number}.zip`));
+        assert(report.maintenance);
+        assert(fs::exists(report.dump));
+        assert(report.dump.ends_with(`agencydump_${c.number}.zip`));
 
         let order = fs::read(folder + "/order").split("\n").filter(|line| line != "");
         assert::equal(order[0], "start agent");
@@ -190,12 +190,12 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
         let dbserver = c.find("dbserver1");
         dbserver.kill();
         assert::equal(dbserver.exit_status, #{ signal: 9 });
-        assert::is_unit(dbserver.pid);
+        assert::equal(dbserver.pid, ());
 
         dbserver.restart();
         dbserver.stop();
         assert::equal(c.check_alive(), []);
-        assert::is_true(im::check_alive(c));
+        assert(im::check_alive(c));
 
         let agent = c.find("agent1");
         fs::write(folder + "/root/agent1/alubsan.log.agencysh.1", "heap-use-after-free");
@@ -203,13 +203,13 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
         wait::wait_for(|| !c.check_alive().is_empty(), #{ timeout: 60 });
         let crash = c.check_alive()[0];
         assert::equal([crash.instance, crash.pid, crash.signal], ["agent1", agent.pid, 9]);
-        assert::is_true(crash.log.contains("serves at"));
+        assert(crash.log.contains("serves at"));
 
         // crash files are moved from the server's folder to the output directory
         assert::equal(crash.files, [`${folder}/out/agent1_${crash.pid}_alubsan.log.agencysh.1`]);
         assert::equal(agent.state, "crashed");
         let error = assert::throws(|| im::check_alive(c), "cluster.crashed");
-        assert::is_true(error.message.contains(`agent1 (process ${agent.pid}) crashed: signal 9`));
+        assert(error.message.contains(`agent1 (process ${agent.pid}) crashed: signal 9`));
         "#,
     );
 
@@ -228,7 +228,7 @@ fn m82_a_crash_can_expire_the_scripts_deadline_with_a_reason() {
         let pid = c.find("agent1").pid;
         process::kill(pid, process::SIGABRT);
         let error = assert::throws(|| { sleep(60); sleep(60); }, "deadline.script");
-        assert::is_true(error.message.contains(`agent1 (process ${pid}) crashed: signal 6`));
+        assert(error.message.contains(`agent1 (process ${pid}) crashed: signal 6`));
     "#);
 }
 
@@ -244,7 +244,7 @@ fn e8_a_stopped_server_has_no_pid_and_reports_its_exit() {
             server.stop();
             assert::equal([server.state, server.pid, server.exit_status.exit], ["stopped", (), 0]);
             server.restart();
-            assert::is_true(server.pid != () && server.pid != before);
+            assert(server.pid != () && server.pid != before);
         }
     "#);
 }
@@ -260,7 +260,7 @@ fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
         let before = dbserver.status();
         dbserver.restart(#{ "log.level": "all=debug" });
         let after = dbserver.status();
-        assert::is_true(before.pid != after.pid);
+        assert(before.pid != after.pid);
         for key in ["port", "data_dir", "id", "name", "url"] {
             assert::equal(before[key], after[key]);
         }
@@ -268,9 +268,9 @@ fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
         // new options replace old ones and are kept
         let levels = |words| words.filter(|word| word == "--log.level").len();
         assert::equal(levels.call(after.arguments), 1);
-        assert::is_true("all=debug" in after.arguments && !("all=info" in after.arguments));
+        assert("all=debug" in after.arguments && !("all=info" in after.arguments));
         dbserver.restart();
-        assert::is_true("all=debug" in dbserver.arguments);
+        assert("all=debug" in dbserver.arguments);
 
         process::kill(dbserver.pid, process::SIGABRT);
         wait::wait_for(|| !c.check_alive().is_empty(), #{ timeout: 60 });
@@ -287,7 +287,7 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
         let ours = cluster::launch(#{ agents: 1, dbservers: 1, program: program, root: folder + "/root" });
         let c = cluster::adopt(folder + "/root/topology.json");
         assert::equal(c.backend, "attached");
-        assert::is_true(c.capabilities().control);
+        assert(c.capabilities().control);
 
         c.find("dbserver1").suspend();
         assert::equal(ours.find("dbserver1").state, "suspended");
@@ -312,7 +312,7 @@ fn e15_servers_use_ports_of_the_given_range() {
     run(r#"
         let c = cluster::launch(#{ agents: 1, dbservers: 1, program: program, ports: [23000, 23400] });
         for instance in c.instances() {
-            assert::is_true(instance.port >= 23000 && instance.port < 23400);
+            assert(instance.port >= 23000 && instance.port < 23400);
         }
     "#);
 }
@@ -326,7 +326,7 @@ fn e15_a_server_that_cannot_listen_is_reported_with_its_port() {
         let arguments = #{{ agent: ["--server.endpoint", "tcp://{address}"] }};
         let options = #{{ agents: 1, program: program, arguments: arguments, root: folder + "/root" }};
         let error = assert::throws(|| cluster::launch(options), "cluster.port_taken");
-        assert::is_true(error.message.contains("agent1 cannot listen on {address}"), error.message);
+        assert(error.message.contains("agent1 cannot listen on {address}"), error.message);
     "#
     ));
 }
@@ -341,9 +341,9 @@ fn e15_a_server_keeps_its_port_while_it_is_down() {
             });
             let server = c.find("dbserver1");
             server.kill();
-            assert::is_false(net::port_free(server.port) || net::can_connect(server.port));
+            assert(!(net::port_free(server.port) || net::can_connect(server.port)));
             server.restart();
-            assert::is_true(net::can_connect(server.port));
+            assert(net::can_connect(server.port));
             c.shutdown();
         }
     "#);
@@ -380,7 +380,7 @@ fn servers_are_partitioned_by_name_id_or_instance() {
     simulate(
         r#"
         let c = cluster::launch(#{ agents: 3, dbservers: 1 });
-        assert::is_true(c.capabilities().faults);
+        assert(c.capabilities().faults);
         let server = c.find("dbserver1");
         let status = || c.agency().get(`Supervision/Health/${server.id}/Status`);
         assert::equal(status.call(), "GOOD");
@@ -401,13 +401,13 @@ fn servers_are_partitioned_by_name_id_or_instance() {
         c.heal();
 
         let error = assert::throws(|| c.partition([["dbserver1"], ["dbserver7"]]), "cluster.unknown_server");
-        assert::is_true(error.message.contains("'dbserver7'"));
+        assert(error.message.contains("'dbserver7'"));
         let error = assert::throws(|| c.partition([["dbserver1", server.id]]), "argument.invalid");
-        assert::is_true(error.message.contains("'dbserver1' is named twice"));
+        assert(error.message.contains("'dbserver1' is named twice"));
         assert::throws(|| c.partition(["dbserver1"]), "argument.type");
         assert::throws(|| c.partition([[7]]), "argument.type");
 
-        assert::is_true(c.shutdown(#{ dump: false }).clean);
+        assert(c.shutdown(#{ dump: false }).clean);
         assert::throws(|| c.partition([]), "cluster.wrong_state");
         assert::throws(|| c.heal(), "cluster.wrong_state");
     "#,
@@ -420,10 +420,10 @@ fn partitions_between_processes_are_unsupported() {
         let c = cluster::launch(#{ agents: 1, program: program, root: folder + "/root" });
         let adopted = cluster::adopt(#{ agents: ["tcp://127.0.0.1:1"] });
         for unsupported in [c, adopted] {
-            assert::is_false(unsupported.capabilities().faults);
+            assert(!unsupported.capabilities().faults);
             let error = assert::throws(|| unsupported.partition([["agent1"]]), "cluster.unsupported");
             assert::equal(error.error_num, 9);
-            assert::is_true(error.message.contains("simulated or embedded"));
+            assert(error.message.contains("simulated or embedded"));
             unsupported.heal();
         }
     "#);

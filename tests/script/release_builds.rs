@@ -46,10 +46,10 @@ fn failure_points_can_be_cleared_but_not_set() {
         import "assert" as assert;
 
         let server = instanceManager::get_arangods()[0];
-        assert::is_false(instanceManager::debugCanUseFailAt() || helper::debugCanUseFailAt(server.url));
+        assert(!(instanceManager::debugCanUseFailAt() || helper::debugCanUseFailAt(server.url)));
         instanceManager::debugClearFailAt();
         instanceManager::debugRemoveFailAt("point", "agent", server.id);
-        assert::is_true(js::is_empty(server.debugGetFailurePoints()));
+        assert(js::is_empty(server.debugGetFailurePoints()));
 
         assert::throws(|| instanceManager::debugSetFailAt("point"), "cluster.unsupported");
         assert::throws(|| instanceManager::debugTerminate(), "cluster.unsupported");

@@ -53,7 +53,7 @@ fn test_verbs_return_errors_of_the_server() {
     same(connection::DELETE("/_api/collection/missing").errorNum, 1203);
     same(connection::PATCH("/_api/user/missing", #{}).errorNum, 1703);
     same(connection::PUT("/_admin/cluster/maintenance", "\"maybe\"").code, 400);
-    assert::is_true(connection::HEAD("/_api/collection/missing").error);
+    assert(connection::HEAD("/_api/collection/missing").error);
 }
 
 fn test_bodies_keep_their_order_and_null() {
@@ -70,7 +70,7 @@ fn test_a_server_that_is_down_throws() {
     same(connection::getRole(), "AGENT");
     other.shutdown(#{ dump: false });
 
-    assert::is_false(connection::isConnected());
+    assert(!connection::isConnected());
     same(error_of(|| db::_version()).errorNum, 2001);
     same(error_of(|| connection::GET("/_api/version")).errorNum, 2001);
     same(request::get(http::endpoint_to_url(connection::getEndpoint())).statusCode, 500);
@@ -146,13 +146,13 @@ fn test_collections() {
     helper::waitForShardsInSync("orders", 60, 1);
     // a real coordinator lists the shards in any order
     let placements = js::plain(orders.shards(true)).values();
-    assert::is_true(js::plain(helper::findCollectionServers("_system", "orders")) in placements);
+    assert(js::plain(helper::findCollectionServers("_system", "orders")) in placements);
 
     orders.drop();
     for name in ["orders", "paths", db::member("Roads")] {
         db::_drop(name);
     }
-    assert::is_true(js::is_null(db::_collection("Roads")) && db::member("orders") == ());
+    assert(js::is_null(db::_collection("Roads")) && db::member("orders") == ());
 }
 
 fn test_users() {
@@ -204,35 +204,35 @@ fn test_servers_are_found() {
     same(js::parse(internal::get_env().INSTANCEINFO).arangods.map(|server| server.instanceRole), js::plain(roles));
 
     let server = helper::getCtrlDBServers()[1];
-    assert::is_true(js::identical(helper::getServerById(server.id), instanceManager::get_arangods()[2]));
+    assert(js::identical(helper::getServerById(server.id), instanceManager::get_arangods()[2]));
     same(helper::getEndpointById(server.shortName), server.url);
     same(common::getEndpointById(server.id), server.endpoint);
-    assert::is_true(server.matches("dbserver", server.shortName) && server.matches() && !server.matches("agent"));
+    assert(server.matches("dbserver", server.shortName) && server.matches() && !server.matches("agent"));
     same(instanceManager::getTypeToUrlsMap().get("dbserver"), js::plain(helper::getDBServerEndpoints()));
     same(helper::getCoordinatorEndpoints(), js::plain(instanceManager::get_urls()));
     same(helper::getServersByType("single"), []);
-    assert::is_true("single" in error_of(|| helper::getServers("single")).message);
+    assert("single" in error_of(|| helper::getServers("single")).message);
 }
 
 fn test_servers_are_suspended_by_pid_and_restarted() {
     let server = helper::getDBServers()[3];
-    assert::is_true(internal::suspendExternal(server.pid) && server.suspend() && server.suspended);
-    assert::is_true(internal::continueExternal(server.pid) && server.resume() && !server.suspended);
+    assert(internal::suspendExternal(server.pid) && server.suspend() && server.suspended);
+    assert(internal::continueExternal(server.pid) && server.resume() && !server.suspended);
 
     same(internal::killExternal(server.pid, 9).status, "ABORTED");
-    assert::is_true(server.waitForInstanceShutdown(1) && js::is_null(server.pid));
-    assert::is_false(instanceManager::checkInstanceAlive());
+    assert(server.waitForInstanceShutdown(1) && js::is_null(server.pid));
+    assert(!instanceManager::checkInstanceAlive());
 
     server.restartOneInstance();
-    assert::is_true(server.checkArangoAlive() && js::is_null(server.exitStatus));
-    assert::is_true(instanceManager::checkClusterAlive());
+    assert(server.checkArangoAlive() && js::is_null(server.exitStatus));
+    assert(instanceManager::checkClusterAlive());
 }
 
 fn test_metrics() {
     let name = "arangodb_process_statistics_number_of_threads";
-    assert::is_true(helper::getMetric(helper::getDBServers()[0].url, name) >= 1 && helper::getMetricSingle(name) >= 1);
-    assert::is_true(helper::getCompleteMetricsValues(js::list([name]), "all")[0] >= 5);
-    assert::is_true("missing" in error_of(|| helper::getMetricSingle("missing")).message);
+    assert(helper::getMetric(helper::getDBServers()[0].url, name) >= 1 && helper::getMetricSingle(name) >= 1);
+    assert(helper::getCompleteMetricsValues(js::list([name]), "all")[0] >= 5);
+    assert("missing" in error_of(|| helper::getMetricSingle("missing")).message);
     same(connection::getRole(), "COORDINATOR");
 }
 
@@ -241,7 +241,7 @@ fn test_keys_of_the_agency() {
     manager.set("Case/a", js::object(#{ n: 1, none: js::NULL, absent: () }));
     same([helper::agency.increaseVersion("Case/a/n"), manager.casValue("Case/a/n", 5)], [true, 2]);
     same(manager.getFromPlan("Case"), #{ arango: #{ Case: #{ a: #{ n: 7, none: () } } } });
-    assert::is_true(js::is_null(manager.getAt("Case/a/none")) && manager.getAt("Case/b/c") == ());
+    assert(js::is_null(manager.getAt("Case/a/none")) && manager.getAt("Case/b/c") == ());
 
     same(error_of(|| manager.write([[#{ "/arango/Case/a/n": 0 }, #{ "/arango/Case/a/n": 1 }]])).code, 412);
     same(manager.transact([[#{ "/outside": 1 }], ["/outside"]])[1], #{ outside: 1 });
@@ -253,17 +253,17 @@ fn test_keys_of_the_agency() {
     same(helper::agency.get("Case", "any token"), #{ arango: #{} });
 
     let first = manager.uniqId(10);
-    assert::is_true(helper::uniqid() >= first + 10);
+    assert(helper::uniqid() >= first + 10);
 }
 
 fn test_wait_for_takes_only_errors_as_not_yet() {
     let results = js::list([js::error("one"), ()]);
     same(agencyMgr::waitFor(|| results.shift()), ());
     same(results, []);
-    assert::is_true(agencyMgr::waitFor(|manager| manager.serverHealthy(manager.getDbServers()[0])));
+    assert(agencyMgr::waitFor(|manager| manager.serverHealthy(manager.getDbServers()[0])));
 
     same(error_of(|| agencyMgr::waitFor(|| js::error("never"), 2)).message, "never");
     agencyMgr::waitFor(|| js::error("taken"), 1, |error| results.push(error.message));
     same(results, ["taken"]);
-    assert::is_true("not false" in error_of(|| agencyMgr::waitFor(|| false)).message);
+    assert("not false" in error_of(|| agencyMgr::waitFor(|| false)).message);
 }

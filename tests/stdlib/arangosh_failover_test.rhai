@@ -14,9 +14,9 @@ fn test_a_stopped_server_fails_and_recovers() {
     instanceManager::continueServerWaitOk(id);
 
     instanceManager::stopServerWaitFailed(id);
-    assert::is_true(agencyMgr::serverFailed(id) && agencyMgr::isDBServerInCurrent(id) != ());
+    assert(agencyMgr::serverFailed(id) && agencyMgr::isDBServerInCurrent(id) != ());
     instanceManager::continueServerWaitOk();
-    assert::is_true(agencyMgr::serverHealthy(id));
+    assert(agencyMgr::serverHealthy(id));
 
     instanceManager::resignLeaderShip(id);
 

@@ -27,8 +27,8 @@ fn points() {
 fn test_failure_points_go_to_the_servers_that_match() {
     testing::skip_without("failure_points");
     let second = helper::getDBServers()[1];
-    assert::is_true(instanceManager::debugCanUseFailAt() && helper::debugCanUseFailAt(second.url));
-    assert::is_true(internal::debugCanUseFailAt());
+    assert(instanceManager::debugCanUseFailAt() && helper::debugCanUseFailAt(second.url));
+    assert(internal::debugCanUseFailAt());
 
     internal::debugSetFailAt("all");
     instanceManager::debugSetFailAt("data", "dbserver");
@@ -58,11 +58,11 @@ fn test_a_suspended_server_is_cleared_when_it_resumes() {
     for resume in [|| internal::continueExternal(server.pid), || instanceManager::continueServerWaitOk()] {
         server.debugSetFailAt("kept");
         server.debugSetFailAt("removed");
-        assert::is_true(internal::suspendExternal(server.pid));
+        assert(internal::suspendExternal(server.pid));
 
         let start = time::monotonic();
         instanceManager::debugRemoveFailAt("removed");
-        assert::is_true(time::monotonic() - start < 1.0);
+        assert(time::monotonic() - start < 1.0);
 
         resume.call();
         assert::equal(points(), [[], ["kept"], [], []]);
@@ -74,7 +74,7 @@ fn test_a_terminated_server_has_ended_and_is_skipped() {
     let server = helper::getDBServers()[1];
     server.debugSetFailAt("point");
     server.debugTerminate();
-    assert::is_true(!server.isRunning() && js::is_null(server.pid));
+    assert(!server.isRunning() && js::is_null(server.pid));
 
     server.debugTerminate();
     instanceManager::debugClearFailAt();
@@ -85,7 +85,7 @@ fn test_a_terminated_server_has_ended_and_is_skipped() {
 
 fn test_all_servers_are_terminated() {
     internal::debugTerminate("the end");
-    assert::is_false(instanceManager::get_arangods().some(|server| server.isRunning()));
+    assert(!instanceManager::get_arangods().some(|server| server.isRunning()));
 
     im::restart_ended(cluster::current());
     im::check_good(cluster::current());
@@ -93,7 +93,7 @@ fn test_all_servers_are_terminated() {
 
 fn test_cluster_info_has_plan_and_current() {
     let orders = db::_create("orders", #{ numberOfShards: 2, replicationFactor: 2 });
-    assert::is_true(CI::flush());
+    assert(CI::flush());
     CI::waitForPlanVersion(instanceManager::agencyMgr.getAt("Plan/Version"));
 
     let shards = CI::getCollectionInfo("_system", "orders").shards;
@@ -129,9 +129,9 @@ fn test_many_documents_are_inserted_up_to_the_limit_or_the_end() {
 }
 
 fn test_values_and_revisions_are_compared() {
-    assert::is_true(helper::isEqual(js::value([0.1 + 0.2, #{ a: "x" }]), js::value([0.3, #{ a: "x" }])));
+    assert(helper::isEqual(js::value([0.1 + 0.2, #{ a: "x" }]), js::value([0.3, #{ a: "x" }])));
     for pair in [[1, "1"], [[], #{}], [#{ a: 1 }, #{ b: 1 }], [[1], [1, 2]], [1.0, 1.001], [js::NULL, ()]] {
-        assert::is_false(helper::isEqual(js::value(pair[0]), js::value(pair[1])));
+        assert(!helper::isEqual(js::value(pair[0]), js::value(pair[1])));
     }
 
     let ascending = ["0", "_", "Z", "a", "9", "_-", "_hV2oH--", "_hV2oH-_", "_hV2oH-A", "_hV2oH-a", "_hV2oH-0"];

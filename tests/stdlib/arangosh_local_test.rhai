@@ -34,7 +34,7 @@ fn error_of(action) {
 
 fn test_files_are_written_read_and_removed() {
     let root = files::getTempFile();
-    assert::is_true(root.starts_with(files::getTempPath()) && !files::exists(root));
+    assert(root.starts_with(files::getTempPath()) && !files::exists(root));
     files::makeDirectoryRecursive(files::join([root, "a", "b"]));
     let file = files::safeJoin(root, "a/notes.txt");
 
@@ -43,7 +43,7 @@ fn test_files_are_written_read_and_removed() {
     files::appendFileSync(file, "3");
     same([files::read(file), files::readFileSync(file, "utf8"), files::read64(file)], ["123", "123", "MTIz"]);
     same([files::size(file), files::adler32(file), files::readBuffer(file).len()], [3, 19726487, 3]);
-    assert::is_true(files::isFile(file) && !files::isDirectory(file) && files::mtime(file) <= time::now());
+    assert(files::isFile(file) && !files::isDirectory(file) && files::mtime(file) <= time::now());
     same(error_of(|| files::readFileSync(file, "latin1")).kind, "argument.invalid");
 
     files::copyFile(file, root + "/copy");
@@ -60,7 +60,7 @@ fn test_files_are_written_read_and_removed() {
     same(error_of(|| files::remove(root + "/link")).errorNum, 14);
 
     files::removeDirectoryRecursive(root);
-    assert::is_false(files::existsSync(root));
+    assert(!files::existsSync(root));
 }
 
 fn test_archives_keep_their_files() {
@@ -105,7 +105,7 @@ fn test_programs_see_changes_of_the_environment() {
 fn test_programs_are_signalled() {
     let child = internal::executeExternalAndWait("sleep", js::list([60]), false, 50);
     same(child.status, "TIMEOUT");
-    assert::is_true(internal::suspendExternal(child.pid) && internal::continueExternal(child.pid));
+    assert(internal::suspendExternal(child.pid) && internal::continueExternal(child.pid));
     same(js::pick(internal::killExternal(child.pid, 9), ["status", "signal"]), #{ status: "ABORTED", signal: 9 });
 }
 
@@ -118,15 +118,15 @@ fn test_the_arguments_are_one_list() {
 
 fn test_the_deadline_ends_waits() {
     let start = shell::hrtime();
-    assert::is_false(internal::SetGlobalExecutionDeadlineTo(0.05));
+    assert(!internal::SetGlobalExecutionDeadlineTo(0.05));
     // a wait ends at the deadline; one that begins after it throws, and on a busy machine that may be the first
     let wait_twice = || {
         internal::wait(60, false);
         internal::sleep(1);
     };
     same(error_of(wait_twice).errorNum, 36);
-    assert::is_true(internal::SetGlobalExecutionDeadlineTo(0));
-    assert::is_true(shell::hrtime(start)[0] < 30);
+    assert(internal::SetGlobalExecutionDeadlineTo(0));
+    assert(shell::hrtime(start)[0] < 30);
 }
 
 fn test_values_as_text() {
@@ -142,7 +142,7 @@ fn test_results_are_checked() {
 
     let raw = #{ error: true, errorNum: 404, parsedBody: #{ error: true, errorNum: 1203, code: 404 } };
     let error = error_of(|| arangosh::checkRequestResult(raw));
-    assert::is_true(js::instance_of(error, arangodb::ArangoError));
+    assert(js::instance_of(error, arangodb::ArangoError));
     same(error.errorNum, js::require("arangosh/arangodb").ERROR_ARANGO_DATA_SOURCE_NOT_FOUND);
     same(error_of(|| arangosh::checkRequestResult(js::NULL)).errorNum, 4);
 }
@@ -174,7 +174,7 @@ fn test_versions_are_ordered() {
 
     same([semver::major("3.12.4"), semver::minor("3.12.4"), semver::patch("3.12.4")], [3, 12, 4]);
     same(semver::valid("v3.12.4-rc.1+7"), "3.12.4-rc.1");
-    assert::is_true(js::is_null(semver::valid("3.12")));
+    assert(js::is_null(semver::valid("3.12")));
     same(error_of(|| semver::lt("3.12", "3.12.0")).name, "TypeError");
 }
 
@@ -198,8 +198,8 @@ fn test_ranges() {
         assert::equal(places, [[true, false, false], [false, true, false], [false, false, true]], range);
     }
 
-    assert::is_false(semver::satisfies("3.12.0-devel", ">=3.0.0"));
-    assert::is_false(semver::satisfies("3.12.0", "latest"));
+    assert(!semver::satisfies("3.12.0-devel", ">=3.0.0"));
+    assert(!semver::satisfies("3.12.0", "latest"));
     same(error_of(|| semver::gtr("3.12.0", "latest")).name, "TypeError");
 }
 
@@ -208,7 +208,7 @@ fn test_suites_are_derived() {
     let suite = js::object();
     helper::deriveTestSuite(base, suite, "_x", js::list(["testTwo"]));
     same(suite, #{ setUp: 1, testOne_x: 2, limit_x: 4 });
-    assert::is_true("setUp" in error_of(|| helper::deriveTestSuite(base, suite, "_y")).message);
+    assert("setUp" in error_of(|| helper::deriveTestSuite(base, suite, "_y")).message);
 
     let list = js::list([1]);
     tu::CopyIntoList(list, js::list([2, 3]));

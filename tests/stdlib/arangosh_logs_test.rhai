@@ -109,7 +109,7 @@ fn test_logs_in_the_plan() {
     same(agencyMgr::replicatedLogUpdatePlanParticipantsConfigParticipants("ledger", log.logId, added), 2);
 
     agencyMgr::replicatedLogDeletePlan("ledger", log.logId);
-    assert::is_true(js::instance_of(agencyMgr::getReplicatedLogLeaderPlan("ledger", log.logId, true), "Error"));
+    assert(js::instance_of(agencyMgr::getReplicatedLogLeaderPlan("ledger", log.logId, true), "Error"));
 }
 
 fn test_logs_of_a_collection() {
@@ -121,8 +121,8 @@ fn test_logs_of_a_collection() {
 
     let before = agencyMgr::getReplicatedLogLeaderPlan("ledger", id);
     let leaders = mapping.logs.map(|log| agencyMgr::getReplicatedLogLeaderPlan("ledger", log.id()).leader);
-    assert::is_true(helper::findCollectionServers("ledger", "entries", "2")[0] in js::plain(leaders));
+    assert(helper::findCollectionServers("ledger", "entries", "2")[0] in js::plain(leaders));
     agencyMgr::bumpTermOfLogsAndWaitForConfirmation("ledger", entries);
-    assert::is_true(agencyMgr::getReplicatedLogLeaderPlan("ledger", id).term > before.term);
+    assert(agencyMgr::getReplicatedLogLeaderPlan("ledger", id).term > before.term);
     entries.drop();
 }

@@ -44,7 +44,7 @@ fn test_a_document_from_insert_to_removal() {
 
     orders.replace(first, #{ coins: 9007199254740993 }, #{ overwrite: true });
     assert::equal(db::document("orders/a").coins, 9007199254740993);
-    assert::is_true(orders.exists("a"));
+    assert(orders.exists("a"));
 
     orders.remove("a");
     assert::equal([orders.exists("a"), orders.count()], [false, 0]);
@@ -53,7 +53,7 @@ fn test_a_document_from_insert_to_removal() {
 fn test_an_attribute_called_error_is_data() {
     let orders = db::collection("orders");
     orders.insert(#{ _key: "a", error: true });
-    assert::is_true(orders.get("a").error);
+    assert(orders.get("a").error);
 }
 
 fn test_errors_are_maps_with_the_number_of_the_server() {
@@ -96,7 +96,7 @@ fn test_a_collection_stays_in_its_database() {
 
     orders.insert(#{ n: 1 });
     assert::equal([orders.count(), orders.find(#{ n: 1 }).len()], [1, 1]);
-    assert::is_false("orders" in db::collections());
+    assert("orders" !in db::collections());
 
     db::use_database("_system");
     db::drop_database("other");
@@ -121,14 +121,14 @@ fn test_dispose_deletes_the_cursor_in_the_server() {
 
 fn test_examples() {
     let orders = shell::_collection("orders");
-    assert::is_true(js::is_null(orders.any()));
+    assert(js::is_null(orders.any()));
     orders.save([#{ n: 1, to: #{ city: "Bonn" } }, #{ n: 1 }, #{ n: 2 }, #{ n: 3 }]);
 
     assert::equal([orders.all().count(), orders.toArray().len, orders.byExample("n", 1).count()], [4, 4, 2]);
     assert::equal([orders.all().skip(1).count(), orders.all().limit(3).skip(2).count()], [3, 1]);
     assert::equal(orders.firstExample(#{ "to.city": "Bonn" }).n, 1);
-    assert::is_true(js::is_null(orders.firstExample("n", 1, "to", 7)));
-    assert::is_true(orders.any().n in [1, 2, 3]);
+    assert(js::is_null(orders.firstExample("n", 1, "to", 7)));
+    assert(orders.any().n in [1, 2, 3]);
 
     assert::equal(orders.updateByExample(#{ n: 1 }, #{ paid: true }), 2);
     assert::equal(orders.replaceByExample(#{ n: 2 }, #{ paid: true }), 1);
@@ -165,14 +165,14 @@ fn test_classes() {
     let statement = js::construct(arangodb::get_ArangoStatement(), arangodb::db, #{ query: "RETURN @n" });
     statement.bind(#{ n: 4 });
     assert::equal(statement.execute().next(), 4);
-    assert::is_true(js::instance_of(shell::_collection("orders"), arangodb::get_ArangoCollection()));
-    assert::is_false(js::instance_of(statement, arangodb::get_ArangoCollection()));
+    assert(js::instance_of(shell::_collection("orders"), arangodb::get_ArangoCollection()));
+    assert(!js::instance_of(statement, arangodb::get_ArangoCollection()));
 }
 
 fn test_users() {
     db::create_user("clerk", "secret");
     db::grant("clerk", "_system", "ro");
-    assert::is_true("clerk" in db::users().map(|user| user.user));
+    assert("clerk" in db::users().map(|user| user.user));
     assert::equal(arango::get("/_api/user/clerk/database/_system").result, "ro");
     db::drop_user("clerk");
 }

@@ -25,7 +25,7 @@ fn test_an_isolated_leader_is_replaced_and_becomes_a_follower() {
     c.partition([[old]]);
     let write = [[#{ "/arango/Test/lost": #{ op: "set", "new": 1 } }]];
     let response = old.request("POST", "/_api/agency/write", #{ json: write });
-    assert::not_equal(response.code, 200);
+    assert(response.code != 200);
 
     wait::wait_for(|| c.agency().leader() != old.id, #{ timeout: 60 });
     c.agency().set("Test/kept", 1);

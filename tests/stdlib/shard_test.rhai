@@ -39,7 +39,7 @@ fn survive_two_failovers(orders, take_down, bring_back) {
         let followers = shard.followers();
         take_down.call(former);
         let leader = shard.wait_for_failover();
-        assert::is_true(leader in followers && leader == shard.leader());
+        assert(leader in followers && leader == shard.leader());
         assert::equal(orders.get("first").coins, 3);
 
         bring_back.call(former);
@@ -69,7 +69,7 @@ fn test_a_failover_that_is_over_already_counts_once() {
     former.wait_until_failed();
     time::sleep(10);
 
-    assert::is_true(shard.wait_for_failover(#{ timeout: 5 }) != former);
+    assert(shard.wait_for_failover(#{ timeout: 5 }) != former);
     assert::throws(|| shard.wait_for_failover(#{ timeout: 5 }), "wait.timeout");
 }
 
@@ -83,12 +83,12 @@ fn test_the_state_before_a_fault_ends_no_wait() {
     c.partition([[follower]]);
     for wait in [|limit| shard.wait_until_in_sync(limit), |limit| follower.wait_until_healthy(limit)] {
         let error = assert::throws(|| wait.call(#{ timeout: 2.2 }), "wait.timeout");
-        assert::is_true(error.context.reason.contains(follower.name), error.message);
+        assert(error.context.reason.contains(follower.name), error.message);
     }
     assert::throws(|| c.wait_until_healthy(#{ timeout: 2 }), "wait.timeout");
 
     shard.wait_until_in_sync();
-    assert::is_true(shard.followers()[0] != follower);
+    assert(shard.followers()[0] != follower);
 }
 
 fn test_a_new_replication_factor_is_awaited() {
@@ -109,7 +109,7 @@ fn test_a_timeout_says_what_was_awaited_and_what_was_seen() {
     let error = assert::throws(|| shard.wait_for_failover(#{ timeout: 30 }), "wait.timeout");
     assert::equal(error.context.label, `a failover of shard ${shard.name} of shop/orders`);
     let seen = `${leader} is still the leader; replicas: ${leader} (stopped, FAILED)`;
-    assert::is_true(error.context.reason.starts_with(seen), error.message);
+    assert(error.context.reason.starts_with(seen), error.message);
     assert::throws(|| time::with_deadline(1, || shard.wait_for_failover()), "deadline.reached");
 }
 
@@ -118,7 +118,7 @@ fn test_shards_are_found_until_they_are_dropped() {
     let orders = orders("1", 1);
     let shards = c.shards("orders", "shop");
     assert::equal(shards.len(), 2);
-    assert::is_true(orders.shard("first") in shards && c.shard(shards[1].name) == shards[1]);
+    assert(orders.shard("first") in shards && c.shard(shards[1].name) == shards[1]);
     assert::throws(|| c.shards("orders"), "cluster.unknown_shard");
     assert::throws(|| c.leader().wait_until_failed(), "usage.role");
 
