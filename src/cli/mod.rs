@@ -153,7 +153,7 @@ enum Command {
     /// 124 after the deadline.
     #[command(after_help = examples(&[
         "dump --endpoint http://127.0.0.1:8531 --output before.zip",
-        "dump get before.zip Plan/Version",
+        "dump log before.zip Plan/Version",
         "dump diff before.zip after.zip",
     ]))]
     Dump(dump::DumpArgs),
@@ -162,7 +162,7 @@ enum Command {
     /// The exit code is 0 if they are equal, 5 if they differ, 2 if the dump cannot be read.
     #[command(after_help = examples(&[
         "replay dump.zip",
-        "replay dump.zip --at 1200 --get Supervision/Health",
+        "replay dump.zip --agent agent2",
     ]))]
     Replay(replay::ReplayArgs),
     /// Show a cluster or a dump as a web page

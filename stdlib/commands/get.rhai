@@ -13,6 +13,11 @@ fn command() {
         options: [
             #{ name: "dump", short: "d", help: "Read this dump instead of a live agency", value: "FILE" },
             #{ name: "at", help: "Read the dump as of this log index or time in UTC", value: "TIME|INDEX" },
+            #{
+                name: "agent",
+                help: "Read this agent of the dump instead of the leader, by id, name, process id or URL",
+                value: "AGENT",
+            },
         ],
         examples: [
             "Plan/Version",
@@ -30,7 +35,7 @@ fn command() {
 }
 
 fn main(args) {
-    let read = model::read_paths(args.path, #{ dump: args.dump, at: args.at });
+    let read = model::read_paths(args.path, #{ dump: args.dump, at: args.at, agent: args.agent });
     let paths = read.paths;
     let tree = read.tree;
 

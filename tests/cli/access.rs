@@ -310,7 +310,13 @@ fn a_dump_without_a_leader_is_read_from_the_newest_log() {
     let dump = folder.path().to_str().unwrap();
 
     assert_output(&agencysh(&["get", "--dump", dump, "Note"]), 0, "3", "");
-    assert_output(&agencysh(&["dump", "get", dump, "Note", "--agent", "2"]), 0, "2", "");
+    assert_output(&agencysh(&["get", "--dump", dump, "Note", "--agent", "2"]), 0, "2", "");
+    assert_output(
+        &agencysh(&["get", "--dump", dump, "Note", "--agent", "9", "--at", "1"]),
+        2,
+        "",
+        "no agent '9'",
+    );
     assert_output(&agencysh(&["replay", dump]), 0, "equal", "that of index 1");
 
     folder.file("agencyState_3.json", "{}");

@@ -37,7 +37,7 @@ fn a_coordinator_returns_the_contents_of_the_agency() {
 
     let result = agencysh(&["dump", "--endpoint", &endpoint, "--output", &output]);
     assert_eq!((result.code, &*result.stderr), (Some(0), ""), "{}", result.stderr);
-    let version = agencysh(&["dump", "get", &output, "Plan/Version"]);
+    let version = agencysh(&["get", "--dump", &output, "Plan/Version"]);
     assert_eq!(version.code, Some(0), "{version:?}");
 }
 
@@ -85,7 +85,7 @@ fn a_dump_is_complete_and_contains_no_secrets() {
             assert_eq!(files, expected);
         }
 
-        let get = |path: &str| agencysh(&["dump", "get", &archive, path]);
+        let get = |path: &str| agencysh(&["get", "--dump", &archive, path]);
         assert_eq!((get("x").stdout.as_str(), get("x").code), ("2\n", Some(0)));
         assert_eq!(get("say").stdout, "***\n");
         assert_eq!((get("nothing").stdout.as_str(), get("nothing").code), ("", Some(1)));
@@ -102,8 +102,8 @@ fn a_dump_is_complete_and_contains_no_secrets() {
         assert!(log[0]["time"].is_string() && log[0]["client_id"].as_str().unwrap() != "");
 
         let at = log[0]["index"].to_string();
-        let replay = agencysh(&["replay", &archive, "--at", &at, "--get", "x"]);
-        assert_eq!((replay.code, &*replay.stdout), (Some(0), "1\n"), "{}", replay.stderr);
+        let earlier = agencysh(&["get", "--dump", &archive, "x", "--at", &at]);
+        assert_eq!((earlier.code, &*earlier.stdout), (Some(0), "1\n"), "{}", earlier.stderr);
 
         let replay = agencysh(&["replay", &archive]);
         assert_eq!(replay.code, Some(0), "{}{}", replay.stdout, replay.stderr);
@@ -212,9 +212,9 @@ fn invalid_arguments_are_usage_errors() {
         (&["dump"][..], "a running agency"),
         (&["dump", "--endpoint", "none"], "a running agency"),
         (&["dump", "--pack", "tar"], "possible values: zip, gzip, folder"),
-        (&["dump", "get", "/nothing/at/all", "x"], "cannot read the dump"),
+        (&["dump", "log", "/nothing/at/all", "x"], "cannot read the dump"),
         (&["dump", "log", file!(), "x"], "not an agency dump"),
-        (&["replay", file!(), "--at", "soon"], "an index or a time"),
+        (&["get", "x", "--agent", "1"], "--agent needs a dump"),
     ] {
         let result = agencysh(args);
         assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
@@ -276,16 +276,15 @@ fn the_tree_at_a_time_can_be_printed() {
     let folder = Folder::new();
     let file = folder.file("dump.json", BEFORE);
     let get = |at: &str| {
-        let result = agencysh(&["replay", &file, "--at", at, "--get", "a"]);
+        let result = agencysh(&["get", &file, "--at", at, "a"]);
         (result.stdout, result.code)
     };
     assert_eq!(get("2026-11-28 10:00:04"), ("1\n".to_owned(), Some(0)));
     assert_eq!(get("2026-11-28T11:00:05+01:00"), ("2\n".to_owned(), Some(0)));
-    assert_eq!(get("2026-11-29"), ("2\n".to_owned(), Some(0)));
-    assert_eq!(get("2026-11-28 09:00"), (String::new(), Some(1)));
+    assert_eq!(get("2026-11-28 09:00"), (String::new(), Some(2)));
 
     let timeless = folder.file("timeless.json", BEFORE.replace("timestamp", "when"));
-    let result = agencysh(&["replay", &timeless, "--at", "2026-11-28", "--get", "a"]);
+    let result = agencysh(&["get", &timeless, "--at", "2026-11-28", "a"]);
     assert_eq!(result.code, Some(2));
     assert_contains(&result.stderr, "has no timestamps");
 }

@@ -59,10 +59,8 @@ fn data_cannot_forge_a_line_in_any_command() {
         "get Keys DUMP",
         "get Note Plan/Version DUMP",
         "replay DUMP",
-        "replay DUMP --get Keys --verify",
         "dump diff EMPTY DUMP",
-        "dump get DUMP Keys",
-        "dump get DUMP Rows --format table",
+        "get DUMP Rows --format table",
         "dump log DUMP",
         "dump log DUMP --format table",
     ] {
@@ -97,18 +95,17 @@ fn errors_and_notes_cannot_forge_a_line() {
 fn json_and_one_string_in_a_pipe_stay_exact() {
     let folder = Folder::new();
     let dump = dump(&folder);
-    for command in [&["get", &dump][..], &["dump", "get", &dump]] {
-        assert_eq!(agencysh(&[command, &["Note"]].concat()).stdout, format!("{EVIL}\n"));
 
-        let json = agencysh(&[command, &["Keys", "--format", "json"]].concat()).stdout;
-        assert_escaped(&json, command[0]);
-        assert_eq!(serde_json::from_str::<Value>(&json).unwrap(), json!({EVIL: EVIL}));
+    assert_eq!(agencysh(&["get", &dump, "Note"]).stdout, format!("{EVIL}\n"));
 
-        let mut program = Terminal::program();
-        program.args(command).arg("Note");
-        let (shown, _) = Terminal::spawn(program).wait();
-        assert_escaped(shown.trim_end(), command[0]);
-    }
+    let json = agencysh(&["get", &dump, "Keys", "--format", "json"]).stdout;
+    assert_escaped(&json, "get");
+    assert_eq!(serde_json::from_str::<Value>(&json).unwrap(), json!({EVIL: EVIL}));
+
+    let mut program = Terminal::program();
+    program.args(["get", &dump, "Note"]);
+    let (shown, _) = Terminal::spawn(program).wait();
+    assert_escaped(shown.trim_end(), "get");
 }
 
 #[test]

@@ -44,27 +44,6 @@ missing    /arango/new: recorded {}
 }
 
 #[test]
-fn the_tree_at_an_index_can_be_printed() {
-    let folder = Folder::new();
-    let dump = folder.file("dump.json", DUMP);
-    let get = |args: &[&str]| {
-        let result = agencysh(&[&["replay", &dump][..], args].concat());
-        (result.stdout, result.code)
-    };
-    assert_eq!(get(&["--at", "1", "--get", "a"]), ("1\n".to_owned(), Some(0)));
-    assert_eq!(get(&["--get", "/arango/a"]), ("2\n".to_owned(), Some(0)));
-    assert_eq!(
-        get(&["--get", "b"]),
-        ("{\n  \"c\": [\n    1\n  ]\n}\n".to_owned(), Some(0))
-    );
-    assert_eq!(get(&["--get", "nothing"]), (String::new(), Some(1)));
-
-    let applied = "2 entries applied, up to index 2\n".to_owned();
-    assert_eq!(get(&["--at", "2"]), (applied, Some(0)));
-    assert_eq!(get(&["--at", "2", "--verify"]).1, Some(5));
-}
-
-#[test]
 fn unusable_dumps_exit_with_2() {
     let folder = Folder::new();
     let gap = DUMP.replace("00000000000000000002", "00000000000000000004");
@@ -80,8 +59,6 @@ fn unusable_dumps_exit_with_2() {
         assert_contains(&result.stderr, name);
     }
 
-    let dump = folder.file("dump.json", DUMP);
-    assert_eq!(agencysh(&["replay", &dump, "--at", "9"]).code, Some(2));
     assert_eq!(agencysh(&["replay", "/no/such/dump"]).code, Some(2));
 }
 

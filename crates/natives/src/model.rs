@@ -208,15 +208,16 @@ pub mod natives {
     /// `model::read_paths(arguments: array, options?: map) -> map`
     ///
     /// The first or the last of the `arguments` may be a dump instead of a path. Options: `dump` (a file), `at` (a log
-    /// index or a time in the dump, as a string), `fallback` (the path if there is none; "/"). Returns the `paths`, a
-    /// `tree` with at least these, and `gap`: `()`, or why the tree is an agent's own copy, which may be stale.
-    /// Errors: `usage.dump`, `usage.at`; those of `agency.read`.
+    /// index or a time in the dump, as a string), `agent` (whose tree in the dump; the leader's), `fallback` (the path
+    /// if there is none; "/"). Returns the `paths`, a `tree` with at least these, and `gap`: `()`, or why the tree is
+    /// an agent's own copy, which may be stale.
+    /// Errors: `usage.dump`, `usage.at`, `usage.agent`; those of `agency.read`.
     ///
     /// ```rhai
     /// let read = model::read_paths(["Plan/Version"]);
     /// assert::equal([read.tree.arango.Plan.Version, read.gap], [1, ()]);
     /// ```
-    #[options("dump", "at", "fallback")]
+    #[options("dump", "at", "agent", "fallback")]
     fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
         let run = &NativeContext::of(ctx)?;
         let at = options.string("at")?.map(|text| text.parse::<Moment>()).transpose();
@@ -231,8 +232,18 @@ pub mod natives {
             paths.push(options.string("fallback")?.unwrap_or_else(|| "/".to_owned()));
         }
 
-        let source = open_source(run, dump.as_deref(), at)?;
-        let (tree, gap) = source.read(&paths.iter().map(String::as_str).collect::<Vec<_>>())?;
+        let agent = options.string("agent")?;
+        if agent.is_some() && dump.is_none() {
+            return Err(usage_error(
+                "usage.agent",
+                "--agent needs a dump; `agencysh dump` takes one",
+            ));
+        }
+
+        let (tree, gap) = match open_source(run, dump.as_deref(), at)? {
+            Source::Dump(dump) => dump.tree(agent.as_deref())?,
+            live @ Source::Live(_) => live.read(&paths.iter().map(String::as_str).collect::<Vec<_>>())?,
+        };
         Ok(Map::from([
             ("paths".into(), paths.into()),
             ("tree".into(), to_tree(&tree)),

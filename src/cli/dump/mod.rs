@@ -2,11 +2,10 @@
 
 mod take;
 
-use std::io::IsTerminal;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use agencysh_agency::{Store, TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
+use agencysh_agency::{TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
 use agencysh_client::{Stop, truncated};
 use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
 use agencysh_natives::{escape_control_characters, from_json, with_causes};
@@ -55,16 +54,6 @@ enum ReadCommand {
         before: PathBuf,
         /// The newer dump
         after: PathBuf,
-        #[command(flatten)]
-        source: SourceAgent,
-    },
-    /// Show the value at a path of the tree
-    #[command(after_help = examples(&["dump get dump.zip Plan/Version"]))]
-    Get {
-        /// The dump
-        file: PathBuf,
-        /// The path; relative to /arango unless it begins with `/`
-        path: String,
         #[command(flatten)]
         source: SourceAgent,
     },
@@ -120,7 +109,6 @@ const MAX_VALUE_CHARS: usize = 200;
 fn show(options: &GlobalOptions, command: &ReadCommand) -> Result<ExitCode, DumpError> {
     match command {
         ReadCommand::Diff { before, after, source } => Ok(diff(options, &tree(before, source)?, &tree(after, source)?)),
-        ReadCommand::Get { file, path, source } => Ok(get(options, tree(file, source)?, path)),
         ReadCommand::Log { file, path, source } => {
             let log = open(file)?.log(source.agent.as_deref(), &never_stop)?;
             let path = path.as_ref().map_or_else(|| "/".to_owned(), |path| absolute_path(path));
@@ -181,29 +169,6 @@ fn change_line(change: &TreeChange) -> String {
 pub(super) fn short_json(value: &Tree) -> String {
     // never fails: the value is JSON already
     truncated(&serde_json::to_string(value).unwrap_or_default(), MAX_VALUE_CHARS)
-}
-
-fn get(options: &GlobalOptions, tree: Tree, path: &str) -> ExitCode {
-    let Some(value) = Store::from_value(tree).get(&absolute_path(path)).map(Value::from) else {
-        output::note(&format!("key not found: '{path}'"));
-        return ExitCode::FAILED;
-    };
-
-    match (options.format, value) {
-        (OutputFormat::Text | OutputFormat::Table, Value::String(text)) => {
-            if std::io::stdout().is_terminal() {
-                output::write_line(&text);
-            } else {
-                // the program that reads one string needs it exactly
-                output::write(&format!("{text}\n"));
-            }
-        }
-        (OutputFormat::Text, value) | (OutputFormat::Table, value @ Value::Object(_)) => {
-            output::write(&format!("{}\n", output::json_text(&value)));
-        }
-        (_, value) => return options.print(&from_json(value)),
-    }
-    ExitCode::OK
 }
 
 fn show_log(options: &GlobalOptions, entries: &[DumpLogEntry]) -> ExitCode {

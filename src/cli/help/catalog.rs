@@ -167,7 +167,7 @@ pub(super) const USED_OPTIONS: &[(&[&str], &[OptionGroup])] = &[
         &[AGENCY, USER, FORMAT],
     ),
     (&["ui", "dump"], &[AGENCY, USER, DEADLINE]),
-    (&["dump diff", "dump get", "dump log", "dump agents"], &[FORMAT]),
+    (&["dump diff", "dump log", "dump agents"], &[FORMAT]),
     (&["shard", "server", "collection", "maintenance"], &[AGENCY, FORMAT]),
     (&["get", "ls", "search", "watch"], &[AGENCY, USER, FORMAT]),
     (&["set", "rm", "cas", "txn"], &[AGENCY, FORMAT]),

@@ -134,25 +134,6 @@ impl RecordedLog {
             _ => 0,
         }
     }
-
-    /// Index of the last entry up to a time in milliseconds since 1970; the index before the log if there is none.
-    ///
-    /// # Errors
-    /// The entries have no timestamps.
-    pub fn index_at_time(&self, millis: i64) -> Result<u64, ReplayError> {
-        if self.entries.iter().all(|entry| entry.millis.is_none()) {
-            return Err(ReplayError::new(&self.file, ReplayProblem::NoTimestamps));
-        }
-
-        let later = self
-            .entries
-            .iter()
-            .find(|entry| entry.millis.is_some_and(|at| at > millis));
-        Ok(match later {
-            Some(entry) => entry.index.saturating_sub(1),
-            None => self.entries.last().map_or(0, |entry| entry.index),
-        })
-    }
 }
 
 /// The recorded state of an agent, or only its tree, and whether it was the leader.

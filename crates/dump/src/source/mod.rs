@@ -118,7 +118,7 @@ impl Source {
     pub fn read(&self, paths: &[&str]) -> Result<(Value, Option<Gap>), SourceError> {
         match self {
             Self::Live(client) => Ok(live::read(client, paths)?),
-            Self::Dump(dump) => dump.tree(),
+            Self::Dump(dump) => dump.tree(None),
         }
     }
 

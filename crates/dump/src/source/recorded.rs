@@ -38,10 +38,10 @@ impl DumpAt {
         let Some(moment) = self.at else {
             return self.read(|cancel| self.dump.snapshot(cancel));
         };
-        let (index, time) = self.locate(moment)?;
+        let (index, time) = self.locate(self.log()?, moment)?;
 
         // the agents are known for the end of the dump only
-        let snapshot = Snapshot::of_dump(self.tree_at(index)?, time, Agents::default());
+        let snapshot = Snapshot::of_dump(tree_at(self.log()?, index)?, time, Agents::default());
         Ok(Snapshot {
             index: Some(index),
             gaps: self.gaps_at(index, time)?,
@@ -71,16 +71,23 @@ impl DumpAt {
         Ok(gaps)
     }
 
-    pub(super) fn tree(&self) -> Result<(Value, Option<Gap>), SourceError> {
-        match self.at {
-            Some(moment) => Ok((self.tree_at(self.locate(moment)?.0)?, None)),
-            None => self.read(|cancel| self.dump.best_tree(None, cancel)),
-        }
+    /// The tree of one agent, by default of the leader. A gap says why it may be stale.
+    ///
+    /// # Errors
+    /// The dump does not have the agent, its tree, or the moment.
+    pub fn tree(&self, agent: Option<&str>) -> Result<(Value, Option<Gap>), SourceError> {
+        let Some(moment) = self.at else {
+            return self.read(|cancel| self.dump.best_tree(agent, cancel));
+        };
+
+        let log = self.read_log(agent)?;
+        let (index, _) = self.locate(&log, moment)?;
+        Ok((tree_at(&log, index)?, None))
     }
 
     pub(super) fn history(&self, visit: &mut dyn FnMut(&Revision)) -> Result<Option<Gap>, SourceError> {
         let end = match self.at {
-            Some(moment) => Some(self.locate(moment)?.0),
+            Some(moment) => Some(self.locate(self.log()?, moment)?.0),
             None => None,
         };
         match self.log() {
@@ -106,18 +113,17 @@ impl DumpAt {
         if let Some(log) = self.log.get() {
             return Ok(log);
         }
-        let state = self.read(|cancel| self.dump.state(None, cancel))?;
-        let log = RecordedLog::from_value(self.dump.path(), &state)?;
+        let log = self.read_log(None)?;
         Ok(self.log.get_or_init(|| log))
     }
 
-    fn tree_at(&self, index: u64) -> Result<Value, SourceError> {
-        Ok(self.log()?.replay(Some(index))?.store.root().clone())
+    fn read_log(&self, agent: Option<&str>) -> Result<RecordedLog, SourceError> {
+        let state = self.read(|cancel| self.dump.state(agent, cancel))?;
+        Ok(RecordedLog::from_value(self.dump.path(), &state)?)
     }
 
     /// The index of the last entry up to a moment, and the time then.
-    fn locate(&self, moment: Moment) -> Result<(u64, Option<SystemTime>), SourceError> {
-        let log = self.log()?;
+    fn locate(&self, log: &RecordedLog, moment: Moment) -> Result<(u64, Option<SystemTime>), SourceError> {
         if let Moment::Index(index) = moment {
             return Ok((index, log.entry(index).and_then(RecordedEntry::time)));
         }
@@ -148,6 +154,10 @@ impl DumpAt {
             ))),
         }
     }
+}
+
+fn tree_at(log: &RecordedLog, index: u64) -> Result<Value, SourceError> {
+    Ok(log.replay(Some(index))?.store.root().clone())
 }
 
 /// Visits the revisions of a log up to index `end`; returns a gap if they cannot all be replayed.
