@@ -29,9 +29,9 @@ fn open_shop() {
 
 /// The first shard of a collection, with its servers: the leader first.
 fn first_shard(collection) {
-    let shards = db::collection(collection).shards();
-    let name = shards.keys()[0];
-    #{ name: name, servers: shards[name] }
+    let shard = db::collection(collection).shards()[0];
+    let servers = [shard.leader()] + shard.followers();
+    #{ name: shard.name, servers: servers.map(|server| server.id) }
 }
 
 /// The id of a DB-server that is none of these.

@@ -17,6 +17,8 @@
 
 import "db/adapter" as adapter;
 
+const DOCUMENT_COLLECTION = 2;
+
 const REMOVE_OPTIONS = ["refill_index_caches", "return_old", "silent", "wait_for_sync"];
 const STORE_OPTIONS = REMOVE_OPTIONS + ["return_new", "skip_document_validation", "version_attribute"];
 const MERGE_OPTIONS = STORE_OPTIONS + ["keep_null", "merge_objects"];
@@ -44,6 +46,7 @@ fn of(handle) {
         shards: Fn("shards"),
         shard: Fn("shard"),
         shard_of: Fn("shard_of"),
+        start_writer: Fn("start_writer"),
         figures: Fn("figures"),
         checksum: Fn("checksum"),
         indexes: Fn("indexes"),
@@ -133,10 +136,10 @@ fn truncate() { adapter::value(this._handle, "truncate", []) }
 fn properties() { this.properties(()) }
 fn properties(changes) { adapter::value(this._handle, "properties", [changes]) }
 
-/// Returns the planned servers by shard, the leader first.
+/// Lists the shards in `cluster::current()`, each with its leader, followers and waits.
 ///
-/// `collection.shards() -> map`
-fn shards() { adapter::value(this._handle, "shards", [true]) }
+/// `collection.shards() -> array`
+fn shards() { cluster::shards(cluster::current(), this.name, this.database) }
 
 /// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and waits.
 ///
@@ -149,6 +152,25 @@ fn shard(document) { cluster::shard(cluster::current(), this.shard_of(document))
 ///
 /// `collection.shard_of(document: map | string) -> string`
 fn shard_of(document) { adapter::value(this._handle, "getResponsibleShard", [document]) }
+
+/// Starts to insert documents in the background, until `writer.stop()` returns their keys by outcome.
+///
+/// `collection.start_writer(options?: map) -> Writer`
+///
+/// Options: `per_second` (10); `timeout` (5 s) of one write. `agencysh doc writer` has the details.
+/// Errors: `argument.invalid` unless this is a document collection that accepts the writer's keys.
+fn start_writer() { this.start_writer(#{}) }
+fn start_writer(options) {
+    // Otherwise every write would fail, and a test would find that none was lost.
+    let properties = this.properties();
+    let accepts_keys = (properties.shardKeys ?? ["_key"]) == ["_key"] && properties.keyOptions?.allowUserKeys != false;
+    if !accepts_keys || adapter::value(this._handle, "type", []) != global::DOCUMENT_COLLECTION {
+        let needed = "a document collection that is sharded by _key and allows user keys";
+        throw errors::of_kind("argument.invalid", `cannot write to '${this.name}': a writer needs ${needed}`);
+    }
+
+    writer::start(this.database, this.name, options)
+}
 
 /// Returns the statistics of the collection.
 ///

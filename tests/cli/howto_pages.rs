@@ -140,7 +140,7 @@ agencysh cluster up --agents 1 --dbservers 4 --coordinators 2 --topology t.json 
 export AGENCYSH_TOPOLOGY=t.json
 echo 'import "db" as db; let avoid = [cluster::current().find("DBServer0004").id];' > create.rhai
 echo 'let made = db::create(env::args()[0], #{ replicationFactor: 2, avoidServers: avoid });' >> create.rhai
-echo 'made.shard("any").wait_until_in_sync(); print(made.shards().keys()[0]);' >> create.rhai
+echo 'made.shard("any").wait_until_in_sync(); print(made.shards()[0].name);' >> create.rhai
 agencysh eval 'cluster::current().find("DBServer0001").id' > first
 agencysh eval 'cluster::current().find("DBServer0003").id' > third
 "#;

@@ -312,3 +312,19 @@ fn a_suite_for_arangosh_gets_agents_alone_with_an_empty_agency() {
     let result = test(&folder, &["--no-dump", "empty.js"]);
     assert_eq!(result.code, Some(0), "{result:?}");
 }
+
+#[test]
+fn a_seed_repeats_the_outcomes_of_a_writer() {
+    let code = r#"
+        import "db" as db;
+        let writer = db::create("orders").start_writer(#{ timeout: 0.2 });
+        cluster::current().lose_responses("dbserver1", 0.5);
+        time::sleep(3);
+        let writes = writer.stop();
+        assert(writes.acknowledged.len() > 0 && writes.unknown.len() > 0);
+        writes
+    "#;
+    let options = ["--simulated=1,1,1", "--seed", "1"];
+
+    assert_eq!(eval(&options, code), eval(&options, code));
+}

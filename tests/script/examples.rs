@@ -105,12 +105,13 @@ fn replace_client_tools(folder: &std::path::Path) -> String {
 fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
     let directory = tempfile::tempdir().unwrap();
     let (agents, dbservers, coordinators) = match &*doc.namespace {
-        "cluster" | "instance" => (3, 1, 1),
+        "cluster" | "server" => (3, 1, 1),
         "shard" | "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
         "arangosh/cluster_info" | "arangosh/cursor" | "arangosh/example_cursor" | "arangosh/statement" => (1, 1, 1),
-        "jobs" | "log_predicates" | "recovery" | "replicated_log" => (1, 3, 1),
-        "arango" | "coordinator" | "health" | "testing" => (1, 1, 1),
-        "db" | "db/collection" | "db/cursor" => (1, 2, 1),
+        name if LOG_AND_JOB_MODULES.contains(&name) => (1, 3, 1),
+        "arango" | "agency/servers" => (1, 1, 1),
+        "agency/agents" => (3, 0, 0),
+        "db" | "db/collection" | "db/cursor" | "writer" => (1, 2, 1),
         _ => (1, 0, 0),
     };
     let target = if needs_real_time(doc) {

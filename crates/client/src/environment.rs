@@ -1,14 +1,19 @@
 //! The surroundings of a run: the clock, the randomness and the network of the system, or those of a simulation.
 
 use std::any::Any;
+use std::io;
 use std::panic::resume_unwind;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use ureq::http;
 
-use crate::Deadline;
+use crate::client::BoxFuture;
 use crate::http::HttpError;
+use crate::{AsyncTransport, Deadline};
+
+/// Creates the task of a client, given the clock and network of its simulation.
+pub type SimulatedClient = Box<dyn FnOnce(Arc<dyn AsyncTransport>) -> BoxFuture<'static, ()>>;
 
 /// Servers in virtual time, as a client sees them. The clock advances only during the methods that wait.
 pub trait Simulation: Any + Send + Sync {
@@ -37,6 +42,14 @@ pub trait Simulation: Any + Send + Sync {
         timeout: Duration,
         deadline: &Deadline,
     ) -> Result<http::Response<Vec<u8>>, HttpError>;
+
+    /// Starts a client that runs beside the caller, whenever that lets time pass.
+    ///
+    /// # Errors
+    /// The simulation has no tasks, like a mock that only responds to requests.
+    fn spawn_client(&self, _client: SimulatedClient) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
 }
 
 /// A seed for a new simulation, which is short enough to be typed.

@@ -116,6 +116,7 @@ const NATIVE_PERMISSIONS: &[Row] = &[
     ("process", &[Processes], &[], "write_pipe"),
     ("process", &[Processes], &[Files], "run start"),
     ("term", &[Files], &[], "poll_input read_line read_password"),
+    ("writer", &[AgencyWrites], &[], "start"),
 ];
 
 /// Returns the permissions that a built-in function such as `fs::read` needs; `None` outside the built-in namespaces.

@@ -2,8 +2,9 @@
 
 use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
+use agencysh_client::connection::Writer;
 use agencysh_client::deadline::Deadline;
 use agencysh_cluster::Cluster;
 
@@ -129,10 +130,12 @@ impl<'d> Printer<'d> {
             out.push_str(&number.0.to_string());
         } else if let Some(cluster) = value.read_lock::<Cluster>() {
             out.push_str(&format!("[{:?}]", *cluster));
-        } else if let Some(instance) = value.read_lock::<Instance>() {
-            out.push_str(&format!("[{}]", instance.name()));
+        } else if let Some(server) = value.read_lock::<ServerHandle>() {
+            out.push_str(&format!("[{}]", server.label()));
         } else if let Some(shard) = value.read_lock::<Shard>() {
             out.push_str(&format!("[{}]", *shard));
+        } else if let Some(writer) = value.read_lock::<Arc<Writer>>() {
+            out.push_str(&format!("[{}]", *writer));
         } else if let Some(handle) = DataHandle::of(value) {
             self.handle(handle, depth, out);
         } else {

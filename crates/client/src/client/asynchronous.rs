@@ -15,7 +15,7 @@ use super::{AgencyClient, Agent, ClientOptions, PollResult, Result, Transaction,
 use crate::http::{HttpError, Request, Response};
 use crate::{Deadline, Stop};
 
-type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// Clock, randomness and network of an [`AsyncAgencyClient`], provided by the runtime of its program.
 pub trait AsyncTransport: Send + Sync {

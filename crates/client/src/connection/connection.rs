@@ -27,7 +27,7 @@ const VERSION_PATH: &str = "/_api/version?details=true";
 const DATABASE_PREFIX: &str = "/_db/";
 
 /// Percent-encodes all but letters, digits, `-` and `_`.
-const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
+pub(super) const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
 
 /// One server, one database and one set of credentials; connects on first use.
 #[derive(derive_more::Debug)]
@@ -36,7 +36,7 @@ pub struct Connection {
     pub(super) options: ConnectionOptions,
     database: Mutex<String>,
     credentials: Credentials,
-    http: HttpClient,
+    pub(super) http: HttpClient,
 }
 
 impl Connection {
@@ -210,7 +210,7 @@ impl Connection {
     }
 }
 
-fn with_database(database: &str, path: &str) -> String {
+pub(super) fn with_database(database: &str, path: &str) -> String {
     format!("{DATABASE_PREFIX}{}{path}", utf8_percent_encode(database, PATH_SEGMENT))
 }
 

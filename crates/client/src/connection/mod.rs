@@ -7,6 +7,7 @@
 //! * `credentials`: result of the last login
 //! * `connection`: one connection, its options and errors
 //! * `connections`: the current connection and earlier ones
+//! * `writer`: inserts documents in the background
 
 #[expect(clippy::module_inception, reason = "one connection, beside those that a run has")]
 mod connection;
@@ -14,6 +15,7 @@ mod connections;
 mod credentials;
 mod message;
 mod settings;
+mod writer;
 
 #[cfg(test)]
 mod tests;
@@ -22,6 +24,7 @@ pub use connection::{Connection, ConnectionError, ConnectionOptions};
 pub use connections::Connections;
 pub use message::{RequestBody, ResponseContent, ServerDetails, ServerRequest, ServerResponse};
 pub use settings::SharedConnectionSettings;
+pub use writer::{Writer, WriterOptions, Writes};
 
 /// Result of this module's functions, by default with [`ConnectionError`].
 type Result<T, E = ConnectionError> = std::result::Result<T, E>;

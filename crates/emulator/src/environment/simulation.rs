@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::task::{Wake, Waker};
 use std::time::{Duration, Instant, SystemTime};
 
+use agencysh_client::environment::SimulatedClient;
 use agencysh_client::http::{HttpError, HttpPhase};
 use agencysh_client::{AsyncTransport, Deadline, Stop};
 use agencysh_os::detached::spawn_detached_with;
@@ -269,6 +270,11 @@ impl agencysh_client::environment::Simulation for Simulation {
     fn sleep(&self, duration: Duration, deadline: &Deadline) {
         // the caller checks the deadline again
         let _ = self.drive(async move { tokio::time::sleep(duration).await }, deadline);
+    }
+
+    fn spawn_client(&self, client: SimulatedClient) -> io::Result<()> {
+        self.spawn(client(self.transport()));
+        Ok(())
     }
 
     fn send(

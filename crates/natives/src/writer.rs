@@ -1,0 +1,102 @@
+//! `writer`: writes documents in the background, while a script causes faults.
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
+
+use agencysh_client::connection::{Writer, WriterOptions};
+use agencysh_runtime::prelude::*;
+use rhai::Module;
+use serde_json::json;
+
+use crate::arango::ArangoTarget;
+
+const DEFAULT_WRITES_PER_SECOND: FLOAT = 10.0;
+const WRITES_PER_SECOND: RangeInclusive<FLOAT> = 0.001..=1000.0;
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The `Writer` of a script. It stops with its last copy.
+type SharedWriter = Arc<Writer>;
+
+/// Registers the type and its operators.
+pub(crate) fn register(module: &mut Module) {
+    module.set_custom_type::<SharedWriter>("Writer");
+    for name in ["to_string", "to_debug"] {
+        module.set_native_fn(name, |writer: SharedWriter| Ok(writer.to_string()));
+    }
+    module.set_native_fn("==", |a: SharedWriter, b: SharedWriter| Ok(Arc::ptr_eq(&a, &b)));
+    module.set_native_fn("!=", |a: SharedWriter, b: SharedWriter| Ok(!Arc::ptr_eq(&a, &b)));
+}
+
+#[natives("writer")]
+pub mod natives {
+    /// Starts to insert documents in the background; `collection.start_writer()` checks its collection and calls this.
+    ///
+    /// `writer::start(database: string, collection: string, options?: map) -> Writer`
+    ///
+    /// The writer sends one document at a time to the server that is current now, each with a new key, and never
+    /// retries. It runs until `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time
+    /// passes, and a seed repeats its writes. Options: `per_second` (10), the highest rate; `timeout` (5 s), after
+    /// which the outcome of a write is unknown.
+    /// Errors: `argument.invalid` (10); `arango.no_connection`; `writer.start` (4) when no thread can be started.
+    ///
+    /// ```rhai
+    /// import "db" as db;
+    /// let writer = db::create("orders").start_writer(#{ per_second: 20 }); // calls writer::start(…)
+    /// time::sleep(1);
+    /// assert::equal(writer.stop().failed, []);
+    /// ```
+    #[options("per_second", "timeout")]
+    fn start(run: &Run, database: &str, collection: &str, options: CallOptions) -> Result<SharedWriter> {
+        run.require(Permission::AgencyWrites)?;
+        let per_second = options.number("per_second")?.unwrap_or(DEFAULT_WRITES_PER_SECOND);
+        if !WRITES_PER_SECOND.contains(&per_second) {
+            let (min, max) = WRITES_PER_SECOND.into_inner();
+            bail!("per_second must be between {min} and {max}, not {per_second}");
+        }
+        let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
+        ensure!(!timeout.is_zero(), "timeout must be above 0");
+
+        let options = WriterOptions {
+            database,
+            collection,
+            interval: Duration::from_secs_f64(per_second.recip()),
+            timeout,
+        };
+        let connection = run.extension::<ArangoTarget>().current(&run.deadline)?;
+        let writer = Writer::start(&connection, options, &run.deadline).map_err(|error| {
+            let message = format!("cannot start a writer: {error}");
+            NativeError::arango("writer.start", ErrorCode::Internal, message)
+        })?;
+        Ok(Arc::new(writer))
+    }
+
+    /// Stops a writer after the write in flight, and returns the keys of its documents by outcome.
+    ///
+    /// `writer.stop() -> map`
+    ///
+    /// The server has confirmed the keys in `acknowledged`. Those in `failed` were rejected or never sent. Those in
+    /// `unknown` may have been written, as after a timeout. `errors` has the number of writes for each error message.
+    /// A second call returns the same.
+    /// Errors: `deadline.reached`.
+    ///
+    /// ```rhai
+    /// import "db" as db;
+    /// let orders = db::create("orders", #{ replicationFactor: 2 });
+    /// let writer = orders.start_writer();
+    /// let shard = orders.shards()[0];
+    /// shard.leader().kill();
+    /// shard.wait_for_failover();
+    /// let lost = writer.stop().acknowledged.filter(|key| !orders.exists(key));
+    /// assert::equal(lost, []);
+    /// ```
+    fn stop(run: &Run, writer: &mut SharedWriter) -> Result<Dynamic> {
+        let writes = writer.stop(&run.deadline)?;
+        Ok(from_json(json!({
+            "acknowledged": writes.acknowledged,
+            "failed": writes.failed,
+            "unknown": writes.unknown,
+            "errors": writes.errors,
+        })))
+    }
+}
