@@ -23,6 +23,9 @@ const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";
 /// Size of the agency unless an option says otherwise.
 const DEFAULT_AGENTS: usize = 3;
 
+/// Number of DB-servers if no option selects servers.
+const DEFAULT_DBSERVERS: usize = 3;
+
 /// Heading of these options in the help.
 pub(super) const HELP_HEADING: &str = "Connection";
 
@@ -37,7 +40,7 @@ pub(super) struct ConnectionArgs {
     #[arg(long, value_name = "FILE")]
     topology: Option<PathBuf>,
     /// Start servers in this process: a number of agents, AGENTS,DBSERVERS,COORDINATORS, or by role as in dbservers=3
-    /// [default of `run`, `eval` and the REPL: 3 agents]
+    /// [default of `run`, `eval` and the REPL: 3,3,1, each started when it is used]
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     embedded: Option<ClusterSize>,
@@ -336,11 +339,14 @@ impl ConnectionArgs {
         Ok(Target::Launched(Box::new(options)))
     }
 
-    /// The selected servers; three embedded agents by default.
+    /// The selected servers. The default is an embedded cluster, of which a script that only uses the agency starts
+    /// only the agents.
     pub(super) fn target(&self) -> CommandResult<Target> {
-        Ok(self
-            .selected_target()?
-            .unwrap_or_else(|| LaunchOptions::embedded(DEFAULT_AGENTS, 0, 0).into()))
+        let default = LaunchOptions {
+            defer_members: true,
+            ..LaunchOptions::embedded(DEFAULT_AGENTS, DEFAULT_DBSERVERS, 1)
+        };
+        Ok(self.selected_target()?.unwrap_or_else(|| default.into()))
     }
 
     pub(super) fn target_summary(&self) -> CommandResult<TargetSummary> {

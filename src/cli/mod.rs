@@ -83,7 +83,7 @@ struct Cli {
 enum Command {
     /// Run a script; `FILE` is short for `run FILE`
     #[command(after_help = examples(&[
-        "run first.rhai                                    # against three agents in this process",
+        "run first.rhai                                    # against a cluster in this process",
         "run --endpoint http://127.0.0.1:8531 first.rhai   # against a running agency",
         "run --simulated=3,4,1 --seed 7 logs.rhai          # with DB-servers, in simulated time",
         "run --watch first.rhai",

@@ -139,14 +139,14 @@ impl GlobalOptions {
         build(self.script_builder()?.leak_data())
     }
 
-    /// The builder of [`Self::script_host`]: logs a note on a terminal when the host starts an agency of its own.
+    /// The builder of [`Self::script_host`]: logs a note on a terminal when the host starts a cluster of its own.
     pub(super) fn script_builder(&self) -> CommandResult<HostBuilder> {
         let builder = self.target_builder()?;
         self.connection.announce_target();
         if self.connection.selected_target()?.is_none() && std::io::stderr().is_terminal() {
             return Ok(builder.on_start(|| {
                 output::eprintln(
-                    "note: no --endpoint or --topology: starting an agency in this process, which ends with the run",
+                    "note: no --endpoint or --topology: starting a cluster in this process, which ends with the run",
                 );
             }));
         }

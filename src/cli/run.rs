@@ -116,14 +116,15 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     let builder = project.modules.apply(builder);
 
     let is_suite = is_ported_suite(file);
+    let is_for_arangosh = is_suite || is_javascript(file);
     match options.connection.selected_target()? {
         Some(target) if is_suite => return Ok(builder.target(with_empty_agency(target))),
-        None if is_suite || is_javascript(file) => {}
+        None if is_for_arangosh || project.cluster.is_some() => {}
         _ => return Ok(builder),
     }
 
-    // agents alone are of no use to code for arangosh: it gets the cluster that `test` would start
-    let requirements = ClusterRequirements::by_default(project.cluster, true);
+    // The script gets the cluster that `test` would start.
+    let requirements = ClusterRequirements::by_default(project.cluster, is_for_arangosh);
     let target = LaunchOverrides::default().target(&requirements, &builder.restrictions(), None);
     let target = target.map_err(|error| UsageError::option("[cluster] of agencysh.toml", error.message()))?;
     Ok(builder.target(target))

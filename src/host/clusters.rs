@@ -112,6 +112,7 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
         cleanup: _,
         on_crash: _,
         memory: _,
+        defer_members: _,
     } = options;
 
     // the servers read and write these paths, and follow any link in them
@@ -205,6 +206,7 @@ pub(super) fn register(
 
 /// The first coordinator, or the first agent if there is none.
 fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
+    cluster.backend().start_deferred_members(cluster.deadline())?;
     let servers = cluster.servers()?;
     let first = servers
         .iter()

@@ -6,7 +6,7 @@ use crate::support::{Folder, ProgramOutput, agencysh_in};
 const COUNTING_TEST: &str = r#"
 fn test_count() {
     let counts = ["agent", "dbserver", "coordinator"].map(|role| {
-        cluster::current().instances(role).len()
+        cluster::current().servers(role).len()
     });
     print("servers:", counts[0], counts[1], counts[2]);
 }
@@ -167,4 +167,13 @@ fn a_foreign_folder_cannot_lift_restrictions() {
         2,
         &["--no-exec"],
     );
+}
+
+#[test]
+fn a_script_gets_the_cluster_of_its_folder() {
+    let folder = Folder::new();
+    folder.file("agencysh.toml", "[cluster]\nagents = 1\n");
+    folder.file("count.rhai", "print(cluster::current().servers().len());");
+
+    assert_eq!(agencysh_in(&folder, &["run", "count.rhai"]).stdout, "1\n");
 }

@@ -158,7 +158,7 @@ fn the_embedded_agency_is_the_target_by_default() {
     ]);
     assert_eq!(result.stdout, "[ \n  5, \n  3, \n  1 \n]\n", "{}", result.stderr);
 
-    let result = agencysh(&["--embedded=1", "eval", "cluster::current().instances(`agent`).len()"]);
+    let result = agencysh(&["--embedded=1", "eval", "cluster::current().servers(`agent`).len()"]);
     assert_eq!(
         (result.stdout.as_str(), result.code),
         ("1\n", Some(0)),
@@ -366,4 +366,17 @@ fn help_after_the_file_is_for_the_script() {
     assert_eq!(agencysh(&["run", &script, "--help"]).stdout, "--help\n");
     assert_eq!(agencysh(&[&script, "-h"]).stdout, "-h\n");
     assert!(agencysh(&["run", "--help", &script]).stdout.starts_with("Run a script"));
+}
+
+#[test]
+fn without_an_option_dbservers_start_when_a_script_needs_them() {
+    let code = r#"
+        import "db" as db;
+        print(agency::current().get("Plan/DBServers").len());
+        print(db::create("notes").count());
+        print(agency::current().get("Plan/DBServers").len());
+    "#;
+
+    let result = agencysh(&["eval", code]);
+    assert_eq!(result.stdout, "0\n0\n3\n", "{}", result.stderr);
 }

@@ -120,6 +120,21 @@ pub trait Backend: Send + Sync {
     /// All servers: agents, DB-servers, coordinators, each in start order.
     fn servers(&self, deadline: &Deadline) -> Result<Vec<Server>>;
 
+    /// A server as it was listed last, for a backend that needs the agency to list them.
+    fn cached_server(&self, _name: &str) -> Option<Server> {
+        None
+    }
+
+    /// The client through which the servers were found. Its settings and restrictions apply to all requests.
+    fn given_agency(&self) -> Option<&AgencyClient> {
+        None
+    }
+
+    /// Starts the DB-servers and coordinators if the option `defer_members` has held them back.
+    fn start_deferred_members(&self, _deadline: &Deadline) -> Result<()> {
+        Ok(())
+    }
+
     /// The URLs of all agents, whatever their states.
     fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
         Ok(agent_urls(&self.servers(deadline)?))

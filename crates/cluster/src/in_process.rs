@@ -2,7 +2,7 @@
 //! only.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex, Once, Weak};
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
@@ -83,6 +83,8 @@ pub(crate) struct InProcess {
     settings: EmulatorSettings,
     simulation: Option<Arc<Simulation>>,
     phase: Mutex<Phase>,
+    /// True until the members that [`LaunchOptions::defer_members`] holds back are ready.
+    has_deferred_members: Mutex<bool>,
     host_logs: HostLogs,
     /// In the order in which they were noticed.
     crashes: Mutex<Vec<Crash>>,
@@ -103,6 +105,8 @@ struct Running {
     slots: Mutex<BTreeMap<(Role, usize), Slot>>,
     /// The environment of requests, without a deadline.
     unlimited: Deadline,
+    /// The first start of the supervision.
+    supervision: Once,
 }
 
 /// A server with what it keeps over restarts.
@@ -273,6 +277,7 @@ impl Drop for Running {
 impl InProcess {
     pub(crate) fn new(options: LaunchOptions, settings: EmulatorSettings, simulation: Option<Arc<Simulation>>) -> Self {
         Self {
+            has_deferred_members: Mutex::new(options.defer_members),
             options,
             settings,
             simulation,
@@ -334,9 +339,18 @@ impl InProcess {
             driver,
             slots: Mutex::default(),
             unlimited,
+            supervision: Once::new(),
         };
 
         self.start_agency(&running, deadline)?;
+        if !self.options.defer_members {
+            self.complete_cluster(&running, deadline)?;
+        }
+        Ok(running)
+    }
+
+    /// Starts the DB-servers, the coordinators and the supervision, and waits until the cluster can be used.
+    fn complete_cluster(&self, running: &Running, deadline: &Deadline) -> Result<()> {
         let LaunchOptions {
             dbservers,
             coordinators,
@@ -346,16 +360,21 @@ impl InProcess {
         let members: Vec<_> = members
             .chain((1..=coordinators).map(|number| (Role::Coordinator, number)))
             .collect();
-        self.start_members(&running, &members, deadline)?;
+
+        // An earlier attempt may have been interrupted.
+        let mut missing = members.clone();
+        missing.retain(|member| !lock(&running.slots).contains_key(member));
+        self.start_members(running, &missing, deadline)?;
 
         // only now, so that its first round finds the heartbeats of all members
-        running.agents().iter().for_each(InProcessServer::supervise);
-        self.wait_good(&running, &members, deadline)?;
+        let supervise = || running.agents().iter().for_each(InProcessServer::supervise);
+        running.supervision.call_once(supervise);
+        self.wait_good(running, &members, deadline)?;
 
         if dbservers > 0 && coordinators > 0 {
             running.wait_ready(deadline, bootstrap_problem)?;
         }
-        Ok(running)
+        Ok(())
     }
 
     /// Returns when the agency has a leader and its initial contents.
@@ -510,6 +529,16 @@ impl Backend for InProcess {
             return Ok(servers.clone());
         }
         Ok(self.running(deadline)?.servers())
+    }
+
+    fn start_deferred_members(&self, deadline: &Deadline) -> Result<()> {
+        let mut has_deferred_members = lock(&self.has_deferred_members);
+        if *has_deferred_members {
+            let running = self.running(deadline)?;
+            self.complete_cluster(&running, deadline)?;
+            *has_deferred_members = false;
+        }
+        Ok(())
     }
 
     fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {

@@ -122,6 +122,9 @@ pub struct LaunchOptions {
     /// Environment variables of this process that the servers do not get.
     #[serde(skip)]
     pub hidden_variables: Vec<OsString>,
+    /// True if DB-servers and coordinators in this process start only when a script asks for the cluster or uses `db`.
+    #[serde(skip)]
+    pub defer_members: bool,
 }
 
 impl Default for LaunchOptions {
@@ -153,6 +156,7 @@ impl Default for LaunchOptions {
             on_crash: OnCrash::default(),
             memory: None,
             hidden_variables: Vec::new(),
+            defer_members: false,
         }
     }
 }

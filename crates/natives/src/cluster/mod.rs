@@ -148,8 +148,11 @@ pub mod natives {
     /// ```rhai
     /// assert::equal(cluster::current().find("agent1").role, "agent");
     /// ```
-    fn current(run: &Run) -> Result<Cluster> {
+    fn current(ctx: &Call, run: &Run) -> Result<Cluster> {
         run.deadline.check()?;
-        run.extension::<Clusters>().current().cloned()
+        let own = run.extension::<Clusters>().current().cloned();
+        let cluster = own.or_else(|error| discovered_cluster(ctx)?.ok_or(error))?;
+        cluster.backend().start_deferred_members(cluster.deadline())?;
+        Ok(cluster)
     }
 }
