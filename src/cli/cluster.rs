@@ -218,12 +218,26 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
         }
         error => failure(error),
     })?;
+
+    output::note(&format!("supervision: {}", describe_supervision(&topology)));
     if let Err(code) = output::try_write(&format!("ready: {}\n", topology.display())) {
         return Ok(code);
     }
 
     while !cluster.is_down() && deadline.sleep(POLL_INTERVAL).is_ok() {}
     Ok(if is_expired() { ExitCode::DEADLINE } else { ExitCode::OK })
+}
+
+/// Asks the agents whether they supervise the cluster, since `--server-option` may have overridden the default.
+fn describe_supervision(topology: &Path) -> &'static str {
+    let agency = Cluster::adopt(topology).and_then(|cluster| cluster.agency());
+    let config = agency.ok().and_then(|agency| agency.config(None).ok()).unwrap_or_default();
+
+    match config["configuration"]["supervision"].as_bool() {
+        Some(true) => "on",
+        Some(false) => "off, so no job runs; --server-option agency.supervision=true turns it on",
+        None => "unknown",
+    }
 }
 
 fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {

@@ -13,6 +13,9 @@ use crate::server::reserve_ports;
 use crate::support::{Folder, agencysh, assert_contains, is_running, output_of, pid_of, program, with_enough_time};
 use crate::wait::wait_until;
 
+/// What `cluster up` writes to stderr if there are only agents.
+const UNSUPERVISED: &str = "supervision: off, so no job runs; --server-option agency.supervision=true turns it on\n";
+
 /// Unlike `is_running`, this is true for a zombie as well.
 fn process_exists(pid: Pid) -> bool {
     kill(pid, None).is_ok()
@@ -52,7 +55,7 @@ fn a_cluster_serves_an_empty_agency_and_cleans_up() {
     let pids = [cluster.pid(0), cluster.pid(1), cluster.pid(2)];
     let topology = cluster.topology.clone();
     assert_eq!(cluster.control(&["down"]).code, Some(0));
-    assert_eq!(cluster.ended(), (Some(0), String::new()));
+    assert_eq!(cluster.ended(), (Some(0), UNSUPERVISED.to_owned()));
     assert!(!topology.exists());
     assert!(pids.iter().all(|pid| !process_exists(*pid)));
 }
@@ -63,7 +66,7 @@ fn sigterm_shuts_down_a_cluster() {
     let agent = cluster.pid(0);
     kill(pid_of(&cluster.process), Signal::SIGTERM).unwrap();
     let topology = cluster.topology.clone();
-    assert_eq!(cluster.ended(), (Some(0), String::new()));
+    assert_eq!(cluster.ended(), (Some(0), UNSUPERVISED.to_owned()));
     assert!(!process_exists(agent) && !topology.exists());
 }
 
