@@ -88,7 +88,7 @@ impl Folder {
 /// Starts servers in this process, on ports that the program can reach.
 #[cfg(feature = "emulator")]
 pub(crate) fn embedded(agents: usize, dbservers: usize, coordinators: usize) -> agencysh::Cluster {
-    use agencysh_cluster::{BackendKind, LaunchOptions};
+    use agencysh::LaunchOptions;
 
     let options = LaunchOptions::embedded(agents, dbservers, coordinators);
     agencysh::Cluster::launch(options).unwrap()

@@ -7,12 +7,12 @@ use agencysh::client::{ClientAuth, Endpoint};
 use agencysh::cluster::BackendKind;
 use agencysh::host::{Host, HostBuilder, HostError, Limits, Permission, Permissions, ScriptError, Target};
 #[cfg(feature = "emulator")]
-use agencysh::natives::{
+use agencysh::{Cluster, LaunchOptions};
+#[cfg(feature = "emulator")]
+use agencysh_natives::{
     reference::{NativeDoc, reference},
     required_permissions,
 };
-#[cfg(feature = "emulator")]
-use agencysh::{Cluster, LaunchOptions};
 
 use crate::server::{MockServer, json, redirect};
 use crate::wait::assert_eq_with_doubled_timeout;
