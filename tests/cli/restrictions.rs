@@ -188,11 +188,11 @@ fn the_runner_does_not_write_through_links_of_a_test() {
     let file = outside.file("file", "unchanged");
     for links in [
         format!(r#"fs::create_dir("out"); fs::symlink({file:?}, "out/last-failed.json")"#),
+        format!(r#"fs::remove_file("r.xml"); fs::symlink({file:?}, "r.xml")"#),
         format!(
             r#"fs::remove_dir_all("out", true); fs::symlink({:?}, "out")"#,
             outside.path()
         ),
-        format!(r#"fs::remove_file("r.xml"); fs::symlink({file:?}, "r.xml")"#),
     ] {
         let body = format!("{links}; throw \"planted\";");
         folder.file(
@@ -205,6 +205,9 @@ fn the_runner_does_not_write_through_links_of_a_test() {
         assert_eq!(std::fs::read_to_string(&file).unwrap(), "unchanged", "{links}");
         assert_eq!(std::fs::read_dir(outside.path()).unwrap().count(), 1, "{links}");
     }
+
+    // The last link is still there for a run without restrictions.
+    assert_contains(&test(&folder, &["a_test.rhai"]).stderr, "'out' is a symbolic link");
 }
 
 #[test]
