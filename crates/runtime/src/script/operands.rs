@@ -40,14 +40,17 @@ struct Usage {
 }
 
 impl Usage {
-    /// Name of the custom operator that stands for `operator`. Scripts cannot write it.
+    /// Name of the custom operator that stands for `operator`.
+    ///
+    /// Rhai calls one whose name is an identifier as a function, with a reference to its first operand. For any other
+    /// name it evaluates both operands from left to right, as for its own operators.
     fn custom_name(self, operator: &Token) -> String {
-        format!(
-            "noted${}${}${}",
-            operator.literal_syntax(),
-            self.expected,
-            self.is_swapped
-        )
+        let (symbol, expected) = (operator.literal_syntax(), self.expected);
+        if self.is_swapped {
+            format!("__noted_{}_{expected}", symbol.replace('!', "not_"))
+        } else {
+            format!("noted${symbol}${expected}")
+        }
     }
 }
 
