@@ -69,6 +69,9 @@ impl From<SourceError> for NativeError {
     fn from(error: SourceError) -> Self {
         match error {
             SourceError::Client(error) => error.into(),
+            SourceError::Dump(error @ DumpError::UnknownAgent { .. }) => {
+                Self::without_number("usage.agent", ErrorName::Error, error.to_string())
+            }
             SourceError::Dump(error) if !error.is_file_error() => error.into(),
             other => Self::without_number("usage.dump", ErrorName::Error, with_causes(&other)),
         }
