@@ -52,6 +52,7 @@ pub use paths::{LATEST_ID, MAINTENANCE};
 pub use replicated_log::{Log, required_votes};
 pub use server::{
     BOOTSTRAP_DONE_SUFFIX, HealthStatus, Role, STATUS_SERVING, STATUS_SHUTDOWN, Server, is_creator_running,
+    is_host_or_pod,
 };
 pub use shard::{Collection, Shard, ShardGroup, server_id};
 pub use snapshot::{AgentState, Agents, Snapshot};

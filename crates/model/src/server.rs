@@ -1,5 +1,6 @@
 //! DB-servers and coordinators.
 
+use std::net::IpAddr;
 use std::time::SystemTime;
 
 use agencysh_agency::{Value, from_value};
@@ -105,7 +106,7 @@ impl Tree {
         servers
     }
 
-    /// Finds a server by its id, its short name in any case, or its endpoint.
+    /// Finds a server by its id, its short name in any case, its endpoint, or [its host or pod](is_host_or_pod).
     pub fn find_server(&self, name: &str) -> Option<Server<'_>> {
         let known = self.known_servers();
         if let Some(server) = known.iter().find(|server| server.id == name) {
@@ -113,9 +114,9 @@ impl Tree {
         }
 
         // a name that two servers have, as after a replacement, names neither
-        let mut matching = known
-            .into_iter()
-            .filter(|server| server.name().eq_ignore_ascii_case(name) || server.endpoint() == Some(name));
+        let mut matching = known.into_iter().filter(|server| {
+            server.name().eq_ignore_ascii_case(name) || server.endpoint() == Some(name) || server.runs_on(name)
+        });
         let server = matching.next()?;
         matching.next().is_none().then_some(server)
     }
@@ -151,6 +152,11 @@ impl<'a> Server<'a> {
             .or_else(|| self.health().at("Endpoint").unrecorded().string())
             // An orderly shutdown leaves an empty string in the health record.
             .filter(|endpoint| !endpoint.is_empty())
+    }
+
+    /// Returns whether `name` is that of [its host or pod](is_host_or_pod).
+    pub fn runs_on(&self, name: &str) -> bool {
+        is_host_or_pod(name, self.id, self.endpoint().unwrap_or_default())
     }
 
     /// Its role: according to the Plan, or else to its id.
@@ -289,6 +295,25 @@ impl<'a> Server<'a> {
     }
 }
 
+/// Returns whether `name` is the host or the Kubernetes pod of the server with this id and endpoint.
+///
+/// A host may be given with its port, or without its domain. The name of a pod contains the id: `PRMR-x7k2` runs in
+/// `shop-prmr-x7k2-5d1c0a`.
+pub fn is_host_or_pod(name: &str, id: &str, endpoint: &str) -> bool {
+    let [name, id, endpoint] = [name, id, endpoint].map(str::to_ascii_lowercase);
+    if !id.is_empty() && format!("{name}-").contains(&format!("-{id}-")) {
+        return true;
+    }
+
+    let Some((_, address)) = endpoint.split_once("://") else {
+        return false;
+    };
+    let host = address.rsplit_once(':').map_or(address, |(host, _port)| host);
+    let host = host.trim_matches(['[', ']']);
+    let lacks_domain = host.parse::<IpAddr>().is_err() && host.starts_with(&format!("{name}."));
+    name == address || name == host || lacks_domain
+}
+
 /// Returns whether the coordinator still runs that an entry under construction names: it is planned, has not failed,
 /// and has not restarted since.
 pub fn is_creator_running(tree: &Tree, entry: &Value) -> bool {
@@ -334,14 +359,26 @@ mod tests {
     #[test]
     fn a_server_is_found_by_each_name_that_no_other_has() {
         let tree = Tree::from(json!({"arango": {"Supervision": {"Health": {
-            "PRMR-a": {"ShortName": "DBServer0001", "Endpoint": "tcp://a:1"},
+            "PRMR-a": {"ShortName": "DBServer0001", "Endpoint": "tcp://a.svc:1"},
+            "PRMR-e": {"ShortName": "DBServer0004", "Endpoint": "tcp://10.0.0.1:1"},
             "PRMR-b": {"ShortName": "DBServer0002", "Endpoint": "tcp://b:1"},
             "PRMR-c": {"ShortName": "DBServer0003", "Endpoint": "tcp://b:1"},
         }}}}));
         let find = |name: &str| tree.find_server(name).map(|server| server.id);
-        for name in ["PRMR-a", "DBServer0001", "dbserver0001", "tcp://a:1"] {
+        for name in [
+            "PRMR-a",
+            "DBServer0001",
+            "dbserver0001",
+            "tcp://a.svc:1",
+            "a.svc:1",
+            "a.svc",
+            "a",
+            "shop-prmr-a-5d1c0a",
+        ] {
             assert_eq!(find(name), Some("PRMR-a"), "{name}");
         }
-        assert_eq!([find("tcp://b:1"), find("PRMR-d")], [None, None]);
+        for name in ["tcp://b:1", "b", "PRMR-d", "10", "shop-prmr-ab-5d1c0a", ""] {
+            assert_eq!(find(name), None, "{name}");
+        }
     }
 }

@@ -78,6 +78,16 @@ fn find_id<'a>(snapshot: &'a Snapshot, name: &'a str) -> Option<&'a str> {
     if let Some(agent) = agents.find(|agent| agent.id == name || agent.endpoint == name) {
         return Some(&agent.id);
     }
+
+    // A host that an agent shares with another server names neither of them.
+    let agents = snapshot.agents.agents.iter();
+    let mut on_host = agents.filter(|agent| agencysh_model::is_host_or_pod(name, &agent.id, &agent.endpoint));
+    if let Some(agent) = on_host.next() {
+        let others = snapshot.tree.known_servers();
+        let is_shared = on_host.next().is_some() || others.iter().any(|server| server.runs_on(name));
+        return (!is_shared).then_some(&agent.id);
+    }
+
     if let Some(server) = snapshot.tree.find_server(name) {
         return Some(server.id);
     }
