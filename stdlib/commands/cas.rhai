@@ -1,7 +1,7 @@
 //! agencysh cas: compare and swap.
 
-import "agency_keys" as keys;
 import "output" as output;
+import "paths" as paths;
 import "transactions" as transactions;
 
 fn command() {
@@ -52,7 +52,7 @@ fn main(args) {
         return 0;
     }
 
-    let present = keys::find(agency.read_tree(args.path), args.path).value;
+    let present = paths::find(agency.read_tree(args.path), args.path).value;
     output::show(#{ path: args.path, applied: false, present: present }, "");
     term::note(`precondition failed: '${args.path}' is ${json::stringify(present)}, expected ${json::stringify(old)}`);
     6

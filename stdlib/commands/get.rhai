@@ -1,7 +1,7 @@
 //! agencysh get: prints values in the agency.
 
-import "agency_keys" as keys;
 import "output" as output;
+import "paths" as paths;
 
 fn command() {
     #{
@@ -42,7 +42,7 @@ fn main(args) {
     let values = #{};
     let missing = [];
     for path in paths {
-        let entry = keys::find(tree, path);
+        let entry = paths::find(tree, path);
         if entry.exists { values[path] = entry.value; } else { missing.push(path); }
     }
 

@@ -1,7 +1,7 @@
 //! agencysh ls: lists the keys below a path.
 
-import "agency_keys" as keys;
 import "output" as output;
+import "paths" as paths;
 
 fn command() {
     #{
@@ -32,7 +32,7 @@ fn main(args) {
     let code = 0;
     let rows = [];
     for path in paths {
-        let entry = keys::find(tree, path);
+        let entry = paths::find(tree, path);
         if !entry.exists {
             term::note(`key not found: '${path}'`);
             code = 1;

@@ -1,7 +1,7 @@
 //! agencysh search: finds a string in keys and values.
 
-import "agency_keys" as keys;
 import "output" as output;
+import "paths" as paths;
 
 fn command() {
     #{
@@ -38,11 +38,11 @@ fn main(args) {
 
     let rows = [];
     for path in paths {
-        let entry = keys::find(tree, path);
+        let entry = paths::find(tree, path);
         if !entry.exists { continue; }
 
         let absolute = if path.starts_with("/") { path } else { "/arango/" + path };
-        let start = keys::segments(absolute).map(|segment| "/" + segment).join("");
+        let start = paths::segments(absolute).map(|segment| "/" + segment).join("");
         rows += below(start, entry.value, text.to_lower());
     }
 

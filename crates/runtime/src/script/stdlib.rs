@@ -43,14 +43,13 @@ pub fn module_names() -> Vec<String> {
 /// Modules, and folders of modules, that only serve other modules or the commands. Scripts can import them, but the
 /// reference and completion leave them out.
 const INTERNAL_MODULES: &[&str] = &[
-    "agency_calls",
-    "agency_keys",
+    "agency/support",
     "arangosh/js_unity",
     "arangosh/support",
     "db/adapter",
     "options",
     "output",
-    "suites",
+    "paths",
     "transactions",
 ];
 
