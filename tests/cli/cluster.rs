@@ -766,7 +766,7 @@ fn clusters_that_are_shut_down_leave_no_files_open() {
         launch_and_stop.call("embedded");
         launch_and_stop.call("processes");
         // tokio keeps two sockets for signals
-        wait::wait_for(|| open_files.call() <= inherited + 2, #{ timeout: 60 });
+        wait::poll(|| open_files.call() <= inherited + 2, #{ timeout: 60 });
     "#;
     let result = agencysh(&["eval", script]);
     assert_eq!(result.code, Some(0), "{}", result.stderr);

@@ -258,9 +258,9 @@ fn errors_in_predicates_have_the_location_in_the_script() {
         "a.rhai",
         "import \"wait\" as wait;\n\
          let x = #{};\n\
-         try { wait::wait_for(|| x.a.b == 1); } catch (e) { print(errors::text(e)); }\n\
+         try { wait::poll(|| x.a.b == 1); } catch (e) { print(errors::text(e)); }\n\
          \n\
-         wait::wait_for(|| x.plan.version == 1);",
+         wait::poll(|| x.plan.version == 1);",
     );
 
     let result = agencysh(&["--endpoint", "none", "run", &script]);

@@ -32,7 +32,7 @@ fn a_timeout_tells_where_the_test_waited_and_for_what() {
     let script = r#"import "wait" as wait;
         fn helper() { time::sleep(100); }
         fn test_sleep() { helper(); }
-        fn test_wait() { wait::wait_for(|| "none yet", #{ label: "a leader" }); }
+        fn test_wait() { wait::poll(|| "none yet", #{ label: "a leader" }); }
         fn test_loop() { time::sleep(2.99); let n = 0;
             loop { n += 1; } }
         fn test_catch() { loop { try {
@@ -58,16 +58,12 @@ fn a_timeout_tells_where_the_test_waited_and_for_what() {
 
 #[test]
 fn tests_that_check_nothing_fail() {
-    let script = r#"import "health" as health;
-        import "wait" as wait;
+    let script = r#"
         fn test_false() { 1 == 2 }
         fn test_closure() { || 1 == 2 }
-        fn test_dropped() { health::all_healthy_pred(agency::current()); print("done"); }
-        fn test_waited() { wait::wait_for(health::all_healthy_pred(agency::current())); }
     "#;
-    let unused = "test.unused_predicate";
-    let results = results(&format!("{script}{CLUSTER}"), &[]);
-    assert_eq!(kinds(&results), ["test.returned_false", unused, unused, ""]);
+    let results = results(&format!("{script}{AGENT}"), &[]);
+    assert_eq!(kinds(&results), ["test.returned_false", "test.unused_predicate"]);
 }
 
 fn has_failed_server(test: &Value) -> bool {
@@ -77,17 +73,16 @@ fn has_failed_server(test: &Value) -> bool {
 
 #[test]
 fn a_failure_has_its_own_events_and_leaves_no_faults() {
-    let script = r#"import "health" as health;
-        import "wait" as wait;
+    let script = r#"
         fn test_faults() {
             let c = cluster::current();
             c.find("dbserver1").suspend();
             c.find("dbserver2").kill();
             c.partition([["dbserver3"]]);
-            wait::wait_for(health::failed_pred(agency::current(), c.find("dbserver1").id));
+            c.find("dbserver1").wait_until_failed();
             throw "no";
         }
-        fn test_healthy() { assert(health::all_healthy_pred(agency::current()).check.call() == true); }
+        fn test_healthy() { assert(cluster::current().servers("dbserver").all(|server| server.health() == "GOOD")); }
         fn test_quiet() { throw "no"; }
     "#;
     let results = results(&format!("{script}{CLUSTER}"), &[]);

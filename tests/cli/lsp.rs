@@ -165,7 +165,7 @@ fn an_editor_gets_responses_about_a_script() {
     let completion = editor
         .request("textDocument/completion", after(&main, &text, "\nwait::"))
         .unwrap();
-    assert!(labels(&completion).contains(&"wait_for"), "{completion}");
+    assert!(labels(&completion).contains(&"poll"), "{completion}");
     let completion = editor
         .request("textDocument/completion", after(&main, &text, "print("))
         .unwrap();

@@ -308,7 +308,7 @@ fn a_test_that_runs_out_of_memory_fails_alone() {
         fn fill(count) {{
             let s = \"x\".repeat(100000); let l = js::list([]); for i in 0..count {{ l.push(s + i); }} l
         }}
-        fn meet(own, other) {{ fs::write(own, \"\"); wait::wait_for(|| fs::exists(other)); }}",
+        fn meet(own, other) {{ fs::write(own, \"\"); wait::poll(|| fs::exists(other)); }}",
         crate::support::AGENT
     );
     let runaway = r#"fn test_grows() {

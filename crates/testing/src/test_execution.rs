@@ -216,7 +216,7 @@ impl FileHost<'_> {
         let error = match self.host.call(function, code, limit) {
             // jsunity and mocha ignore the value of a test
             Ok(_) if phase != Phase::Test || self.script.is_ported => None,
-            Ok(value) => false_passes::error_of(&self.host, function, &value),
+            Ok(value) => false_passes::error_of(function, &value),
             Err(error) => Some(*error),
         };
         let duration = begin.elapsed();

@@ -143,8 +143,8 @@ mod tests {
         assert_fixed("script.unknown_module", "tiem::now();", "time::now();");
         assert_fixed(
             "script.unknown_module",
-            "// Tests.\n/// A test.\nfn f() { wait::wait_for(|| true) }",
-            "// Tests.\nimport \"wait\" as wait;\n/// A test.\nfn f() { wait::wait_for(|| true) }",
+            "// Tests.\n/// A test.\nfn f() { wait::poll(|| true) }",
+            "// Tests.\nimport \"wait\" as wait;\n/// A test.\nfn f() { wait::poll(|| true) }",
         );
     }
 

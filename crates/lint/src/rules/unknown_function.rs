@@ -70,7 +70,7 @@ mod tests {
                 r#"agency::current().set("x");"#,
                 r#"fn shout(s) { s } "x".shout();"#,
                 r#"fn f(text) { text.no_such_method() } f("a");"#,
-                r#"import "wait" as wait; wait::wait_for();"#,
+                r#"import "wait" as wait; wait::poll();"#,
                 "let f = |x| x; fn g() { f(1) }",
             ],
         );
