@@ -34,12 +34,12 @@ fn internal_modules_are_not_in_the_reference() {
     let is_listed = |module: &str| all.lines().any(|line| line == module);
     assert!(is_listed("db/collection"), "{all}");
     assert!(
-        !["agency_keys", "db/adapter", "arangosh/support/api"]
+        !["agency/support/requests", "db/adapter", "arangosh/support/api"]
             .into_iter()
             .any(is_listed),
         "{all}"
     );
-    assert_eq!(agencysh(&["doc", "agency_keys", "--source"]).code, Some(0));
+    assert_eq!(agencysh(&["doc", "agency/support/requests", "--source"]).code, Some(0));
 }
 
 #[test]

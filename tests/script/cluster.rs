@@ -18,7 +18,7 @@ fn run_on(target: Target, folder: &Path, script: &str) -> Host {
         .build()
         .unwrap();
     let script = format!(
-        "import \"assert\" as assert;\nimport \"instance_manager\" as im;\nimport \"wait\" as wait;\n\
+        "import \"assert\" as assert;\nimport \"agency/servers\" as servers;\nimport \"wait\" as wait;\n\
          let folder = {:?};\nlet program = {:?};\n{script}",
         folder.to_string_lossy(),
         env!("CARGO_BIN_EXE_agencysh"),
@@ -65,7 +65,7 @@ fn m10_m14_the_default_is_three_agents_and_options_are_not_modified() {
         let options = #{};
         let c = cluster::launch(options);
         assert::equal(options, #{});
-        assert::equal(c.instances().map(|instance| instance.role), ["agent", "agent", "agent"]);
+        assert::equal(c.servers().map(|server| server.role), ["agent", "agent", "agent"]);
         let snapshot = c.snapshot();
         assert::equal(snapshot.agencyConfig.supervision, true);
         assert::equal(snapshot.agencyConfig.waitForSync, false);
@@ -86,7 +86,7 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
         assert::equal(again.snapshot(), first);
         let twice = cluster::adopt(again.snapshot());
         assert::equal(twice.snapshot(), first);
-        assert::equal(twice.instances("agent").len(), 3);
+        assert::equal(twice.servers("agent").len(), 3);
 
         assert::equal(twice.number, c.number);
         assert::equal(fs::list(folder), files);
@@ -105,14 +105,13 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
 #[test]
 fn m13_a_snapshot_has_secrets_only_on_request() {
     run(r#"
-        fs::write(folder + "/key", "open-sesame-0123456789");
         let c = cluster::launch(#{
             agents: 1, program: program, root: folder + "/root", output_directory: folder + "/out",
-            jwt_secret_file: folder + "/key",
+            jwt_secret: "open-sesame-0123456789",
         });
         let shown = json::stringify(c.snapshot());
         assert(!shown.contains("open-sesame"));
-        assert(!shown.contains(folder + "/key"));
+        assert(!shown.contains("/jwt-secret"));
 
         let whole = c.snapshot(#{ secrets: true });
         assert(json::stringify(whole).contains("open-sesame"));
@@ -123,14 +122,17 @@ fn m13_a_snapshot_has_secrets_only_on_request() {
         assert::equal(again.agency().leader(), c.agency().leader());
         let agent = again.find("agent1");
         assert::equal(agent.request("GET", "/_api/agency/config").code, 200);
+        let stranger = #{ headers: #{ Authorization: "bearer x" } };
+        assert::equal(agent.request("GET", "/_api/agency/config", stranger).code, 401);
+        assert::equal(c.agency().request("GET", "/_api/agency/config", stranger).code, 401);
 
         // and the processes can be signalled
         agent.suspend();
-        wait::wait_for(|| c.find("agent1").state == "suspended" || agent.state == "suspended");
+        wait::poll(|| c.find("agent1").state == "suspended" || agent.state == "suspended");
         agent.resume();
         agent.kill();
         assert::equal(agent.state, "stopped");
-        wait::wait_for(|| !c.check_alive().is_empty());
+        wait::poll(|| !c.check_alive().is_empty());
     "#);
 }
 
@@ -172,7 +174,7 @@ fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
         members.sort();
         assert::equal(members, ["start coordinator", "start dbserver", "start dbserver"]);
         assert::equal(order.extract(4), ["end coordinator", "end dbserver", "end dbserver", "end agent"]);
-        assert::equal(c.instances().map(|instance| instance.state), ["stopped", "stopped", "stopped", "stopped"]);
+        assert::equal(c.servers().map(|server| server.state), ["stopped", "stopped", "stopped", "stopped"]);
         assert::throws(|| c.find("agent1").restart(), "cluster.wrong_state");
         "#,
     );
@@ -195,21 +197,18 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
         dbserver.restart();
         dbserver.stop();
         assert::equal(c.check_alive(), []);
-        assert(im::check_alive(c));
 
         let agent = c.find("agent1");
         fs::write(folder + "/root/agent1/alubsan.log.agencysh.1", "heap-use-after-free");
         process::kill(agent.pid, process::SIGKILL);
-        wait::wait_for(|| !c.check_alive().is_empty(), #{ timeout: 60 });
+        wait::poll(|| !c.check_alive().is_empty(), #{ timeout: 60 });
         let crash = c.check_alive()[0];
-        assert::equal([crash.instance, crash.pid, crash.signal], ["agent1", agent.pid, 9]);
+        assert::equal([crash.server, crash.pid, crash.signal], ["agent1", agent.pid, 9]);
         assert(crash.log.contains("serves at"));
 
         // crash files are moved from the server's folder to the output directory
         assert::equal(crash.files, [`${folder}/out/agent1_${crash.pid}_alubsan.log.agencysh.1`]);
         assert::equal(agent.state, "crashed");
-        let error = assert::throws(|| im::check_alive(c), "cluster.crashed");
-        assert(error.message.contains(`agent1 (process ${agent.pid}) crashed: signal 9`));
         "#,
     );
 
@@ -273,11 +272,11 @@ fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
         assert("all=debug" in dbserver.arguments);
 
         process::kill(dbserver.pid, process::SIGABRT);
-        wait::wait_for(|| !c.check_alive().is_empty(), #{ timeout: 60 });
+        wait::poll(|| !c.check_alive().is_empty(), #{ timeout: 60 });
         assert::equal(c.check_alive()[0].signal, 6);
-        assert::equal(im::restart_ended(c).map(|instance| instance.name), ["dbserver1"]);
+        assert::equal(servers::revive_all(#{ cluster: c }).map(|server| server.name), ["dbserver1"]);
         assert::equal(c.add_dbserver().name, "dbserver2");
-        assert::equal(c.instances("dbserver").len(), 2);
+        assert::equal(c.servers("dbserver").len(), 2);
     "#);
 }
 
@@ -311,8 +310,8 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
 fn e15_servers_use_ports_of_the_given_range() {
     run(r#"
         let c = cluster::launch(#{ agents: 1, dbservers: 1, program: program, ports: [23000, 23400] });
-        for instance in c.instances() {
-            assert(instance.port >= 23000 && instance.port < 23400);
+        for server in c.servers() {
+            assert(server.port >= 23000 && server.port < 23400);
         }
     "#);
 }
@@ -376,7 +375,7 @@ fn settings_are_applied_to_all_agents_and_can_be_restored() {
 }
 
 #[test]
-fn servers_are_partitioned_by_name_id_or_instance() {
+fn servers_are_partitioned_by_name_id_or_handle() {
     simulate(
         r#"
         let c = cluster::launch(#{ agents: 3, dbservers: 1 });
@@ -396,7 +395,7 @@ fn servers_are_partitioned_by_name_id_or_instance() {
 
         let leader = c.find(c.agency().leader());
         c.partition([[leader]]);
-        wait::wait_for(|| c.agency().leader() != leader.id);
+        wait::poll(|| c.agency().leader() != leader.id);
         c.agency().set("Test", 1);
         c.heal();
 
@@ -427,4 +426,90 @@ fn partitions_between_processes_are_unsupported() {
             unsupported.heal();
         }
     "#);
+}
+
+#[test]
+fn a_server_is_found_by_any_name_and_listed_until_it_is_removed() {
+    simulate(
+        r#"
+        let c = cluster::launch(#{ agents: 1, dbservers: 4 });
+        for number in 1..=4 {
+            assert::equal(c.find(`DBServer000${number}`).name, `dbserver${number}`);
+        }
+
+        let server = c.find("dbserver4");
+        for name in [server, server.id, server.url, `shop-${server.id.to_lower()}-5d1c0a`] {
+            assert::equal(c.find(name), server);
+        }
+        let host = server.url.split("/")[2].split(":")[0];
+        assert::contains(assert::throws(|| c.find(host), "cluster.unknown_server").message, "several servers");
+        assert::throws(|| c.find(cluster::current().leader()), "cluster.unknown_server");
+
+        server.kill();
+        assert(server in c.servers());
+        c.agency().remove(`Plan/DBServers/${server.id}`);
+        assert(server !in c.servers());
+    "#,
+    );
+}
+
+#[test]
+fn an_agent_is_healthy_while_it_knows_the_leader() {
+    simulate(
+        r#"
+        let c = cluster::launch(#{});
+        let agent = c.leader();
+        c.partition([[agent]]);
+        time::sleep(5);
+        assert::throws(|| agent.wait_until_healthy(#{ timeout: 2 }), "wait.timeout");
+        assert::throws(|| c.wait_until_healthy(#{ timeout: 2 }), "wait.timeout");
+
+        c.heal();
+        agent.wait_until_healthy();
+    "#,
+    );
+}
+
+#[test]
+fn m32_an_error_of_the_agency_names_the_operation_and_the_key() {
+    simulate(
+        r#"
+        let agency = agency::current().with_timeout(1);
+        cluster::current().leader().kill();
+        let context = assert::throws(|| agency.set("Test/x", 1)).context;
+        assert::equal([context.op, context.key], ["set", "/arango/Test/x"]);
+    "#,
+    );
+}
+
+#[test]
+fn the_endpoint_of_an_agent_gives_servers_that_cannot_be_controlled() {
+    let folder = tempfile::tempdir().unwrap();
+    let _owner = run_in(
+        folder.path(),
+        r#"
+        let c = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 2 });
+        fs::write(folder + "/url", c.leader().url);
+    "#,
+    );
+    let url = std::fs::read_to_string(folder.path().join("url")).unwrap();
+    let endpoint = agencysh_client::http::Endpoint::parse(&url).unwrap();
+
+    run_on(
+        Target::agency(vec![endpoint], agencysh_client::ClientAuth::None),
+        folder.path(),
+        r#"
+        let c = cluster::current();
+        assert::equal(c.servers().map(|server| server.name), ["agent1", "dbserver1", "dbserver2"]);
+        let server = c.find("DBServer0002");
+        assert::equal(server, cluster::current().find("dbserver2"));
+        assert::equal(server.health(), "GOOD");
+        assert::equal(json::parse(server.request("GET", "/_admin/server/id").body).id, server.id);
+        assert::throws(|| server.kill(), "cluster.not_ours");
+
+        c.agency().set(`Target/MapUniqueToShortID/${server.id}/ShortName`, "DBServer0007");
+        assert::equal(c.find("DBServer0007").to_debug(), "Server(dbserver2/DBServer0007)");
+        assert(dump::agency(c, #{ output: folder + "/named.zip" }).archive.ends_with("/named.zip"));
+    "#,
+    );
 }

@@ -13,6 +13,9 @@ use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use axum::routing::{any, get};
 
+/// Their functions need a database and a log or shard first, so they share the example of their module.
+const LOG_AND_JOB_MODULES: [&str; 4] = ["agency/jobs", "agency/log", "agency/logs", "agency/recovery"];
+
 /// Starts a server with `/echo`, `/status/NNN` and `/json`, and returns its URL.
 fn start_fixture_server() -> String {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
@@ -144,7 +147,7 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
 #[test]
 fn every_function_has_all_parts_of_its_documentation() {
     let mut missing = Vec::new();
-    for doc in all_docs() {
+    for doc in all_docs().iter().filter(|doc| !stdlib::is_internal(&doc.namespace)) {
         let can_fail = required_permissions(&doc.full_name())
             .is_some_and(|needs| !needs.always.is_empty() || !needs.sometimes.is_empty());
         let parts = [
@@ -225,7 +228,7 @@ fn all_docs() -> Vec<NativeDoc> {
 
 /// The functions of these modules are thin, so each module has one example, in its head.
 fn is_thin_module(name: &str) -> bool {
-    name.starts_with("arangosh/") || name.split('/').next() == Some("db")
+    name.starts_with("arangosh/") || name.split('/').next() == Some("db") || LOG_AND_JOB_MODULES.contains(&name)
 }
 
 /// Returns the comment at the head of a module of the standard library.

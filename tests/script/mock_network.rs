@@ -39,23 +39,13 @@ pub(crate) struct MockNetwork {
 pub(crate) struct VirtualServer {
     pub(crate) url: String,
     handler: Arc<Handler>,
-    requests: Arc<Mutex<Vec<(Duration, ReceivedRequest)>>>,
+    requests: Arc<Mutex<Vec<ReceivedRequest>>>,
 }
 
 impl VirtualServer {
     /// All requests so far.
     pub(crate) fn requests(&self) -> Vec<ReceivedRequest> {
-        self.requests
-            .lock()
-            .unwrap()
-            .iter()
-            .map(|(_, request)| request.clone())
-            .collect()
-    }
-
-    /// The times of [`Self::requests`].
-    pub(crate) fn request_times(&self) -> Vec<Duration> {
-        self.requests.lock().unwrap().iter().map(|(time, _)| *time).collect()
+        self.requests.lock().unwrap().clone()
     }
 }
 
@@ -162,7 +152,7 @@ impl Simulation for MockNetwork {
         let request = received(&request);
         let mut requests = server.requests.lock().unwrap();
         assert!(requests.len() < MAX_REQUESTS, "requests without delays: {request:?}");
-        requests.push((self.elapsed(), request.clone()));
+        requests.push(request.clone());
         match (server.handler)(&request) {
             MockResponse::Raw(bytes) => Ok(parse_response(&bytes)),
             MockResponse::Hang => {

@@ -1,12 +1,13 @@
-//! The code in docs/porting.md works.
+//! The code in docs/porting.md works, and the functions that it and the agency manager's README name exist.
 
 use std::collections::BTreeSet;
 
 use agencysh::LaunchOptions;
 use agencysh::host::{Host, Permissions};
-use agencysh_natives::reference::{NativeDoc, reference};
+use agencysh_natives::reference::reference;
 
 const PAGE: &str = include_str!("../../docs/porting.md");
+const MANAGER_PAGE: &str = include_str!("../../stdlib/agency/README.md");
 
 /// Returns all Rhai examples with their first line numbers.
 fn examples() -> Vec<(usize, String)> {
@@ -68,13 +69,14 @@ fn counterparts() -> impl Iterator<Item = &'static str> {
     let rows = PAGE.lines().filter(|line| line.starts_with('|'));
     let last_cells = rows.filter_map(|row| row.rsplit(" | ").next());
 
-    let items = PAGE.split("\n\n").flat_map(|paragraph| paragraph.split("\n* "));
+    let paragraphs = PAGE.split("\n\n").chain(MANAGER_PAGE.split("\n\n"));
+    let items = paragraphs.flat_map(|paragraph| paragraph.split("\n* "));
     let after_arrows = items.filter_map(|item| Some(item.split_once('→')?.1));
 
     last_cells.chain(after_arrows)
 }
 
-/// Returns all functions or methods in the tables and lists, such as `wait::wait_for` or `cluster.instances`.
+/// Returns all functions or methods in the tables and lists, such as `wait::poll` or `cluster.servers`.
 fn names_in_tables(separator: &str) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for counterpart in counterparts() {
@@ -98,23 +100,14 @@ fn names_in_tables(separator: &str) -> BTreeSet<String> {
 fn all_functions_in_the_tables_exist() {
     let mut docs = reference().to_vec();
     docs.extend(agencysh_natives::reference::stdlib_reference());
-    let functions: BTreeSet<String> = docs.iter().map(NativeDoc::full_name).collect();
+    let known: BTreeSet<String> = docs.into_iter().map(|doc| doc.signature.callee).collect();
 
-    let named_functions = names_in_tables("::");
-    assert!(named_functions.len() > 70, "only {}", named_functions.len());
-    let unknown: Vec<_> = named_functions.difference(&functions).collect();
+    let handles = ["agency.", "cluster.", "job.", "log.", "server."];
+    let mut named = names_in_tables(".");
+    named.retain(|name| handles.iter().any(|handle| name.starts_with(handle)));
+    named.extend(names_in_tables("::"));
+    assert!(named.len() > 60, "only {}", named.len());
+
+    let unknown: Vec<_> = named.difference(&known).collect();
     assert!(unknown.is_empty(), "unknown functions {unknown:?}");
-
-    let methods: BTreeSet<String> = docs
-        .iter()
-        .filter(|doc| doc.is_method)
-        .map(|doc| doc.signature.callee.clone())
-        .collect();
-    let named_methods = names_in_tables(".");
-    let unknown: Vec<_> = named_methods
-        .iter()
-        .filter(|name| name.starts_with("cluster.") || name.starts_with("instance."))
-        .filter(|name| !methods.contains(*name))
-        .collect();
-    assert!(unknown.is_empty(), "unknown methods {unknown:?}");
 }

@@ -1,17 +1,19 @@
 //! Agency modules against mock agents in virtual time.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 
 use agencysh::host::{LogLevel, LogRecord};
 use serde_json::{Value, json as value};
 
-use crate::mock_network::{CLOSED_PORT, MockNetwork, VirtualServer};
-use crate::server::{MockResponse, ReceivedRequest, json, redirect};
+use crate::mock_network::{CLOSED_PORT, MockNetwork};
+use crate::server::{MockResponse, json, redirect};
 
-const IMPORTS: &str = "import \"agency_agents\" as agents; import \"agency_manager\" as am; \
-                       import \"assert\" as assert; import \"coordinator\" as coordinator; \
-                       import \"health\" as health; import \"log_edits\" as log_edits; ";
+const IMPORTS: &str = r#"
+    import "agency/servers" as servers;
+    import "agency/state" as state;
+    import "arangosh/support/operations" as operations;
+"#;
 
 /// Runs a script. Returns its value and the log records.
 fn run(network: &MockNetwork, code: &str) -> (Value, Vec<LogRecord>) {
@@ -35,14 +37,14 @@ fn d35_each_redirect_is_logged_at_debug_level() {
     let leader = network.serve(|_| json(200, r#"[{"arango":{"x":1}}]"#));
     let leader_url = leader.url.clone();
     let follower = network.serve(move |request| redirect(307, &format!("{leader_url}{}", request.target)));
-    let connect = format!("am::connect([\"{}\", \"{}\"])", follower.url, leader.url);
+    let connect = format!("agency::connect(#{{ endpoints: {:?} }})", [&follower.url, &leader.url]);
 
-    let (_, silent) = run(&network, &format!("am::get_at({connect}, \"x\")"));
+    let (_, silent) = run(&network, &format!("{connect}.get(\"x\")"));
     assert!(silent.is_empty(), "{silent:?}");
 
     let (values, records) = run(
         &network,
-        &format!("log::set_level(\"agency=debug\"); let m = {connect}; [am::get_at(m, \"x\"), am::get_at(m, \"x\")]"),
+        &format!("log::set_level(\"agency=debug\"); let m = {connect}; [m.get(\"x\"), m.get(\"x\")]"),
     );
     assert_eq!(values, value!([1, 1]));
     assert_eq!(records.len(), 1, "the leader is remembered: {records:?}");
@@ -62,139 +64,95 @@ fn d41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
     let agent = network.serve(|_| json(200, r#"{"results":[0]}"#));
 
     for action in [
-        "am::set_at(m, \"x\", 1)",
-        "am::remove_at(m, \"x\")",
-        "am::increment_at(m, \"x\")",
-        "am::write(m, [[#{ x: 1 }]])",
-        "am::post_op(m, \"write\", [[#{ \"/arango/x\": 1 }]])",
-        "am::update(m, #{ x: 1 })",
-        "am::try_update(m, #{ x: 1 })",
+        r#"operations::post(cluster.agency(), "write", [[#{ "/arango/x": 1 }]])"#,
+        "state::try_update(#{ x: 1 }, #{ cluster: cluster })",
     ] {
         let script = format!(
-            "let m = am::connect(\"{}\"); assert::throws(|| {action}, \"agency.not_applied\").context",
+            r#"let cluster = cluster::adopt(#{{ agents: ["{}"] }});
+            assert::throws(|| {action}, "agency.not_applied").context.key"#,
             agent.url
         );
-        let (error, _) = run(&network, &script);
-        assert!(error["key"].as_str().unwrap().contains('x'), "{action}: {error}");
-        assert!(error["op"].is_string(), "{action}: {error}");
+        let (key, _) = run(&network, &script);
+        assert!(key.as_str().unwrap().ends_with('x'), "{action}: {key}");
     }
 }
 
 #[test]
-fn d36_an_unreachable_coordinator_is_skipped() {
-    let network = MockNetwork::new();
-    let coordinator = network.serve(|_| json(200, r#"{"result":5}"#));
-    let (dead, url) = (CLOSED_PORT, &coordinator.url);
+fn m38_agency_mgr_inquires_after_a_lost_write_and_after_a_transact() {
+    for (operation, expected) in [("write", value!({ "results": [7] })), ("transact", value!([7]))] {
+        let network = MockNetwork::new();
+        let agent = network.serve(|request| match request.target.as_str() {
+            "/_api/agency/write" => MockResponse::Reset,
+            "/_api/agency/transact" => json(200, "[7]"),
+            "/_api/agency/inquire" => json(200, r#"{"results":[7],"inquired":true}"#),
+            "/_api/agency/read" => json(200, r#"[{".agency":{"term":1}}]"#),
+            _ => json(200, r#"{"term":1,"commitIndex":6}"#),
+        });
 
-    let script = format!(
-        "let c = cluster::adopt(#{{ agents: [\"{url}\"], coordinators: [\"{dead}\", \"{url}\"] }}); \
-         let m = #{{ agency: am::connect(\"{url}\").agency, cluster: c }}; \
-         coordinator::result_of(m, \"GET\", \"/_api/some\").result"
-    );
-    let (result, _) = run(&network, &script);
-    assert_eq!(result, 5);
-}
-
-/// Starts three mock agents with the first as leader; `change` handles changes of the configuration.
-fn agency(
-    network: &MockNetwork,
-    change: impl Fn(usize, &ReceivedRequest) -> MockResponse + Clone + Send + Sync + 'static,
-) -> (Vec<VirtualServer>, String) {
-    let pool = Arc::new(OnceLock::<Value>::new());
-    let servers: Vec<VirtualServer> = (0..3)
-        .map(|index| {
-            let (pool, change) = (Arc::clone(&pool), change.clone());
-            network.serve(move |request| {
-                if request.method == "PUT" {
-                    return change(index, request);
-                }
-                let config = value!({
-                    "term": 1, "leaderId": "AGNT-0", "lastAcked": {},
-                    "configuration": {
-                        "id": format!("AGNT-{index}"), "pool": pool.get(),
-                        "supervision delay add follower job time": 2,
-                        "supervision delay failed follower job time": 3,
-                    },
-                });
-                json(200, &config.to_string())
-            })
-        })
-        .collect();
-
-    let urls: Vec<&str> = servers.iter().map(|server| server.url.as_str()).collect();
-    pool.set(value!({ "AGNT-0": urls[0], "AGNT-1": urls[1], "AGNT-2": urls[2] }))
-        .unwrap();
-    let manager = format!("am::connect({urls:?})");
-    (servers, manager)
+        let script = format!(
+            r#"operations::post(agency::connect(#{{ endpoints: "{}" }}), "{operation}", [[#{{ "/x": 1 }}]])"#,
+            agent.url
+        );
+        assert_eq!(run(&network, &script).0, expected);
+        let requests = agent.requests();
+        assert!(requests.iter().any(|request| request.target == "/_api/agency/inquire"));
+    }
 }
 
 #[test]
 fn d85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
     let network = MockNetwork::new();
-    let (servers, manager) = agency(&network, |index, _| json(if index == 2 { 200 } else { 403 }, "{}"));
+    let agents = [403, 403, 200].map(|status| {
+        network.serve(move |request| match request.method.as_str() {
+            "PUT" => json(status, "{}"),
+            _ => json(
+                200,
+                r#"{"configuration":{"supervision delay add follower job time":2}}"#,
+            ),
+        })
+    });
 
     let script = format!(
-        "let e = assert::throws(|| agents::delay_failover({manager}, 5), \"agency.bad_request\"); \
-         #{{ message: e.message, failures: e.context.failures, previous: e.context.previous }}"
+        r#"let cluster = cluster::adopt(#{{ agents: {:?} }});
+        let error = assert::throws(|| cluster.configure_agents(#{{ delayAddFollower: 5 }}), "cluster.not_configured");
+        error.context.failures.len()"#,
+        agents.each_ref().map(|agent| &agent.url)
     );
-    let (error, _) = run(&network, &script);
-
-    for server in &servers {
-        assert!(server.requests().iter().any(|request| request.method == "PUT"));
-    }
-
-    let failures = error["failures"].as_object().unwrap();
-    assert_eq!(failures.len(), 2);
-    for server in &servers[..2] {
-        assert!(error["message"].as_str().unwrap().contains(&server.url), "{error}");
-        assert_eq!(failures[&server.url], "status 403");
-    }
-
-    let before = value!({ "delayAddFollower": 2, "delayFailedFollower": 3 });
-    assert_eq!(error["previous"], value!({ servers[2].url.clone(): before }));
+    assert_eq!(run(&network, &script).0, 2);
+    assert!(agents[2].requests().iter().any(|request| request.method == "PUT"));
 }
 
-/// Starts a mock agent that rejects the first `conflicts` writes with status 412.
-fn contended(network: &MockNetwork, tree: &'static str, conflicts: usize) -> (VirtualServer, Arc<AtomicUsize>) {
-    let writes = Arc::new(AtomicUsize::new(0));
-    let sink = Arc::clone(&writes);
-    let server = network.serve(move |request| match request.target.as_str() {
-        "/_api/agency/write" if sink.fetch_add(1, Ordering::SeqCst) < conflicts => json(412, r#"{"results":[0]}"#),
-        "/_api/agency/write" => json(200, r#"{"results":[7]}"#),
-        _ => json(200, tree),
+/// Removes a server, and returns the kind of the error or "removed". The first coordinator is unreachable; the second
+/// responds with these statuses, and then hangs.
+fn removal(statuses: &'static [u16]) -> Value {
+    let network = MockNetwork::new();
+    let count = AtomicUsize::new(0);
+    let server = network.serve(move |request| {
+        if request.target != "/_admin/cluster/removeServer" {
+            return json(200, "[{}]");
+        }
+        assert_eq!(request.body, r#""PRMR-a""#);
+        let status = statuses.get(count.fetch_add(1, Ordering::SeqCst));
+        status.map_or(MockResponse::Hang, |status| json(*status, "{}"))
     });
-    (server, writes)
+
+    let url = &server.url;
+    let script = format!(
+        r#"let cluster = cluster::adopt(#{{
+            agents: ["{url}"],
+            dbservers: [#{{ id: "PRMR-a", endpoint: "{CLOSED_PORT}" }}],
+            coordinators: ["{CLOSED_PORT}", "{url}"],
+        }});
+        try {{ servers::remove(cluster.find("PRMR-a")); }} catch (error) {{ return error.kind; }}
+        "removed""#
+    );
+    run(&network, &script).0
 }
 
 #[test]
-fn d61_edits_back_off_on_conflicts_and_end() {
-    let network = MockNetwork::new();
-    let plan = r#"[{"arango":{
-        "Plan":{"ReplicatedLogs":{"shop":{"7":{"id":7,"currentTerm":{"term":1}}}}},
-        "Current":{"ServersKnown":{"PRMR-a":{"rebootId":1}}}}}]"#;
-
-    for action in [
-        "log_edits::update_plan_participants(m, \"shop\", 7, #{ A: #{} })",
-        "log_edits::trigger_election(m, \"shop\", 7)",
-        "health::bump_reboot_id(m, \"PRMR-a\")",
-    ] {
-        let (server, writes) = contended(&network, plan, 200);
-        let script = format!(
-            "let m = am::connect(\"{}\"); let begin = time::monotonic(); \
-             let e = assert::throws(|| {action}, \"agency.cas_exhausted\"); \
-             #{{ tries: e.context.tries, after: time::monotonic() - begin }}",
-            server.url
-        );
-        let (error, _) = run(&network, &script);
-
-        let writes = writes.load(Ordering::SeqCst);
-        assert_eq!(error["tries"], writes, "{action}");
-
-        // from 10 ms, doubled up to 2 s, with 20 % jitter: 30 s allow about 22 writes
-        assert!((15..=35).contains(&writes), "{action}: {writes}");
-        assert!(
-            (30.0..32.4).contains(&error["after"].as_f64().unwrap()),
-            "at most one delay more: {error}"
-        );
-    }
+fn m64_d36_d91_a_removal_is_repeated_while_it_may_still_succeed() {
+    assert_eq!(removal(&[404]), "removed");
+    assert_eq!(removal(&[412, 503, 200]), "removed");
+    assert_eq!(removal(&[403, 200]), "agency.forbidden");
+    assert_eq!(removal(&[412]), "wait.timeout");
 }

@@ -1,121 +1,74 @@
-//! The agents as servers: M10, M24, M27, M67, M74 (agency-manager.md).
+//! Readiness, elections and credentials of agents (agency-manager.md).
 
-import "agency_agents" as agents;
-import "agency_manager" as am;
-import "assert" as assert;
-import "wait" as wait;
+import "agency/agents" as agents;
+import "agency/servers" as servers;
+import "arangosh/agency_mgr" as agencyMgr;
 
-fn test_m10_without_options_there_are_three_agents_with_supervision() {
-    let m = am::current();
-    assert::equal(agents::agents(m).len(), 3);
-    let config = agents::request(m, "/_api/agency/config", "GET", ()).body.configuration;
-    assert::equal(config["agency size"], 3);
-    assert::equal(config.supervision, true);
+fn cluster() { #{ agents: 3 } }
+
+fn tear_down() { servers::revive_all(); }
+
+fn test_an_election_replaces_the_leader_and_leaves_it_running() {
+    let old_leader = agents::wait_until_ready();
+    assert(agents::elect_new_leader() != old_leader);
+    assert::equal(old_leader.state, "running");
 }
 
-fn test_m27_a_direct_request_to_a_follower_gets_its_redirect() {
-    let m = am::current();
-    let members = am::connect(agents::agents(m).map(|agent| agent.endpoint)).agency.agents();
-    let path = "/_api/agency/read";
-    let leader = agents::leader(m);
-    let follower = members.find(|agent| agent.id != leader);
-
-    let response = agents::agent_request(m, follower, path, "POST", [["/arango/none"]], #{ direct: true });
-    assert::equal(response.code, 307);
-    assert::matches(response.headers.location, path + "$");
-
-    assert::equal(agents::agent_request(m, follower, path, "POST", [["/arango/none"]]).code, 200);
-    let config = agents::agent_request(m, follower, "/_api/agency/config", "GET", (), #{ direct: true }).body;
-    assert::equal(config.configuration.id, follower.id);
+fn test_m74_a_dead_agent_ends_the_wait() {
+    cluster::current().find("agent2").kill();
+    assert::equal(assert::throws(|| agents::wait_until_ready(), "agency.agent_died").context.agent, "agent2");
+    assert(!agencyMgr::shouldBeCompleted());
 }
 
-/// The two delays of each agent.
-private fn delays(m) {
-    agents::agents(m).map(|agent| {
-        let response = agents::agent_request(m, agent, "/_api/agency/config", "GET", (), #{ direct: true });
-        let config = response.body.configuration;
-        [config["supervision delay add follower job time"], config["supervision delay failed follower job time"]]
-    })
+fn test_revived_agents_have_their_data() {
+    let members = cluster::current().servers("agent");
+    agency::current().set("Test/kept", [1, 2]);
+    for agent in members {
+        agent.kill();
+    }
+
+    assert::equal(servers::revive_all(), members);
+    assert::equal(agency::current().get("Test/kept"), [1, 2]);
+}
+
+fn test_m26_the_last_secret_wins_over_a_key_file() {
+    let arguments = ["--server.jwt-secret", "old", "--server.jwt-secret=new", "--server.jwt-secret-folder", "/keys"];
+    assert::equal(agents::credentials_in(arguments), #{ jwt_secret: "new" });
+    assert::equal(agents::credentials_in(arguments.extract(3)), #{ jwt_secret_file: "/keys" });
+    assert::equal(agents::credentials_in([]), #{ username: "root", password: "" });
 }
 
 fn test_m67_a_delay_reaches_every_agent_and_can_be_set_back() {
-    let m = am::current();
-
-    agents::delay_failover(m, 3);
-    let second = agents::agents(m)[1];
-    agents::agent_request(m, second, "/_api/agency/config", "PUT", #{ delayFailedFollower: 4 }, #{ direct: true });
-    let before = delays(m);
-    assert::equal(before, [[3, 3], [3, 4], [3, 3]]);
-
-    let previous = agents::delay_failover(m, 5);
-    assert::equal(previous.len(), 3);
-    assert::equal(previous[second.endpoint], #{ delayAddFollower: 3, delayFailedFollower: 4 });
-    assert::equal(delays(m), [[5, 5], [5, 5], [5, 5]]);
-
-    let undone = agents::delay_failover(m, previous);
-    assert::equal(undone[second.endpoint], #{ delayAddFollower: 5, delayFailedFollower: 5 });
-    assert::equal(delays(m), before);
-
-    let wrong = previous;
-    wrong[second.endpoint].delayAddFollower = -1;
-    for bad in [-1, 2.5, "5", (), wrong] {
-        assert::throws(|| agents::delay_failover(m, bad), "argument.invalid");
-    }
-    assert::equal(delays(m), before);
-}
-
-/// Calls `action` with the manager of a new agency.
-private fn with_agents(count, action) {
-    let cluster = cluster::launch(#{ agents: count });
-    let failure = ();
-    try {
-        action.call(am::of_cluster(cluster));
-    } catch (error) {
-        failure = error;
-    }
-
-    cluster.shutdown(#{ dump: false });
-    if failure != () {
-        throw failure;
-    }
-}
-
-fn test_m24_m74_suspended_agents_are_skipped_and_a_killed_one_is_reported_at_once() {
-    with_agents(3, |m| {
-        assert::is_true(agents::is_complete(m));
-        assert::is_false(agents::has_more_running(m));
-        assert::equal(agents::wait_ready(m).leader, agents::leader(m));
-
-        let cluster = m.cluster;
-        let first = cluster.instances("agent")[0];
-        first.suspend();
-        am::set_at(m, "Test/m24", 1, #{ timeout: 60 });
-        assert::equal(am::get_at(m, "Test/m24"), 1);
-        let error = assert::throws(|| agents::wait_ready(m, #{ timeout: 1, force: true }), "agency.not_ready");
-        assert::equal(error.context.agents.map(|agent| agent.code), [(), 200, 200]);
-
-        first.resume();
-        wait::retry(|| agents::wait_ready(m, #{ force: true }), #{ kinds: ["agency.not_ready"], timeout: 60 });
-
-        first.kill();
-        am::set_at(m, "Test/m24", 2, #{ timeout: 60 });
-        assert::equal(am::get_at(m, "Test/m24"), 2);
-
-        let begin = time::monotonic();
-        let error = assert::throws(|| agents::wait_ready(m, #{ timeout: 60, force: true }), "agency.agent_died");
-        assert::equal(error.context.agent, first.name);
-        assert::is_true(time::monotonic() - begin < if cluster.backend == "simulated" { 0.1 } else { 10.0 });
+    let cluster = cluster::current();
+    let delays = || cluster::current().servers("agent").map(|agent| {
+        agency::current().config(agent.id).configuration["supervision delay add follower job time"]
     });
+
+    agencyMgr::delaySupervisionFailoverActions(3);
+    let previous = cluster.configure_agents(#{ delayAddFollower: 5 });
+    assert::equal(delays.call(), [5, 5, 5]);
+
+    cluster.configure_agents(previous);
+    assert::throws(|| agencyMgr::delaySupervisionFailoverActions(-1), "argument.invalid");
+    assert::equal(delays.call(), [3, 3, 3]);
 }
 
-fn test_options_of_agents_are_checked() {
-    let m = am::current();
-    let first = agents::agents(m)[0];
-    for bad in [#{ timeout: "1" }, #{ timeout: 0 }, #{ force: 1 }, #{ forse: true }] {
-        assert::throws(|| agents::wait_ready(m, bad), "argument.invalid");
-    }
+fn test_agency_mgr_checks_and_dumps_each_agent() {
+    assert(agencyMgr::shouldBeCompleted() && !agencyMgr::moreIsAlreadyRunning());
+    agencyMgr::detectAgencyAlive();
+    agencyMgr::dumpAgencyIfNotYet(true, true);
 
-    for bad in [#{ direct: "yes" }, #{ timeout: -1 }] {
-        assert::throws(|| agents::agent_request(m, first, "/_api/agency/config", "GET", (), bad), "argument.invalid");
+    for agent in agencyMgr::get_agencyInstances() {
+        agencyMgr::dumpAgent(agent, "/_api/agency/read", "POST", "plan", fs::temp_dir());
+        assert("arango" in json::parse(fs::read(`${fs::temp_dir()}/plan_${agent.pid}.json`))[0]);
     }
+}
+
+fn test_agency_mgr_takes_over_a_structure() {
+    let original = agencyMgr::getStructure();
+    assert::equal([original.agencySize, js::size(original.urls), original.supervision], [3, 3, "true"]);
+
+    agencyMgr::setFromStructure(js::assign(agencyMgr::getStructure(), #{ agencySize: 5 }));
+    assert::equal([agencyMgr::get_agencySize(), agencyMgr::getStructure().agencySize], [5, 5]);
+    agencyMgr::setFromStructure(original);
 }

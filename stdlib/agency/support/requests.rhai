@@ -1,0 +1,43 @@
+//! Requests that have to succeed, for the modules of `agency/`.
+
+/// Sends a request to a server, and returns the parsed body of the response; `()` if it is empty.
+///
+/// `requests::to_server(server: Server, method: string, path: string, options: map) -> any`
+///
+/// Errors: those of `server.request`; unless the status is 2xx, `agency.unauthorized`, `agency.forbidden`,
+/// `agency.precondition_failed` or `agency.bad_response`, with the status as `code`.
+fn to_server(server, method, path, options) {
+    let response = server.request(method, path, options);
+    if response.code in 200..300 {
+        return if response.body == "" { () } else { json::parse(response.body) };
+    }
+
+    let kind = switch response.code {
+        401 => "agency.unauthorized",
+        403 => "agency.forbidden",
+        412 => "agency.precondition_failed",
+        _ => "agency.bad_response",
+    };
+    let message = `${method} ${path} failed on ${server.name} with status ${response.code}: ${response.body}`;
+    throw errors::of_kind(kind, message, #{ op: method, path: path, body: response.body }) + #{ code: response.code };
+}
+
+/// Like `to_server`, for the first coordinator that can be reached.
+///
+/// `requests::to_coordinator(cluster: Cluster, method: string, path: string, options: map) -> any`
+///
+/// Errors: `cluster.no_coordinator` if none is running; those of `to_server`.
+fn to_coordinator(cluster, method, path, options) {
+    let failure = errors::of_kind("cluster.no_coordinator", `${method} ${path} needs a running coordinator`);
+
+    for coordinator in cluster.servers("coordinator").filter(|server| server.state == "running") {
+        try {
+            return to_server(coordinator, method, path, options);
+        } catch (error) {
+            // After any other error the request may have arrived, so it must not be sent again.
+            if errors::normalize(error).kind != "http.unreachable" { throw; }
+            failure = error;
+        }
+    }
+    throw failure;
+}

@@ -1,0 +1,52 @@
+//! Reads, writes and transactions (agency-manager.md).
+
+import "agency/state" as state;
+import "arangosh/agency_mgr" as agencyMgr;
+
+fn cluster() { #{ agents: 1 } }
+
+/// The operations of the log entry at an index.
+private fn logged(index) { agency::current().poll(index, 1).log[0].operations }
+
+fn test_m31_missing_keys_and_null_are_distinguished() {
+    let agency = agency::current();
+    agency.set("Test/m31", #{ nothing: (), number: 5, list: [1] });
+
+    for key in ["Test/m31/none", "Test/m31/number/deeper", "Test/m31/list/0"] {
+        assert::equal([agency.get(key), agency.exists(key)], [(), false], key);
+    }
+    assert(agency.exists("Test/m31/nothing"));
+}
+
+fn test_m34_exactly_the_failed_preconditions_are_named() {
+    state::update(#{ a: 1, b: [1], c: 2 });
+    let options = #{ preconditions: #{ a: #{ old: 1 }, b: #{ "in": 7 }, c: #{ oldNot: 2 } } };
+    let failed = ["/arango/b", "/arango/c"];
+
+    assert::equal(state::try_update(#{ a: 2 }, options), #{ applied: false, index: (), failed: failed });
+    let error = assert::throws(|| state::update(#{ a: 2 }, options), "agency.precondition_failed");
+    assert::equal(error.context.failed, failed);
+    assert::equal(agency::current().get("a"), 1);
+}
+
+fn test_m35_a_bump_is_part_of_the_transaction() {
+    let entry = logged(state::update(#{ "Test/m35": 7 }, #{ bump: ["Plan/Version"] }));
+    assert::equal(entry.keys(), ["/arango/Plan/Version", "/arango/Test/m35"]);
+    assert::equal(entry["/arango/Plan/Version"], #{ op: "increment" });
+}
+
+fn test_m39_blocks_of_ids_do_not_overlap_and_numbers_keep_their_bits() {
+    let agency = agency::current();
+    let first = agency.unique_id(5);
+    assert(first > 0);
+    assert::equal(agency.unique_id(), first + 5);
+
+    agency.set("Test/m39", 9007199254740993);
+    assert::equal(agency.cas_add("Test/m39", 9214364837600034813), 9007199254740993);
+    assert::throws(|| agency.cas_add("Test/m39", 2), "agency.type_error");
+}
+
+fn test_d40_errors_name_the_request() {
+    let error = assert::throws(|| agencyMgr::write([[#{ "/.agency": 1 }]]), "agency.forbidden");
+    assert::equal([error.code, error.context.op, error.context.key], [403, "write", "/.agency"]);
+}
