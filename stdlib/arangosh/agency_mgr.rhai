@@ -1,4 +1,4 @@
-//! `instanceManager.agencyMgr` of arangosh's test runner, on top of `agency_manager` and its kin.
+//! `instanceManager.agencyMgr` of arangosh's test runner, on top of the modules of `agency/`.
 //!
 //! Keys are relative to `/arango/`, except in the bodies of `call`, `write` and `transact`. Requests go to the leader.
 //! Any status but 200 throws, also that of a failed precondition. The id of a log is a number or a string of digits.
@@ -10,20 +10,27 @@
 //! assert::equal(agencyMgr::getAt("Test/counter"), 2);
 //! ```
 
-import "agency_agents" as agents;
-import "agency_manager" as am;
+import "agency/agents" as agents;
+import "agency/recovery" as recovery;
+import "agency/servers" as procedures;
+import "agency/support/specs" as specs;
+import "agency/support/store" as store;
+import "arangosh/support/logs" as logs;
+import "arangosh/support/operations" as operations;
 import "arangosh/support/servers" as servers;
 import "arangosh/support/values" as values;
-import "health" as health;
-import "jobs" as jobs;
-import "log_edits" as edits;
-import "log_parts" as parts;
-import "log_predicates" as predicates;
-import "recovery" as recovery;
-import "replicated_log" as logs;
-import "wait" as wait;
 
 const DEFAULT_MAX_TRIES = 240;
+
+// The pauses of `waitFor`; the last one is repeated.
+const PAUSES_SECONDS = [0.1, 0.1, 0.2, 0.2, 0.2, 0.3, 0.5];
+
+const STRUCTURE_MEMBERS = [
+    "agencySize", "supervision", "waitForSync", "agencyEndpoint", "agentsLaunched", "urls", "endpoints",
+];
+
+// The members that `setFromStructure` has replaced.
+const OVERRIDES = js::object();
 
 /// The agents.
 ///
@@ -33,22 +40,60 @@ fn get_agencyInstances() { servers::with_role("agent") }
 /// The number of agents.
 ///
 /// `agency_mgr::get_agencySize() -> integer`
-fn get_agencySize() { js::size(get_agencyInstances()) }
+fn get_agencySize() { js::get(global::OVERRIDES, "agencySize") ?? js::size(get_agencyInstances()) }
 
 /// The URLs of the agents.
 ///
 /// `agency_mgr::get_urls() -> List`
-fn get_urls() { js::map(get_agencyInstances(), "url") }
+fn get_urls() { js::get(global::OVERRIDES, "urls") ?? js::map(get_agencyInstances(), "url") }
 
 /// The endpoints of the agents.
 ///
 /// `agency_mgr::get_endpoints() -> List`
-fn get_endpoints() { js::map(get_agencyInstances(), "endpoint") }
+fn get_endpoints() { js::get(global::OVERRIDES, "endpoints") ?? js::map(get_agencyInstances(), "endpoint") }
+
+/// Describes the agency as plain data.
+///
+/// `agency_mgr::getStructure() -> Object`
+fn getStructure() {
+    let config = servers::current().snapshot().agencyConfig;
+    config.supervision = js::text(config.supervision);
+    js::assign(js::omit(js::value(config), ["agentNames"]), global::OVERRIDES)
+}
+
+/// Takes over a result of `getStructure`. As in arangosh, requests still go to `agencyInstances`.
+///
+/// `agency_mgr::setFromStructure(structure: Object) -> ()`
+fn setFromStructure(structure) { js::assign(global::OVERRIDES, js::pick(structure, global::STRUCTURE_MEMBERS)); () }
+
+/// Returns whether all agents are running.
+///
+/// `agency_mgr::shouldBeCompleted() -> boolean`
+fn shouldBeCompleted() { count_running(get_agencyInstances()) == get_agencySize() }
+
+/// Returns whether more servers are running than the agency has agents.
+///
+/// `agency_mgr::moreIsAlreadyRunning() -> boolean`
+fn moreIsAlreadyRunning() { count_running(servers::with_role()) > get_agencySize() }
+
+/// Waits for the election in a new agency. It checks nothing unless all agents, and only they, are running.
+///
+/// `agency_mgr::detectAgencyAlive(auth?: Object) -> ()`
+///
+/// As in arangosh, `auth` is ignored, and the log topic `agency` is set back to the level info.
+/// Errors: those of `agents::wait_until_ready`.
+fn detectAgencyAlive() { detectAgencyAlive(()) }
+fn detectAgencyAlive(auth) {
+    if shouldBeCompleted() && !moreIsAlreadyRunning() {
+        agents::wait_until_ready(#{ cluster: servers::current() });
+        warn_on_error("cannot reset the log level", || servers::current().set_log_level("agent", "agency", "info"));
+    }
+}
 
 /// Posts a body to `/_api/agency/OPERATION` and returns the parsed response.
 ///
 /// `agency_mgr::call_(operation: string, body: List) -> any`
-fn call_(operation, body) { js::value(am::post_op(servers::agency(), operation, values::data(body))) }
+fn call_(operation, body) { js::value(operations::post(servers::agency(), operation, values::data(body))) }
 
 /// Same as `call`.
 ///
@@ -103,7 +148,7 @@ fn increaseVersion(key) { change(key, #{ op: "increment" }) }
 /// Adds to a key atomically and returns the value before.
 ///
 /// `agency_mgr::casValue(key: string, delta: integer) -> integer`
-fn casValue(key, delta) { am::cas_add(servers::agency(), key, delta) }
+fn casValue(key, delta) { servers::agency().cas_add("/arango/" + key, delta) }
 
 /// Reserves ids: adds to `Sync/LatestID` and returns the value before.
 ///
@@ -113,7 +158,7 @@ fn uniqId(count) { casValue("Sync/LatestID", count) }
 /// Returns an id that is new in the cluster.
 ///
 /// `agency_mgr::nextUniqueLogId() -> integer`
-fn nextUniqueLogId() { am::next_id(servers::agency()) }
+fn nextUniqueLogId() { servers::agency().unique_id() }
 
 /// Sends any request to the leader and returns `code`, `message`, `headers` and `body`, whatever the status.
 ///
@@ -121,16 +166,31 @@ fn nextUniqueLogId() { am::next_id(servers::agency()) }
 ///
 /// Both bodies are text; that of POST reads the whole tree by default.
 fn getAgency(path, method) { getAgency(path, method, ()) }
-fn getAgency(path, method, body) {
-    text_response(agents::request(servers::agency(), path, method, request_body(method, body)))
-}
+fn getAgency(path, method, body) { send_text(method, path, body, #{}) }
 
 /// Like `getAgency`, but asks this agent first.
 ///
 /// `agency_mgr::getAnyAgent(agent: server, path: string, method: string, body?: string) -> Object`
 fn getAnyAgent(agent, path, method) { getAnyAgent(agent, path, method, ()) }
 fn getAnyAgent(agent, path, method, body) {
-    text_response(agents::agent_request(servers::agency(), agent.endpoint, path, method, request_body(method, body)))
+    let response = send_text(method, path, body, #{ agent: agent.endpoint, timeout: 10 });
+    if response.code == 307 { getAgency(path, method, body) } else { response }
+}
+
+/// Writes the response of an agent to `DIRECTORY/NAME_PID.json`, or prints it if its status is not 200.
+///
+/// `agency_mgr::dumpAgent(agent: server, path: string, method: string, name: string, directory: string) -> ()`
+fn dumpAgent(agent, path, method, name, directory) {
+    let response = getAnyAgent(agent, path, method);
+    if response.code != 200 {
+        print(response);
+        return;
+    }
+
+    // The state includes the Raft log, and is too large to indent.
+    let text = if name == "agencyState" { response.body } else { json::stringify(json::parse(response.body), 2) };
+    fs::write(fs::join(directory, `${name}_${agent.pid}.json`), text);
+    ()
 }
 
 /// Dumps all agents to an archive, and returns its path.
@@ -138,12 +198,24 @@ fn getAnyAgent(agent, path, method, body) {
 /// `agency_mgr::dumpAgency() -> string`
 ///
 /// Errors: those of `dump::agency`.
-fn dumpAgency() { dump::agency(servers::manager()).archive }
+fn dumpAgency() { dump::agency(servers::current()).archive }
+
+/// Takes one dump before a forced shutdown, unless a timeout has caused it. A failure is only logged.
+///
+/// `agency_mgr::dumpAgencyIfNotYet(forceTerminate: boolean, timeoutReached?: boolean) -> ()`
+fn dumpAgencyIfNotYet(forceTerminate) { dumpAgencyIfNotYet(forceTerminate, ()) }
+fn dumpAgencyIfNotYet(forceTerminate, timeoutReached) {
+    if js::truthy(forceTerminate) && !js::truthy(timeoutReached) {
+        warn_on_error("cannot dump the agency", || dump::if_not_yet(servers::current(), "forced"));
+    }
+}
 
 /// Sets the delays of the supervision's jobs for failed and missing followers, on each agent.
 ///
 /// `agency_mgr::delaySupervisionFailoverActions(seconds: integer) -> ()`
-fn delaySupervisionFailoverActions(seconds) { agents::delay_failover(servers::manager(), seconds); }
+fn delaySupervisionFailoverActions(seconds) {
+    servers::current().configure_agents(#{ delayAddFollower: seconds, delayFailedFollower: seconds });
+}
 
 /// Lists the ids of the DB-servers.
 ///
@@ -153,14 +225,14 @@ fn getDbServers() { js::map(servers::with_role("dbserver"), "id") }
 /// Returns the reboot id of a server.
 ///
 /// `agency_mgr::getServerRebootId(id: string) -> integer | ()`
-fn getServerRebootId(id) { health::reboot_id(servers::agency(), id) }
+fn getServerRebootId(id) { getAt(`Current/ServersKnown/${id}/rebootId`) }
 
 /// Increments the reboot id of a server and returns the new one.
 ///
 /// `agency_mgr::bumpServerRebootId(id: string) -> integer`
 ///
-/// Errors: `health.unknown_server`.
-fn bumpServerRebootId(id) { health::bump_reboot_id(servers::agency(), id) }
+/// Errors: `cluster.unknown_server`.
+fn bumpServerRebootId(id) { procedures::bump_reboot_id(servers::current().find(id)) }
 
 /// Returns the entry of a server in `Current/DBServers`; undefined if there is none.
 ///
@@ -170,7 +242,7 @@ fn isDBServerInCurrent(id) { getAt("Current/DBServers/" + id) }
 /// Returns whether a server has a health status.
 ///
 /// `agency_mgr::checkServerHealth(id: string, status: string) -> boolean`
-fn checkServerHealth(id, status) { health::status(servers::agency(), id) == status }
+fn checkServerHealth(id, status) { js::identical(getAt(`Supervision/Health/${id}/Status`), status) }
 
 /// Returns whether the health status of a server is GOOD.
 ///
@@ -186,8 +258,15 @@ fn serverFailed(id) { checkServerHealth(id, "FAILED") }
 ///
 /// `agency_mgr::removeServerFromAgency(id: string) -> ()`
 ///
-/// Errors: those of `recovery::remove_server`.
-fn removeServerFromAgency(id) { recovery::remove_server(servers::manager(), id); }
+/// Errors: those of `servers::remove`.
+fn removeServerFromAgency(id) {
+    try {
+        procedures::remove(servers::current().find(id));
+    } catch (error) {
+        let is_unknown = errors::normalize(error).kind == "cluster.unknown_server";
+        if !is_unknown || servers::agency().exists(`Supervision/Health/${id}`) { throw; }
+    }
+}
 
 /// Sets `Testing/NAME/Begin` to the current time.
 ///
@@ -209,6 +288,7 @@ fn waitFor(check) { waitFor(check, (), ()) }
 fn waitFor(check, tries) { waitFor(check, tries, ()) }
 fn waitFor(check, tries, onError) {
     let manager = js::require("arangosh/agency_mgr");
+    let pauses = global::PAUSES_SECONDS;
     let result = js::error("the condition was not checked");
 
     for round in 0..values::given_or(tries, global::DEFAULT_MAX_TRIES) {
@@ -219,7 +299,7 @@ fn waitFor(check, tries, onError) {
         if !js::instance_of(result, "Error") {
             throw js::error(`a check must return true, undefined or an Error, not ${js::text(result)}`);
         }
-        time::sleep(wait::pause_of("poll", round));
+        time::sleep(pauses[min(round, pauses.len() - 1)]);
     }
 
     if js::is_nil(onError) {
@@ -232,34 +312,39 @@ fn waitFor(check, tries, onError) {
 ///
 /// `agency_mgr::getShardsToLogsMapping(database: string, collectionId: string) -> Object`
 ///
-/// Errors: those of `recovery::shards_to_logs`.
+/// Errors: `recovery.collection_not_found`.
 fn getShardsToLogsMapping(database, collectionId) {
-    js::object(recovery::shards_to_logs(servers::agency(), database, js::text(collectionId)))
+    js::object(logs::of_collection(database, js::text(collectionId)).shardsToLogs)
 }
 
 /// Returns `shards`, `shardsToLogs`, and the handles of the `logs` in the order of the shards.
 ///
 /// `agency_mgr::getCollectionShardsAndLogs(db: Object, collection: collection) -> Object`
 fn getCollectionShardsAndLogs(db, collection) {
-    let mapping = recovery::shards_and_logs(servers::agency(), db._name(), collection._id);
-    let logs = mapping.logs.map(|id| db._replicatedLog(id));
-    js::object(#{ shards: mapping.shards, shardsToLogs: mapping.shards_to_logs, logs: logs })
+    let mapping = logs::of_collection(db._name(), collection._id);
+    let ids = mapping.shardsToLogs;
+    let logs = mapping.shards.map(|shard| db._replicatedLog(ids[shard]));
+    js::object(#{ shards: mapping.shards, shardsToLogs: ids, logs: logs })
 }
 
 /// Triggers an election in each log of a collection, and waits for the new leaders.
 ///
 /// `agency_mgr::bumpTermOfLogsAndWaitForConfirmation(database: string, collection: collection) -> ()`
 ///
-/// Errors: those of `recovery::recover_collection`.
+/// Errors: those of `recovery::recover`.
 fn bumpTermOfLogsAndWaitForConfirmation(database, collection) {
-    recovery::recover_collection(servers::manager(), database, collection._id);
+    let location = #{ cluster: servers::current(), database: database };
+    recovery::recover(collection._name, location + #{ wait: false });
+    for log in recovery::logs_of(collection._name, location) {
+        logs::wait_for_leader(log, || logs::not_established(log, (), []));
+    }
 }
 
 /// Returns `target`, `plan` and `current` of a log; a missing one is undefined.
 ///
 /// `agency_mgr::readReplicatedLogAgency(database: string, logId: any) -> Object`
 fn readReplicatedLogAgency(database, logId) {
-    let parts = logs::read_log(servers::agency(), database, js::number(logId));
+    let parts = store::read_parts(logs::at(database, logId));
     js::object(#{ target: js::value(parts.target), plan: js::value(parts.plan), current: js::value(parts.current) })
 }
 
@@ -270,9 +355,9 @@ fn readReplicatedLogAgency(database, logId) {
 /// Errors: an Error if it has no leader; with `nothrow` that is returned.
 fn getReplicatedLogLeaderPlan(database, logId) { getReplicatedLogLeaderPlan(database, logId, ()) }
 fn getReplicatedLogLeaderPlan(database, logId, nothrow) {
-    let leader = logs::try_leader_in_plan(servers::agency(), database, js::number(logId));
-    if leader != () {
-        return js::object(leader);
+    let term = store::read_parts(logs::at(database, logId)).plan?.currentTerm;
+    if term?.leader != () {
+        return js::object(#{ leader: term.leader.serverId, term: term.term, rebootId: term.leader.rebootId });
     }
 
     let error = js::error(`log ${database}/${logId} has no leader in its Plan`);
@@ -284,9 +369,7 @@ fn getReplicatedLogLeaderPlan(database, logId, nothrow) {
 /// `agency_mgr::getReplicatedLogLeaderTarget(database: string, logId: any) -> string | ()`
 ///
 /// Errors: `log.not_found`.
-fn getReplicatedLogLeaderTarget(database, logId) {
-    logs::leader_in_target(servers::agency(), database, js::number(logId))
-}
+fn getReplicatedLogLeaderTarget(database, logId) { store::read_part(logs::at(database, logId), "Target").leader }
 
 /// Returns a check for `waitFor`: the participants work in a term, and the leader is established.
 ///
@@ -295,16 +378,16 @@ fn replicatedLogIsReady(database, logId, term, participants) {
     replicatedLogIsReady(database, logId, term, participants, ())
 }
 fn replicatedLogIsReady(database, logId, term, participants, leader) {
-    let id = js::number(logId);
-    check_of(predicates::ready_pred(servers::agency(), database, id, term, js::plain(participants), leader))
+    let ids = js::plain(participants);
+    check_of(logs::at(database, logId), |log| logs::not_ready(log, term, ids, leader))
 }
 
 /// Returns a check for `waitFor`: a leader is established in a term, or in the planned one if that is undefined.
 ///
 /// `agency_mgr::replicatedLogLeaderEstablished(database, logId, term: any, participants: List) -> function`
 fn replicatedLogLeaderEstablished(database, logId, term, participants) {
-    let id = js::number(logId);
-    check_of(predicates::established_pred(servers::agency(), database, id, term, js::plain(participants)))
+    let ids = js::plain(participants);
+    check_of(logs::at(database, logId), |log| logs::not_established(log, term, ids))
 }
 
 /// Creates a log on so many DB-servers, 3 by default, and waits for its leader.
@@ -312,9 +395,9 @@ fn replicatedLogLeaderEstablished(database, logId, term, participants) {
 /// `agency_mgr::createReplicatedLog(database: string, config: Object, count?: integer) -> Object`
 ///
 /// Returns `logId`, `servers`, `leader`, `term` and `followers`.
-/// Errors: those of `replicated_log::create`.
+/// Errors: `cluster.not_enough_servers`; `log.bad_spec`; `wait.timeout`.
 fn createReplicatedLog(database, config) { createReplicatedLog(database, config, ()) }
-fn createReplicatedLog(database, config, count) { create_log(database, config, #{ replication_factor: count }) }
+fn createReplicatedLog(database, config, count) { createReplicatedLogWithState(database, config, (), count) }
 
 /// Like `createReplicatedLog`, on the given servers, of which only the leader has to respond.
 ///
@@ -322,7 +405,7 @@ fn createReplicatedLog(database, config, count) { create_log(database, config, #
 fn createReplicatedLogInTarget(database, config) { createReplicatedLogInTarget(database, config, (), ()) }
 fn createReplicatedLogInTarget(database, config, count) { createReplicatedLogInTarget(database, config, count, ()) }
 fn createReplicatedLogInTarget(database, config, count, participants) {
-    create_log(database, config, #{ replication_factor: count, servers: js::plain(participants), wait: "leader" })
+    js::object(logs::create(database, values::data(config), js::plain(participants) ?? logs::pick(count), (), []))
 }
 
 /// Like `createReplicatedLog`, with a type of state machine.
@@ -330,7 +413,8 @@ fn createReplicatedLogInTarget(database, config, count, participants) {
 /// `agency_mgr::createReplicatedLogWithState(database, config: Object, type: string, count?: integer) -> Object`
 fn createReplicatedLogWithState(database, config, type) { createReplicatedLogWithState(database, config, type, ()) }
 fn createReplicatedLogWithState(database, config, type, count) {
-    create_log(database, config, #{ replication_factor: count, state_type: type })
+    let participants = logs::pick(count);
+    js::object(logs::create(database, values::data(config), participants, type, participants))
 }
 
 /// Like `createReplicatedLog`, but in the Plan; also returns the `remaining` DB-servers.
@@ -338,98 +422,118 @@ fn createReplicatedLogWithState(database, config, type, count) {
 /// `agency_mgr::createReplicatedLogPlanOnly(database: string, config: Object, count?: integer) -> Object`
 fn createReplicatedLogPlanOnly(database, config) { createReplicatedLogPlanOnly(database, config, ()) }
 fn createReplicatedLogPlanOnly(database, config, count) {
-    let options = #{ replication_factor: count };
-    js::object(logs::create_plan_only(servers::manager(), database, values::data(config), options))
+    js::object(logs::create_in_plan(database, values::data(config), logs::pick(count)))
 }
 
 /// Replaces the Target of a log.
 ///
 /// `agency_mgr::replicatedLogSetTarget(database: string, logId: any, spec: Object) -> ()`
 fn replicatedLogSetTarget(database, logId, spec) {
-    edits::set_target(servers::agency(), database, js::number(logId), values::data(spec));
+    logs::set_part(logs::at(database, logId), "Target", values::data(spec));
 }
 
 /// Replaces the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogSetPlan(database: string, logId: any, spec: Object) -> ()`
 fn replicatedLogSetPlan(database, logId, spec) {
-    edits::set_plan(servers::agency(), database, js::number(logId), values::data(spec));
+    logs::set_part(logs::at(database, logId), "Plan", values::data(spec));
 }
 
 /// Deletes the Target of a log.
 ///
 /// `agency_mgr::replicatedLogDeleteTarget(database: string, logId: any) -> ()`
-fn replicatedLogDeleteTarget(database, logId) { logs::delete_target(servers::agency(), database, js::number(logId)); }
+fn replicatedLogDeleteTarget(database, logId) { store::remove_parts(logs::at(database, logId), ["Target"]); }
 
 /// Deletes the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogDeletePlan(database: string, logId: any) -> ()`
-fn replicatedLogDeletePlan(database, logId) { logs::delete_plan(servers::agency(), database, js::number(logId)); }
+fn replicatedLogDeletePlan(database, logId) { store::remove_parts(logs::at(database, logId), ["Plan"]); }
 
 /// Sets the number of the term in the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogSetPlanTerm(database: string, logId: any, term: integer) -> ()`
 fn replicatedLogSetPlanTerm(database, logId, term) {
-    edits::set_plan_term(servers::agency(), database, js::number(logId), term);
+    let log = logs::at(database, logId);
+    specs::check_types(log, "Plan", #{ term: term }, #{ term: "i64" });
+    store::update_part(log, "Plan", |plan| plan + #{ currentTerm: (plan.currentTerm ?? #{}) + #{ term: term } });
+    ()
 }
 
 /// Replaces `currentTerm` in the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogSetPlanTermConfig(database: string, logId: any, term: Object) -> ()`
 fn replicatedLogSetPlanTermConfig(database, logId, term) {
-    edits::set_plan_term_spec(servers::agency(), database, js::number(logId), values::data(term));
+    logs::set_in_plan(logs::at(database, logId), #{ currentTerm: values::data(term) }, "currentTerm.term");
 }
 
 /// Replaces `participantsConfig` in the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogSetPlanParticipantsConfig(database: string, logId: any, config: Object) -> ()`
 fn replicatedLogSetPlanParticipantsConfig(database, logId, config) {
-    edits::set_plan_participants_config(servers::agency(), database, js::number(logId), values::data(config));
+    let attributes = #{ participantsConfig: values::data(config) };
+    logs::set_in_plan(logs::at(database, logId), attributes, "participantsConfig.generation");
 }
 
 /// Replaces `participants` in the Target of a log.
 ///
 /// `agency_mgr::replicatedLogSetTargetParticipantsConfig(database: string, logId: any, participants: Object) -> ()`
 fn replicatedLogSetTargetParticipantsConfig(database, logId, participants) {
-    edits::set_target_participants(servers::agency(), database, js::number(logId), values::data(participants));
+    let participants = logs::merged(#{}, values::data(participants));
+    store::update_part(logs::at(database, logId), "Target", |target| target + #{ participants: participants });
+    ()
 }
 
 /// Sets the flags of participants in the Target of a log; null removes a participant.
 ///
 /// `agency_mgr::replicatedLogUpdateTargetParticipants(database: string, logId: any, changes: Object) -> ()`
 fn replicatedLogUpdateTargetParticipants(database, logId, changes) {
-    edits::update_target_participants(servers::agency(), database, js::number(logId), values::data(changes));
+    store::update_part(logs::at(database, logId), "Target", |target| {
+        target + #{ participants: logs::merged(target.participants, values::data(changes)) }
+    });
+    ()
 }
 
 /// Like `replicatedLogUpdateTargetParticipants`, in the Plan; returns the new generation.
 ///
 /// `agency_mgr::replicatedLogUpdatePlanParticipantsConfigParticipants(database, logId, changes: Object) -> integer`
 fn replicatedLogUpdatePlanParticipantsConfigParticipants(database, logId, changes) {
-    edits::update_plan_participants(servers::agency(), database, js::number(logId), values::data(changes))
+    let plan = store::update_part(logs::at(database, logId), "Plan", |plan| {
+        let config = plan.participantsConfig ?? #{};
+        config.participants = logs::merged(config.participants, values::data(changes));
+        config.generation = (config.generation ?? 0) + 1;
+        plan + #{ participantsConfig: config }
+    });
+    plan.participantsConfig.generation
 }
 
 /// Starts a term without a leader in the Plan of a log.
 ///
 /// `agency_mgr::triggerLeaderElection(database: string, logId: any) -> ()`
-fn triggerLeaderElection(database, logId) { edits::trigger_election(servers::agency(), database, js::number(logId)); }
+fn triggerLeaderElection(database, logId) {
+    let next_term = |plan| plan + #{ currentTerm: #{ term: (plan.currentTerm?.term ?? 0) + 1 } };
+    store::update_part(logs::at(database, logId), "Plan", next_term);
+    ()
+}
 
 /// Creates a job that changes leader and participants of a log, and returns its id.
 ///
 /// `agency_mgr::createReconfigureJob(database: string, logId: any, operations: List) -> integer`
 fn createReconfigureJob(database, logId, operations) {
-    jobs::create_reconfigure(servers::agency(), database, js::number(logId), values::data(operations))
+    store::add_job(logs::at(database, logId), values::data(operations))
 }
 
 /// Returns the default flags by server.
 ///
 /// `agency_mgr::getParticipantsObjectForServers(participants: List) -> Object`
-fn getParticipantsObjectForServers(participants) { js::object(parts::participants_for(js::plain(participants))) }
+fn getParticipantsObjectForServers(participants) { js::object(specs::participants(js::plain(participants))) }
 
 /// Returns `generation`, `config` and `participants` for the Plan of a log.
 ///
 /// `agency_mgr::createParticipantsConfig(generation: integer, config: Object, participants: List) -> Object`
 fn createParticipantsConfig(generation, config, participants) {
-    js::value(parts::participants_config(generation, values::data(config), js::plain(participants)))
+    let given = js::plain(participants);
+    let flags = if type_of(given) == "map" { given } else { specs::participants(given) };
+    js::value(#{ generation: generation, config: values::data(config), participants: flags })
 }
 
 /// Returns `term` and `leader` for the Plan of a log.
@@ -439,7 +543,13 @@ fn createParticipantsConfig(generation, config, participants) {
 /// Errors: `log.bad_spec` for a leader that is not a participant.
 fn createTermSpecification(term, participants) { createTermSpecification(term, participants, ()) }
 fn createTermSpecification(term, participants, leader) {
-    js::object(parts::term_spec(servers::agency(), term, js::plain(participants), leader))
+    if leader == () {
+        return js::object(#{ term: term });
+    }
+    if leader !in js::plain(participants) {
+        throw errors::of_kind("log.bad_spec", `leader ${leader} is not a participant`);
+    }
+    js::object(specs::term(servers::current(), term, leader))
 }
 
 private fn change(key, operation) {
@@ -448,26 +558,32 @@ private fn change(key, operation) {
     write([[operations]])
 }
 
-/// The body for the text that a script gives; a POST without one reads the whole tree.
-private fn request_body(method, text) {
-    if js::truthy(text) { json::parse(text) } else if method == "POST" { [["/"]] } else { () }
+/// Sends a request whose body is JSON text; a POST without one reads the whole tree.
+private fn send_text(method, path, text, options) {
+    if js::truthy(text) {
+        options.json = json::parse(text);
+    } else if method == "POST" {
+        options.json = [["/"]];
+    }
+
+    let response = servers::agency().request(method, path, options);
+    js::object(#{ code: response.code, message: response.message, headers: response.headers, body: response.body })
 }
 
-/// Converts a response to the form of arangosh, in which the body is text.
-private fn text_response(response) {
-    let body = if type_of(response.body) == "string" { response.body } else { json::stringify(response.body) };
-    js::object(#{ code: response.code, message: response.message, headers: response.headers, body: body })
+private fn count_running(handles) { js::size(js::filter(handles, |server| server.isRunning())) }
+
+private fn warn_on_error(warning, action) {
+    try {
+        action.call();
+    } catch (error) {
+        log::warn(`${warning}: ${errors::text(error)}`);
+    }
 }
 
-private fn create_log(database, config, options) {
-    js::object(logs::create(servers::manager(), database, values::data(config), options))
-}
-
-/// Converts a predicate of `wait::wait_for` to a check of `waitFor`.
-private fn check_of(predicate) {
-    let check = predicate.check;
+/// Returns a check for `waitFor`, given a function that returns what a log lacks.
+private fn check_of(log, problem_of) {
     || {
-        let outcome = check.call();
-        if outcome == true { true } else { js::error(outcome) }
+        let problem = problem_of.call(log);
+        if problem == () { true } else { js::error(`${log._label}: ${problem}`) }
     }
 }

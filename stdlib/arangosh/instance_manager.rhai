@@ -9,12 +9,12 @@
 //! assert::equal(js::size(agents), instanceManager::get_options().agencySize);
 //! ```
 
+import "agency/jobs" as jobs;
 import "arangosh/support/fail_points" as fail_points;
+import "arangosh/support/logs" as logs;
 import "arangosh/support/requests" as requests;
 import "arangosh/support/servers" as servers;
-import "instance_manager" as instances;
-import "jobs" as jobs;
-import "recovery" as recovery;
+import "wait" as wait;
 
 export const agencyMgr = js::require("arangosh/agency_mgr");
 
@@ -104,7 +104,12 @@ fn reconnectMe() {
 ///
 /// Errors: `wait.timeout`.
 fn stopServerWaitFailed(server) {
-    instances::suspend_and_wait_failed(servers::current(), servers::instance_of(server));
+    let server = servers::instance_of(server);
+    if server.role == "agent" {
+        throw errors::of_kind("usage.role", `${server.name} is an agent, which has no health status`);
+    }
+    server.suspend();
+    server.wait_until_failed();
 }
 
 /// Resumes a server, or all suspended ones, and waits until the health status is GOOD; a running one is no error.
@@ -114,11 +119,23 @@ fn stopServerWaitFailed(server) {
 /// Errors: `wait.timeout`.
 fn continueServerWaitOk() { continueServerWaitOk(()) }
 fn continueServerWaitOk(server) {
-    let instance = if js::is_nil(server) { () } else { servers::instance_of(server) };
-    if instance?.state != "running" {
-        for resumed in instances::resume_and_wait_healthy(servers::current(), instance) {
-            fail_points::clear_postponed(resumed);
+    let suspended = if js::is_nil(server) {
+        servers::current().servers().filter(|server| server.state == "suspended")
+    } else {
+        [servers::instance_of(server)].filter(|server| server.state != "running")
+    };
+
+    for server in suspended {
+        server.resume();
+    }
+    for server in suspended {
+        // An agent only has to respond, as the others may still be suspended.
+        if server.role == "agent" {
+            wait::retry(|| server.request("GET", "/_api/version"));
+        } else {
+            server.wait_until_healthy();
         }
+        fail_points::clear_postponed(server);
     }
 }
 
@@ -127,12 +144,15 @@ fn continueServerWaitOk(server) {
 /// `instance_manager::checkInstanceAlive() -> boolean`
 fn checkInstanceAlive() { js::every(servers::with_role(), |server| server.isRunning()) }
 
-/// Waits until all servers are healthy.
+/// Waits until all DB-servers and coordinators run and are GOOD.
 ///
 /// `instance_manager::checkClusterAlive() -> boolean`
 ///
 /// Errors: `cluster.crashed`; `wait.timeout`.
-fn checkClusterAlive() { instances::check_good(servers::current()) }
+fn checkClusterAlive() {
+    wait::poll(|| check_statuses(servers::current()), #{ label: "all servers to be GOOD", timeout: 60 });
+    true
+}
 
 /// Stops all servers, and returns whether none has crashed or had to be killed.
 ///
@@ -147,21 +167,19 @@ fn waitOnServerForGC(rest) { js::object(#{ status: true }) }
 /// Requests a leader of a replicated log.
 ///
 /// `instance_manager::setLeader(database: string, logId: any, server: string) -> Object`
-fn setLeader(database, logId, server) {
-    js::value(recovery::set_leader(servers::manager(), database, js::number(logId), server))
-}
+fn setLeader(database, logId, server) { logs::request_leader(logs::at(database, logId), "POST", `/${server}`) }
 
 /// Removes the requested leader of a replicated log.
 ///
 /// `instance_manager::unsetLeader(database: string, logId: any) -> Object`
-fn unsetLeader(database, logId) { js::value(recovery::unset_leader(servers::manager(), database, js::number(logId))) }
+fn unsetLeader(database, logId) { logs::request_leader(logs::at(database, logId), "DELETE", "") }
 
 /// Makes a DB-server resign from all leaderships, and waits until it has.
 ///
 /// `instance_manager::resignLeaderShip(server: any) -> ()`
 ///
 /// Errors: `jobs.failed`; `wait.timeout`.
-fn resignLeaderShip(server) { jobs::resign_leadership(servers::manager(), servers::instance_of(server).id); }
+fn resignLeaderShip(server) { jobs::resign_leadership(servers::instance_of(server)).wait_until_finished(); }
 
 /// Returns whether the current server has failure points.
 ///
@@ -211,4 +229,21 @@ fn debugTerminate() {
         // `server.debugTerminate()` would mean this function
         js::apply_method(server, "debugTerminate", []);
     }
+}
+
+/// Returns `true`, or the first server that is not running and GOOD; throws after a crash.
+private fn check_statuses(cluster) {
+    let crashes = cluster.check_alive();
+    if !crashes.is_empty() {
+        let reports = crashes.map(|crash| `${crash.server} (process ${crash.pid}) crashed: ${crash.end}`);
+        throw errors::of_kind("cluster.crashed", reports.join("; ") + "\n" + crashes[0].log, #{ crashes: crashes });
+    }
+
+    for server in cluster.servers("dbserver") + cluster.servers("coordinator") {
+        let health = server.health();
+        if server.state != "running" || health != "GOOD" {
+            return `${server.name} is ${server.state}, its health status is ${health ?? "unknown"}`;
+        }
+    }
+    true
 }

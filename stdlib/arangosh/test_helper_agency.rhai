@@ -6,7 +6,6 @@
 //! assert::equal(helper_agency::get("Test/colour").arango.Test.colour, "green");
 //! ```
 
-import "agency_manager" as am;
 import "arangosh/agency_mgr" as agencyMgr;
 import "arangosh/support/servers" as servers;
 
@@ -19,8 +18,8 @@ fn get(key, token) {
         return agencyMgr::get(key);
     }
 
-    let manager = am::connect(servers::agency().endpoints(), #{ jwt_token: token, learn_leaders: true });
-    js::value(am::get_tree(manager, key))
+    let agency = agency::connect(#{ endpoints: servers::agency().endpoints(), jwt_token: token });
+    js::value(agency.read("/arango/" + key))
 }
 
 /// Sets a key and returns `results`.

@@ -8,15 +8,14 @@
 //! assert::equal(helper::getEndpointById(agent.id), agent.endpoint);
 //! ```
 
-import "agency_manager" as am;
+import "agency/servers" as procedures;
 import "arangosh/arango" as connection;
 import "arangosh/internal" as internal;
 import "arangosh/support/fail_points" as fail_points;
+import "arangosh/support/logs" as logs;
 import "arangosh/support/requests" as requests;
 import "arangosh/support/servers" as servers;
 import "arangosh/support/values" as values;
-import "instance_manager" as instances;
-import "recovery" as recovery;
 import "wait" as wait;
 
 export const agency = js::require("arangosh/test_helper_agency");
@@ -25,7 +24,7 @@ export const helper = js::require("arangosh/test_helper_wal");
 // The members of a suite that are not tests.
 const SUITE_HOOKS = ["internal", "setUp", "setUpAll", "tearDown", "tearDownAll"];
 
-const RECONNECT_TRIES = 6;
+const RECONNECT_PAUSES_SECONDS = [0.2, 0.4, 0.8, 1.6, 3.2];
 
 // The digits of revision ids, in the order of their values.
 const REVISION_DIGITS = "-_ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
@@ -130,7 +129,7 @@ fn getCoordinatorEndpoints() { getEndpoints("coordinator") }
 /// Returns a number that is new in the cluster.
 ///
 /// `test_helper_common::uniqid() -> integer`
-fn uniqid() { am::next_id(servers::agency()) }
+fn uniqid() { servers::agency().unique_id() }
 
 /// Returns whether this program was built with a property: "arm" may be true; "asan", "coverage" and others are not.
 ///
@@ -172,8 +171,8 @@ fn findCollectionServers(database, name, version) {
         return shards[shard];
     }
 
-    let id = recovery::shards_to_logs(servers::agency(), database, name)[shard];
-    let plan = am::get_at(servers::agency(), `Plan/ReplicatedLogs/${database}/${id}`);
+    let id = logs::of_collection(database, name).shardsToLogs[shard];
+    let plan = servers::agency().get(`Plan/ReplicatedLogs/${database}/${id}`);
     let leader = plan.currentTerm?.leader?.serverId;
     js::sort_by(plan.participantsConfig.participants.keys(), |server| if server == leader { 0 } else { 1 })
 }
@@ -194,10 +193,7 @@ fn waitForShardsInSync(name, seconds, followers) {
         })
     };
 
-    // only the timeout ends the wait: each try takes at least 0.1 s
-    let timeout = values::given_or(seconds, 300);
-    let limits = #{ timeout: timeout, max_tries: js::ceil(timeout * 10) + 1 };
-    wait::wait_for(check, limits + #{ label: `the shards of ${name} are in sync` });
+    wait::poll(check, #{ timeout: values::given_or(seconds, 300), label: `the shards of ${name} to be in sync` });
 }
 
 /// Requests the metrics of a server, and returns the response like `arango.GET_RAW`.
@@ -282,15 +278,23 @@ fn reconnectRetry(endpoint) { reconnectRetry(endpoint, (), (), ()) }
 fn reconnectRetry(endpoint, database) { reconnectRetry(endpoint, database, (), ()) }
 fn reconnectRetry(endpoint, database, user) { reconnectRetry(endpoint, database, user, ()) }
 fn reconnectRetry(endpoint, database, user, password) {
-    let kinds = ["arango.unreachable", "arango.timeout"];
-    let options = #{ max_tries: global::RECONNECT_TRIES, policy: "removal", kinds: kinds };
-    wait::retry(|| connection::reconnect(endpoint, database, user, password, false), options)
+    for pause in global::RECONNECT_PAUSES_SECONDS {
+        try {
+            return connection::reconnect(endpoint, database, user, password, false);
+        } catch (caught) {
+            let error = errors::normalize(caught);
+            let is_busy = error.code != () && (error.code == 408 || error.code >= 500);
+            if !is_busy && error.kind !in ["arango.unreachable", "arango.timeout"] { throw error; }
+        }
+        time::sleep(pause);
+    }
+    connection::reconnect(endpoint, database, user, password, false)
 }
 
 /// Returns whether a server has failure points.
 ///
 /// `test_helper_common::debugCanUseFailAt(server: string) -> boolean`
-fn debugCanUseFailAt(server) { instances::has_fail_points(servers::current(), servers::instance_of(server)) }
+fn debugCanUseFailAt(server) { procedures::has_fail_points(servers::instance_of(server)) }
 
 /// Sets a failure point on a server.
 ///

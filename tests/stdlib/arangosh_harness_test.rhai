@@ -1,12 +1,12 @@
 //! Failure points, `cluster-info` and the helpers of `arangosh` that use documents (arangosh-api.md §7.2, §9).
 
+import "agency/servers" as servers;
 import "arangosh/cluster_info" as CI;
 import "arangosh/db" as db;
 import "arangosh/instance_manager" as instanceManager;
 import "arangosh/internal" as internal;
 import "arangosh/test_helper" as helper;
 import "assert" as assert;
-import "instance_manager" as im;
 import "testing" as testing;
 
 fn cluster() {
@@ -48,8 +48,8 @@ fn test_failure_points_go_to_the_servers_that_match() {
 fn test_a_failure_point_needs_a_name_and_a_server() {
     let second = helper::getDBServers()[1];
     assert::throws(|| instanceManager::debugSetFailAt("point", "agent", second.id), "cluster.nobody_selected");
-    assert::throws(|| im::fail_at(cluster::current(), ""), "argument.invalid");
-    assert::throws(|| im::clear_fail_at(cluster::current(), ""), "argument.invalid");
+    assert::throws(|| servers::fail_at("dbserver1", ""), "argument.invalid");
+    assert::throws(|| servers::clear_fail_at("dbserver1", ""), "argument.invalid");
 }
 
 fn test_a_suspended_server_is_cleared_when_it_resumes() {
@@ -87,8 +87,8 @@ fn test_all_servers_are_terminated() {
     internal::debugTerminate("the end");
     assert(!instanceManager::get_arangods().some(|server| server.isRunning()));
 
-    im::restart_ended(cluster::current());
-    im::check_good(cluster::current());
+    servers::revive_all();
+    instanceManager::checkClusterAlive();
 }
 
 fn test_cluster_info_has_plan_and_current() {

@@ -5,8 +5,8 @@
 //! fail_points::clear_on((), "agent", ());
 //! ```
 
+import "agency/servers" as procedures;
 import "arangosh/support/servers" as servers;
-import "instance_manager" as instance_manager;
 import "wait" as wait;
 
 // `name` of the server and `point` for each request to clear that a suspended server could not get.
@@ -18,11 +18,13 @@ const POSTPONED = js::list();
 ///
 /// Errors: `cluster.nobody_selected`; `cluster.unsupported` for servers without failure points.
 fn set_on(point, role, server) {
-    let selection = #{
-        role: if js::truthy(role) { role } else { () },
-        server: if js::truthy(server) { servers::instance_of(server) } else { () },
-    };
-    instance_manager::fail_at(servers::current(), point, selection);
+    let selected = servers::matching(role, server).filter(|instance| instance.state == "running");
+    if selected.is_empty() {
+        throw errors::of_kind("cluster.nobody_selected", "the selection contains no running server");
+    }
+    for instance in selected {
+        procedures::fail_at(instance, point);
+    }
 }
 
 /// Removes a failure point, or all, from the servers that match; from a suspended one when a script resumes it.
@@ -43,7 +45,7 @@ fn clear_on(point, role, server) {
 
 /// Removes the failure points that were cleared while a server was suspended.
 ///
-/// `fail_points::clear_postponed(instance: Instance) -> ()`
+/// `fail_points::clear_postponed(instance: Server) -> ()`
 fn clear_postponed(instance) {
     let postponed = global::POSTPONED;
     for entry in js::filter(postponed, #{ name: instance.name }) {
@@ -57,12 +59,12 @@ fn clear_postponed(instance) {
 /// `fail_points::list_on(server: any) -> List`
 fn list_on(server) {
     let instance = servers::instance_of(server);
-    js::list(if_supported(|| instance_manager::fail_points(servers::current(), instance)) ?? [])
+    js::list(if_supported(|| procedures::fail_points(instance)) ?? [])
 }
 
 /// Ends a server at once, and waits until it has ended.
 ///
-/// `fail_points::crash(instance: Instance) -> ()`
+/// `fail_points::crash(instance: Server) -> ()`
 ///
 /// Errors: `cluster.unsupported` for a server of another process that has no failure points; `wait.timeout`.
 fn crash(instance) {
@@ -76,16 +78,16 @@ fn crash(instance) {
         }
     }
 
-    if !instance_manager::has_fail_points(servers::current(), instance) {
+    if !procedures::has_fail_points(instance) {
         throw errors::of_kind("cluster.unsupported", `${instance.name} has no failure points, and is not ours to kill`);
     }
 
     responds(instance, "PUT", "/_admin/debug/crash");
-    wait::wait_for(|| !responds(instance, "GET", "/_api/version"), #{ label: `${instance.name} has ended` });
+    wait::poll(|| !responds(instance, "GET", "/_api/version"), #{ label: `${instance.name} to end` });
 }
 
 private fn clear_now(instance, point) {
-    if_supported(|| instance_manager::clear_fail_at(servers::current(), point, #{ server: instance }));
+    if_supported(|| procedures::clear_fail_at(instance, point));
 }
 
 /// Calls a function; the result is `()` if the server has no failure points.

@@ -10,60 +10,51 @@ import "arangosh/support/requests" as requests;
 // Scripts store members of their own in a handle, so there is only one for each server.
 const HANDLES = js::object();
 
-// The `cluster` and `agency` behind the endpoint of a run that has no cluster of its own.
+// The `cluster` of a run that has only the endpoint of a coordinator.
 const ADOPTED = js::object();
 
-/// Returns the cluster of the run, and its agency, as the manager that `agency_manager` and its kin take.
-///
-/// `servers::manager() -> map`
-///
-/// For a run with only an endpoint, it is the cluster behind that.
-/// Errors: `cluster.start`; those of the server at the endpoint.
-fn manager() {
-    try {
-        return #{ cluster: cluster::current(), agency: agency::current() };
-    } catch (error) {
-        if errors::normalize(error).kind != "cluster.not_ours" {
-            throw error;
-        }
-    }
-
-    let adopted = global::ADOPTED;
-    if js::is_empty(adopted) {
-        js::assign(adopted, adopt());
-    }
-    #{ cluster: adopted.cluster, agency: adopted.agency }
-}
-
-/// Returns the cluster of `manager`.
+/// Returns the cluster of the run; for a run with only an endpoint, the cluster behind that.
 ///
 /// `servers::current() -> Cluster`
-fn current() { manager().cluster }
+///
+/// Errors: `cluster.start`; those of the server at the endpoint.
+fn current() {
+    let adopted = global::ADOPTED;
+    if js::is_empty(adopted) {
+        try {
+            return cluster::current();
+        } catch (error) {
+            if errors::normalize(error).kind != "cluster.not_ours" { throw; }
+        }
+        adopted.cluster = adopt();
+    }
+    adopted.cluster
+}
 
-/// Returns the agency of `manager`.
+/// Returns the agency of that cluster.
 ///
 /// `servers::agency() -> Agency`
-fn agency() { manager().agency }
+fn agency() { cluster::agency(current()) }
 
 /// Lists the servers with a role, or all: agents, DB-servers, coordinators.
 ///
 /// `servers::with_role(role?: string) -> [server]`
 fn with_role() { with_role(()) }
 fn with_role(role) {
-    let instances = current().instances().filter(|instance| role == () || instance.role == role);
+    let instances = all_instances().filter(|instance| role == () || instance.role == role);
     js::list(instances.map(|instance| handle_of(instance)))
 }
 
 /// Finds the instance for a handle, an id, a name, a short name, a URL or an endpoint.
 ///
-/// `servers::instance_of(server: any) -> Instance`
+/// `servers::instance_of(server: any) -> Server`
 ///
 /// Errors: `cluster.unknown_server`.
 fn instance_of(server) { current().find(if type_of(server) == "string" { server } else { server.name }) }
 
 /// Finds the instance that `arango` is connected to.
 ///
-/// `servers::current_instance() -> Instance`
+/// `servers::current_instance() -> Server`
 ///
 /// Errors: `cluster.unknown_server`.
 fn current_instance() { current().find(http::endpoint_to_url(arango::endpoint())) }
@@ -74,24 +65,24 @@ fn current_instance() { current().find(http::endpoint_to_url(arango::endpoint())
 ///
 /// Errors: `cluster.unknown_server`.
 fn matching(role, server) {
-    let instances = if js::truthy(server) { [instance_of(server)] } else { current().instances() };
+    let instances = if js::truthy(server) { [instance_of(server)] } else { all_instances() };
     instances.filter(|instance| !js::truthy(role) || instance.role == role)
 }
 
 /// Finds the instance with a process id, which is a stand-in for servers inside this process.
 ///
-/// `servers::instance_with_pid(pid: integer) -> Instance | ()`
+/// `servers::instance_with_pid(pid: integer) -> Server | ()`
 fn instance_with_pid(pid) {
     // a script that signals a process of its own must not start the run's servers
     if js::is_empty(global::HANDLES) {
         return;
     }
-    current().instances().find(|instance| instance.pid == pid)
+    all_instances().find(|instance| instance.pid == pid)
 }
 
 /// Returns the handle of an instance.
 ///
-/// `servers::handle_of(instance: Instance) -> server`
+/// `servers::handle_of(instance: Server) -> server`
 fn handle_of(instance) {
     let handles = global::HANDLES;
     let key = `${instance.cluster.number}/${instance.name}`;
@@ -123,10 +114,10 @@ fn frontends() {
 fn options() {
     let cluster = current();
     js::object(#{
-        agencySize: cluster.instances("agent").len(),
+        agencySize: matching("agent", ()).len(),
         cluster: true,
-        coordinators: cluster.instances("coordinator").len(),
-        dbServers: cluster.instances("dbserver").len(),
+        coordinators: matching("coordinator", ()).len(),
+        dbServers: matching("dbserver", ()).len(),
         isInstrumented: false,
         skipServerJS: !cluster.capabilities().real_servers,
     })
@@ -148,16 +139,10 @@ fn structure() {
     })
 }
 
-/// Adopts the cluster of the agent or coordinator that the run is connected to.
+/// Adopts the cluster of the coordinator that the run is connected to.
 private fn adopt() {
-    let is_agent = arango::role() == "AGENT";
     let members = #{ agents: [], dbservers: [], coordinators: [] };
-    let health = if is_agent {
-        members.agents = agency::current().agents().map(|agent| #{ endpoint: agent.endpoint, id: agent.id });
-        agency::current().get("Supervision/Health") ?? #{}
-    } else {
-        js::plain(requests::send("GET", "/_admin/cluster/health").Health)
-    };
+    let health = js::plain(requests::send("GET", "/_admin/cluster/health").Health);
 
     for id in health.keys() {
         let group = switch id.split("-")[0] {
@@ -168,7 +153,11 @@ private fn adopt() {
         members[group].push(#{ endpoint: health[id].Endpoint, id: id });
     }
 
-    // only the run's own client has its credentials
-    let cluster = cluster::adopt(members);
-    #{ cluster: cluster, agency: if is_agent { agency::current() } else { cluster::agency(cluster) } }
+    cluster::adopt(members)
+}
+
+/// Lists all servers. Unlike `cluster.servers`, arangosh keeps those that have been removed from the agency.
+private fn all_instances() {
+    let cluster = current();
+    cluster::snapshot(cluster).arangods.map(|server| cluster::find(cluster, server.name))
 }
