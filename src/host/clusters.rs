@@ -94,6 +94,7 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
         root,
         output_directory,
         hidden_variables,
+        jwt_secret: _,
         seed: _,
         agents: _,
         dbservers: _,

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use agencysh_emulator::agent::SupervisionConfig;
 use agencysh_emulator::{initial_tree, temporary_folder};
+use agencysh_os::atomic_file;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -56,6 +57,9 @@ impl FromStr for ServerOption {
     }
 }
 
+/// The file in the root folder to which the option `jwt_secret` is written.
+pub(crate) const SECRET_FILE: &str = "jwt-secret";
+
 /// The keys of the option `arguments`.
 const ROLES: [&str; 3] = ["agent", "dbserver", "coordinator"];
 const MAX_AGENTS: usize = 99;
@@ -66,7 +70,7 @@ const MAX_TYPO_DISTANCE: usize = 3;
 const MAX_FOLDER_NAME_CHARS: usize = 64;
 
 /// Describes a cluster to start. The fields are the options of `cluster::launch` in scripts.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(derive_more::Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct LaunchOptions {
     /// Number of agents; must be odd.
@@ -97,7 +101,10 @@ pub struct LaunchOptions {
     pub wait_for_sync: bool,
     /// Additional command-line arguments by role.
     pub arguments: BTreeMap<String, Vec<String>>,
-    /// JWT secret file; without it the servers accept all requests.
+    /// JWT secret; without it, and without `jwt_secret_file`, the servers accept all requests.
+    #[debug(skip)]
+    pub jwt_secret: Option<String>,
+    /// File with the JWT secret.
     pub jwt_secret_file: Option<PathBuf>,
     /// True if the servers use TLS.
     pub tls: bool,
@@ -144,6 +151,7 @@ impl Default for LaunchOptions {
             supervision_frequency: None,
             wait_for_sync: false,
             arguments: BTreeMap::new(),
+            jwt_secret: None,
             jwt_secret_file: None,
             tls: false,
             root: None,
@@ -315,6 +323,9 @@ impl LaunchOptions {
             return Err(invalid_option("arguments", &problem));
         }
 
+        if self.jwt_secret.is_some() && self.jwt_secret_file.is_some() {
+            return Err(invalid_option("jwt_secret", "cannot be combined with jwt_secret_file"));
+        }
         if self.backend == BackendKind::Attached {
             return Err(invalid_option("backend", "must be simulated, embedded or processes"));
         }
@@ -331,6 +342,7 @@ impl LaunchOptions {
         let given = [
             ("arangod", self.arangod.is_some()),
             ("arguments", !self.arguments.is_empty()),
+            ("jwt_secret", self.jwt_secret.is_some()),
             ("jwt_secret_file", self.jwt_secret_file.is_some()),
             ("tls", self.tls),
             ("root", self.root.is_some()),
@@ -373,7 +385,7 @@ impl LaunchOptions {
     /// Options for a cluster of processes with all files below `root`.
     ///
     /// # Errors
-    /// The path of this program cannot be determined.
+    /// The path of this program cannot be determined; the secret cannot be written.
     pub fn cluster_options(&self, root: &Path) -> Result<ClusterOptions, ProcessClusterError> {
         let program = self.server_program().map_err(file_error("agencysh".as_ref()))?;
 
@@ -383,8 +395,16 @@ impl LaunchOptions {
         let needs_initial_tree = has_no_members && !has_data && !self.empty_agency;
         let contents = needs_initial_tree.then(|| Map::from_iter([("arango".to_owned(), initial_tree())]));
 
+        // the servers get a file, since every user can read their command lines
+        let mut launch = self.clone();
+        if let Some(secret) = launch.jwt_secret.take() {
+            let file = root.join(SECRET_FILE);
+            atomic_file::write(&file, secret.as_bytes(), 0o600).map_err(file_error(&file))?;
+            launch.jwt_secret_file = Some(file);
+        }
+
         Ok(ClusterOptions {
-            launch: self.clone(),
+            launch,
             program,
             data: root.to_owned(),
             port_base: None,

@@ -12,6 +12,7 @@ use agencysh_os::lock;
 use serde_json::{Map, Value};
 
 use super::{ProcessClusterError, UnexpectedExit, WatchedCluster};
+use crate::options::SECRET_FILE;
 use crate::{
     Action, Backend, BackendKind, Capabilities, ClusterError, Crash, LaunchOptions, OnCrash, Result, Server,
     ServerAccess,
@@ -166,8 +167,15 @@ impl Backend for Processes {
     }
 
     fn jwt_secret(&self) -> Option<String> {
-        let text = std::fs::read_to_string(self.options.jwt_secret_file.as_ref()?).ok()?;
+        let text = std::fs::read_to_string(self.jwt_secret_file()?).ok()?;
         Some(text.trim().to_owned())
+    }
+
+    fn jwt_secret_file(&self) -> Option<PathBuf> {
+        if self.options.jwt_secret.is_some() {
+            return Some(self.root()?.join(SECRET_FILE));
+        }
+        self.options.jwt_secret_file.clone()
     }
 
     fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
@@ -176,11 +184,7 @@ impl Backend for Processes {
     }
 
     fn access(&self) -> Result<ServerAccess> {
-        let secret = self
-            .options
-            .jwt_secret_file
-            .as_ref()
-            .map(|file| JwtSecret::from_file(file));
+        let secret = self.jwt_secret_file().map(|file| JwtSecret::from_file(&file));
         let ca_file = lock(&self.state)
             .running
             .as_ref()

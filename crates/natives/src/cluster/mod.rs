@@ -41,6 +41,7 @@ const LAUNCH_OPTIONS: &[&str] = &[
     "supervision_frequency",
     "wait_for_sync",
     "arguments",
+    "jwt_secret",
     "jwt_secret_file",
     "tls",
     "root",
@@ -67,7 +68,8 @@ pub mod natives {
     /// `supervision_ok_threshold` (5, or half of the grace period if that is less), `supervision_frequency` (1), all in
     /// seconds; `empty_agency` (false), for an agency without the tree of a new cluster; `wait_for_sync` (false);
     /// `arguments`, additional command-line options by role, such as `#{ agent: ["--log.level", "agency=trace"] }`;
-    /// `jwt_secret_file`; `tls` (false); `root`, the directory for all files (a temporary one by default, with `name`
+    /// `jwt_secret` or `jwt_secret_file`, which makes the servers require authentication;
+    /// `tls` (false); `root`, the directory for all files (a temporary one by default, with `name`
     /// in its name, which is removed unless a server crashed or `cleanup` is false); `ports`, such as `[20000, 20100]`
     /// (any); `memory`, bytes for all servers together; `output_directory` ("out"), `dump_agency_on_error` (true),
     /// `dump_agency_on_shutdown` (true), `cleanup` (true); `on_crash`: "report" or "deadline" ("report"). Returns when
