@@ -36,7 +36,7 @@ fn first_shard(collection) {
 
 /// The id of a DB-server that is none of these.
 fn other_server(servers) {
-    cluster::current().instances("dbserver").map(|server| server.id).find(|id| !servers.contains(id))
+    cluster::current().servers("dbserver").map(|server| server.id).find(|id| !servers.contains(id))
 }
 
 /// Asks for a move of the leader of a shard of `orders`, and returns both servers.
@@ -99,7 +99,7 @@ fn maintenance_left_on() {
 
 fn no_quorum() {
     let leader = cluster::current().leader();
-    let lost = [leader, cluster::current().instances("agent").find(|agent| agent != leader)];
+    let lost = [leader, cluster::current().servers("agent").find(|agent| agent != leader)];
     for agent in lost {
         agent.kill();
     }
@@ -108,7 +108,7 @@ fn no_quorum() {
 }
 
 fn save(folder, name) {
-    let taken = dump::agency(cluster::current(), #{ output: folder });
+    let taken = dump::agency(cluster::current(), #{ output: `${folder}/` });
     fs::rename(taken.archive, `${folder}/${name}.zip`);
 }
 

@@ -288,21 +288,17 @@ fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Resul
 }
 
 fn status(options: &GlobalOptions) -> Result<ExitCode, Failure> {
-    let servers = attach(options)?.servers().map_err(cluster_failure)?;
-    for Server {
-        name,
-        state,
-        pid,
-        url,
-        id,
-        exit,
-        ..
-    } in &servers
-    {
-        let pid = pid.unwrap_or_default();
-        let id = id.as_deref().unwrap_or_default();
-        let exit = exit.map_or_else(String::new, |exit| format!("  {exit}"));
-        output::write(&format!("{name:<12} {state:<9} {pid:>8}  {url}  {id}{exit}\n"));
+    let cluster = attach(options)?;
+    let servers = cluster.servers().map_err(cluster_failure)?;
+    for (server, label) in servers.iter().zip(cluster.labels(&servers)) {
+        let Server { name, state, url, .. } = server;
+        let pid = server.pid.unwrap_or_default();
+        let id = server.id.as_deref().unwrap_or_default();
+        let mut notes = server.exit.map_or_else(String::new, |exit| format!("  {exit}"));
+        if label != *name {
+            notes += &format!("  ({label})");
+        }
+        output::write(&format!("{name:<12} {state:<9} {pid:>8}  {url}  {id}{notes}\n"));
     }
 
     let has_crashed = servers.iter().any(|server| server.state == State::Crashed);

@@ -124,7 +124,7 @@ fn suspend() {
     let instance = servers::instance_of(this);
     if instance.state != "suspended" {
         // `instance.suspend()` would mean this function
-        instance::suspend(instance);
+        server::suspend(instance);
     }
     true
 }
@@ -136,7 +136,7 @@ fn resume() {
     let instance = servers::instance_of(this);
     if instance.state != "running" {
         // `instance.resume()` would mean this function
-        instance::resume(instance);
+        server::resume(instance);
         fail_points::clear_postponed(instance);
     }
     true

@@ -186,7 +186,7 @@ fn correct_scripts_have_no_false_positives() {
             let a = agency::current();
             a.set("x", 1); a.update("x", |v| v + 1); a.increment("x"); a.increment("x", 2);
             a.unique_id(); a.unique_id(3);
-            a.push("l", 1); a.pop("l"); set(a, "x", 4); a.wait_until("x", |v| v == 4, 5);
+            a.push("l", 1); a.pop("l"); set(a, "x", 4); a.wait_until("x", |v| v == 4);
             switch a.get("x") { 1 => print("one"), 2..5 => print("few"), _ => print("more") }
             for (item, index) in [1, 2] { print(`${item} ${index}`); }
             if is_def_fn("helper", 1) && !is_def_var("zzz") { print(type_of(m) + m.type_of()); }

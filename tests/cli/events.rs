@@ -17,7 +17,7 @@ const INCIDENT: &str = r#"
     time::sleep(120);
     server.restart();
     time::sleep(60);
-    for agent in c.instances("agent") {
+    for agent in c.servers("agent") {
         agent.kill();
         time::sleep(15);
         agent.restart();

@@ -9,8 +9,8 @@ use crate::walkthrough::run_page;
 /// Starts a small cluster, and writes the URLs of two servers into the files `agent` and `coordinator`.
 const CLUSTER: &str = r#"
 agencysh cluster up --agents 1 --dbservers 1 --coordinators 1 --topology t.json &
-agencysh eval --topology t.json 'cluster::current().instances("agent")[0].url' > agent
-agencysh eval --topology t.json 'cluster::current().instances("coordinator")[0].url' > coordinator
+agencysh eval --topology t.json 'cluster::current().servers("agent")[0].url' > agent
+agencysh eval --topology t.json 'cluster::current().servers("coordinator")[0].url' > coordinator
 "#;
 
 /// Replaces texts in a page. Each must be there, or the page has changed under the test.
@@ -202,7 +202,7 @@ fn connecting() {
 agencysh cluster down --topology t.json
 echo secret > secret.txt
 agencysh cluster up --agents 1 --tls --jwt-secret-file secret.txt --data d --topology tls.json &
-agencysh eval --topology tls.json 'cluster::current().instances("agent")[0].url' > secured
+agencysh eval --topology tls.json 'cluster::current().servers("agent")[0].url' > secured
 cp d/ca.pem ca.pem
 "#;
     run(
@@ -228,7 +228,7 @@ cp d/ca.pem ca.pem
 
 #[test]
 fn agency() {
-    let endpoint = r#"$(agencysh eval --topology t.json 'cluster::current().instances("agent")[0].endpoint')"#;
+    let endpoint = r#"$(agencysh eval --topology t.json 'cluster::current().servers("agent")[0].endpoint')"#;
     run(
         include_str!("../../docs/agency.md"),
         &[],

@@ -312,7 +312,7 @@ fn the_module_db_is_imported_on_first_use() {
 #[test]
 fn agency_and_cluster_are_declared_on_first_use() {
     let mut repl = Repl::start_with(&["--embedded=1,1,1"]);
-    assert!(repl.run(":doc shard.leader").contains("-> Instance"));
+    assert!(repl.run(":doc shard.leader").contains("-> Server"));
     assert!(repl.run(":target").contains("not started yet"));
 
     assert!(repl.run("cluster.lea\t).role").contains("\"agent\""));

@@ -216,7 +216,7 @@ fn the_prompt_shows_leader_and_term() {
     });
 
     repl.run("let leader = a.leader();");
-    repl.run("for s in cluster::current().instances(`agent`) { if s.id != leader { s.stop(); } }");
+    repl.run("for s in cluster::current().servers(`agent`) { if s.id != leader { s.stop(); } }");
     wait_until("no leader in the prompt", || {
         repl.run("").contains("agencysh embedded no leader> ")
     });

@@ -11,7 +11,7 @@ const FAILOVER: &str = r#"
 
     let lost = servers.find("dbserver1");
     lost.kill();
-    agency.wait_until(`Supervision/Health/${lost.id}/Status`, |status| status == "FAILED", 15);
+    agency.wait_until(`Supervision/Health/${lost.id}/Status`, |status| status == "FAILED", #{ timeout: 15 });
 
     servers.find(agency.leader()).kill();
     print(agency.leader(), time::now(), json::stringify(agency.state().log));
@@ -57,7 +57,7 @@ fn errors(result: &ProgramOutput) -> Vec<&str> {
 fn the_option_takes_the_numbers_of_servers() {
     let code = r#"let servers = cluster::current();
         print(servers.backend);
-        for server in servers.instances() { print(server.name); }"#;
+        for server in servers.servers() { print(server.name); }"#;
 
     for (option, expected) in [
         ("--simulated", "simulated agent1 agent2 agent3 "),

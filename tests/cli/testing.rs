@@ -526,7 +526,7 @@ fn a_crashed_server_is_reported_with_the_end_of_its_log() {
             process::run(\"kill\", [\"-9\", victim.to_string()]);
             let a = agency::current();
             let has_failed_server = |health| health.values().filter(|record| record.Status == \"FAILED\").len() == 1;
-            a.wait_until(\"Supervision/Health\", has_failed_server, 60);
+            a.wait_until(\"Supervision/Health\", has_failed_server);
         }
         fn test_c() { if cluster::current().find(\"dbserver1\").state != \"running\" { throw \"the same cluster\"; } }
     ";

@@ -181,16 +181,18 @@ fn the_trace_is_switched_while_running_by_the_script_or_on_an_agent() {
     );
     assert!(write_after(r#"log::set_level("agency=info")"#).is_empty());
 
-    let agent2 = r#"agency::current().request(#{ agent: cluster::current().find("agent2").id"#;
-    let records = write_after(&format!(
-        r#"{agent2}, method: "PUT", path: "/_admin/log/level", body: #{{ agency: "trace" }} }})"#
-    ));
+    let records = write_after(
+        r#"agency::current().request("PUT", "/_admin/log/level", #{ agent: "agent2", json: #{ agency: "trace" } })"#,
+    );
     assert_logged(&records, LogLevel::Trace, "agent2 commits");
     assert!(records.iter().all(|record| record.message.starts_with("agent2")));
 
-    let script = format!(r#"{agent2}, path: "/_admin/log/entries?upto=trace" }}).body.messages.map(|m| m.message)"#);
+    let script = r#"
+        let response = cluster::current().find("agent2").request("GET", "/_admin/log/entries?upto=trace");
+        json::parse(response.body).messages.map(|entry| entry.message)
+    "#;
     let lines: Vec<&str> = records.iter().map(|record| record.message.as_str()).collect();
-    assert_eq!(eval_json(&test.host, &script), serde_json::json!(lines));
+    assert_eq!(eval_json(&test.host, script), serde_json::json!(lines));
 
     assert!(write_after(r#"cluster::current().set_log_level("agent", "agency", "info")"#).is_empty());
 }

@@ -33,7 +33,7 @@ fn empty_settings_have_no_target_and_no_permissions() {
 fn all_kinds_of_targets_are_supported() {
     let launched = host(json!({"launch": {"agents": 1, "dbservers": 1, "backend": "embedded"}}));
     assert_eq!(
-        eval_json(&launched, "cluster::current().instances(\"dbserver\").len()"),
+        eval_json(&launched, "cluster::current().servers(\"dbserver\").len()"),
         1
     );
 

@@ -37,11 +37,10 @@ fn a_deadline_of_one_host_does_not_affect_the_others() {
 
     std::thread::scope(|scope| {
         let waiting = scope.spawn(|| {
-            let code =
-                "let a = agency::current(); a.wait_until(\"Test/Ready\", |v| v == true, 60); a.get(\"Test/Ready\")";
+            let code = "let a = agency::current(); a.wait_until(\"Test/Ready\", |v| v == true); a.get(\"Test/Ready\")";
             eval_json(&patient, code)
         });
-        let wait = "agency::current().wait_until(\"Test/Never\", |v| v == true, 60)";
+        let wait = "agency::current().wait_until(\"Test/Never\", |v| v == true)";
         assert!(limited.eval(wait).unwrap_err().is_deadline());
         limited.interrupt_handle().interrupt();
         cluster.agency().unwrap().set("Test/Ready", json!(true)).unwrap();
@@ -78,7 +77,7 @@ fn scripts_and_the_program_control_the_same_servers() {
 
     let leader = cluster.agency().unwrap().leader().unwrap().id;
     cluster.kill(&leader).unwrap();
-    let states = "cluster::current().instances().map(|server| server.state)";
+    let states = "cluster::current().servers().map(|server| server.state)";
     let states = eval_json(&host, states);
     let stopped = states
         .as_array()

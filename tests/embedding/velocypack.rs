@@ -35,7 +35,7 @@ const OPERATIONS: &str = r#"
     results.transient = a.transient([[#{ "Test/t": 1 }], ["Test/t"]])[1];
     results.state = type_of(a.state().log);
     results.healthy = a.health().healthy;
-    results.rejected = a.request(#{ method: "POST", path: "/_api/agency/write", body: 5 }).body;
+    results.rejected = json::parse(a.request("POST", "/_api/agency/write", #{ json: 5 }).body);
     results
 "#;
 

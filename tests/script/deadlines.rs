@@ -166,7 +166,7 @@ fn d4_agents_without_a_leader() {
     let agency = format!("agency::connect(#{{ endpoints: \"{}\" }})", server.url);
     for call in [
         "set(\"x\", 1)",
-        "wait_until(\"x\", |v| false, 20)",
+        "wait_until(\"x\", |v| false, #{ timeout: 20 })",
         "watch(\"x\", |v| true, 20)",
     ] {
         assert_stops(call, &format!("{agency}.{call}"));

@@ -108,8 +108,8 @@ fn a_read_only_run_rejects_all_writes() {
         "http::delete(\"http://127.0.0.1:1/_api/collection/c\")",
         "cluster::current().find(\"agent1\").request(\"PUT\", \"/_admin/cluster/maintenance\", #{ json: \"on\" })",
         // writes disguised as reads
-        "agency::current().request(#{ method: \"POST\", path: \"/_api/agency/config\", body: #{} })",
-        "agency::current().request(#{ method: \"POST\", path: \"/_api/agency/write#/_api/agency/read\", body: [] })",
+        "agency::current().request(\"POST\", \"/_api/agency/config\", #{ json: #{} })",
+        "agency::current().request(\"POST\", \"/_api/agency/write#/_api/agency/read\", #{ json: [] })",
         "arango::get(\"/_api/agency_priv/requestVote?term=9\")",
     ] {
         assert_denied(builder(), script, "permission.agency_writes");
@@ -123,7 +123,7 @@ fn without_process_control_no_request_can_stop_a_server() {
     for script in [
         "arango::delete(\"/_admin/shutdown\")",
         "http::delete(\"http://127.0.0.1:1/_admin/shutdown\")",
-        "agency::current().request(#{ method: \"DELETE\", path: \"/_admin/shutdown\" })",
+        "agency::current().request(\"DELETE\", \"/_admin/shutdown\")",
         "cluster::current().find(\"agent1\").request(\"DELETE\", \"/_admin/shutdown\")",
         "arango::post(\"/_admin/execute\", \"require('internal').executeExternal('sh')\")",
     ] {
@@ -541,7 +541,7 @@ fn sample_argument(doc: &NativeDoc, name: &str, types: &str) -> &'static str {
     let first_type = types.split(" | ").next().unwrap();
     match (name.trim_end_matches('?'), first_type) {
         ("pid", _) => "2147483647",
-        ("server" | "called", _) | (_, "Instance") => "\"dbserver1\"",
+        ("server" | "called", _) | (_, "Server") => "\"dbserver1\"",
         ("agent", _) => "\"agent1\"",
         ("method", _) => "\"PUT\"",
         ("reason", _) => "\"forced\"",

@@ -105,7 +105,7 @@ fn random_values_follow_the_seed() {
         "random::int32()",
         "random::alphanumeric(12)",
         "random::uuid_v4()",
-        "cluster::current().instances().map(|server| server.id)",
+        "cluster::current().servers().map(|server| server.id)",
     ] {
         assert_eq!(run_with_seed(7, script), run_with_seed(7, script), "{script}");
         assert_ne!(run_with_seed(7, script), run_with_seed(8, script), "{script}");

@@ -10,7 +10,7 @@ fn cluster() {
 fn tear_down() {
     let c = cluster::current();
     c.heal();
-    for server in c.instances() {
+    for server in c.servers() {
         switch server.state {
             "stopped" => server.restart(),
             "suspended" => server.resume(),
@@ -108,8 +108,9 @@ fn test_a_timeout_says_what_was_awaited_and_what_was_seen() {
 
     let error = assert::throws(|| shard.wait_for_failover(#{ timeout: 30 }), "wait.timeout");
     assert::equal(error.context.label, `a failover of shard ${shard.name} of shop/orders`);
-    let seen = `${leader} is still the leader; replicas: ${leader} (stopped, FAILED)`;
-    assert(error.context.reason.starts_with(seen), error.message);
+    // a real server may be shown with its short name, too
+    let name = leader.name + "(/DBServer[0-9]+)?";
+    assert::matches(error.context.reason, `^${name} is still the leader; replicas: ${name} .stopped, FAILED.`);
     assert::throws(|| time::with_deadline(1, || shard.wait_for_failover()), "deadline.reached");
 }
 

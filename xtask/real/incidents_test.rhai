@@ -11,7 +11,7 @@ fn tear_down() { shop::recover(); }
 
 fn test_a_rolling_restart() {
     shop::change(["maintenance", "on"]);
-    for server in cluster::current().instances() {
+    for server in cluster::current().servers() {
         server.stop();
         server.restart();
     }
@@ -58,7 +58,7 @@ fn test_read_only_mode() {
 fn test_the_loss_of_the_quorum() {
     let collections = truth::collections();
     let leader = cluster::current().leader();
-    cluster::current().instances("agent").find(|agent| agent.name != leader.name).kill();
+    cluster::current().servers("agent").find(|agent| agent.name != leader.name).kill();
     leader.kill();
 
     let about = "The leader of the agency and another agent were killed.";

@@ -31,7 +31,7 @@ fn send(method, path, body) {
 
 /// Runs agencysh on the cluster, and returns `exit`, `stdout` and `stderr`.
 fn try_command(arguments) {
-    let endpoints = cluster::current().instances("agent").map(|agent| `--endpoint=${agent.url}`);
+    let endpoints = cluster::current().servers("agent").map(|agent| `--endpoint=${agent.url}`);
     // Commands that change the cluster leave their undo files in the working directory.
     let options = #{ capture: true, timeout: global::TIMEOUT, cwd: fs::temp_dir() };
     process::run(env::get("AGENCYSH_PROGRAM"), endpoints + arguments, options)
@@ -90,7 +90,7 @@ fn shard(database, collection) { cluster::current().shards(collection, database)
 /// A DB-server without a replica of the shard.
 fn spare_server(shard) {
     let used = ([shard.leader()] + shard.followers()).map(|server| server.id);
-    cluster::current().instances("dbserver").find(|server| server.id !in used)
+    cluster::current().servers("dbserver").find(|server| server.id !in used)
 }
 
 /// Waits until a failed server leads none of the shards with two replicas.
@@ -109,7 +109,7 @@ fn wait_until_healthy() { cluster::current().wait_until_healthy(#{ timeout: glob
 
 /// Brings back all servers, and waits until the cluster has recovered.
 fn recover() {
-    for server in cluster::current().instances() {
+    for server in cluster::current().servers() {
         switch server.state {
             "running" => (),
             "suspended" => server.resume(),

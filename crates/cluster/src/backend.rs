@@ -6,7 +6,7 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use agencysh_client::http::TlsOptions;
-use agencysh_client::{ClientAuth, Deadline};
+use agencysh_client::{AgencyClient, ClientAuth, Deadline};
 use agencysh_logging::server_log::ServerLog;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

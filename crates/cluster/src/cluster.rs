@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
 use agencysh_client::{AgencyClient, ClientOptions, Deadline};
-use agencysh_model::paths;
+use agencysh_model::{Role as MemberRole, Tree, is_host_or_pod, paths};
 use agencysh_os::{OwnerProcess, lock};
 use serde_json::Value;
 
@@ -18,6 +18,9 @@ static LAST_NUMBER: AtomicI64 = AtomicI64::new(0);
 
 /// Time between the request to stop and SIGKILL in [`Cluster::shutdown`].
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Timeout of a read from the agency whose result is not essential.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns whether a name has the form of `DBServer0001` or `Coordinator0001`.
 fn is_short_name(name: &str) -> bool {
@@ -166,6 +169,10 @@ impl Cluster {
     /// As [`Self::agent_urls`]; a URL is invalid; the credentials or TLS settings cannot be used.
     pub fn agency(&self) -> Result<AgencyClient> {
         self.check_owner()?;
+        if let Some(client) = self.backend.given_agency() {
+            return Ok(client.clone());
+        }
+
         let mut agency = lock(&self.agency);
         if let Some(client) = &*agency {
             return Ok(client.clone());
@@ -221,13 +228,50 @@ impl Cluster {
             .collect())
     }
 
-    /// Finds a server by its name (`dbserver1`), id (`PRMR-…`), short name (`DBServer0001`), URL or endpoint. The case
-    /// of names does not matter.
+    /// Omits the servers that are down and have been removed from the Plan. All stay while the agency does not respond.
+    pub fn without_removed(&self, mut servers: Vec<Server>) -> Vec<Server> {
+        let is_down = |server: &Server| server.role != Role::Agent && !server.state.is_alive();
+        if servers.iter().any(is_down)
+            && let Some(tree) = self.look_up(&[paths::PLAN_DB_SERVERS, paths::PLAN_COORDINATORS])
+        {
+            let planned = MemberRole::ALL.into_iter().flat_map(|role| tree.planned_servers(role));
+            let ids: Vec<&str> = planned.map(|server| server.id).collect();
+            servers.retain(|server| !is_down(server) || server.id.as_deref().is_none_or(|id| ids.contains(&id)));
+        }
+        servers
+    }
+
+    /// The [labels](Server::label) of servers; only their names while the agency does not respond.
+    pub fn labels(&self, servers: &[Server]) -> Vec<String> {
+        // Servers in this process register in order, and showing one must not let the time of a simulation pass.
+        let has_members = servers.iter().any(|server| server.role != Role::Agent);
+        let may_differ = has_members && !self.backend.kind().is_in_process();
+        let tree = may_differ.then(|| self.look_up(&[paths::SHORT_IDS])).flatten();
+
+        let labels = servers.iter().map(|server| {
+            let known = tree.as_ref().zip(server.id.as_deref());
+            server.label(known.and_then(|(tree, id)| tree.server(id).short_name()))
+        });
+        labels.collect()
+    }
+
+    fn look_up(&self, paths: &[&str]) -> Option<Tree> {
+        let agency = self.agency().ok()?.with_timeout(LOOKUP_TIMEOUT);
+        agency.read_value(paths).ok().map(Tree::new)
+    }
+
+    /// Finds a server by its name (`dbserver1`), id (`PRMR-…`), short name (`DBServer0001`), URL or endpoint, or by a
+    /// host or pod on which no other server runs. The case of names does not matter.
     ///
     /// # Errors
     /// [`ClusterError::UnknownServer`]; the servers do not start; the agency, which has the short names, does not
     /// respond.
     pub fn find(&self, name: &str) -> Result<Server> {
+        self.check_owner()?;
+        if let Some(server) = self.backend.cached_server(name) {
+            return Ok(server);
+        }
+
         let mut servers = self.servers()?;
         let url = Endpoint::parse(name).ok().map(|endpoint| endpoint.url());
         let mut position = servers.iter().position(|server| {
@@ -236,7 +280,7 @@ impl Cluster {
                 || url.as_ref() == Some(&server.url)
         });
 
-        // short names come last, as they cost a request to the agency
+        // short names come after those, as they cost a request to the agency
         if position.is_none() && is_short_name(name) && servers.iter().any(|server| server.role != Role::Agent) {
             let names = self.agency()?.get(paths::SHORT_IDS)?.unwrap_or_default();
             position = servers
@@ -244,11 +288,22 @@ impl Cluster {
                 .position(|server| short_name(&names, server).is_some_and(|short| short.eq_ignore_ascii_case(name)));
         }
 
-        match position {
-            Some(index) => Ok(servers.swap_remove(index)),
-            None => Err(ClusterError::UnknownServer {
+        if let Some(index) = position {
+            return Ok(servers.swap_remove(index));
+        }
+
+        let (mut on_host, others): (Vec<_>, Vec<_>) = servers
+            .into_iter()
+            .partition(|server| is_host_or_pod(name, server.id.as_deref().unwrap_or_default(), &server.endpoint));
+        match on_host.len() {
+            0 => Err(ClusterError::UnknownServer {
                 name: name.to_owned(),
-                known: servers.into_iter().map(|server| server.name).collect(),
+                known: others.into_iter().map(|server| server.name).collect(),
+            }),
+            1 => Ok(on_host.remove(0)),
+            _ => Err(ClusterError::AmbiguousServer {
+                name: name.to_owned(),
+                servers: on_host.into_iter().map(|server| server.name).collect(),
             }),
         }
     }
@@ -422,22 +477,34 @@ impl Cluster {
         body: Option<&Value>,
         timeout: Duration,
     ) -> Result<Response> {
-        let server = self.find(server)?;
-        let access = self.backend.access()?;
-
-        let url = format!("{}/{}", server.url, path.trim_start_matches('/'));
-        let mut request = Request::new(method, url).auth(access.auth.header()?);
+        let mut request = Request::new(method, path).timeout(timeout);
         if let Some(body) = body {
             request = request
                 .header("content-type", "application/json")
                 .body(body.to_string());
         }
+        self.send(server, request)
+    }
 
-        let http = HttpClient::new(HttpOptions {
-            timeout,
-            tls: access.tls,
-            ..HttpOptions::default()
-        });
+    /// As [`Self::request`], with any headers and body. The `url` of the request is a path on the server.
+    ///
+    /// # Errors
+    /// There is no such server, or no response.
+    pub fn send(&self, server: &str, mut request: Request) -> Result<Response> {
+        let server = self.find(server)?;
+        let access = self.backend.access()?;
+        request.url = format!("{}/{}", server.url, request.url.trim_start_matches('/'));
+        if !request.has_header("authorization") {
+            request.auth = access.auth.header()?;
+        }
+
+        let http = match self.backend.given_agency() {
+            Some(agency) => Ok(agency.http().clone()),
+            None => HttpClient::new(HttpOptions {
+                tls: access.tls,
+                ..HttpOptions::default()
+            }),
+        };
         let response = http.and_then(|http| http.send(request, &self.deadline));
         response.map_err(|source| ClusterError::Request {
             server: server.name,

@@ -17,6 +17,9 @@ pub enum ClusterError {
     /// No server has this name.
     #[error("unknown server '{name}'; the servers are {}", known.join(", "))]
     UnknownServer { name: String, known: Vec<String> },
+    /// Several servers run on the host with this name.
+    #[error("several servers run on '{name}'; name one of {}", servers.join(", "))]
+    AmbiguousServer { name: String, servers: Vec<String> },
     /// The action, a past participle, is impossible in the server's state.
     #[error("{name} cannot be {action}: it is {state}")]
     WrongState {
@@ -90,7 +93,7 @@ impl ClusterError {
     /// Stable dotted name.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::UnknownServer { .. } => "cluster.unknown_server",
+            Self::UnknownServer { .. } | Self::AmbiguousServer { .. } => "cluster.unknown_server",
             Self::WrongState { .. } | Self::ShutDown => "cluster.wrong_state",
             Self::Unsupported(_) => "cluster.unsupported",
             Self::NotOurs(_) => "cluster.not_ours",
@@ -127,6 +130,7 @@ impl ClusterError {
             #[cfg(feature = "emulator")]
             Self::Processes(error) => error.error_code(),
             Self::UnknownServer { .. }
+            | Self::AmbiguousServer { .. }
             | Self::WrongState { .. }
             | Self::ShutDown
             | Self::InvalidArgument(_)

@@ -9,7 +9,7 @@ use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientOptions, Deadline};
 use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
-use agencysh_emulator::in_process::{InProcessServer, ServerConfig};
+use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
 use agencysh_emulator::web::to_url;
 use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
 use agencysh_logging::server_log::ServerLog;
@@ -192,45 +192,33 @@ impl Running {
             .map_err(ClusterError::Resources)
     }
 
-    /// Starts servers at the same time; each replaces an earlier one with its role and number.
-    fn start(&self, servers: Vec<((Role, usize), Address, ServerConfig)>, deadline: &Deadline) -> Result<()> {
+    /// Starts a server, which replaces an earlier one with its role and number.
+    fn start(&self, key: (Role, usize), address: Address, config: ServerConfig, deadline: &Deadline) -> Result<()> {
         let environment = self.driver.environment().clone();
-        let wanted = servers
-            .iter()
-            .map(|(_, address, config)| (address.clone(), config.clone()))
-            .collect();
+        let (own_address, own_config) = (address.clone(), config.clone());
 
-        // after an interrupt nobody would record the servers, so their start ends with this call
+        // after an interrupt nobody would record the server, so its start ends with this call
         let (_waiting, abandoned) = tokio::sync::oneshot::channel::<()>();
         let starting = async move {
             tokio::select! {
                 biased;
-                _ = abandoned => Vec::new(),
-                started = InProcessServer::start_all(environment, wanted) => started,
+                _ = abandoned => Err(StartError::Ended),
+                started = InProcessServer::start(&environment, &own_address, own_config) => started,
             }
         };
-        let started = self.driver.run(starting, deadline)?;
+        let server = self.driver.run(starting, deadline)??;
 
-        // all that run are recorded, so that they end with the cluster
         let mut slots = lock(&self.slots);
-        let mut result = Ok(());
-        for ((key, address, config), server) in servers.into_iter().zip(started) {
-            match server {
-                Ok(server) => {
-                    let next_pid = slots.values().map(|slot| slot.pid + 1).max();
-                    let slot = Slot {
-                        address,
-                        config,
-                        server,
-                        pid: next_pid.unwrap_or(FIRST_PSEUDO_PID),
-                        signal: None,
-                    };
-                    slots.insert(key, slot);
-                }
-                Err(error) => result = Err(error.into()),
-            }
-        }
-        result
+        let next_pid = slots.values().map(|slot| slot.pid + 1).max();
+        let slot = Slot {
+            address,
+            config,
+            server,
+            pid: next_pid.unwrap_or(FIRST_PSEUDO_PID),
+            signal: None,
+        };
+        slots.insert(key, slot);
+        Ok(())
     }
 
     /// Waits until `problem` finds none.
@@ -421,12 +409,8 @@ impl InProcess {
             };
 
             (self.settings.configure_agent)(&mut config);
-            let agent = (
-                (Role::Agent, index + 1),
-                addresses[index].clone(),
-                ServerConfig::Agent(config.into()),
-            );
-            running.start(vec![agent], deadline)?;
+            let config = ServerConfig::Agent(config.into());
+            running.start((Role::Agent, index + 1), addresses[index].clone(), config, deadline)?;
         }
 
         self.initialize_agency(running, deadline)
@@ -452,9 +436,9 @@ impl InProcess {
             })
     }
 
+    /// Starts one after the other, so that `dbserver2` gets the short name `DBServer0002`.
     fn start_members(&self, running: &Running, members: &[(Role, usize)], deadline: &Deadline) -> Result<()> {
         let agents = agent_urls(&running.servers());
-        let mut servers = Vec::new();
         for &(role, number) in members {
             let address = running.reserve_address()?;
             let Some(member_role) = role.member_role() else {
@@ -466,10 +450,9 @@ impl InProcess {
                 system_replication_factor: Some(system_replication_factor(self.options.dbservers)),
                 ..MemberConfig::new(member_role, address.endpoint(), agents.clone())
             };
-            servers.push(((role, number), address, ServerConfig::Member(config.into())));
+            running.start((role, number), address, ServerConfig::Member(config.into()), deadline)?;
         }
-
-        running.start(servers, deadline)
+        Ok(())
     }
 
     fn wait_good(&self, running: &Running, members: &[(Role, usize)], deadline: &Deadline) -> Result<()> {
@@ -584,7 +567,7 @@ impl Backend for InProcess {
 
         if matches!(action, Action::Restart(_)) {
             self.record_crashes();
-            running.start(vec![(key, address, config)], deadline)?;
+            running.start(key, address, config, deadline)?;
             running.slot(name)?.1.server.supervise();
         }
         Ok(())

@@ -6,7 +6,7 @@
 //! | `simulated` | the emulator, on one thread | virtual, in memory, seeded | `in_process` |
 //! | `embedded` | the emulator, in this process | real, loopback | `in_process` |
 //! | `processes` | the emulator, or arangod | real | `processes/` |
-//! | `attached` | whatever another process has started | real | `attached`, `snapshot` |
+//! | `attached` | whatever another process has started | real | `attached`, `discovered`, `snapshot` |
 //!
 //! `error` and `options` include those of the backend `processes`, and so refer to it.
 
@@ -15,6 +15,7 @@ mod attached;
 mod backend;
 mod cluster;
 mod crash_analysis;
+mod discovered;
 mod dump;
 mod error;
 #[cfg(feature = "emulator")]

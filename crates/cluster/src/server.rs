@@ -157,12 +157,26 @@ impl Server {
         }
     }
 
+    /// Its name, followed by its short name if that has another number: `dbserver1/DBServer0003`.
+    pub fn label(&self, short_name: Option<&str>) -> String {
+        match short_name.filter(|short_name| number_in(short_name) != number_in(&self.name)) {
+            Some(short_name) => format!("{}/{short_name}", self.name),
+            None => self.name.clone(),
+        }
+    }
+
     /// The id of its process, unless it runs inside another one.
     pub fn process_id(&self) -> Option<u32> {
         self.pid
             .filter(|pid| *pid < FIRST_PSEUDO_PID)
             .and_then(|pid| u32::try_from(pid).ok())
     }
+}
+
+/// The number in a name such as `dbserver2` or `DBServer0002`.
+pub(crate) fn number_in(name: &str) -> Option<usize> {
+    let number: u32 = name.trim_start_matches(char::is_alphabetic).parse().ok()?;
+    number.try_into().ok()
 }
 
 /// A change of the state of a server.

@@ -46,6 +46,7 @@ fn pool_members(probe: &AgencyClient, url: &str) -> Option<Vec<Agent>> {
         method: "GET",
         target: "/_api/agency/config",
         body: None,
+        headers: &[],
     };
     let config = probe.send_to_agent(url, &request).ok()?.body;
     let members = parse_agents(&serde_json::from_slice(&config).ok()?);

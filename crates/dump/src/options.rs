@@ -68,6 +68,17 @@ pub enum DumpDestination {
     Exactly(PathBuf),
 }
 
+impl DumpDestination {
+    /// The meaning of the option `output`: a file, unless the path is a folder or ends with a slash.
+    pub fn of_output(path: PathBuf, stem: String) -> Self {
+        if path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
+            Self::Folder { folder: path, stem }
+        } else {
+            Self::Exactly(path)
+        }
+    }
+}
+
 /// Options of one dump.
 #[derive(Debug, Clone)]
 pub struct DumpOptions {

@@ -164,28 +164,6 @@ impl InProcessServer {
         Ok(server)
     }
 
-    /// Starts several servers at the same time, and returns their results in the same order.
-    pub async fn start_all(
-        environment: Environment,
-        servers: Vec<(Address, ServerConfig)>,
-    ) -> Vec<Result<Self, StartError>> {
-        let mut results: Vec<_> = servers.iter().map(|_| Err(StartError::Ended)).collect();
-        let mut starting = JoinSet::new();
-        for (position, (address, config)) in servers.into_iter().enumerate() {
-            let environment = environment.clone();
-            environment::spawn_in(&mut starting, async move {
-                (position, Self::start(&environment, &address, config).await)
-            });
-        }
-
-        while let Some(started) = starting.join_next().await {
-            if let Ok((position, result)) = started {
-                results[position] = result;
-            }
-        }
-        results
-    }
-
     /// The server's id, such as `PRMR-…`.
     pub fn id(&self) -> &str {
         &self.id

@@ -4,19 +4,20 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
+use agencysh_client::http::HttpError;
 use agencysh_cluster::{Cluster, ClusterError, Crash, Server};
 use serde_json::{Map as JsonMap, Value};
 
 use crate::prelude::*;
 
-/// One server of a cluster in a script. It has arangosh's name for that, and always shows the current state.
+/// One server of a cluster in a script. Its type is `Server` there, and it always shows the current state.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Instance {
+pub struct ServerHandle {
     cluster: Cluster,
     name: Arc<str>,
 }
 
-impl Instance {
+impl ServerHandle {
     /// Refers to a server of `cluster`.
     pub fn new(cluster: &Cluster, server: &Server) -> Self {
         Self {
@@ -30,6 +31,14 @@ impl Instance {
         &self.name
     }
 
+    /// Its name, and its short name if that has another number.
+    pub fn label(&self) -> String {
+        match self.status() {
+            Ok(server) => self.cluster.labels(&[server]).concat(),
+            Err(_) => self.name().to_owned(),
+        }
+    }
+
     /// The cluster it belongs to.
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
@@ -39,7 +48,7 @@ impl Instance {
     ///
     /// # Errors
     /// `cluster.unknown_server` if it is no longer part of the cluster.
-    pub fn server(&self) -> Result<Server> {
+    pub fn status(&self) -> Result<Server> {
         Ok(self.cluster.find(&self.name)?)
     }
 }
@@ -85,7 +94,11 @@ impl From<ClusterError> for NativeError {
             ClusterError::Agency(error) => error.into(),
             ClusterError::Dump(error) => error.into(),
             ClusterError::InvalidArgument(message) => Self::bad_parameter(message),
-            ClusterError::Request { server, .. } => converted.with_context("instance", server),
+            ClusterError::Request {
+                source: HttpError::HostNotAllowed { endpoint },
+                ..
+            } => Permission::Network.denied(Some(&endpoint)),
+            ClusterError::Request { server, .. } => converted.with_context("server", server),
             _ => converted,
         }
     }

@@ -9,9 +9,10 @@ use agencysh_client::deadline::Deadline;
 use agencysh_cluster::Cluster;
 
 use super::LargeInteger;
-use super::cluster::{Instance, Shard};
+use super::cluster::{ServerHandle, Shard};
 use super::error::{format_error, is_error_map};
 use super::link::written_name;
+use super::script_handle::label;
 use super::tree::{of_tree, top_level};
 use super::{DataHandle, HandleContent};
 use crate::prelude::*;
@@ -120,6 +121,10 @@ impl<'d> Printer<'d> {
         } else if let Some(map) = value.read_lock::<Map>() {
             if is_error_map(&map) {
                 out.push_str(&format!("[{}]", format_error(&map)));
+                return;
+            }
+            if let Some(label) = label(&map) {
+                out.push_str(&format!("[{}]", escape_control_characters(&label)));
                 return;
             }
             let items = map.iter().map(|(key, item)| (Some(key.as_str()), item));

@@ -1,7 +1,7 @@
 //! Takes a dump.
 
 use std::io::{IsTerminal, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use agencysh_client::{AgencyClient, Agent, ClientOptions, Deadline};
@@ -138,9 +138,9 @@ fn dump_options(options: &GlobalOptions, args: &DumpArgs) -> DumpOptions {
         ArchiveFormat::Folder => DumpFormat::Folder,
     };
     let destination = match &args.output {
-        Some(path) if !is_folder(path) => DumpDestination::Exactly(path.clone()),
-        folder => DumpDestination::Folder {
-            folder: folder.clone().unwrap_or_default(),
+        Some(path) => DumpDestination::of_output(path.clone(), timestamped_dump_stem()),
+        None => DumpDestination::Folder {
+            folder: PathBuf::new(),
             stem: timestamped_dump_stem(),
         },
     };
@@ -153,11 +153,6 @@ fn dump_options(options: &GlobalOptions, args: &DumpArgs) -> DumpOptions {
         total_timeout: options.deadline.unwrap_or(defaults.total_timeout),
         ..defaults
     }
-}
-
-/// Returns whether a path is a folder, or is meant to become one.
-fn is_folder(path: &Path) -> bool {
-    path.is_dir() || path.as_os_str().to_string_lossy().ends_with('/')
 }
 
 /// Prints the path of the dump and what is missing in it.

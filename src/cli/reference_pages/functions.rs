@@ -22,7 +22,6 @@ const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
     ("errors", "Error maps and ArangoDB's error numbers."),
     ("fs", "Files, folders, paths and archives."),
     ("http", "HTTP requests to any server."),
-    ("instance", "The methods of one server of a cluster."),
     (
         JS,
         "JavaScript's values, operators and library, for translated scripts.",
@@ -35,6 +34,7 @@ const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
     ("process", "Starts, watches and signals other programs."),
     ("random", "Random numbers, strings and choices."),
     ("regex", "Searches and replaces with regular expressions."),
+    ("server", "The methods of one server of a cluster."),
     ("shard", "The methods of a shard."),
     ("term", "Formatted output, colours and terminal input."),
     ("test", "Functions for the running test."),

@@ -122,7 +122,7 @@ fn m70_dumps_of_two_clusters_have_different_names() {
     let script = r#"
         let other = cluster::launch(#{ agents: 1, backend: "embedded", output_directory: dir });
         let first = dump::agency(cluster::current(), #{ output: dir });
-        let second = dump::agency(#{ cluster: other, agency: other.agency() });
+        let second = dump::agency(other);
         let third = dump::agency(other.agency(), #{ output: dir, number: other.number });
         [first.archive == `${dir}/agencydump_${cluster::current().number}.zip`,
          second.archive == `${dir}/agencydump_${other.number}.zip`,

@@ -15,6 +15,8 @@ pub struct AgencyRequest<'a> {
     pub target: &'a str,
     /// Required for POST, not allowed for GET.
     pub body: Option<&'a [u8]>,
+    /// Further headers, which replace those of the client.
+    pub headers: &'a [(String, String)],
 }
 
 impl AgencyClient {
@@ -54,7 +56,12 @@ impl AgencyClient {
     }
 
     fn api_call<'a>(&self, request: &AgencyRequest<'a>) -> Result<ApiCall<'a>> {
-        let AgencyRequest { method, target, body } = *request;
+        let AgencyRequest {
+            method,
+            target,
+            body,
+            headers,
+        } = *request;
         if !target.starts_with('/') {
             return Err(bad_request("the path of a request must begin with '/'"));
         }
@@ -78,6 +85,7 @@ impl AgencyClient {
         Ok(ApiCall {
             method,
             body: body.unwrap_or_default(),
+            headers,
             is_idempotent,
             // the caller gets every response but a redirect and "no leader"
             accepts_status: |status| !matches!(status, 307 | 503),

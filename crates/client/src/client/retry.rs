@@ -34,6 +34,7 @@ pub(super) struct ApiCall<'a> {
     /// Path with query; the query is kept after redirects.
     pub(super) target: &'a str,
     pub(super) body: &'a [u8],
+    pub(super) headers: &'a [(String, String)],
     /// Safe to retry when it may have been executed.
     pub(super) is_idempotent: bool,
     /// Default: a third of the operation's timeout.
@@ -50,6 +51,7 @@ impl<'a> ApiCall<'a> {
             method: "GET",
             target,
             body: &[],
+            headers: &[],
             is_idempotent: true,
             attempt_timeout: None,
             poll_until: None,
@@ -268,6 +270,14 @@ impl AgencyClient {
             request = velocypack::encode_request(request, call.body);
         } else if !call.body.is_empty() {
             request = request.header("content-type", "application/json").body(call.body);
+        }
+
+        for (name, value) in call.headers {
+            request.headers.retain(|(known, _)| !known.eq_ignore_ascii_case(name));
+            request.headers.push((name.clone(), value.clone()));
+        }
+        if request.has_header("authorization") {
+            request.auth = None;
         }
 
         let result = match &self.transport {

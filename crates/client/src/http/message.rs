@@ -70,6 +70,11 @@ impl Request {
         self
     }
 
+    /// Returns whether it has a header with this name, in any case.
+    pub fn has_header(&self, name: &str) -> bool {
+        self.headers.iter().any(|(known, _)| known.eq_ignore_ascii_case(name))
+    }
+
     /// Sets the credentials.
     pub fn auth(mut self, auth: Option<Auth>) -> Self {
         self.auth = auth;

@@ -6,9 +6,11 @@ use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 use agencysh_client::http::{Endpoint, TlsOptions};
-use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret};
+use agencysh_client::{AgencyClient, ClientAuth, ClientError, ClientOptions, Deadline, JwtSecret};
 use agencysh_emulator::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
 use agencysh_emulator::port_reservation::PortReservation;
+use agencysh_model::paths;
+use serde_json::Value;
 
 use super::certificates::Certificates;
 use super::control::{ControlSocket, PendingRequest};
@@ -134,7 +136,9 @@ impl ProcessCluster {
             } else {
                 START_TIMEOUT
             };
-            self.start_members(timeout, interrupted)?;
+            // real servers take too long to be started one after the other
+            let in_order = !may_miss_members && self.options.launch.arangod.is_none();
+            self.start_members(in_order, timeout, interrupted)?;
         }
 
         if self.options.launch.dbservers > 0 && self.options.launch.coordinators > 0 {
@@ -169,7 +173,7 @@ impl ProcessCluster {
     }
 
     /// Members may get new ports each time, because they register their endpoints in the agency.
-    fn start_members(&mut self, timeout: Duration, interrupted: &dyn Fn() -> bool) -> Result<()> {
+    fn start_members(&mut self, in_order: bool, timeout: Duration, interrupted: &dyn Fn() -> bool) -> Result<()> {
         let servers: Vec<_> = self.options.members().collect();
         let offset = self.options.launch.agents;
         let fixed = self.options.port_base;
@@ -177,8 +181,29 @@ impl ProcessCluster {
 
         self.retry_if_port_taken(fixed.is_some(), |cluster| {
             let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
-            cluster.start_servers(&servers, reserved, &cluster.agents())?;
+            for (&(role, number), port) in servers.iter().zip(reserved) {
+                if in_order && number > 1 {
+                    cluster.wait_short_name(role, number - 1, interrupted)?;
+                }
+                cluster.start_server((role, number), port, &cluster.agents())?;
+            }
             cluster.wait_members(0, timeout, interrupted)
+        })
+    }
+
+    /// Waits until a member has taken its short name, so that the next one, say `dbserver2`, becomes `DBServer0002`.
+    fn wait_short_name(&mut self, role: Role, number: usize, interrupted: &dyn Fn() -> bool) -> Result<()> {
+        let Some(member_role) = role.member_role() else {
+            return Ok(());
+        };
+
+        let path = paths::latest_short_id(member_role.short_name());
+        let client = self.client(PROBE_TIMEOUT)?;
+        self.wait_ready(0..self.processes.len(), START_TIMEOUT, interrupted, |_| {
+            let taken = client.wait_until(&path, POLL_INTERVAL, |latest| {
+                Ok::<_, ClientError>(latest.and_then(Value::as_u64) >= Some(number as u64))
+            });
+            taken.is_err().then(|| format!("{role}{number} is not registered"))
         })
     }
 

@@ -147,7 +147,7 @@ impl MemberRole {
     }
 
     /// Prefix of short names.
-    pub(crate) fn short_name(self) -> &'static str {
+    pub fn short_name(self) -> &'static str {
         self.select("DBServer", "Coordinator")
     }
 

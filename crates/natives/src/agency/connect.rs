@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret, JwtSecretError};
+use agencysh_cluster::Cluster;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::{NativeContext, resolve};
@@ -46,6 +47,21 @@ pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
         NativeError::arango("agency.no_target", ErrorCode::SimpleClientCouldNotConnect, message)
     })?;
     Ok(with_permissions(run, client))
+}
+
+/// Returns the cluster that the run's agency lists, always the same one; `None` when the run has no agency.
+pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
+    let run = NativeContext::of(ctx)?;
+    let target = run.extension::<AgencyTarget>();
+    let Some(client) = target.client(&run.deadline)? else {
+        return Ok(None);
+    };
+
+    let mut cluster = lock(&target.cluster);
+    if cluster.is_none() {
+        *cluster = Some(Cluster::of_agency(with_permissions(&run, client))?);
+    }
+    Ok(cluster.clone())
 }
 
 fn with_permissions(run: &Arc<NativeContext>, client: AgencyClient) -> AgencyClient {
@@ -147,6 +163,8 @@ pub type AgencyConnector = Arc<dyn Fn(&Deadline) -> Result<AgencyClient> + Send 
 pub struct AgencyTarget {
     connector: Option<AgencyConnector>,
     client: Mutex<Option<AgencyClient>>,
+    /// See [`discovered_cluster`].
+    cluster: Mutex<Option<Cluster>>,
 }
 
 impl AgencyTarget {
@@ -154,13 +172,14 @@ impl AgencyTarget {
     pub fn lazy(connector: AgencyConnector) -> Self {
         Self {
             connector: Some(connector),
-            client: Mutex::default(),
+            ..Self::default()
         }
     }
 
     /// Connects later uses to another agency; clients that scripts hold keep theirs.
     pub fn replace(&self, client: AgencyClient) {
         *lock(&self.client) = Some(client);
+        *lock(&self.cluster) = None;
     }
 
     /// The client if it exists; does not wait while it is created.

@@ -10,19 +10,52 @@ pub mod reading;
 pub mod watching;
 pub mod writing;
 
-use agencysh_agency::json::has_too_many_values;
-use agencysh_client::http::HttpError;
-use agencysh_client::{AgencyClient, AgencyRequest, ClientError, MAX_RESPONSE_DEPTH};
+use agencysh_agency::absolute_path;
+use agencysh_client::{AgencyClient, AgencyRequest, MAX_RESPONSE_DEPTH};
 use agencysh_runtime::JsonParser;
 use agencysh_runtime::argument::{self, seconds};
 use agencysh_runtime::prelude::*;
 use serde_json::Value;
 
-use crate::response::lossy_string;
+use crate::cluster::{Clusters, identifier};
+use crate::http::{MESSAGE_OPTIONS, new_request, set_body};
+use crate::response::text_response;
 
-pub(super) use connect::apply_run_permissions;
+pub(super) use connect::{apply_run_permissions, discovered_cluster};
 
 pub use connect::{AgencyConnector, AgencyTarget, current_client};
+
+/// Says in the context of an error what the agency was asked to do.
+trait During<T> {
+    /// Adds `op`, and the absolute path as `key` if the operation has one.
+    fn during<'a>(self, operation: &str, path: impl Into<Option<&'a str>>) -> Result<T>;
+}
+
+impl<T, E: Into<NativeError>> During<T> for Result<T, E> {
+    fn during<'a>(self, operation: &str, path: impl Into<Option<&'a str>>) -> Result<T> {
+        self.map_err(|error| {
+            let error = error.into().with_context("op", operation.to_owned());
+            match path.into() {
+                Some(path) => error.with_context("key", absolute_path(path)),
+                None => error,
+            }
+        })
+    }
+}
+
+/// The id of an agent that is given as a `Server` or by a name in the run's cluster. The client judges other strings.
+fn agent_id(ctx: &Call, agent: &Dynamic) -> Result<String> {
+    let name = identifier(agent)?;
+    if name.starts_with("AGNT-") || name.contains("://") {
+        return Ok(name);
+    }
+
+    let own = Run::of(ctx)?.extension::<Clusters>().current().ok().cloned();
+    let cluster = own.or_else(|| discovered_cluster(ctx).ok()?);
+    // Asking an unused cluster would start it.
+    let started = cluster.filter(|cluster| cluster.backend().is_started());
+    Ok(started.and_then(|cluster| cluster.find(&name).ok()?.id).unwrap_or(name))
+}
 
 /// One string, or an array of strings.
 fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
@@ -90,9 +123,9 @@ pub mod natives {
 
     /// Returns the configuration and Raft status of an agent.
     ///
-    /// `agency.config(agent?: string) -> map`
+    /// `agency.config(agent?: Server | string) -> map`
     ///
-    /// `agent` is an agent id; it defaults to the presumed leader.
+    /// `agent` is a `Server`, or its id or name; it defaults to the presumed leader.
     /// Errors: `agency.unknown_agent` (10), and as for `get`.
     /// arangosh equivalent: `/_api/agency/config`.
     ///
@@ -102,15 +135,16 @@ pub mod natives {
     /// print(`${config.leaderId} leads in term ${config.term}`);
     /// assert::equal(agency.config(agency.leader()).configuration.id, agency.leader());
     /// ```
-    fn config(agency: &mut Agency, agent: Option<&str>) -> Result<Dynamic> {
-        Ok(from_json(agency.config(agent)?))
+    fn config(ctx: &Call, agency: &mut Agency, agent: Option<Dynamic>) -> Result<Dynamic> {
+        let agent = agent.map(|agent| agent_id(ctx, &agent)).transpose()?;
+        Ok(from_json(agency.config(agent.as_deref())?))
     }
 
     /// Returns the tree and the Raft log of one agent, which can be very large.
     ///
-    /// `agency.state(agent?: string) -> map`
+    /// `agency.state(agent?: Server | string) -> map`
     ///
-    /// `agent` is an agent id; it defaults to the presumed leader.
+    /// `agent` is a `Server`, or its id or name; it defaults to the presumed leader.
     /// Errors: `agency.unknown_agent` (10), and as for `get`.
     /// arangosh equivalent: `/_api/agency/state`, `dumpAgency`.
     ///
@@ -119,8 +153,9 @@ pub mod natives {
     /// agency.set("Shop/open", true);
     /// assert::equal(agency.state().agency.arango.Shop, #{ open: true });
     /// ```
-    fn state(run: &Run, agency: &mut Agency, agent: Option<&str>) -> Result<Dynamic> {
-        Ok(agency.state_into(agent, &response_parser(run))?)
+    fn state(ctx: &Call, run: &Run, agency: &mut Agency, agent: Option<Dynamic>) -> Result<Dynamic> {
+        let agent = agent.map(|agent| agent_id(ctx, &agent)).transpose()?;
+        Ok(agency.state_into(agent.as_deref(), &response_parser(run))?)
     }
 
     /// Returns the id of the leader; waits for an election if there is none.
@@ -171,12 +206,12 @@ pub mod natives {
 
     /// Sends any HTTP request to the leader, or to a given agent; returns the response whatever its status.
     ///
-    /// `agency.request(options: map) -> map`
+    /// `agency.request(method: string, path: string, options?: map) -> map`
     ///
-    /// Options: `method` ("GET"), `path` (required), `body` (any JSON value; required for POST, not allowed for GET),
-    /// `timeout` (seconds), `agent` (id or endpoint). With `agent` the request is sent once and redirects are returned
-    /// as responses; without it redirects are followed and the request is retried while there is no leader. Returns
-    /// `code`, `message`, `headers`, `body` (parsed JSON, or else a string) and `endpoint` (that sent the response).
+    /// The options `json`, `body`, `headers` and `timeout` (that of the client), and the response, are those of
+    /// `http::request`. A POST request needs a body. With the option `agent` (a `Server` or any of its names) the
+    /// request is sent once and redirects are returned as responses; without it redirects are followed and the request
+    /// is retried while there is no leader.
     /// Errors: `argument.invalid` (10); `agency.unknown_agent` (10); `agency.no_leader` (503), `agency.redirect_loop`
     /// (503), `agency.redirect_unknown` (600), `agency.timeout` (408), `agency.unreachable` (2001), `agency.reset`
     /// (2003).
@@ -184,51 +219,42 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = agency::current();
-    /// let response = agency.request(#{ method: "POST", path: "/_api/agency/read", body: [["/arango/Plan"]] });
+    /// let response = agency.request("POST", "/_api/agency/read", #{ json: [["/arango/Plan"]] });
     /// assert::equal(response.code, 200);
-    /// assert::equal(agency.request(#{ path: "/_api/agency/config", agent: agency.leader() }).code, 200);
+    /// assert::equal(agency.request("GET", "/_api/agency/config", #{ agent: agency.leader() }).code, 200);
     /// ```
-    #[required_options("method", "path", "body", "agent", "timeout")]
-    fn request(run: &Run, agency: &mut AgencyClient, options: CallOptions) -> Result<Map> {
-        let method = options
-            .string("method")?
-            .unwrap_or_else(|| "GET".to_owned())
-            .to_uppercase();
-        let target = options
-            .string("path")?
-            .ok_or_else(|| NativeError::bad_parameter("option 'path' is required"))?;
-        run.check_send_to_arangodb(&method, &target)?;
+    #[options(MESSAGE_OPTIONS, "agent")]
+    fn request(
+        ctx: &Call,
+        run: &Run,
+        agency: &mut AgencyClient,
+        method: &str,
+        path: &str,
+        options: CallOptions,
+    ) -> Result<Map> {
+        run.check_send_to_arangodb(method, path)?;
+        let mut message = new_request(method, path, &options)?;
+        // The client chooses the content type, which may be VelocyPack, unless the script names one.
+        let headers = message.headers.clone();
+        set_body(&mut message, None, &options)?;
+        let request = AgencyRequest {
+            method: &message.method,
+            target: path,
+            body: (!message.body.is_empty()).then_some(&message.body),
+            headers: &headers,
+        };
 
-        let body = options.value("body")?.map(to_json).transpose()?;
-        let body = body.map(|body| body.to_string().into_bytes());
         let agency = match options.duration("timeout")? {
             Some(timeout) => agency.clone().with_timeout(timeout),
             None => agency.clone(),
         };
-        let request = AgencyRequest {
-            method: &method,
-            target: &target,
-            body: body.as_deref(),
+        let response = match options.value("agent")? {
+            Some(agent) => agency.send_to_agent(&agent_id(ctx, agent)?, &request),
+            None => agency.send(&request),
         };
-
-        let response = match options.string("agent")? {
-            Some(agent) => agency.send_to_agent(&agent, &request)?,
-            None => agency.send(&request)?,
-        };
-        let endpoint = response.endpoint.url();
-        if has_too_many_values(&response.body) {
-            return Err(ClientError::Http(HttpError::TooManyValues { endpoint }).into());
-        }
-
-        let body = response_parser(run).parse(&response.body);
-        let body = body.unwrap_or_else(|_| lossy_string(response.body).into());
-        Ok(map_of([
-            ("code", i64::from(response.status).into()),
-            ("message", response.message.into()),
-            ("headers", headers_map(response.headers)),
-            ("body", body),
-            ("endpoint", endpoint.into()),
-        ]))
+        response
+            .map(text_response)
+            .during(&format!("{} {path}", message.method), None)
     }
 
     /// Returns a client of the same agency with another timeout for each operation, including its retries.
@@ -256,7 +282,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = agency::current().with_velocypack(true);
-    /// let response = agency.request(#{ path: "/_api/agency/config" });
+    /// let response = agency.request("GET", "/_api/agency/config");
     /// assert::equal(response.headers["content-type"], "application/x-velocypack");
     /// ```
     fn with_velocypack(agency: &mut AgencyClient, on: bool) -> AgencyClient {

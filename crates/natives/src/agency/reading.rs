@@ -8,7 +8,7 @@ use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 
-use super::{response_parser, strings};
+use super::{During, response_parser, strings};
 
 /// Size of a response from which on a script is advised to use a tree.
 const LARGE_RESPONSE_BYTES: usize = 4 << 20;
@@ -55,7 +55,7 @@ pub mod natives {
     fn read(run: &Run, agency: &mut AgencyClient, paths: Dynamic) -> Result<Dynamic> {
         let paths = strings(&paths, "each path")?;
         let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
-        read_maps(run, agency, &paths)
+        read_maps(run, agency, &paths).during("read", None)
     }
 
     /// Returns the value at a path, or `()` when there is none.
@@ -65,7 +65,7 @@ pub mod natives {
     /// A path begins below `/arango`: `Plan/Version` is `/arango/Plan/Version`. With a leading `/` it begins at the
     /// root, so that `/Plan/Version` has no value.
     /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
-    /// (11).
+    /// (11). Their context has the operation as `op`, and the absolute path as `key`.
     /// arangosh equivalent: `agencyMgr.get`, `readAgencyValueAt`.
     ///
     /// ```rhai
@@ -76,7 +76,7 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/owner"), ());
     /// ```
     fn get(run: &Run, agency: &mut AgencyClient, path: &str) -> Result<Dynamic> {
-        let tree = read_maps(run, agency, &[path])?;
+        let tree = read_maps(run, agency, &[path]).during("get", path)?;
         let value = segments(&absolute_path(path)).try_fold(tree, take_member);
         Ok(value.unwrap_or_default())
     }
@@ -93,7 +93,7 @@ pub mod natives {
     /// assert::equal(databases.keys(), ["_system"]);
     /// ```
     fn tree(agency: &mut AgencyClient, path: &str) -> Result<Dynamic> {
-        let value = agency.read_value(&[path])?;
+        let value = agency.read_value(&[path]).during("tree", path)?;
         let absolute = absolute_path(path);
         let subtree = segments(&absolute).try_fold(&value, Value::get);
         Ok(subtree.map(to_tree).unwrap_or_default())
@@ -113,7 +113,7 @@ pub mod natives {
     fn read_tree(agency: &mut AgencyClient, paths: Dynamic) -> Result<Dynamic> {
         let paths = strings(&paths, "each path")?;
         let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
-        Ok(to_tree(&agency.read_value(&paths)?))
+        Ok(to_tree(&agency.read_value(&paths).during("read_tree", None)?))
     }
 
     /// Returns whether there is a value at a path; `()`, `#{}` and `[]` count as values.
@@ -129,6 +129,6 @@ pub mod natives {
     /// assert::equal(agency.exists("Plan/Databases/shop"), false);
     /// ```
     fn exists(agency: &mut AgencyClient, path: &str) -> Result<bool> {
-        Ok(agency.exists(path)?)
+        agency.exists(path).during("exists", path)
     }
 }

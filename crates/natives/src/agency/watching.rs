@@ -8,7 +8,8 @@ use agencysh_client::{AgencyClient, PollResult};
 use agencysh_runtime::argument::seconds;
 use agencysh_runtime::prelude::*;
 
-use super::{call_with, strings, to_int};
+use super::{During, call_with, strings, to_int};
+use crate::cluster::DEFAULT_WAIT_TIMEOUT;
 
 #[natives("agency")]
 pub mod natives {
@@ -89,31 +90,33 @@ pub mod natives {
 
     /// Waits until a predicate holds for the value at a path and returns that value.
     ///
-    /// `agency.wait_until(path: string, predicate: function, timeout: integer | float) -> any`
+    /// `agency.wait_until(path: string, predicate: function, options?: map) -> any`
     ///
-    /// `predicate` receives the value (`()` if there is none) and returns a boolean. `timeout` is in seconds.
+    /// `predicate` receives the value (`()` if there is none) and returns a boolean. Option: `timeout` (120 s).
     /// Errors: `agency.wait_timeout` (408); as for `get`; errors of `predicate`.
     /// arangosh equivalent: `waitFor` loops with `sleep`.
     ///
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop/stock", 7);
-    /// assert::equal(agency.wait_until("Shop/stock", |stock| stock > 2, 5), 7);
+    /// assert::equal(agency.wait_until("Shop/stock", |stock| stock > 2, #{ timeout: 5 }), 7);
     /// ```
+    #[options("timeout")]
     fn wait_until(
         ctx: &Call,
         agency: &mut AgencyClient,
         path: &str,
         predicate: FnPtr,
-        timeout: Dynamic,
+        options: CallOptions,
     ) -> Result<Dynamic> {
-        let value = agency.wait_until(path, seconds(&timeout, "the timeout")?, |value| {
+        let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_WAIT_TIMEOUT);
+        let value = agency.wait_until(path, timeout, |value| {
             call_with(ctx, &predicate, value)?.as_bool().map_err(|type_name| {
                 let message = format!("the predicate must return a boolean, not {type_name}");
                 NativeError::bad_parameter(message)
             })
-        })?;
-        Ok(value.map_or(Dynamic::UNIT, from_json))
+        });
+        Ok(value.during("wait_until", path)?.map_or(Dynamic::UNIT, from_json))
     }
 
     /// Subscribes to changes at, above and below the given paths, until the returned value is dropped.

@@ -5,7 +5,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use serde_json::{Value, json};
 
-use super::{call_with, strings, to_int};
+use super::{During, call_with, strings, to_int};
 
 fn parse_transactions(transactions: &Array) -> Result<Vec<Transaction>> {
     ensure!(!transactions.is_empty(), "there must be at least one transaction");
@@ -45,7 +45,9 @@ pub mod natives {
     /// assert::equal(agency.write([[operations, preconditions]]).code, 412);
     /// ```
     fn write(agency: &mut AgencyClient, transactions: Array) -> Result<Dynamic> {
-        let outcome = agency.write(&parse_transactions(&transactions)?)?;
+        let outcome = agency
+            .write(&parse_transactions(&transactions)?)
+            .during("write", None)?;
         Ok(from_json(json!({
             "code": outcome.status,
             "applied": outcome.all_applied(),
@@ -73,7 +75,9 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/stock"), 7);
     /// ```
     fn preview(agency: &mut AgencyClient, transactions: Array) -> Result<Dynamic> {
-        let preview = agency.preview(&parse_transactions(&transactions)?)?;
+        let preview = agency
+            .preview(&parse_transactions(&transactions)?)
+            .during("preview", None)?;
         Ok(to_tree(&json!(preview).into()))
     }
 
@@ -94,7 +98,7 @@ pub mod natives {
     /// assert::equal(response.results[1].arango.Shop.stock, 7);
     /// ```
     fn transact(agency: &mut AgencyClient, items: Array) -> Result<Map> {
-        let (code, results) = agency.transact(&parse_items(&items)?)?;
+        let (code, results) = agency.transact(&parse_items(&items)?).during("transact", None)?;
         let results: Array = results.into_iter().map(from_json).collect();
         Ok(map_of([("code", i64::from(code).into()), ("results", results.into())]))
     }
@@ -113,7 +117,12 @@ pub mod natives {
     /// assert::equal(agency.transient([["/Shop/visitors"]])[0].Shop.visitors, 3);
     /// ```
     fn transient(agency: &mut AgencyClient, items: Array) -> Result<Dynamic> {
-        Ok(from_json(agency.transient(&parse_items(&items)?)?.into()))
+        Ok(from_json(
+            agency
+                .transient(&parse_items(&items)?)
+                .during("transient", None)?
+                .into(),
+        ))
     }
 
     /// Sets the value at a path and returns the log index.
@@ -131,7 +140,7 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/stock"), 7);
     /// ```
     fn set(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
-        Ok(to_int(agency.set(path, to_json(&value)?)?))
+        Ok(to_int(agency.set(path, to_json(&value)?).during("set", path)?))
     }
 
     /// Removes the value at a path, if any, and returns the log index.
@@ -149,7 +158,7 @@ pub mod natives {
     /// assert::equal(agency.get("Shop"), #{ open: true });
     /// ```
     fn remove(agency: &mut AgencyClient, path: &str) -> Result<INT> {
-        Ok(to_int(agency.remove(path)?))
+        Ok(to_int(agency.remove(path).during("remove", path)?))
     }
 
     /// Increments the number at a path and returns the log index; any other value counts as 0.
@@ -168,7 +177,9 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/stock"), 3);
     /// ```
     fn increment(agency: &mut AgencyClient, path: &str, step: Option<INT>) -> Result<INT> {
-        Ok(to_int(agency.increment(path, step.unwrap_or(1))?))
+        Ok(to_int(
+            agency.increment(path, step.unwrap_or(1)).during("increment", path)?,
+        ))
     }
 
     /// Appends a value to the array at a path and returns the log index.
@@ -185,7 +196,7 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/queue"), ["Ada", "Bob"]);
     /// ```
     fn push(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
-        Ok(to_int(agency.push(path, to_json(&value)?)?))
+        Ok(to_int(agency.push(path, to_json(&value)?).during("push", path)?))
     }
 
     /// Removes the last element of the array at a path and returns the log index.
@@ -202,7 +213,7 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/queue"), ["Ada"]);
     /// ```
     fn pop(agency: &mut AgencyClient, path: &str) -> Result<INT> {
-        Ok(to_int(agency.pop(path)?))
+        Ok(to_int(agency.pop(path).during("pop", path)?))
     }
 
     /// Inserts a value at the front of the array at a path and returns the log index.
@@ -219,7 +230,7 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/queue"), ["Bob", "Ada"]);
     /// ```
     fn prepend(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
-        Ok(to_int(agency.prepend(path, to_json(&value)?)?))
+        Ok(to_int(agency.prepend(path, to_json(&value)?).during("prepend", path)?))
     }
 
     /// Removes the first element of the array at a path and returns the log index.
@@ -236,7 +247,7 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
     /// ```
     fn shift(agency: &mut AgencyClient, path: &str) -> Result<INT> {
-        Ok(to_int(agency.shift(path)?))
+        Ok(to_int(agency.shift(path).during("shift", path)?))
     }
 
     /// Removes all elements that equal a value from the array at a path and returns the log index.
@@ -253,7 +264,7 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
     /// ```
     fn erase(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
-        Ok(to_int(agency.erase(path, to_json(&value)?)?))
+        Ok(to_int(agency.erase(path, to_json(&value)?).during("erase", path)?))
     }
 
     /// Replaces all elements that equal `old` in the array at a path and returns the log index.
@@ -270,7 +281,11 @@ pub mod natives {
     /// assert::equal(agency.get("Shop/queue"), ["Eve", "Bob"]);
     /// ```
     fn replace(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<INT> {
-        Ok(to_int(agency.replace(path, to_json(&old)?, to_json(&new_value)?)?))
+        Ok(to_int(
+            agency
+                .replace(path, to_json(&old)?, to_json(&new_value)?)
+                .during("replace", path)?,
+        ))
     }
 
     /// Compare-and-swap: sets a value if the current one equals `old`; returns false otherwise.
@@ -289,7 +304,7 @@ pub mod natives {
     /// ```
     fn cas(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<bool> {
         let old = if old.is_unit() { None } else { Some(to_json(&old)?) };
-        Ok(agency.cas(path, old, to_json(&new_value)?)?)
+        agency.cas(path, old, to_json(&new_value)?).during("cas", path)
     }
 
     /// Reads a value, computes a new one and writes it with compare-and-swap, with retries after a conflict.
@@ -311,8 +326,8 @@ pub mod natives {
         let value = agency.update(path, |old| match call_with(ctx, &change, old)? {
             new if new.is_unit() => Ok(None),
             new => to_json(&new).map(Some),
-        })?;
-        Ok(value.map_or(Dynamic::UNIT, from_json))
+        });
+        Ok(value.during("update", path)?.map_or(Dynamic::UNIT, from_json))
     }
 
     /// Reserves ids that are unique in this deployment and returns the first.
@@ -333,7 +348,7 @@ pub mod natives {
     fn unique_id(agency: &mut AgencyClient, count: Option<INT>) -> Result<INT> {
         let max = u32::MAX.into();
         let count = integer_in_range(count.unwrap_or(1), 1, max, "the number of ids")?;
-        Ok(to_int(agency.unique_id(count)?))
+        Ok(to_int(agency.unique_id(count).during("unique_id", None)?))
     }
 
     /// Returns the log indexes of transactions by client id, 0 for those that were not applied.
@@ -350,7 +365,7 @@ pub mod natives {
     /// ```
     fn inquire(agency: &mut AgencyClient, ids: Dynamic) -> Result<Dynamic> {
         let ids: Vec<String> = strings(&ids, "each id")?.iter().map(ToString::to_string).collect();
-        Ok(from_json(agency.inquire(&ids)?.into()))
+        Ok(from_json(agency.inquire(&ids).during("inquire", None)?.into()))
     }
 
     /// Adds to the integer at a path atomically and returns the previous value; a missing value counts as 0.
@@ -367,6 +382,6 @@ pub mod natives {
     /// assert::equal(agency.cas_add("Shop/next_order", 1), 5);
     /// ```
     fn cas_add(agency: &mut AgencyClient, path: &str, delta: INT) -> Result<INT> {
-        Ok(agency.cas_add(path, delta)?)
+        agency.cas_add(path, delta).during("cas_add", path)
     }
 }

@@ -13,11 +13,13 @@ use serde_json::{Map as JsonMap, Value, json};
 
 use super::shard::{read_tree, shard_handle, unknown_shard};
 use super::wait::wait_for;
-use super::{Cluster, Fault, Instance, Role, Shard, State, crashes_json, exit_json, paths_json, snapshot};
+use super::{
+    Cluster, Fault, Role, ServerHandle, Shard, State, crashes_json, exit_json, identifier, paths_json, snapshot,
+};
 use crate::agency::apply_run_permissions;
 use crate::dump;
 
-/// Timeout of a request to one instance.
+/// Timeout of a request to one server.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Default timeout of a shutdown, for all servers together.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(666);
@@ -34,25 +36,28 @@ const AGENT_SETTINGS: [(&str, &str); 5] = [
     ("okThreshold", "supervision ok threshold"),
 ];
 
-/// The running instances, or those with one role.
-fn running_instances(cluster: &Cluster, role: Option<Role>) -> Result<Vec<Instance>> {
+/// The running servers, or those with one role.
+fn running_servers(cluster: &Cluster, role: Option<Role>) -> Result<Vec<ServerHandle>> {
     let mut servers = cluster.servers()?;
     servers.retain(|server| server.state == State::Running && role.is_none_or(|role| server.role == role));
-    Ok(servers.iter().map(|server| Instance::new(cluster, server)).collect())
+    Ok(servers
+        .iter()
+        .map(|server| ServerHandle::new(cluster, server))
+        .collect())
 }
 
-/// Sends a request to an instance and returns the JSON body of the response.
+/// Sends a request to a server and returns the JSON body of the response.
 ///
 /// # Errors
 /// `cluster.refused` for any status but 200; `json.malformed`.
-pub(super) fn send(instance: &Instance, method: &str, path: &str, body: Option<&Value>, run: &Run) -> Result<Value> {
+pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option<&Value>, run: &Run) -> Result<Value> {
     run.check_send_to_arangodb(method, path)?;
-    let response = instance
+    let response = server
         .cluster()
-        .request(instance.name(), method, path, body, REQUEST_TIMEOUT)?;
+        .request(server.name(), method, path, body, REQUEST_TIMEOUT)?;
 
     if response.status != 200 {
-        let (name, status) = (instance.name(), response.status);
+        let (name, status) = (server.name(), response.status);
         let body = String::from_utf8_lossy(&response.body);
         let message = format!("{name} responded with status {status}: {}", body.trim());
         return Err(NativeError::arango("cluster.refused", ErrorCode::Forbidden, message).with_code(status.into()));
@@ -70,27 +75,27 @@ pub(super) fn send(instance: &Instance, method: &str, path: &str, body: Option<&
     serde_json::from_slice(&response.body).map_err(|error| {
         let message = format!(
             "the response of {} to {method} {path} is not JSON: {error}",
-            instance.name()
+            server.name()
         );
         NativeError::arango("json.malformed", ErrorCode::MalformedJson, message)
     })
 }
 
-/// Calls `change` for each instance; returns the results by name.
+/// Calls `change` for each server; returns the results by name.
 ///
 /// # Errors
 /// `cluster.not_configured` if any failed, with all failures and results in its context.
 fn change_all(
-    instances: &[Instance],
+    servers: &[ServerHandle],
     run: &Run,
     description: &str,
-    change: impl Fn(&Instance) -> Result<Dynamic>,
+    change: impl Fn(&ServerHandle) -> Result<Dynamic>,
 ) -> Result<Map> {
     let (mut previous, mut failures) = (Map::new(), Map::new());
-    for instance in instances {
-        match change(instance) {
-            Ok(result) => previous.insert(instance.name().into(), result),
-            Err(error) => failures.insert(instance.name().into(), error.message().to_owned().into()),
+    for server in servers {
+        match change(server) {
+            Ok(result) => previous.insert(server.name().into(), result),
+            Err(error) => failures.insert(server.name().into(), error.message().to_owned().into()),
         };
         run.deadline.check()?;
     }
@@ -127,7 +132,7 @@ fn check_setting(key: &str, value: &Dynamic) -> Result<()> {
 }
 
 /// Changes settings of an agent; returns their previous values.
-fn configure_agent(run: &Run, agent: &Instance, changes: &Map) -> Result<Dynamic> {
+fn configure_agent(run: &Run, agent: &ServerHandle, changes: &Map) -> Result<Dynamic> {
     let path = "/_api/agency/config";
     let before = send(agent, "GET", path, None, run)?;
     let body = to_json(&Dynamic::from_map(changes.clone()))?;
@@ -151,7 +156,7 @@ fn dump_agency(cluster: &Cluster, run: &Run) -> Dynamic {
 
 /// Switches the supervision to maintenance mode; returns false when no coordinator did so.
 fn enable_maintenance(cluster: &Cluster, run: &Run) -> Result<bool> {
-    for coordinator in running_instances(cluster, Some(Role::Coordinator))? {
+    for coordinator in running_servers(cluster, Some(Role::Coordinator))? {
         let path = "/_admin/cluster/maintenance";
         if send(&coordinator, "PUT", path, Some(&json!("on")), run).is_ok() {
             return Ok(true);
@@ -215,42 +220,46 @@ pub mod natives {
         apply_run_permissions(ctx, cluster.agency()?)
     }
 
-    /// Lists the instances of a cluster, or those with one role.
+    /// Lists the servers of a cluster, or those with one role.
     ///
-    /// `cluster.instances(role?: string) -> array`
+    /// `cluster.servers(role?: string) -> array`
     ///
     /// `role` is `agent`, `dbserver` or `coordinator`. Agents come first, then DB-servers, then coordinators, each in
-    /// start order. An `Instance` has the properties `name` (such as `dbserver1`), `role`, `id` (such as `PRMR-…`; `()`
+    /// start order. A `Server` has the properties `name` (such as `dbserver1`), `role`, `id` (such as `PRMR-…`; `()`
     /// until it is known), `short_name` (such as `DBServer0001`; `()` for agents), `pid` (`()` once it has been
     /// stopped), `url`, `endpoint`, `port`, `state` ("running", "suspended", "stopped", "crashed"), `exit_status`
     /// (`()`, or a map with `exit` or `signal`), `data_dir`, `log_file`, `arguments` and `cluster`. Servers inside this
-    /// process have numbers from 2147483648 on in place of a pid.
+    /// process have numbers from 2147483648 on in place of a pid. A server that is down and has been removed from the
+    /// agency is omitted.
     /// Errors: `argument.invalid` (10) for another role; `cluster.start` (4) and others when the cluster does not
     /// start.
     /// arangosh equivalent: `global.instanceManager.arangods`.
     ///
     /// ```rhai
     /// let cluster = cluster::current();
-    /// assert::equal(cluster.instances().len(), 5);
-    /// assert::equal(cluster.instances("agent").map(|agent| agent.name), ["agent1", "agent2", "agent3"]);
+    /// assert::equal(cluster.servers().len(), 5);
+    /// assert::equal(cluster.servers("agent").map(|agent| agent.name), ["agent1", "agent2", "agent3"]);
     /// ```
-    fn instances(cluster: &mut Cluster, role: Option<&str>) -> Result<Array> {
+    fn servers(cluster: &mut Cluster, role: Option<&str>) -> Result<Array> {
         let servers = match role {
             // arangosh's tests ask for these, too
             Some("single") => Vec::new(),
             Some(role) => cluster.servers_with(role.parse()?)?,
             None => cluster.servers()?,
         };
-        Ok(servers
+        Ok(cluster
+            .without_removed(servers)
             .iter()
-            .map(|server| Dynamic::from(Instance::new(cluster, server)))
+            .map(|server| Dynamic::from(ServerHandle::new(cluster, server)))
             .collect())
     }
 
-    /// Finds an instance of a cluster by its id, name, short name, URL or endpoint.
+    /// Finds a server of a cluster by any of its names.
     ///
-    /// `cluster.find(identifier: string) -> Instance`
+    /// `cluster.find(server: Server | string) -> Server`
     ///
+    /// `server` is a `Server`, a name, a short name, an id, a URL or an endpoint, or the name of a host or a Kubernetes
+    /// pod on which no other server runs.
     /// Errors: `cluster.unknown_server` (10).
     /// arangosh equivalent: a loop over `global.instanceManager.arangods`.
     ///
@@ -260,13 +269,13 @@ pub mod natives {
     /// assert::equal(cluster.find(dbserver.id).name, "dbserver1");
     /// assert::equal(cluster.find("DBServer0001").name, "dbserver1");
     /// ```
-    fn find(cluster: &mut Cluster, identifier: &str) -> Result<Instance> {
-        Ok(Instance::new(cluster, &cluster.find(identifier)?))
+    fn find(cluster: &mut Cluster, server: Dynamic) -> Result<ServerHandle> {
+        Ok(ServerHandle::new(cluster, &cluster.find(&identifier(&server)?)?))
     }
 
     /// Returns the agent that leads the agency; waits for an election.
     ///
-    /// `cluster.leader() -> Instance`
+    /// `cluster.leader() -> Server`
     ///
     /// Errors: those of `agency.leader`.
     ///
@@ -276,18 +285,18 @@ pub mod natives {
     /// former.kill();
     /// assert(cluster.leader() != former);
     /// ```
-    fn leader(cluster: &mut Cluster) -> Result<Instance> {
+    fn leader(cluster: &mut Cluster) -> Result<ServerHandle> {
         let leader = cluster.agency()?.leader()?;
         let server = cluster.find(&leader.id).or_else(|_| cluster.find(&leader.endpoint))?;
-        Ok(Instance::new(cluster, &server))
+        Ok(ServerHandle::new(cluster, &server))
     }
 
     /// Lists the shards of a collection, in the order of their numbers.
     ///
     /// `cluster.shards(collection: string, database?: string) -> array`
     ///
-    /// `database` defaults to `_system`. A `Shard` has the properties `name`, `collection` and `database`, and the
-    /// methods in `agencysh doc shard`, which read the agency at each call.
+    /// `database` defaults to `_system`. A `Shard` has the properties `name`, `collection`, `database` and `cluster`,
+    /// and the methods in `agencysh doc shard`, which read the agency at each call.
     /// Errors: `cluster.unknown_shard` (1203) when there is no such collection; those of `agency.read`.
     ///
     /// ```rhai
@@ -337,8 +346,8 @@ pub mod natives {
     ///
     /// `cluster.wait_until_healthy(options?: map) -> ()`
     ///
-    /// All agents must run. The DB-servers and coordinators in the Plan must be healthy as for
-    /// `instance.wait_until_healthy`, so restart or resume them first. Option: `timeout` (120 s).
+    /// All agents, and the DB-servers and coordinators in the Plan, must be healthy as for
+    /// `server.wait_until_healthy`, so restart or resume them first. Option: `timeout` (120 s).
     /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`.
     ///
     /// ```rhai
@@ -358,7 +367,7 @@ pub mod natives {
     /// `cluster.capabilities() -> map`
     ///
     /// The keys are `real_servers`, `collections` (they store documents), `coordinator_api`, `supervision`, `signals`
-    /// (instances are processes), `control` (instances can be suspended, stopped and started) and `faults`
+    /// (servers are processes), `control` (servers can be suspended, stopped and started) and `faults`
     /// (`partition`, `cut`, `delay`, `lose_responses`, `power_off`); each value is a boolean.
     ///
     /// ```rhai
@@ -371,28 +380,28 @@ pub mod natives {
 
     /// Starts another DB-server, and returns it once it is GOOD.
     ///
-    /// `cluster.add_dbserver() -> Instance`
+    /// `cluster.add_dbserver() -> Server`
     ///
     /// Errors: `cluster.not_ours` (11) when another process has started the cluster; `cluster.start` (4).
     ///
     /// ```rhai
     /// assert::equal(cluster::current().add_dbserver().name, "dbserver2");
     /// ```
-    fn add_dbserver(run: &Run, cluster: &mut Cluster) -> Result<Instance> {
+    fn add_dbserver(run: &Run, cluster: &mut Cluster) -> Result<ServerHandle> {
         run.require(Permission::Processes)?;
-        Ok(Instance::new(cluster, &cluster.add_dbserver()?))
+        Ok(ServerHandle::new(cluster, &cluster.add_dbserver()?))
     }
 
-    /// Partitions the network between groups of instances.
+    /// Partitions the network between groups of servers.
     ///
     /// `cluster.partition(groups: array)`
     ///
-    /// `groups` is an array of arrays; each element is an `Instance`, or its id, name, short name, URL or endpoint.
-    /// Instances in different groups cannot reach each other; those in no group, and those added later, form one group.
-    /// A restarted instance stays in its group. The script itself still reaches all instances. Requests across the
+    /// `groups` is an array of arrays; each element is a `Server`, or its id, name, short name, URL or endpoint.
+    /// Servers in different groups cannot reach each other; those in no group, and those added later, form one group.
+    /// A restarted server stays in its group. The script itself still reaches all servers. Requests across the
     /// partition get no response and time out. A second call replaces the first.
-    /// Errors: `cluster.unsupported` (9) unless the instances are inside this process, see `capabilities().faults`;
-    /// `cluster.unknown_server` (10); `argument.invalid` (10) for an instance that is named twice; `argument.type`
+    /// Errors: `cluster.unsupported` (9) unless the servers are inside this process, see `capabilities().faults`;
+    /// `cluster.unknown_server` (10); `argument.invalid` (10) for a server that is named twice; `argument.type`
     /// (10). The network is unchanged then.
     ///
     /// ```rhai
@@ -405,13 +414,13 @@ pub mod natives {
     /// ```
     fn partition(run: &Run, cluster: &mut Cluster, groups: Array) -> Result<()> {
         run.require(Permission::Processes)?;
-        let groups = groups.iter().map(instance_names).collect::<Result<_>>()?;
+        let groups = groups.iter().map(server_names).collect::<Result<_>>()?;
         Ok(cluster.inject(Fault::Partition(groups))?)
     }
 
-    /// Cuts the network in one direction: nothing that one instance sends reaches another.
+    /// Cuts the network in one direction: nothing that one server sends reaches another.
     ///
-    /// `cluster.cut(from: Instance | string, to: Instance | string)`
+    /// `cluster.cut(from: Server | string, to: Server | string)`
     ///
     /// Requests of `from` to `to` time out. Requests of `to` to `from` are executed, but their responses are lost. Cuts
     /// add up, and last until `heal`.
@@ -419,8 +428,8 @@ pub mod natives {
     ///
     /// ```rhai
     /// let cluster = cluster::current();
-    /// let leader = cluster.find(cluster.agency().leader());
-    /// for follower in cluster.instances("agent").filter(|agent| agent != leader) {
+    /// let leader = cluster.leader();
+    /// for follower in cluster.servers("agent").filter(|agent| agent != leader) {
     ///     cluster.cut(leader, follower);
     /// }
     /// cluster.agency().set("Test/while_cut", 1);   // the followers miss its heartbeats, and elect another
@@ -429,16 +438,16 @@ pub mod natives {
     fn cut(run: &Run, cluster: &mut Cluster, from: Dynamic, to: Dynamic) -> Result<()> {
         run.require(Permission::Processes)?;
         Ok(cluster.inject(Fault::Cut {
-            from: instance_name(&from)?,
-            to: instance_name(&to)?,
+            from: identifier(&from)?,
+            to: identifier(&to)?,
         })?)
     }
 
-    /// Delays every request and response that an instance sends, also its responses to the script.
+    /// Delays every request and response that a server sends, also its responses to the script.
     ///
-    /// `cluster.delay(instance: Instance | string, seconds: integer | float)`
+    /// `cluster.delay(server: Server | string, seconds: integer | float)`
     ///
-    /// It replaces an earlier delay of that instance, and lasts until `heal`.
+    /// It replaces an earlier delay of that server, and lasts until `heal`.
     /// Errors: as for `partition`.
     ///
     /// ```rhai
@@ -448,18 +457,18 @@ pub mod natives {
     /// cluster.find("coordinator1").request("GET", "/_api/version");
     /// assert(time::now() - start >= 0.2);
     /// ```
-    fn delay(run: &Run, cluster: &mut Cluster, instance: Dynamic, seconds: Dynamic) -> Result<()> {
+    fn delay(run: &Run, cluster: &mut Cluster, server: Dynamic, seconds: Dynamic) -> Result<()> {
         run.require(Permission::Processes)?;
-        let server = instance_name(&instance)?;
+        let server = identifier(&server)?;
         let delay = argument::seconds(&seconds, "the delay")?;
         Ok(cluster.inject(Fault::Delay { server, delay })?)
     }
 
-    /// Lets an instance execute requests, and then close the connection without a response.
+    /// Lets a server execute requests, and then close the connection without a response.
     ///
-    /// `cluster.lose_responses(instance: Instance | string, probability?: float)`
+    /// `cluster.lose_responses(server: Server | string, probability?: float)`
     ///
-    /// `probability` (1.0) applies to each request, of other instances and of the script. It lasts until `heal`.
+    /// `probability` (1.0) applies to each request, of other servers and of the script. It lasts until `heal`.
     /// Errors: as for `partition`; `argument.invalid` (10) unless the probability is between 0 and 1.
     ///
     /// ```rhai
@@ -468,11 +477,11 @@ pub mod natives {
     /// assert::throws(|| cluster.find("coordinator1").request("GET", "/_api/version"), "http.closed");
     /// cluster.heal();
     /// ```
-    fn lose_responses(run: &Run, cluster: &mut Cluster, instance: Dynamic, probability: Option<Dynamic>) -> Result<()> {
+    fn lose_responses(run: &Run, cluster: &mut Cluster, server: Dynamic, probability: Option<Dynamic>) -> Result<()> {
         run.require(Permission::Processes)?;
         let probability = probability.map_or(Ok(1.0), |given| argument::number(&given, "the probability"))?;
         Ok(cluster.inject(Fault::LoseResponses {
-            server: instance_name(&instance)?,
+            server: identifier(&server)?,
             probability,
         })?)
     }
@@ -481,7 +490,7 @@ pub mod natives {
     ///
     /// `cluster.heal()`
     ///
-    /// Requests that waited for an instance across the partition continue or are retried at once. With servers in
+    /// Requests that waited for a server across the partition continue or are retried at once. With servers in
     /// other processes there are no such faults, and the call does nothing.
     /// Errors: `cluster.wrong_state` after the shutdown of servers inside this process.
     ///
@@ -496,11 +505,11 @@ pub mod natives {
         Ok(cluster.heal()?)
     }
 
-    /// Lists the crashed instances of a cluster.
+    /// Lists the crashed servers of a cluster.
     ///
     /// `cluster.check_alive() -> array`
     ///
-    /// Each element is a map of `instance`, `pid`, `exit` or `signal`, `end` (the same in words), `log` (the last log
+    /// Each element is a map of `server`, `pid`, `exit` or `signal`, `end` (the same in words), `log` (the last log
     /// lines) and `files` (core files and sanitizer reports). A crash is detected within 0.1 s.
     /// Errors: `cluster.nobody_there` if the `cluster up` of an adopted cluster has ended or does not respond.
     /// arangosh equivalent: `global.instanceManager.checkInstanceAlive()`.
@@ -514,7 +523,7 @@ pub mod natives {
         Ok(from_json(crashes_json(cluster.crashes()?)))
     }
 
-    /// Stops all instances of a cluster.
+    /// Stops all servers of a cluster.
     ///
     /// `cluster.shutdown(options?: map) -> map`
     ///
@@ -530,9 +539,9 @@ pub mod natives {
     ///
     /// ```rhai
     /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1 });
-    /// assert::equal(cluster.instances().len(), 1);
+    /// assert::equal(cluster.servers().len(), 1);
     /// assert(cluster.shutdown(#{ dump: false }).clean);
-    /// assert::equal(cluster.instances()[0].state, "stopped");
+    /// assert::equal(cluster.servers()[0].state, "stopped");
     /// ```
     #[options("dump", "maintenance", "timeout")]
     fn shutdown(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
@@ -563,7 +572,7 @@ pub mod natives {
     /// `cluster.snapshot(options?: map) -> map`
     ///
     /// Option `secrets` (false) includes secrets, which are masked otherwise. The keys are those of arangosh's instance
-    /// manager, and `version` and `instanceCount`; `arangods` lists the instances.
+    /// manager, and `version` and `instanceCount`; `arangods` lists the servers.
     /// Errors: `cluster.start` (4) and others when the cluster does not start.
     /// arangosh equivalent: `instanceManager.getStructure()`, `instance.getStructure()`, `agencyMgr.getStructure()`.
     ///
@@ -610,7 +619,7 @@ pub mod natives {
             }
         }
 
-        let agents = running_instances(cluster, Some(Role::Agent))?;
+        let agents = running_servers(cluster, Some(Role::Agent))?;
         change_all(&agents, run, "the change of the configuration", |agent| {
             let changes = if is_restore {
                 changes.get(agent.name()).and_then(|own| own.clone().try_cast::<Map>())
@@ -624,12 +633,12 @@ pub mod natives {
         })
     }
 
-    /// Sets a log level of all running instances, or of those with one role.
+    /// Sets a log level of all running servers, or of those with one role.
     ///
     /// `cluster.set_log_level(role: string | (), topic: string, level: string) -> map`
     ///
     /// `role` is `()` for all; `topic` is a log topic such as `agency`; `level` one of its levels, such as `trace`.
-    /// Returns the previous levels by instance name.
+    /// Returns the previous levels by server name.
     /// Errors: `argument.invalid` (10) for another role; `cluster.not_configured` (4) after all were tried.
     /// arangosh equivalent: `instance.setLogLevel(level)` and PUT `/_admin/log/level`.
     ///
@@ -645,28 +654,21 @@ pub mod natives {
         let role = role.map(|role| argument::string(&role, "role")).transpose()?;
         let role = role.map(|role| role.parse()).transpose()?;
 
-        let instances = running_instances(cluster, role)?;
-        change_all(&instances, run, "the change of the log level", |instance| {
+        let servers = running_servers(cluster, role)?;
+        change_all(&servers, run, "the change of the log level", |server| {
             let path = "/_admin/log/level";
-            let before = send(instance, "GET", path, None, run)?;
-            send(instance, "PUT", path, Some(&json!({ topic: level })), run)?;
+            let before = send(server, "GET", path, None, run)?;
+            send(server, "PUT", path, Some(&json!({ topic: level })), run)?;
             let before = before.get(topic).and_then(Value::as_str).unwrap_or_default();
             Ok(before.to_lowercase().into())
         })
     }
 }
 
-/// The identifiers of the instances in one group.
-fn instance_names(group: &Dynamic) -> Result<Vec<String>> {
+/// The identifiers of the servers in one group.
+fn server_names(group: &Dynamic) -> Result<Vec<String>> {
     let Some(members) = group.read_lock::<Array>() else {
         return Err(argument::wrong_type("a group", "an array", group));
     };
-    members.iter().map(instance_name).collect()
-}
-
-fn instance_name(instance: &Dynamic) -> Result<String> {
-    match instance.read_lock::<Instance>() {
-        Some(instance) => Ok(instance.name().to_owned()),
-        None => argument::string(instance, "an instance").map(Into::into),
-    }
+    members.iter().map(identifier).collect()
 }

@@ -1,15 +1,15 @@
 //! `cluster`: the cluster that a run was started with, and clusters that its scripts launch or adopt.
 //!
-//! * `properties`, `methods`, `instance`, `shard`: members of the values that scripts hold
+//! * `properties`, `methods`, `server`, `shard`: members of the values that scripts hold
 //! * `snapshot`: a cluster as a map
 //! * `wait`: the waits of these values
 //! * `tools`: ArangoDB's client tools
 
 #[doc(hidden)]
-pub mod instance;
-#[doc(hidden)]
 pub mod methods;
 mod properties;
+#[doc(hidden)]
+pub mod server;
 #[doc(hidden)]
 pub mod shard;
 mod snapshot;
@@ -22,9 +22,12 @@ use agencysh_runtime::prelude::*;
 use properties::{crashes_json, exit_json, paths_json, port_of, status_json};
 use serde_json::Value;
 
-pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, Instance, Shard};
+use crate::agency::discovered_cluster;
+
+pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
 #[doc(hidden)]
 pub use properties::register;
+pub(crate) use wait::DEFAULT_TIMEOUT as DEFAULT_WAIT_TIMEOUT;
 
 /// The run's [`ClusterLauncher`] reads the values.
 const LAUNCH_OPTIONS: &[&str] = &[
@@ -55,6 +58,18 @@ const LAUNCH_OPTIONS: &[&str] = &[
     "on_crash",
 ];
 
+/// Reads an argument that is a `Server` or one of its names, as a string for [`Cluster::find`].
+pub(crate) fn identifier(server: &Dynamic) -> Result<String> {
+    if let Some(handle) = server.read_lock::<ServerHandle>() {
+        // Its name would also fit a server of another cluster.
+        let status = handle.status()?;
+        return Ok(status.id.unwrap_or(status.url));
+    }
+
+    let name = server.clone().into_string();
+    name.map_err(|_| wrong_type("a server", "a Server or one of its names", server))
+}
+
 #[natives("cluster")]
 pub mod natives {
     /// Starts a cluster, which is stopped at the end of the run unless the script does so before.
@@ -82,7 +97,7 @@ pub mod natives {
     /// ```rhai
     /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 });
     /// assert::equal(cluster.backend, "embedded");
-    /// assert::equal(cluster.instances("dbserver").len(), 1);
+    /// assert::equal(cluster.servers("dbserver").len(), 1);
     /// assert(cluster.agency().exists("Plan/Version"));
     /// ```
     #[required_options(LAUNCH_OPTIONS)]
@@ -143,8 +158,10 @@ pub mod natives {
     ///
     /// `cluster::current() -> Cluster`
     ///
-    /// Its servers are started on first use.
-    /// Errors: `cluster.not_ours` (11) when the run has none.
+    /// Its servers are started on first use. If the run has only the endpoint of an agent, the servers are those that
+    /// the agency lists: they have ids, health, requests and waits, but cannot be controlled, and their `state` is
+    /// "running" for as long as they are listed.
+    /// Errors: `cluster.not_ours` (11) when the run has neither a cluster nor an agency; those of `agency.config`.
     /// arangosh equivalent: `global.instanceManager`.
     ///
     /// ```rhai

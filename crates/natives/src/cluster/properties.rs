@@ -1,4 +1,4 @@
-//! Types and properties of clusters, instances and shards in scripts, such as `cluster.number` and `instance.id`.
+//! Types and properties of clusters, servers and shards in scripts, such as `cluster.number` and `server.id`.
 
 use std::path::PathBuf;
 
@@ -7,7 +7,7 @@ use agencysh_runtime::{call, did_you_mean};
 use rhai::Module;
 use serde_json::{Map as JsonMap, Value};
 
-use super::{Cluster, Crash, Exit, Instance, Server, Shard, State};
+use super::{Cluster, Crash, Exit, Server, ServerHandle, Shard, State};
 
 /// Registers the types, their properties and operators.
 pub fn register(module: &mut Module) {
@@ -22,16 +22,16 @@ pub fn register(module: &mut Module) {
     module.set_native_fn("==", |a: Cluster, b: Cluster| Ok(a == b));
     module.set_native_fn("!=", |a: Cluster, b: Cluster| Ok(a != b));
 
-    module.set_custom_type::<Instance>("Instance");
-    module.set_native_fn("index$get$", |ctx: Call, instance: &mut Instance, key: &str| {
-        call(&ctx, "instance", |_| instance_property(instance, key))
+    module.set_custom_type::<ServerHandle>("Server");
+    module.set_native_fn("index$get$", |ctx: Call, server: &mut ServerHandle, key: &str| {
+        call(&ctx, "server", |_| server_property(server, key))
     });
-    module.set_native_fn("to_string", |instance: Instance| Ok(instance.name().to_owned()));
-    module.set_native_fn("to_debug", |instance: Instance| {
-        Ok(format!("Instance({})", instance.name()))
+    module.set_native_fn("to_string", |server: ServerHandle| Ok(server.name().to_owned()));
+    module.set_native_fn("to_debug", |server: ServerHandle| {
+        Ok(format!("Server({})", server.label()))
     });
-    module.set_native_fn("==", |a: Instance, b: Instance| Ok(a == b));
-    module.set_native_fn("!=", |a: Instance, b: Instance| Ok(a != b));
+    module.set_native_fn("==", |a: ServerHandle, b: ServerHandle| Ok(a == b));
+    module.set_native_fn("!=", |a: ServerHandle, b: ServerHandle| Ok(a != b));
 
     module.set_custom_type::<Shard>("Shard");
     module.set_native_fn("index$get$", |ctx: Call, shard: &mut Shard, key: &str| {
@@ -50,6 +50,7 @@ fn unknown_property(owner: &str, key: &str, known: &[&str]) -> NativeError {
 
 fn cluster_property(cluster: &Cluster, key: &str) -> Result<Dynamic> {
     Ok(match key {
+        "servers" | "leader" | "agency" => bail!("'{key}' of a cluster is a method: write {key}()"),
         "number" => cluster.number().into(),
         "backend" => cluster.backend().kind().to_string().into(),
         "seed" => from_json(cluster.seed().into()),
@@ -61,20 +62,21 @@ fn cluster_property(cluster: &Cluster, key: &str) -> Result<Dynamic> {
     })
 }
 
-fn instance_property(instance: &Instance, key: &str) -> Result<Dynamic> {
+fn server_property(server: &ServerHandle, key: &str) -> Result<Dynamic> {
     Ok(match key {
-        "name" => instance.name().to_owned().into(),
-        "cluster" => Dynamic::from(instance.cluster().clone()),
-        "short_name" => instance
+        "name" => server.name().to_owned().into(),
+        "cluster" => Dynamic::from(server.cluster().clone()),
+        "health" | "status" => bail!("'{key}' of a server is a method: write {key}()"),
+        "short_name" => server
             .cluster()
-            .short_name(&instance.server()?)
+            .short_name(&server.status()?)
             .map_or(Dynamic::UNIT, Into::into),
         _ => {
-            let mut properties = status_json(instance.server()?);
+            let mut properties = status_json(server.status()?);
             let Some(value) = properties.remove(key) else {
                 let others = ["cluster", "short_name"];
                 let known: Vec<&str> = properties.keys().map(|key| &**key).chain(others).collect();
-                return Err(unknown_property("an instance", key, &known));
+                return Err(unknown_property("a server", key, &known));
             };
             from_json(value)
         }
@@ -83,11 +85,18 @@ fn instance_property(instance: &Instance, key: &str) -> Result<Dynamic> {
 
 fn shard_property(shard: &Shard, key: &str) -> Result<Dynamic> {
     Ok(match key {
+        "cluster" => Dynamic::from(shard.cluster.clone()),
         "collection" => shard.collection.clone().into(),
         "database" => shard.database.clone().into(),
         "name" => shard.name.clone().into(),
         "leader" | "followers" => bail!("'{key}' of a shard is a method: write {key}()"),
-        _ => return Err(unknown_property("a shard", key, &["collection", "database", "name"])),
+        _ => {
+            return Err(unknown_property(
+                "a shard",
+                key,
+                &["cluster", "collection", "database", "name"],
+            ));
+        }
     })
 }
 
@@ -100,7 +109,7 @@ pub(super) fn port_of(server: &Server) -> Option<u16> {
     server.url.rsplit(':').next()?.parse().ok()
 }
 
-/// The properties of an instance except `cluster` and `short_name`.
+/// The properties of a server except `cluster` and `short_name`.
 pub(super) fn status_json(status: Server) -> JsonMap<String, Value> {
     let port = port_of(&status);
     // the pid of a stopped process may have been reused
@@ -143,7 +152,7 @@ fn crash_json(crash: Crash) -> Value {
     let mut members = exit_json(crash.exit);
     members.insert("end".into(), crash.exit.to_string().into());
     members.insert("files".into(), paths_json(crash.files));
-    members.insert("instance".into(), crash.server.into());
+    members.insert("server".into(), crash.server.into());
     members.insert("log".into(), crash.log.into());
     members.insert("pid".into(), crash.pid.into());
     Value::Object(members)

@@ -6,7 +6,7 @@ use agencysh_model::{Shard as PlannedShard, Tree};
 use agencysh_runtime::prelude::*;
 
 use super::wait::{Observation, Verdict, leader_of, replicas_of, wait_for};
-use super::{Cluster, Instance, Shard};
+use super::{Cluster, ServerHandle, Shard};
 
 /// Reads the agency's tree of a cluster.
 pub(super) fn read_tree(cluster: &Cluster) -> Result<Tree> {
@@ -37,8 +37,8 @@ fn find_planned<'a>(shard: &'a Shard, tree: &'a Tree) -> Result<PlannedShard<'a>
     planned.ok_or_else(|| unknown_shard(format!("{shard} has been dropped")))
 }
 
-fn find_instance(shard: &Shard, id: &str) -> Result<Instance> {
-    Ok(Instance::new(&shard.cluster, &shard.cluster.find(id)?))
+fn find_server(shard: &Shard, id: &str) -> Result<ServerHandle> {
+    Ok(ServerHandle::new(&shard.cluster, &shard.cluster.find(id)?))
 }
 
 /// Waits until `check` has a result for a shard. A timeout also shows the state of the replicas.
@@ -64,7 +64,7 @@ fn wait_for_shard<T>(
 pub mod natives {
     /// Returns the server that leads a shard now, according to the Plan.
     ///
-    /// `shard.leader() -> Instance`
+    /// `shard.leader() -> Server`
     ///
     /// A server that has just failed is the leader until the failover, see `shard.wait_for_failover`.
     /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; `cluster.no_leader` (4) during an
@@ -75,7 +75,7 @@ pub mod natives {
     /// let shard = db::create("orders").shard("first");
     /// assert::equal(shard.leader().role, "dbserver");
     /// ```
-    fn leader(shard: &mut Shard) -> Result<Instance> {
+    fn leader(shard: &mut Shard) -> Result<ServerHandle> {
         let tree = read_tree(&shard.cluster)?;
         let Some(id) = leader_of(&find_planned(shard, &tree)?) else {
             let message = format!("{shard} has no leader now; wait_for_failover() returns the next one");
@@ -83,14 +83,14 @@ pub mod natives {
         };
 
         *lock(&shard.known_leader) = Some(id.to_owned());
-        find_instance(shard, id)
+        find_server(shard, id)
     }
 
     /// Lists the servers that follow a shard now, according to the Plan; they need not be in sync.
     ///
     /// `shard.followers() -> array`
     ///
-    /// Each is an `Instance`.
+    /// Each is a `Server`.
     /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; those of `agency.read`.
     ///
     /// ```rhai
@@ -104,18 +104,16 @@ pub mod natives {
         let followers = replicas_of(&planned)
             .into_iter()
             .filter(|id| Some(*id) != leader_of(&planned));
-        followers
-            .map(|id| find_instance(shard, id).map(Dynamic::from))
-            .collect()
+        followers.map(|id| find_server(shard, id).map(Dynamic::from)).collect()
     }
 
     /// Waits until another server has taken over as the leader of a shard, and returns it.
     ///
-    /// `shard.wait_for_failover(options?: map) -> Instance`
+    /// `shard.wait_for_failover(options?: map) -> Server`
     ///
     /// The former leader is the one that `leader` or this function returned last, or else the leader at the time when
     /// the script got the shard. So get the shard before the fault; it does not matter how long ago the fault was. The
-    /// new leader must be healthy, as for `instance.wait_until_healthy`. Option: `timeout` (120 s).
+    /// new leader must be healthy, as for `server.wait_until_healthy`. Option: `timeout` (120 s).
     /// Errors: `wait.timeout` and `deadline.reached`, with `label`, `elapsed` and `reason` (what was seen last) in the
     /// context; `cluster.unknown_shard` (1203).
     ///
@@ -127,7 +125,7 @@ pub mod natives {
     /// assert(shard.wait_for_failover() == follower);
     /// ```
     #[options("timeout")]
-    fn wait_for_failover(run: &Run, shard: &mut Shard, options: CallOptions) -> Result<Instance> {
+    fn wait_for_failover(run: &Run, shard: &mut Shard, options: CallOptions) -> Result<ServerHandle> {
         let former = lock(&shard.known_leader).clone();
         let goal = format!("a failover of {shard}");
         let id = wait_for_shard(run, shard, &goal, &options, |seen, planned| {
@@ -138,14 +136,14 @@ pub mod natives {
         })?;
 
         *lock(&shard.known_leader) = Some(id.clone());
-        find_instance(shard, &id)
+        find_server(shard, &id)
     }
 
     /// Waits until a shard has a leader and all its replicas, and these are healthy and in sync.
     ///
     /// `shard.wait_until_in_sync(options?: map) -> ()`
     ///
-    /// Each server must be healthy as for `instance.wait_until_healthy`, so that after a fault this waits until the
+    /// Each server must be healthy as for `server.wait_until_healthy`, so that after a fault this waits until the
     /// server is back or has been replaced. No job may be changing the shard. Option: `timeout` (120 s).
     /// Errors: as for `shard.wait_for_failover`.
     ///

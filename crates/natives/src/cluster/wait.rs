@@ -14,8 +14,8 @@ use serde_json::json;
 use super::{Cluster, Role, Server, State};
 use crate::test::natives::note_wait;
 
-/// The same as for `wait::wait_for`.
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
+/// The same as for `wait::poll`.
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The pause between two tries is a tenth of the time waited so far, within these bounds.
 const MIN_PAUSE: Duration = Duration::from_millis(100);
@@ -58,6 +58,7 @@ pub(super) struct Observation<'a> {
     pub(super) tree: Tree,
     servers: Vec<Server>,
     heartbeats: &'a Heartbeats,
+    agency: &'a AgencyClient,
 }
 
 /// The leader of a shard; with replication version 2 that of its log, which has none during an election.
@@ -81,10 +82,11 @@ impl Observation<'_> {
         self.servers.iter().find(|server| server.id.as_deref() == Some(id))
     }
 
-    /// The name that scripts use for a server.
+    /// The name that scripts use for a server, and its short name if that has another number.
     pub(super) fn name(&self, id: &str) -> String {
+        let known = self.tree.server(id);
         self.server(id)
-            .map_or_else(|| self.tree.server(id).name().into(), |server| server.name.clone())
+            .map_or_else(|| known.name().into(), |server| server.label(known.short_name()))
     }
 
     /// Name, state and health, such as `dbserver1 (stopped, FAILED)`.
@@ -123,6 +125,27 @@ impl Observation<'_> {
         }
         if !self.heartbeats.has_new(id) {
             return Err(format!("{} has sent no heartbeat during this wait", self.describe(id)));
+        }
+        Ok(())
+    }
+
+    /// All agents, or `only` one, run, respond, and name the leader that the majority names.
+    pub(super) fn check_agents(&self, only: Option<&Server>) -> Verdict {
+        let agents = self.servers.iter().filter(|server| server.role == Role::Agent);
+        let mut agents = agents.filter(|agent| only.is_none_or(|only| only.name == agent.name));
+        if let Some(agent) = agents.find(|agent| agent.state != State::Running) {
+            return Err(format!("{} is {}", agent.name, agent.state));
+        }
+
+        // An agent whose id is unknown is healthy when all are.
+        let only = only.and_then(|only| only.id.as_ref());
+        let health = self.agency.health().map_err(|error| with_causes(&error))?;
+        for member in &health.agents {
+            let follows = member.leader_id.is_some() && member.leader_id == health.leader_id;
+            if !follows && only.is_none_or(|id| *id == member.agent.id) {
+                let problem = member.error.as_deref().unwrap_or("it does not know the leader");
+                return Err(format!("{}: {problem}", self.name(&member.agent.id)));
+            }
         }
         Ok(())
     }
@@ -176,12 +199,9 @@ impl Observation<'_> {
         }
     }
 
-    /// All agents run, all other servers are healthy, all shards are in sync, and no job is open.
+    /// All servers are healthy, all shards are in sync, and no job is open.
     pub(super) fn check_cluster(&self) -> Verdict {
-        let mut agents = self.servers.iter().filter(|server| server.role == Role::Agent);
-        if let Some(agent) = agents.find(|agent| agent.state != State::Running) {
-            return Err(format!("{} is {}", agent.name, agent.state));
-        }
+        self.check_agents(None)?;
 
         for server in MemberRole::ALL
             .into_iter()
@@ -208,7 +228,7 @@ impl Observation<'_> {
 /// Observes the cluster until `check` has a result. `goal` completes "waiting for …"; `options` may have `timeout`.
 ///
 /// # Errors
-/// `wait.timeout` and `deadline.reached`, as `wait::wait_for` has them; errors of the agency that waiting cannot end.
+/// `wait.timeout` and `deadline.reached`, as `wait::poll` has them; errors of the agency that waiting cannot end.
 pub(super) fn wait_for<T>(
     run: &Run,
     cluster: &Cluster,
@@ -231,6 +251,7 @@ pub(super) fn wait_for<T>(
                     tree: snapshot.tree,
                     servers: cluster.servers()?,
                     heartbeats: &heartbeats,
+                    agency: &agency,
                 };
                 match check(&observation) {
                     Ok(result) => return Ok(result),

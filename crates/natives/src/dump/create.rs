@@ -1,5 +1,6 @@
 //! Creates dumps.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
@@ -9,11 +10,12 @@ use agencysh_dump::{
     CompletedDump, DumpDeduplicator, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget,
     cluster_dump_stem, discover_agents, dump_agency, failure_dump_timeout,
 };
-use agencysh_runtime::argument::string;
-use agencysh_runtime::cluster::{Clusters, Instance};
+use agencysh_runtime::cluster::Clusters;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
 use serde_json::{Map as JsonMap, Value, json};
+
+use crate::cluster::identifier;
 
 /// Options of all functions that take a dump.
 pub(super) const COMMON_OPTIONS: &[&str] = &["output", "number", "format", "request_timeout", "test", "secrets"];
@@ -26,7 +28,7 @@ const DEFAULT_TEST_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Dumps all agents, or only `agent`.
 pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options: &CallOptions) -> Result<Map> {
-    let agent = agent.map(agent_name).transpose()?;
+    let agent = agent.map(identifier).transpose()?;
     let source = DumpSource::from_dynamic(run, agency)?;
     let mut dump = dump_options(run, options, &source, options.string("reason")?)?;
     dump.total_timeout = options.duration("timeout")?.unwrap_or(dump.total_timeout);
@@ -75,15 +77,17 @@ fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: O
     };
 
     let launch_options = source.options();
-    let output = launch_options
+    let folder = launch_options
         .get("output_directory")
         .and_then(Value::as_str)
         .unwrap_or("out");
-    let folder = resolve(run, options.string("output")?.as_deref().unwrap_or(output))?.into();
-    let destination = DumpDestination::Folder {
-        folder,
-        stem: cluster_dump_stem(number),
-    };
+    let output = options.string("output")?;
+    let mut path: PathBuf = resolve(run, output.as_deref().unwrap_or(folder))?.into();
+    if output.is_none_or(|output| output.ends_with('/')) {
+        // this appends the slash that marks a folder
+        path.push("");
+    }
+    let destination = DumpDestination::of_output(path, cluster_dump_stem(number));
 
     let mut dump = DumpOptions {
         format,
@@ -127,19 +131,15 @@ enum DumpSource {
 }
 
 impl DumpSource {
-    /// Accepts a cluster, an agency, or the map of an agency manager with either.
+    /// Accepts a cluster or an agency.
     fn from_dynamic(run: &Run, value: &Dynamic) -> Result<Self> {
-        let inner = value.read_lock::<Map>().and_then(|map| {
-            let mut members = ["cluster", "agency"].into_iter().filter_map(|key| map.get(key));
-            members.find(|member| !member.is_unit()).cloned()
-        });
-        let value = inner.unwrap_or_else(|| value.clone());
-
         if let Some(cluster) = value.read_lock::<Cluster>() {
-            return Ok(Self::Cluster(cluster.clone()));
+            // a cluster that is known only through its agency cannot list its servers without a leader
+            let given = cluster.backend().given_agency().cloned();
+            return Ok(given.map_or_else(|| Self::Cluster(cluster.clone()), Self::Agency));
         }
         let Some(client) = value.read_lock::<AgencyClient>().map(|client| client.clone()) else {
-            return Err(wrong_type("the first argument", "a Cluster or an Agency", &value));
+            return Err(wrong_type("the first argument", "a Cluster or an Agency", value));
         };
 
         // prefer the run's cluster, which also knows the server processes
@@ -209,14 +209,6 @@ impl DumpSource {
             agents = discover_agents(&client, deadline.remaining().unwrap_or(Duration::MAX));
         }
         Ok((client, agents))
-    }
-}
-
-/// Returns the name of an agent given as `Instance` or string.
-fn agent_name(agent: &Dynamic) -> Result<String> {
-    match agent.read_lock::<Instance>() {
-        Some(instance) => Ok(instance.name().to_owned()),
-        None => Ok(string(agent, "the agent, unless it is an Instance,")?.to_string()),
     }
 }
 

@@ -90,7 +90,7 @@ pub mod natives {
     ///
     /// `dump::agency(cluster: Cluster | Agency, options?: map) -> map`
     ///
-    /// `cluster` may also be a map with one under `cluster` or `agency`. Options: `output` (a directory; the cluster's
+    /// Options: `output` (the file; a directory if it is one or ends with `/`; by default the cluster's
     /// `output_directory`, or "out"), `number` (in the file name; the cluster's, 0 for agents alone), `format` ("zip",
     /// "gzip" or "json"), `request_timeout` (15 s, for each of three requests to an agent), `timeout` (300 s, for the
     /// whole dump), `reason`, `test`, `secrets` (further strings to mask). Returns `archive`, its path; `files`, their
@@ -116,9 +116,9 @@ pub mod natives {
 
     /// Dumps a single agent.
     ///
-    /// `dump::agent(cluster: Cluster | Agency, agent: string | Instance, options?: map) -> map`
+    /// `dump::agent(cluster: Cluster | Agency, agent: string | Server, options?: map) -> map`
     ///
-    /// `agent` is an id, a name such as `agent1`, a URL, or an instance of the cluster; options and result as for
+    /// `agent` is an id, a name such as `agent1`, a URL, or a server of the cluster; options and result as for
     /// `dump::agency`.
     /// Errors: `agency.unknown_agent` (number 10); and those of `dump::agency`.
     /// arangosh equivalent: `agencyMgr.dumpAgent(agent, path, method, name, dir)`, once for each file.

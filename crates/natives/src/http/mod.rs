@@ -14,6 +14,8 @@ use request::{BODY_OPTIONS, COMMON_OPTIONS, failure, prepare_request};
 use super::fs::{StagedFile, cannot_write, exists, resolve};
 use crate::response::response_map;
 
+pub(crate) use request::{DEFAULT_TIMEOUT, MESSAGE_OPTIONS, new_request, set_body};
+
 const DOWNLOADING: &str = "downloading to";
 
 #[natives("http")]

@@ -13,7 +13,7 @@ use crate::arango::ArangoTarget;
 use crate::response::{lossy_string, response_map, to_map};
 use crate::transport::{TransportError, read_tls_options};
 
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 const DEFAULT_MAX_REDIRECTS: INT = 5;
 const HTTP_METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
 /// Options of all functions.
@@ -37,6 +37,8 @@ pub(super) const COMMON_OPTIONS: &[&str] = &[
 ];
 /// Options of all functions but `http::download`.
 pub(super) const BODY_OPTIONS: &[&str] = &["body", "json", "as_blob"];
+/// The options that `server.request` and `agency.request` share with `http::request`.
+pub(crate) const MESSAGE_OPTIONS: &[&str] = &["json", "body", "headers", "timeout"];
 /// Unreserved characters of RFC 3986 are not encoded in queries.
 const QUERY_ENCODE_SET: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
@@ -63,6 +65,22 @@ fn client(run: &Run, tls: TlsOptions) -> Result<HttpClient> {
     Ok(client)
 }
 
+/// Creates a request with the option `headers`.
+pub(crate) fn new_request(method: &str, url: &str, options: &CallOptions) -> Result<Request> {
+    let method = method.to_ascii_uppercase();
+    ensure!(
+        HTTP_METHODS.contains(&method.as_str()),
+        "unknown method '{method}': use {}",
+        HTTP_METHODS.join(", ")
+    );
+
+    let mut request = Request::new(method, url);
+    for (name, value) in options.map("headers")?.into_iter().flatten() {
+        request.headers.push((name.to_string(), value.to_string()));
+    }
+    Ok(request)
+}
+
 /// Builds a request without body, and the client that sends it.
 pub(super) fn prepare_request(
     run: &Run,
@@ -71,21 +89,10 @@ pub(super) fn prepare_request(
     options: &CallOptions,
 ) -> Result<(Request, HttpClient)> {
     run.require(Permission::Network)?;
-    let method = method.to_ascii_uppercase();
-    ensure!(
-        HTTP_METHODS.contains(&method.as_str()),
-        "unknown method '{method}': use {}",
-        HTTP_METHODS.join(", ")
-    );
-
     let (url, user) = parse_url(run, url)?;
-    run.check_send(&method, &url)?;
-
-    let mut request = Request::new(method, url);
+    let mut request = new_request(method, &url, options)?;
+    run.check_send(&request.method, &url)?;
     append_query(&mut request.url, options.map("query")?);
-    for (name, value) in options.map("headers")?.into_iter().flatten() {
-        request.headers.push((name.to_string(), value.to_string()));
-    }
 
     request.auth = auth(options)?.or(user);
     request.timeout = Some(options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT));
@@ -201,7 +208,7 @@ fn append_query(url: &mut String, query: Option<Map>) {
 }
 
 /// Sets the body from the argument, the option `body` or the option `json`, of which only one may have content.
-fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions) -> Result<()> {
+pub(crate) fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions) -> Result<()> {
     for body in body.into_iter().chain(options.value("body")?) {
         match bytes(body, "the body")? {
             body if body.is_empty() => {}
@@ -214,11 +221,7 @@ fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions
         ensure!(request.body.is_empty(), "give either a body or option 'json', not both");
         let text = serde_json::to_vec(&to_json(json)?);
         request.body = text.map_err(|error| NativeError::bad_parameter(error.to_string()))?;
-        let has_content_type = request
-            .headers
-            .iter()
-            .any(|(name, _)| name.eq_ignore_ascii_case("content-type"));
-        if !has_content_type {
+        if !request.has_header("content-type") {
             request
                 .headers
                 .push(("content-type".to_owned(), "application/json".to_owned()));

@@ -1,26 +1,24 @@
-//! Methods of `Instance`.
+//! Methods of `Server`.
 
-use std::time::Duration;
-
+use agencysh_model::paths;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
 use super::wait::wait_for;
-use super::{Action, Instance, Role, status_json};
-use crate::response::{lossy_string, response_map};
+use super::{Action, Role, ServerHandle, status_json};
+use crate::http::{DEFAULT_TIMEOUT, MESSAGE_OPTIONS, new_request, set_body};
+use crate::response::text_response;
 
-const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Changes the state of an instance, if the run may.
-fn act(run: &Run, instance: &Instance, action: Action) -> Result<()> {
+/// Changes the state of a server, if the run may.
+fn act(run: &Run, server: &ServerHandle, action: Action) -> Result<()> {
     run.require(Permission::Processes)?;
     run.deadline.check()?;
-    Ok(instance.cluster().act(instance.name(), &action)?)
+    Ok(server.cluster().act(server.name(), &action)?)
 }
 
-/// The id under which the supervision records the health of an instance.
-fn supervised_id(instance: &Instance) -> Result<String> {
-    let server = instance.server()?;
+/// The id under which the supervision records the health of a server.
+fn supervised_id(server: &ServerHandle) -> Result<String> {
+    let server = server.status()?;
     server.id.filter(|_| server.role != Role::Agent).ok_or_else(|| {
         let message = format!(
             "{} has no health status: only registered DB-servers and coordinators have one",
@@ -46,11 +44,11 @@ fn parse_arguments(arguments: &Dynamic) -> Result<Vec<String>> {
     argv.map_err(|_| wrong_type("arguments", "an array of strings, or a map of options", arguments))
 }
 
-#[natives("instance")]
+#[natives("server")]
 pub mod natives {
-    /// Suspends an instance, as SIGSTOP does: it sends nothing, and requests to it wait.
+    /// Suspends a server, as SIGSTOP does: it sends nothing, and requests to it wait.
     ///
-    /// `instance.suspend() -> ()`
+    /// `server.suspend() -> ()`
     ///
     /// Errors: `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11) when this run cannot control
     /// it.
@@ -61,13 +59,13 @@ pub mod natives {
     /// dbserver.suspend();
     /// assert::equal(dbserver.state, "suspended");
     /// ```
-    fn suspend(run: &Run, instance: &mut Instance) -> Result<()> {
-        act(run, instance, Action::Suspend)
+    fn suspend(run: &Run, server: &mut ServerHandle) -> Result<()> {
+        act(run, server, Action::Suspend)
     }
 
-    /// Resumes a suspended instance.
+    /// Resumes a suspended server.
     ///
-    /// `instance.resume() -> ()`
+    /// `server.resume() -> ()`
     ///
     /// Errors: `cluster.wrong_state` (10) when it is not suspended; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.resume()`.
@@ -78,13 +76,13 @@ pub mod natives {
     /// dbserver.resume();
     /// assert::equal(dbserver.state, "running");
     /// ```
-    fn resume(run: &Run, instance: &mut Instance) -> Result<()> {
-        act(run, instance, Action::Resume)
+    fn resume(run: &Run, server: &mut ServerHandle) -> Result<()> {
+        act(run, server, Action::Resume)
     }
 
-    /// Kills an instance, as a crash would, and waits until it has ended.
+    /// Kills a server, as a crash would, and waits until it has ended.
     ///
-    /// `instance.kill(signal?: integer) -> ()`
+    /// `server.kill(signal?: integer) -> ()`
     ///
     /// `signal` defaults to `process::SIGKILL`; servers inside this process treat all signals alike. The server does
     /// not unregister from the agency.
@@ -98,14 +96,14 @@ pub mod natives {
     /// assert::equal(dbserver.state, "stopped");
     /// assert(agency::current().exists("Current/DBServers/" + dbserver.id));
     /// ```
-    fn kill(run: &Run, instance: &mut Instance, signal: Option<INT>) -> Result<()> {
+    fn kill(run: &Run, server: &mut ServerHandle, signal: Option<INT>) -> Result<()> {
         let number = i32::try_from(signal.unwrap_or(Signal::SIGKILL as INT)).unwrap_or_default();
-        act(run, instance, Action::Kill(number))
+        act(run, server, Action::Kill(number))
     }
 
-    /// Kills an instance as a crash of its machine would: it loses the data that it has not synced to its disk.
+    /// Kills a server as a crash of its machine would: it loses the data that it has not synced to its disk.
     ///
-    /// `instance.power_off() -> ()`
+    /// `server.power_off() -> ()`
     ///
     /// A DB-server loses the entries of replicated logs that it got without `waitForSync` in the last 5 s. An agent
     /// loses only writes that it has not confirmed. `restart` starts it again.
@@ -118,13 +116,13 @@ pub mod natives {
     /// assert::equal(dbserver.state, "stopped");
     /// dbserver.restart();
     /// ```
-    fn power_off(run: &Run, instance: &mut Instance) -> Result<()> {
-        act(run, instance, Action::PowerOff)
+    fn power_off(run: &Run, server: &mut ServerHandle) -> Result<()> {
+        act(run, server, Action::PowerOff)
     }
 
-    /// Stops an instance gracefully and waits until it has ended; it is killed if that takes too long.
+    /// Stops a server gracefully and waits until it has ended; it is killed if that takes too long.
     ///
-    /// `instance.stop() -> ()`
+    /// `server.stop() -> ()`
     ///
     /// A DB-server or coordinator unregisters from the agency.
     /// Errors: `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11).
@@ -135,16 +133,16 @@ pub mod natives {
     /// dbserver.stop();
     /// assert::equal(dbserver.state, "stopped");
     /// ```
-    fn stop(run: &Run, instance: &mut Instance) -> Result<()> {
-        act(run, instance, Action::Stop)
+    fn stop(run: &Run, server: &mut ServerHandle) -> Result<()> {
+        act(run, server, Action::Stop)
     }
 
-    /// Restarts an instance with the same id and endpoint.
+    /// Restarts a server with the same id and endpoint.
     ///
-    /// `instance.restart(arguments?: array | map) -> ()`
+    /// `server.restart(arguments?: array | map) -> ()`
     ///
     /// `arguments` are command-line options that replace those with the same names, as an array or as a map such as
-    /// `#{ "log.level": "agency=trace" }`; they also apply to later restarts. A running instance is stopped first.
+    /// `#{ "log.level": "agency=trace" }`; they also apply to later restarts. A running server is stopped first.
     /// Returns when it responds, a DB-server or coordinator when it is registered again, within 60 s.
     /// Errors: `cluster.not_ready` and `cluster.ended_at_start` (4) when it does not come back; `cluster.unsupported`
     /// (9) for arguments of a server inside this process; `cluster.not_ours` (11).
@@ -157,14 +155,35 @@ pub mod natives {
     /// assert(dbserver.pid != before.pid && dbserver.port == before.port);
     /// assert::equal(agency::current().get("Current/ServersKnown/" + dbserver.id + "/rebootId"), 2);
     /// ```
-    fn restart(run: &Run, instance: &mut Instance, arguments: Option<Dynamic>) -> Result<()> {
+    fn restart(run: &Run, server: &mut ServerHandle, arguments: Option<Dynamic>) -> Result<()> {
         let arguments = arguments.unwrap_or_else(|| rhai::Array::new().into());
-        act(run, instance, Action::Restart(parse_arguments(&arguments)?))
+        act(run, server, Action::Restart(parse_arguments(&arguments)?))
+    }
+
+    /// Returns the health status that the supervision has recorded: "GOOD", "BAD" or "FAILED".
+    ///
+    /// `server.health() -> string | ()`
+    ///
+    /// It is `()` for an agent, and for a server without a record. A server stays GOOD for some seconds after a fault;
+    /// `server.wait_until_healthy` is not misled by that.
+    /// Errors: those of `agency.get`.
+    ///
+    /// ```rhai
+    /// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
+    /// ```
+    fn health(server: &mut ServerHandle) -> Result<Dynamic> {
+        let status = server.status()?;
+        let Some(id) = status.id.filter(|_| status.role != Role::Agent) else {
+            return Ok(Dynamic::UNIT);
+        };
+
+        let record = server.cluster().agency()?.get(&paths::health(&id))?.unwrap_or_default();
+        Ok(from_json(record["Status"].clone()))
     }
 
     /// Waits until the supervision says that a DB-server or coordinator is FAILED.
     ///
-    /// `instance.wait_until_failed(options?: map) -> ()`
+    /// `server.wait_until_failed(options?: map) -> ()`
     ///
     /// Option: `timeout` (120 s).
     /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`; `usage.role` (10) for an agent.
@@ -175,10 +194,10 @@ pub mod natives {
     /// dbserver.wait_until_failed();
     /// ```
     #[options("timeout")]
-    fn wait_until_failed(run: &Run, instance: &mut Instance, options: CallOptions) -> Result<()> {
-        let id = supervised_id(instance)?;
-        let goal = format!("{} to be FAILED", instance.name());
-        wait_for(run, instance.cluster(), &goal, &options, |seen| {
+    fn wait_until_failed(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
+        let id = supervised_id(server)?;
+        let goal = format!("{} to be FAILED", server.name());
+        wait_for(run, server.cluster(), &goal, &options, |seen| {
             if seen.tree.server(&id).is_failed() {
                 Ok(())
             } else {
@@ -187,13 +206,14 @@ pub mod natives {
         })
     }
 
-    /// Waits until a DB-server or coordinator runs, is GOOD, and sends heartbeats.
+    /// Waits until a server is healthy: it runs, is GOOD, and sends heartbeats.
     ///
-    /// `instance.wait_until_healthy(options?: map) -> ()`
+    /// `server.wait_until_healthy(options?: map) -> ()`
     ///
     /// A server stays GOOD for some seconds after a fault. So only a heartbeat that it sends during the wait counts,
-    /// and the wait takes about a second at least. Option: `timeout` (120 s).
-    /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`; `usage.role` (10) for an agent.
+    /// and the wait takes about a second at least. An agent is healthy when it responds and knows the leader.
+    /// Option: `timeout` (120 s).
+    /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`.
     ///
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
@@ -201,17 +221,24 @@ pub mod natives {
     /// dbserver.wait_until_healthy();
     /// ```
     #[options("timeout")]
-    fn wait_until_healthy(run: &Run, instance: &mut Instance, options: CallOptions) -> Result<()> {
-        let id = supervised_id(instance)?;
-        let goal = format!("{} to be healthy", instance.name());
-        wait_for(run, instance.cluster(), &goal, &options, |seen| seen.check_server(&id))
+    fn wait_until_healthy(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
+        let goal = format!("{} to be healthy", server.name());
+        let status = server.status()?;
+        if status.role == Role::Agent {
+            return wait_for(run, server.cluster(), &goal, &options, |seen| {
+                seen.check_agents(Some(&status))
+            });
+        }
+
+        let id = supervised_id(server)?;
+        wait_for(run, server.cluster(), &goal, &options, |seen| seen.check_server(&id))
     }
 
-    /// Returns the properties of an instance as a map.
+    /// Returns the properties of a server as a map.
     ///
-    /// `instance.status() -> map`
+    /// `server.status() -> map`
     ///
-    /// The keys are those listed at `cluster.instances`, without `cluster` and `short_name`.
+    /// The keys are those listed at `cluster.servers`, without `cluster` and `short_name`.
     /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
     /// arangosh equivalent: `instance.getStructure()`, `instance.status()`.
     ///
@@ -220,13 +247,13 @@ pub mod natives {
     /// assert::equal(status.state, "running");
     /// assert::equal(status.exit_status, ());
     /// ```
-    fn status(instance: &mut Instance) -> Result<Dynamic> {
-        Ok(from_json(status_json(instance.server()?).into()))
+    fn status(server: &mut ServerHandle) -> Result<Dynamic> {
+        Ok(from_json(status_json(server.status()?).into()))
     }
 
-    /// Returns the last lines of an instance's log.
+    /// Returns the last lines of a server's log.
     ///
-    /// `instance.log_tail(lines: integer) -> string`
+    /// `server.log_tail(lines: integer) -> string`
     ///
     /// `lines` is the maximum number of lines. Servers inside this process have no log of their own: the string is
     /// empty.
@@ -235,13 +262,13 @@ pub mod natives {
     /// ```rhai
     /// print(cluster::current().find("agent1").log_tail(10));
     /// ```
-    fn log_tail(run: &Run, instance: &mut Instance, max_lines: INT) -> Result<String> {
-        let Some(path) = instance.server()?.log_file else {
+    fn log_tail(run: &Run, server: &mut ServerHandle, max_lines: INT) -> Result<String> {
+        let Some(path) = server.status()?.log_file else {
             return Ok(String::new());
         };
 
         let log = run.permitted_host_path(&path)?.read().map_err(|error| {
-            let message = format!("cannot read the log of {}: {error}", instance.name());
+            let message = format!("cannot read the log of {}: {error}", server.name());
             NativeError::arango("cluster.no_log", ErrorCode::SysError, message)
         })?;
 
@@ -252,12 +279,11 @@ pub mod natives {
         Ok(lines[start..].join("\n"))
     }
 
-    /// Sends an HTTP request to an instance, with the credentials of its cluster; redirects are not followed.
+    /// Sends an HTTP request to a server, with the credentials of its cluster; redirects are not followed.
     ///
-    /// `instance.request(method: string, path: string, options?: map) -> map`
+    /// `server.request(method: string, path: string, options?: map) -> map`
     ///
-    /// Options: `json` (any value, sent as the body) and `timeout` (10, seconds, limited by the deadline). Returns
-    /// `code`, `message`, `headers`, `body`, as `http::request` does.
+    /// The options `json`, `body`, `headers` and `timeout` (10 s), and the response, are those of `http::request`.
     /// Errors: `http.unreachable`, `http.timeout` and others (2001) without a response; `permission.agency_writes`
     /// (11).
     /// arangosh equivalent: `agencyMgr.getAnyAgent(agent, path, method, body)`, which followed redirects.
@@ -268,19 +294,13 @@ pub mod natives {
     /// assert::equal(response.code, 200);
     /// assert::equal(json::parse(response.body).configuration.id, agent.id);
     /// ```
-    #[options("json", "timeout")]
-    fn request(run: &Run, instance: &mut Instance, method: &str, path: &str, options: CallOptions) -> Result<Map> {
+    #[options(MESSAGE_OPTIONS)]
+    fn request(run: &Run, server: &mut ServerHandle, method: &str, path: &str, options: CallOptions) -> Result<Map> {
         run.check_send_to_arangodb(method, path)?;
-        let body = options.value("json")?.map(to_json).transpose()?;
-        let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_REQUEST_TIMEOUT);
+        let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
+        let mut request = new_request(method, path, &options)?.timeout(timeout);
+        set_body(&mut request, None, &options)?;
 
-        let mut response = instance
-            .cluster()
-            .request(instance.name(), method, path, body.as_ref(), timeout)?;
-
-        let body = lossy_string(std::mem::take(&mut response.body));
-        let mut map = response_map(response);
-        map.insert("body".into(), body.into());
-        Ok(map)
+        Ok(text_response(server.cluster().send(server.name(), request)?))
     }
 }
