@@ -1,140 +1,146 @@
 #!/usr/bin/env -S agencysh run
-//! A tour of the agency: an example of each operation.
+//! A tour of the agency and its manager: keys, an election, a replicated log, a failed server, a job and a dump.
 //!
 //!     agencysh run scripts/tour.rhai
 //!
-//! Three embedded agents run in this process and communicate over loopback. With `--topology FILE`, the tour uses the
-//! three agents of a `cluster up` instead; it stops and restarts their leader.
+//! An emulated cluster runs in this process; `--simulated=3,3,1` skips its waits. With `--topology FILE`, the tour uses
+//! the servers of a `cluster up` instead. It restarts the leading agent, and suspends a DB-server.
 
-import "assert" as assert;
+import "agency/jobs" as jobs;
+import "agency/logs" as logs;
+import "db" as db;
+import "wait" as wait;
 
 let agency = agency::current();
-// an interrupted tour may have left its keys
+let cluster = cluster::current();
+// An interrupted tour may have left its keys.
 agency.remove("Tour");
 
-heading("Leader");
-let leader = agency.leader();
-for agent in agency.agents() {
-    print(`  ${agent.id}  ${agent.endpoint}${if agent.id == leader { "  leader" } else { "" }}`);
+heading("Servers");
+for server in cluster.servers() {
+    print(`  ${server.name}  ${server.endpoint}${if server == cluster.leader() { "  leader" } else { "" }}`);
 }
-assert::equal(agency.agents().len(), 3);
 
 heading("Set, get, remove");
 let index = agency.set("Tour/servers/alpha", #{ state: "GOOD", shards: ["s1", "s2"] });
-print(`  written at log index ${index}`);
-print(`  alpha is ${agency.get("Tour/servers/alpha/state")}`);
-print(`  a missing path is (): ${agency.get("Tour/servers/beta") == ()}`);
+print(`  written at log index ${index}: alpha is ${agency.get("Tour/servers/alpha/state")}`);
 agency.remove("Tour/servers/alpha");
-assert::is_false(agency.exists("Tour/servers/alpha"));
+assert::equal(agency.get("Tour/servers/alpha"), ());
 
-heading("Increment");
+heading("Increment, compare and swap");
 for step in [1, 10, -3] {
     agency.increment("Tour/counter", step);
 }
 print(`  1 + 10 - 3 = ${agency.get("Tour/counter")}`);
-assert::equal(agency.get("Tour/counter"), 8);
+print(`  from 8 to 9: ${agency.cas("Tour/counter", 8, 9)}; once more: ${agency.cas("Tour/counter", 8, 9)}`);
 
-heading("Compare and swap under contention");
-let clients = ["ann", "bob", "cem"].map(|name| #{ name: name, done: 0, conflicts: 0 });
-
-agency.set("Tour/tickets", 0);
-while clients.some(|client| client.done < 5) {
-    // all clients read before the first one writes, so that one of them gets a ticket in each round
-    let values = clients.map(|client| agency::current().get("Tour/tickets"));
-    for i in random::shuffle([0, 1, 2]) {
-        if clients[i].done == 5 { continue; }
-        if agency.cas("Tour/tickets", values[i], values[i] + 1) {
-            clients[i].done += 1;
-        } else {
-            clients[i].conflicts += 1;
-        }
-    }
+heading("A transaction with a precondition");
+let operations = #{ "/arango/Tour/owner": "ann", "/arango/Tour/Version": #{ op: "increment" } };
+let preconditions = #{ "/arango/Tour/owner": #{ oldEmpty: true } };
+for attempt in ["first", "second"] {
+    let response = agency.write([[operations, preconditions]]);
+    print(`  ${attempt} attempt applied: ${response.applied}, status ${response.code}`);
 }
-
-for client in clients {
-    print(`  ${client.name}: 5 tickets, ${client.conflicts} conflicts`);
-}
-assert::equal(agency.get("Tour/tickets"), 15);
-
-heading("Read, modify, write");
-let tickets = agency.update("Tour/tickets", |count| count * 2);
-print(`  doubled to ${tickets}`);
-
-heading("Several reads and writes in one request");
-let response = agency.transact([
-    [#{ "/arango/Tour/counter": #{ op: "increment" } }],
-    ["/arango/Tour/counter", "/arango/Tour/tickets"],
-]);
-print(`  ${json::stringify(response.results[1])}`);
-assert::equal(response.results[1].arango.Tour.counter, 9);
-
-heading("A failed precondition is a result, not an error");
-let response = agency.write([[
-    #{ "/arango/Tour/leader": "bob" },
-    #{ "/arango/Tour/leader": #{ oldEmpty: false } },
-]]);
-print(`  applied: ${response.applied}, status ${response.code}`);
-assert::equal(response.code, 412);
-
-heading("Poll the log");
-let index = agency.set("Tour/news", "hello");
-let news = agency.poll(index, 10);
-for entry in news.log {
-    print(`  ${entry.index}: ${json::stringify(entry.operations)}`);
-}
-assert::equal(news.log[0].index, index);
 
 heading("Watch a path");
 agency.set("Tour/light", "red");
-let next = #{ red: "green", green: "yellow", yellow: "off" };
-let completed = agency.watch("Tour/light", |light| {
+let next = #{ red: "green", green: "off" };
+agency.watch("Tour/light", |light| {
     print(`  the light is ${light}`);
     if light == "off" { return true; }
-    // each change causes the next
+    // Each change causes the next.
     agency::current().set("Tour/light", next[light]);
     false
 }, 10);
-assert::is_true(completed);
 
-heading("Unique ids");
-let first = agency.unique_id(100);
-let second = agency.unique_id();
-print(`  reserved ${first} to ${first + 99}, the next one is ${second}`);
-assert::is_true(second >= first + 100);
-
-heading("Change Plan and its version in one transaction");
-// the tour has a Plan of its own, because the servers of a cluster would act on the real one
-agency.set("Tour/Plan/Version", 1);
-let version = agency.get("Tour/Plan/Version");
-let response = agency.write([[
-    #{
-        "/arango/Tour/Plan/Databases/tour": #{ name: "tour", id: `${second}` },
-        "/arango/Tour/Plan/Version": #{ op: "increment" },
-    },
-    #{ "/arango/Tour/Plan/Databases/tour": #{ oldEmpty: true }, "/arango/Tour/Plan/Version": version },
-]]);
-assert::is_true(response.applied);
-print(`  Plan/Version ${version} -> ${agency.get("Tour/Plan/Version")}`);
-
-heading("Stop the leader");
-let index = agency.set("Tour/before", "written before the stop");
-let leader = agency.leader();
-let begin = time::monotonic();
-cluster::current().find(leader).stop();
+heading("An election");
+let leader = cluster.leader();
+leader.stop();
 agency.set("Tour/after", "written after the stop");
-print(`  ${leader} stopped; the next write succeeded after ${((time::monotonic() - begin) * 1000.0).to_int()} ms`);
-print(`  ${agency.leader()} is the new leader`);
-assert::not_equal(agency.leader(), leader);
-assert::equal(agency.get("Tour/before"), "written before the stop");
+print(`  ${leader} has stopped, and ${cluster.leader()} is the new leader`);
 assert::equal(agency.get("Tour/counter"), 9);
-
-cluster::current().find(leader).restart();
+leader.restart();
+cluster.wait_until_healthy();
 agency.remove("Tour");
-print();
-print("End of the tour. `agencysh doc agency` describes all functions.");
 
-/// Prints a heading.
-fn heading(text) {
-    print();
-    print(text);
+if cluster.servers("dbserver").len() >= 3 && !cluster.servers("coordinator").is_empty() {
+    show_log();
+
+    use_new_database("1");
+    let orders = db::create("orders", #{ replicationFactor: 2 });
+    show_failover(orders);
+    show_job(orders.shards()[0]);
+    drop_database();
+} else {
+    heading("Skipped: logs, failovers and jobs need three DB-servers and a coordinator");
 }
+
+heading("A dump");
+let archive = dump::agency(cluster, #{ output: fs::temp_dir() }).archive;
+print(`  ${fs::size(archive)} bytes with the tree and the log of each agent; "agencysh status FILE" reads such a file`);
+fs::remove_file(archive);
+
+heading("End of the tour. `agencysh doc` describes all functions.");
+
+fn show_log() {
+    heading("A replicated log");
+    if arango::get("/_api/version?details=true").details["replication2-enabled"] != "true" {
+        print("  skipped: this arangod is built without replication version 2");
+        return;
+    }
+
+    use_new_database("2");
+    let log = logs::create(#{ writeConcern: 2 });
+    let index = log.append(#{ coins: 3 });
+    print(`  ${log.leader()} leads ${log.followers().len()} followers, and has committed entry ${index}`);
+
+    heading("A new term");
+    let term = log.term();
+    log.bump_term();
+    print(`  term ${term} -> ${log.term()}; entry ${index} is still ${json::stringify(log.entry(index))}`);
+
+    log.drop();
+    drop_database();
+}
+
+fn show_failover(orders) {
+    heading("A failed server");
+    let shard = orders.shards()[0];
+    let server = shard.leader();
+    let writer = orders.start_writer();
+    wait::poll(|| orders.count() >= 5);
+
+    server.suspend();
+    print(`  ${server} leads shard ${shard.name} and is suspended; the supervision waits for its grace period`);
+    let successor = shard.wait_for_failover();
+    print(`  ${server} is ${server.health()}, and ${successor} has taken over`);
+    server.resume();
+    server.cluster.wait_until_healthy();
+
+    let writes = writer.stop();
+    assert::equal(writes.acknowledged.filter(|key| !orders.exists(key)), []);
+    print(`  of ${writes.acknowledged.len()} writes that were acknowledged meanwhile, none is lost`);
+}
+
+fn show_job(shard) {
+    heading("A job");
+    let job = jobs::move_shard(shard, #{ from: shard.leader(), to: shard.followers()[0] });
+    job.wait_until_finished();
+    print(`  moveShard is ${job.state()}: ${shard.leader()} leads shard ${shard.name}`);
+}
+
+/// Creates a database for the tour, under a name that no other has.
+fn use_new_database(replication_version) {
+    let name = `tour${agency::current().unique_id()}`;
+    db::create_database(name, #{ replicationVersion: replication_version });
+    db::use_database(name);
+}
+
+/// Drops the database of `use_new_database`.
+fn drop_database() {
+    let name = db::name();
+    db::use_database("_system");
+    db::drop_database(name);
+}
+
+fn heading(text) { print("\n" + text); }

@@ -89,7 +89,7 @@ fn run_on_servers(command: Cmd<'_>, options: &Options) -> Result<()> {
 }
 
 fn tour(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
-    run_on_servers(cmd!(sh, "{program} run --processes scripts/tour.rhai"), options)
+    run_on_servers(cmd!(sh, "{program} run --processes=3,3,1 scripts/tour.rhai"), options)
 }
 
 fn test(sh: &Shell, program: &Path, path: &str, options: &Options) -> Result<()> {
