@@ -65,6 +65,7 @@ pub mod printing;
 mod query;
 pub mod random;
 pub mod script;
+mod script_handle;
 mod sorting;
 pub mod standard_functions;
 mod suggestion;
@@ -107,6 +108,7 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         let mut module = standard_functions::module();
         standard_functions::replace_index_of(&mut module);
         bounded_functions::register(&mut module);
+        script_handle::register(&mut module);
         sorting::register(&mut module);
         tree::register(&mut module);
         large_integer::register(&mut module);
