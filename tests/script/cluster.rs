@@ -483,7 +483,7 @@ fn m32_an_error_of_the_agency_names_the_operation_and_the_key() {
 }
 
 #[test]
-fn the_endpoint_of_an_agent_gives_servers_that_cannot_be_controlled() {
+fn m15_the_endpoint_of_an_agent_gives_servers_that_cannot_be_controlled() {
     let folder = tempfile::tempdir().unwrap();
     let _owner = run_in(
         folder.path(),

@@ -27,8 +27,6 @@ mod require;
 mod restrictions;
 mod simulation;
 mod stdlib_agents;
-#[cfg(feature = "emulator")]
-mod stdlib_logs;
 mod tree;
 mod waits;
 

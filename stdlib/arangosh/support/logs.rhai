@@ -1,0 +1,131 @@
+//! What arangosh's helpers for replicated logs do differently from `agency/log`: they take any string as the id of a
+//! server, wait for less, and give a shard without a log the log of its own number.
+//!
+//! ```rhai
+//! import "arangosh/support/logs" as logs;
+//! assert::equal(logs::at("shop", "7").id, 7);
+//! ```
+
+import "agency/support/readiness" as readiness;
+import "agency/support/requests" as requests;
+import "agency/support/specs" as specs;
+import "agency/support/store" as store;
+import "arangosh/support/servers" as servers;
+import "wait" as wait;
+
+/// Returns the address of a log whose id is a number or a string of digits.
+fn at(database, id) {
+    let number = js::number(id);
+    if type_of(number) != "i64" {
+        throw errors::of_kind("usage.log_id", `the id of a log must be an integer, not ${term::compact(id)}`);
+    }
+    if type_of(database) != "string" || database == "" || "/" in database {
+        throw errors::of_kind("argument.invalid", `${term::compact(database)} is not the name of a database`);
+    }
+    store::address(servers::current(), database, number)
+}
+
+/// Returns the ids of so many random DB-servers, 3 for `()`.
+fn pick(count) { readiness::random_servers(servers::current(), count ?? 3) }
+
+/// Creates a log in Target, and waits for its leader and for a report of each server in `awaited`.
+fn create(database, config, participants, state_type, awaited) {
+    let log = at(database, servers::agency().unique_id());
+    store::set_part(log, "Target", specs::target(log, config, participants, (), state_type ?? "black-hole"));
+    summary_when(log, participants, || not_established(log, (), awaited))
+}
+
+/// Creates a log in the Plan, with the first participant as its leader, and waits until all of them work.
+fn create_in_plan(database, config, participants) {
+    let log = at(database, servers::agency().unique_id());
+    store::set_part(log, "Plan", specs::plan(log, config, participants, participants[0], "black-hole"));
+
+    let summary = summary_when(log, participants, || not_ready(log, 1, participants, participants[0]));
+    summary + #{ remaining: readiness::healthy_servers(log.cluster).filter(|id| id !in participants) }
+}
+
+/// Returns why the participants do not work in a term under `leader`, which may be `()`; `()` if they do.
+fn not_ready(log, term, participants, leader) {
+    let state = store::read_parts(log);
+    let is_election = specs::leader_of(state.plan) == ();
+    let local_states = if is_election { ["Connecting", "ServiceOperational"] } else { ["ServiceOperational"] };
+
+    let problem = readiness::missing_part(state)
+        ?? readiness::late_participant(log, state, participants, term, local_states);
+    if problem != () || leader == () {
+        return problem;
+    }
+    if state.current.leader?.serverId != leader {
+        return `${leader} is not the leader in Current`;
+    }
+    readiness::unestablished_leader(state, term)
+}
+
+/// Returns why no leader is established in a term, or in the planned one for `()`; `()` if one is.
+fn not_established(log, term, participants) {
+    let state = store::read_parts(log);
+    readiness::missing_part(state)
+        ?? readiness::late_participant(log, state, participants, term, ())
+        ?? if term == () && specs::leader_of(state.plan) == () { "the planned term has no leader" }
+        ?? readiness::unestablished_leader(state, term ?? state.plan.currentTerm.term)
+}
+
+/// Creates or replaces the Target or the Plan.
+fn set_part(log, part, spec) {
+    specs::check_id(log, part, spec);
+    store::set_part(log, part, spec);
+}
+
+/// Replaces attributes of the Plan; `counter` is the path of the integer that they must have.
+fn set_in_plan(log, attributes, counter) {
+    let types = #{};
+    types[counter] = "i64";
+    specs::check_types(log, "Plan", attributes, types);
+    store::update_part(log, "Plan", |plan| plan + attributes);
+    ()
+}
+
+/// Returns participants with changes, which are flags by server; `()` removes a server.
+fn merged(participants, changes) {
+    let merged = ((participants ?? #{}) + changes).filter(|id, flags| flags != ());
+    for flags in changes.values() {
+        specs::checked_flags(flags ?? #{});
+    }
+    merged
+}
+
+/// Asks a coordinator to change the leader in Target; `suffix` is the end of the route.
+fn request_leader(log, method, suffix) {
+    let path = `/_db/${log.database}/_api/log/${log.id}/leader${suffix}`;
+    js::value(requests::to_coordinator(log.cluster, method, path, #{ json: #{} }).result)
+}
+
+/// Returns the `shards` of the collection with a name or an id, and the ids of their logs as `shardsToLogs`.
+fn of_collection(database, collection) {
+    let shards = store::plan_model(servers::current(), database).shards();
+    shards.retain(|shard| collection in [shard.collection, shard.collection_id]);
+    if shards.is_empty() && !servers::agency().exists(`Plan/Collections/${database}/${collection}`) {
+        throw errors::of_kind("recovery.collection_not_found", `database ${database} has no collection ${collection}`);
+    }
+
+    let logs = #{};
+    for shard in shards {
+        logs[shard.name] = parse_int(shard.log ?? shard.name.sub_string(1));
+    }
+    #{ shards: shards.map(|shard| shard.name), shardsToLogs: logs }
+}
+
+/// Waits until a function, such as `not_established`, finds no problem.
+fn wait_for_leader(log, problem) {
+    let polling = #{ label: `${log._label} to have a leader`, agency: servers::agency(), watch: store::paths(log) };
+    wait::poll(|| problem.call() ?? true, polling);
+}
+
+private fn summary_when(log, participants, problem) {
+    wait_for_leader(log, problem);
+
+    let plan = store::read_part(log, "Plan");
+    let leader = specs::leader_of(plan);
+    let followers = participants.filter(|id| id != leader);
+    #{ logId: log.id, servers: participants, leader: leader, term: plan.currentTerm.term, followers: followers }
+}

@@ -1,0 +1,212 @@
+//! Replicated logs, jobs and recovery in a running cluster (agency-manager.md).
+
+import "agency/jobs" as jobs;
+import "agency/logs" as logs;
+import "agency/recovery" as recovery;
+import "agency/servers" as servers;
+import "db" as db;
+import "testing" as testing;
+import "wait" as wait;
+
+testing::skip_without("replication2");
+
+const FLAGS = #{ allowedAsLeader: true, allowedInQuorum: true, forced: false };
+
+fn cluster() { #{ agents: 1, dbservers: 4, coordinators: 1 } }
+
+fn set_up_all() {
+    db::create_database("shop", #{ replicationVersion: "2" });
+    db::use_database("shop");
+}
+
+fn tear_down_all() {
+    db::use_database("_system");
+    db::drop_database("shop");
+}
+
+fn spare(used) { cluster::current().servers("dbserver").find(|server| server !in used) }
+
+/// Returns the index of the agency's next log entry.
+fn next_index() { agency::current().increment("Test/mark") + 1 }
+
+/// Lists the operations of the transactions since `index` that have written a key.
+fn writes(index, key) {
+    let transactions = agency::current().poll(index, 1).log.map(|entry| entry.operations);
+    transactions.filter(|operations| `/arango/${key}` in operations)
+}
+
+fn test_m40_m41_a_log_is_created_in_one_transaction() {
+    let index = next_index();
+    let log = logs::create();
+
+    let written = writes(index, `Target/ReplicatedLogs/shop/${log.id}`);
+    assert::equal(written.map(|operations| operations["/arango/Target/Version"]), [#{ op: "increment" }]);
+    let target = log.read().target;
+    assert::equal(target.remove("participants").values(), [global::FLAGS, global::FLAGS, global::FLAGS]);
+    assert::equal(target, #{
+        id: log.id,
+        config: #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false },
+        supervision: #{ maxActionsTraceLength: 20 },
+        properties: #{ implementation: #{ type: "black-hole", parameters: #{} } },
+    });
+    log.drop();
+}
+
+fn test_m42_a_log_is_a_handle() {
+    let log = logs::create(#{ replicationFactor: 2 }, #{ leader: "dbserver4" });
+    assert::equal([log.leader().name, log.followers().len()], ["dbserver4", 1]);
+    assert::equal(log.entry(log.append("text")), "text");
+
+    assert::equal(logs::get(`${log.id}`), log);
+    assert(log in logs::all());
+    assert::equal([`${log}`, term::compact(log)], [`log shop/${log.id}`, `[log shop/${log.id}]`]);
+    assert::equal(`${#{ _label: "data" }}`, `#{"_label": "data"}`);
+
+    log.drop();
+    assert::throws(|| logs::get(log.id), "log.not_found");
+    assert::throws(|| log.leader(), "log.not_found");
+}
+
+fn test_m42_a_log_without_a_target_is_edited_in_the_plan() {
+    let log = logs::create(#{}, #{ plan_only: true });
+    let leader = log.leader();
+    log.bump_term();
+    assert::equal([log.read().target, log.term(), log.leader()], [(), 2, leader]);
+
+    let followers = log.followers();
+    log.update_plan(|plan| {
+        for follower in followers {
+            plan.participantsConfig.participants[follower.id].allowedInQuorum = false;
+        }
+        plan.participantsConfig.generation += 1;
+        plan
+    });
+    wait::poll(|| log.commit_failure() == "NonEligibleServerRequiredForQuorum");
+    log.drop();
+}
+
+fn test_m47_d92_changes_have_taken_effect_when_they_return() {
+    let log = logs::create();
+    let leaving = log.followers()[0];
+    let joining = spare(log.participants());
+
+    log.add_participant(joining.name, #{ flags: #{ allowedAsLeader: false } });
+    log.set_flags(joining, #{ forced: true });
+    assert::equal(log.flags(joining), #{ allowedAsLeader: false, allowedInQuorum: true, forced: true });
+    log.set_leader(leaving.id);
+    assert::equal(log.leader(), leaving);
+    log.remove_participant(leaving.short_name);
+    assert(leaving !in log.participants());
+
+    assert::throws(|| log.remove_participant(leaving), "log.not_a_participant");
+    assert::throws(|| log.set_leader(leaving), "log.not_a_participant");
+    assert::throws(|| log.add_participant(joining), "log.already_a_participant");
+    assert::throws(|| log.add_participant("DBServer0099"), "cluster.unknown_server");
+    assert::throws(|| log.add_participant("coordinator1"), "argument.invalid");
+    assert::throws(|| log.set_flags(joining, #{ force: true }), "argument.invalid");
+    log.drop();
+}
+
+fn test_m52_d76_a_log_that_cannot_work_is_not_written() {
+    let before = logs::all();
+
+    let suspended = cluster::current().find("dbserver1");
+    suspended.suspend();
+    assert::throws(|| logs::create(#{ replicationFactor: 4 }), "cluster.not_enough_servers");
+    suspended.resume();
+
+    assert::throws(|| logs::create(#{}, #{ database: "_system" }), "log.unsupported");
+    assert::throws(|| logs::create(#{ writeConcern: 4 }), "argument.invalid");
+    for options in [
+        #{ timeout: 0 }, #{ servers: ["dbserver1", "dbserver1"] }, #{ servers: ["dbserver1"], leader: "dbserver2" },
+    ] {
+        assert::throws(|| logs::create(#{}, options), "argument.invalid");
+    }
+    assert::equal(logs::all(), before);
+}
+
+fn test_m65_z3_a_job_reconfigures_a_log() {
+    let log = logs::create();
+    let followers = log.followers();
+    let joining = spare(log.participants());
+    assert::throws(|| log.reconfigure(#{}), "argument.invalid");
+    assert::throws(|| log.reconfigure(#{ leader: joining }), "log.not_a_participant");
+    let index = next_index();
+
+    let job = log.reconfigure(#{ leader: followers[0], add: [joining], remove: [followers[1]] });
+    job.wait_until_finished();
+
+    assert::equal(writes(index, `Target/ToDo/${job.id}`)[0].values()[0]["new"], #{
+        type: "reconfigureReplicatedLog",
+        database: "shop",
+        logId: log.id,
+        jobId: job.id,
+        operations: [
+            #{ operation: "add-participant", participant: joining.id },
+            #{ operation: "remove-participant", participant: followers[1].id },
+            #{ operation: "set-leader", participant: followers[0].id },
+        ],
+    });
+    assert::equal(log.read().current.supervision.targetVersion, 2);
+    assert::equal(log.leader(), followers[0]);
+    assert(joining in log.participants() && followers[1] !in log.participants());
+    assert(job in jobs::all());
+    log.drop();
+}
+
+fn test_d94_a_shard_moves_and_its_leader_resigns() {
+    let orders = db::create("moving", #{ replicationFactor: 2 });
+    let shard = orders.shards()[0];
+    let follower = shard.followers()[0];
+    let joining = spare([shard.leader(), follower]);
+    let list = `Plan/Collections/shop/${orders.id}/shards/${shard.name}`;
+
+    jobs::move_shard(shard, #{ to: joining }).wait_until_finished();
+    assert::equal(agency::current().get(list), [joining.id, follower.id]);
+
+    jobs::resign_leadership(joining.short_name).wait_until_finished();
+    assert::equal(agency::current().get(list), [follower.id, joining.id]);
+    orders.drop();
+}
+
+fn test_m62_m63_z1_all_logs_of_a_collection_get_a_new_term() {
+    let orders = db::create("orders", #{ numberOfShards: 3, replicationFactor: 3, writeConcern: 2 });
+    let logs = recovery::logs_of("orders");
+    let group = agency::current().get(`Plan/Collections/shop/${orders.id}/groupId`);
+    let sheaves = agency::current().get(`Plan/CollectionGroups/shop/${group}/shardSheaves`);
+    assert::equal(logs.map(|log| log.id), sheaves.map(|sheaf| sheaf.replicatedLog));
+    assert::throws(|| logs[0].drop(), "log.unsupported");
+    let terms = logs.map(|log| log.term());
+
+    recovery::recover(orders);
+
+    for (log, index) in logs {
+        assert::equal(log.read().target.leader, ());
+        assert(log.read().current.leader.term > terms[index]);
+    }
+    orders.drop();
+}
+
+fn test_z2_a_failed_leader_is_replaced_and_stays_removed() {
+    let agency = agency::current();
+    let log = logs::create(#{}, #{ leader: cluster::current().add_dbserver() });
+    let leader = log.leader();
+
+    // The failover is over before the wait for it begins, and another handle has seen the former leader.
+    leader.suspend();
+    log.wait_until_ready();
+    assert(logs::get(log.id).wait_for_failover() != leader);
+
+    log.remove_participant(leader);
+    servers::remove(leader);
+    assert(agency.exists(`Target/RemovedServers/${leader.id}`));
+
+    // Three heartbeats do not bring it back.
+    leader.resume();
+    time::sleep(3);
+    for path in ["Supervision/Health", "Plan/DBServers", "Current/DBServers", "Current/ServersKnown"] {
+        assert(!agency.exists(`${path}/${leader.id}`), path);
+    }
+    leader.kill();
+    log.drop();
+}
