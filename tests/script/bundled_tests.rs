@@ -80,5 +80,5 @@ fn scenarios() {
 
 #[test]
 fn m84_scenarios_on_processes() {
-    run(&["scripts/scenarios"], Some(BackendKind::Processes));
+    run(&["scripts/scenarios", "tests/scenarios"], Some(BackendKind::Processes));
 }

@@ -54,6 +54,7 @@ const PAGES: &[(&str, &[&str])] = &[
             "tests/script/stdlib_",
             "tests/script/waits",
             "tests/servers/client_retries",
+            "tests/scenarios",
             "tests/stdlib",
         ],
     ),
