@@ -1,18 +1,20 @@
-//! Runs the examples in `docs/scripts.md`.
+//! Runs the examples in `docs/scripts.md` and `docs/logs_and_jobs.md`.
 
 use crate::support::{Folder, agencysh};
 
-/// The code blocks in this language.
-fn blocks(language: &str) -> Vec<&'static str> {
+const SCRIPTS: &str = include_str!("../../docs/scripts.md");
+
+/// The code blocks of a page in this language.
+fn blocks(page: &'static str, language: &str) -> Vec<&'static str> {
     let begin = format!("```{language}\n");
-    let parts = include_str!("../../docs/scripts.md").split(&*begin).skip(1);
+    let parts = page.split(&*begin).skip(1);
     parts.map(|part| part.split("```").next().unwrap()).collect()
 }
 
 #[test]
 fn the_first_script_prints_the_output_in_its_comments() {
     let folder = Folder::new();
-    let result = agencysh(&["run", &folder.file("first.rhai", blocks("rhai")[0])]);
+    let result = agencysh(&["run", &folder.file("first.rhai", blocks(SCRIPTS, "rhai")[0])]);
     assert_eq!(
         (result.stdout.as_str(), result.code),
         ("s1\ntrue\n1\n", Some(0)),
@@ -24,25 +26,21 @@ fn the_first_script_prints_the_output_in_its_comments() {
 #[test]
 fn the_error_looks_as_shown() {
     let folder = Folder::new();
-    let script = folder.file("first.rhai", blocks("rhai")[0]);
+    let script = folder.file("first.rhai", blocks(SCRIPTS, "rhai")[0]);
     let result = agencysh(&["run", "--endpoint", "tcp://127.0.0.1:1", &script]);
-    let shown = blocks("text")[0].replace("127.0.0.1:8531", "127.0.0.1:1");
+    let shown = blocks(SCRIPTS, "text")[0].replace("127.0.0.1:8531", "127.0.0.1:1");
     assert_eq!(result.stderr.replace(&script, "first.rhai"), shown);
     assert_eq!(result.code, Some(3));
 }
 
 #[cfg(feature = "emulator")]
 #[test]
-fn the_script_of_logs_prints_terms() {
+fn the_guide_to_logs_and_jobs_runs_as_one_script() {
     let folder = Folder::new();
-    let script = folder.file("logs.rhai", blocks("rhai")[1]);
-    let result = agencysh(&["run", "--simulated=3,4,1", "--seed", "1", &script]);
-    let ends = ["has 3 servers and a leader in term 1", "led again in term 3"];
-    let right = result.stdout.lines().zip(ends).all(|(line, end)| line.ends_with(end));
-    assert!(
-        right && result.stdout.lines().count() == 2,
-        "{}{}",
-        result.stdout,
-        result.stderr
-    );
+    let page = include_str!("../../docs/logs_and_jobs.md");
+    let script = folder.file("logs.rhai", &blocks(page, "rhai").concat());
+
+    let result = agencysh(&["run", "--simulated=1,4,1", "--seed", "1", &script]);
+    assert_eq!(result.code, Some(0), "{}", result.stderr);
+    assert!(result.stdout.contains(" leads log shop/"), "{}", result.stdout);
 }
