@@ -78,29 +78,26 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
     };
 
     let cluster = cluster.with_deadline(cluster.deadline().independent_after(PROBE_TIMEOUT));
-    for instance in cluster.servers().unwrap_or_default() {
-        if instance.state == State::Suspended {
-            snapshot.add("servers", format!("the server {}, which is suspended", instance.name));
+    for server in cluster.servers().unwrap_or_default() {
+        if server.state == State::Suspended {
+            snapshot.add("servers", format!("the server {}, which is suspended", server.name));
         }
-        if instance.state != State::Running {
-            snapshot.faults.down.insert(instance.name);
+        if server.state != State::Running {
+            snapshot.faults.down.insert(server.name);
             continue;
         }
 
-        let points = match failure_points(&cluster, &instance.name) {
+        let points = match failure_points(&cluster, &server.name) {
             Ok(points) => points,
             Err(error) => {
-                snapshot.faults.unknown_points.insert(instance.name, error);
+                snapshot.faults.unknown_points.insert(server.name, error);
                 continue;
             }
         };
-        for point in points.iter().filter(|_| instance.role != Role::Agent) {
-            snapshot.add(
-                "failurepoints",
-                format!("the failure point {point} on {}", instance.name),
-            );
+        for point in points.iter().filter(|_| server.role != Role::Agent) {
+            snapshot.add("failurepoints", format!("the failure point {point} on {}", server.name));
         }
-        snapshot.faults.failure_points.insert(instance.name, points);
+        snapshot.faults.failure_points.insert(server.name, points);
     }
 
     Some(snapshot)
