@@ -82,7 +82,7 @@ fn m38_agency_mgr_inquires_after_a_lost_write_and_after_a_transact() {
     for (operation, expected) in [("write", value!({ "results": [7] })), ("transact", value!([7]))] {
         let network = MockNetwork::new();
         let agent = network.serve(|request| match request.target.as_str() {
-            "/_api/agency/write" => MockResponse::Reset,
+            "/_api/agency/write" => MockResponse::Hang,
             "/_api/agency/transact" => json(200, "[7]"),
             "/_api/agency/inquire" => json(200, r#"{"results":[7],"inquired":true}"#),
             "/_api/agency/read" => json(200, r#"[{".agency":{"term":1}}]"#),
