@@ -41,7 +41,8 @@ fn test_a_write_without_a_response_is_unknown_and_one_without_a_connection_has_f
 
 fn test_a_writer_stops_when_no_variable_holds_it() {
     let orders = db::create("orders");
-    orders.start_writer(#{ per_second: 2 });
+    let writer = orders.start_writer(#{ per_second: 2 });
+    writer = ();
 
     time::sleep(3);
     assert(orders.count() < 6);
