@@ -129,8 +129,9 @@ impl Endpoint {
 
         let rest = rest.strip_suffix('/').unwrap_or(rest);
         let (address, prefix) = match rest.find('/').map(|at| rest.split_at(at)) {
-            // A slash before an `@` is part of a password.
             Some((authority, path)) if !path.contains('@') => (parse_address(authority), path),
+            // A slash before an `@` may be part of a password, but `h:1/@other` could name either host.
+            Some((authority, _)) if parse_address(authority).is_some() => (None, ""),
             _ => (parse_address(rest), ""),
         };
         if !prefix.split('/').skip(1).all(is_prefix_segment) {
