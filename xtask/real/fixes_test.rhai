@@ -41,7 +41,8 @@ fn test_the_remains_of_a_server() {
 }
 
 fn test_the_lock_of_a_hot_backup() {
-    damage("Target/HotBackup/Create", "2020-01-01T00:00:00Z");
+    // The supervision would remove an expired lock by itself.
+    damage("Target/HotBackup/Create", "2099-01-01T00:00:00Z");
     fix("hot-backup-lock");
 }
 
@@ -81,7 +82,7 @@ private fn fix(finding) {
     shop::change(["doctor", "--fix", finding]);
     shop::wait_until_healthy();
     assert_all_collections_work();
-    wait::wait_for(|| !is_found(finding), #{ label: `the end of ${finding}` });
+    wait::poll(|| !is_found(finding), #{ label: `the end of ${finding}` });
 }
 
 private fn is_found(finding) { !shop::inspect(["doctor", "--only", finding]).is_empty() }

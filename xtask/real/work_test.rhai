@@ -24,11 +24,8 @@ private fn work(version) {
     create_and_drop(database, version);
     change_properties(database);
     move_shards(database);
-
-    let server = shop::shard(database, "orders").leader();
-    shop::change(["server", "clean-out", server.id]);
-    shop::wait_until_healthy();
-    judge(`work-with-replication-${version}`, "Things were created, changed, moved and dropped, up to a clean-out.");
+    judge(`work-with-replication-${version}`, "Things were created, changed, moved and dropped.");
+    clean_out(database, version);
 
     // The next test needs all servers.
     shop::send("DELETE", `/_api/database/${database}`);
@@ -82,6 +79,22 @@ private fn move_shards(database) {
     wait_for_replicas(database, 2);
     shop::change(["shard", "move", shard.name, shard.followers()[0].id, shop::spare_server(shard).id]);
     wait_for_replicas(database, 2);
+}
+
+private fn clean_out(database, version) {
+    let id = shop::shard(database, "orders").leader().id;
+    let result = shop::try_command(["server", "clean-out", id, "--yes"]);
+    shop::wait_until_healthy();
+
+    // ArangoDB 3.12.7 may replace a participant of a log by the very server that it is cleaning out. We have to say so.
+    let logs = agency::current().get(`Target/ReplicatedLogs/${database}`) ?? #{};
+    if logs.values().some(|log| id in log.participants) {
+        assert(!shop::inspect(["doctor", "--only", "shard-on-cleaned-server"]).is_empty());
+        return;
+    }
+
+    assert::equal(result.exit, 0, result.stderr);
+    judge(`clean-out-with-replication-${version}`, "After all other healthy work, a DB-server was cleaned out.");
 }
 
 private fn judge(name, about) {
