@@ -231,7 +231,10 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
 /// Asks the agents whether they supervise the cluster, since `--server-option` may have overridden the default.
 fn describe_supervision(topology: &Path) -> &'static str {
     let agency = Cluster::adopt(topology).and_then(|cluster| cluster.agency());
-    let config = agency.ok().and_then(|agency| agency.config(None).ok()).unwrap_or_default();
+    let config = agency
+        .ok()
+        .and_then(|agency| agency.config(None).ok())
+        .unwrap_or_default();
 
     match config["configuration"]["supervision"].as_bool() {
         Some(true) => "on",

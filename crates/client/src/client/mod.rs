@@ -51,8 +51,8 @@ use agencysh_os::OwnerProcess;
 
 use crate::Deadline;
 use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
-use asynchronous::Runtime;
 pub(crate) use asynchronous::BoxFuture;
+use asynchronous::Runtime;
 pub(crate) use blocking::finish;
 use endpoints::Endpoints;
 use operations::WRONG_RESULT_COUNT;
