@@ -471,7 +471,7 @@ fn an_agent_is_healthy_while_it_knows_the_leader() {
 }
 
 #[test]
-fn m32_an_error_of_the_agency_names_the_operation_and_the_key() {
+fn an_error_of_the_agency_names_the_operation_and_the_key() {
     simulate(
         r#"
         let agency = agency::current().with_timeout(1);

@@ -174,7 +174,7 @@ fn v1_every_json_value_round_trips_through_velocypack() {
     }
 
     // 2^64 - 1
-    engine.assert_true(r#"type_of(vpack::decode(blob(1, 0x2f) + blob(8, 0xff))) == "f64""#);
+    engine.assert_true(r#"type_of(vpack::decode(blob(1, 0x2f) + blob(8, 0xff))) == "LargeInteger""#);
     engine.assert_true(r#"type_of(vpack::encode(1)) == "blob""#);
 }
 
