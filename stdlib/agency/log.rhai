@@ -274,6 +274,7 @@ fn reconfigure(changes) {
         operations.push(#{ operation: "set-leader", participant: participant_id(this, participants, changes.leader) });
     }
 
+    forget_leader(this);
     jobs::get(store::add_job(this, operations), #{ cluster: this.cluster })
 }
 
@@ -368,6 +369,7 @@ private fn settle(log, options) {
 }
 
 private fn update_part(log, part, change) {
+    forget_leader(log);
     store::update_part(log, part, |old| specs::checked(log, part, change.call(old)))
 }
 
@@ -380,6 +382,9 @@ private fn planned_leader(log) {
     }
     log.cluster.find(id)
 }
+
+/// A change by the script may bring another leader, which a later `wait_for_failover` must not take for a failover.
+private fn forget_leader(log) { remember_leader(log, ()); }
 
 private fn remember_leader(log, id) {
     let known = global::KNOWN_LEADERS;

@@ -83,7 +83,11 @@ fn get(id, options) {
 fn all() { all(#{}) }
 fn all(options) {
     let options = with_location(options, #{});
-    store::log_ids(options.cluster, options.database).map(|id| handle::of(options.cluster, options.database, id))
+    let ids = store::log_ids(options.cluster, options.database);
+    if ids.is_empty() && !options.cluster.agency().exists(`Plan/Databases/${options.database}`) {
+        throw errors::of_kind("argument.invalid", `there is no database '${options.database}'`);
+    }
+    ids.map(|id| handle::of(options.cluster, options.database, id))
 }
 
 /// Returns the log that replicates a shard.

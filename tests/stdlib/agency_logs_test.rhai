@@ -210,3 +210,16 @@ fn test_z2_a_failed_leader_is_replaced_and_stays_removed() {
     leader.kill();
     log.drop();
 }
+
+fn test_a_requested_change_of_the_leader_is_no_failover() {
+    let log = logs::create();
+    let former = log.leader();
+    log.reconfigure(#{ leader: log.participants().find(|server| server != former) }).wait_until_finished();
+
+    assert::throws(|| log.wait_for_failover(#{ timeout: 1 }), "wait.timeout");
+    log.drop();
+}
+
+fn test_the_logs_of_an_unknown_database_are_an_error() {
+    assert::throws(|| logs::all(#{ database: "typo" }), "argument.invalid");
+}
