@@ -1,6 +1,6 @@
 //! Runs the examples in `docs/scripts.md` and `docs/logs_and_jobs.md`.
 
-use crate::support::{Folder, agencysh};
+use crate::support::{Folder, agencysh, agencysh_in};
 
 const SCRIPTS: &str = include_str!("../../docs/scripts.md");
 
@@ -35,12 +35,17 @@ fn the_error_looks_as_shown() {
 
 #[cfg(feature = "emulator")]
 #[test]
-fn the_guide_to_logs_and_jobs_runs_as_one_script() {
+fn the_guide_to_logs_and_jobs_runs() {
     let folder = Folder::new();
     let page = include_str!("../../docs/logs_and_jobs.md");
-    let script = folder.file("logs.rhai", &blocks(page, "rhai").concat());
+    let mut blocks = blocks(page, "rhai");
+    let authentication = folder.file("authentication.rhai", blocks.pop().unwrap());
+    let script = folder.file("logs.rhai", blocks.concat());
 
-    let result = agencysh(&["run", "--simulated=1,4,1", "--seed", "1", &script]);
+    let result = agencysh_in(&folder, &["run", &authentication]);
+    assert_eq!(result.code, Some(0), "{}", result.stderr);
+
+    let result = agencysh(&["run", "--simulated=3,4,1", "--seed", "1", &script]);
     assert_eq!(result.code, Some(0), "{}", result.stderr);
     assert!(result.stdout.contains(" leads log shop/"), "{}", result.stdout);
 }
