@@ -264,7 +264,7 @@ fn errors_in_predicates_have_the_location_in_the_script() {
     );
 
     let result = agencysh(&["--endpoint", "none", "run", &script]);
-    assert_contains(&result.stdout, "a.rhai:3:29)");
-    assert_contains(&result.stderr, "a.rhai:5:26");
+    assert_contains(&result.stdout, "a.rhai:3:25)");
+    assert_contains(&result.stderr, "a.rhai:5:22");
     assert_contains(&result.stderr, "= help: the value before the dot is ()");
 }

@@ -210,7 +210,7 @@ fn an_editor_gets_responses_about_a_script() {
         .strip_prefix("file://")
         .unwrap()
         .to_owned();
-    assert!(std::fs::read_to_string(library).unwrap().contains("fn wait_for("));
+    assert!(std::fs::read_to_string(library).unwrap().contains("fn poll("));
 
     // the search for references must not wait for a pipe
     nix::unistd::mkfifo(&folder.path().join("pipe.rhai"), nix::sys::stat::Mode::S_IRWXU).unwrap();

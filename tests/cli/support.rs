@@ -8,7 +8,7 @@ use assert_cmd::Command;
 use nix::unistd::Pid;
 
 /// Enough for every test on a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Exit code and output of a run.
 #[derive(Debug)]

@@ -298,7 +298,7 @@ fn scripts_access_the_agency_with_methods() {
         let swapped = a.cas("y", (), 5);
         let written = a.write([[#{ "z": #{ "op": "set", "new": 9 } }, #{ "z": #{ "oldEmpty": true } }]]);
         let failed = a.write([[#{ "z": #{ "op": "set", "new": 9 } }, #{ "z": #{ "old": 1 } }]]);
-        let waited = a.wait_until("z", |value| value == 9, 60);
+        let waited = a.wait_until("z", |value| value == 9, #{ timeout: 60 });
         [updated["new"], swapped, written.applied, failed.code, failed.results, waited, a.unique_id(2), type_of(a)]
     "#;
     let result: Dynamic = engine.eval(script).unwrap();
