@@ -101,7 +101,7 @@ fn wait_for_failover(server) {
         replicated.all(|collection| collection.shards.values().all(|servers| servers[0] != id))
     };
     for database in ["_system", "shop"] {
-        agency::current().wait_until(`Plan/Collections/${database}`, is_replaced, global::TIMEOUT);
+        agency::current().wait_until(`Plan/Collections/${database}`, is_replaced, #{ timeout: global::TIMEOUT });
     }
 }
 

@@ -69,7 +69,7 @@ private fn wait_for_replicas(database, count) {
         let orders = collections.values().find(|collection| collection.name == "orders");
         orders.shards.values().all(|servers| servers.len() == count)
     };
-    agency::current().wait_until(`Plan/Collections/${database}`, has_count, shop::TIMEOUT);
+    agency::current().wait_until(`Plan/Collections/${database}`, has_count, #{ timeout: shop::TIMEOUT });
     shop::wait_until_healthy();
 }
 
