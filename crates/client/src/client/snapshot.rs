@@ -33,7 +33,7 @@ impl AgencyClient {
     /// As [`AgencyClient::read`], as a value whose copies share their memory.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// [`ClientError`](super::ClientError).
     pub fn read_value(&self, paths: &[&str]) -> Result<Value> {
         let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
         let response = finish(self.send_read(&paths, &self.budget()))?;
