@@ -696,7 +696,7 @@ fn values_of_rhai_keep_their_operators_and_functions() {
         "(-2.5).round()",
         "2.5.floor()",
         "3.0.to_string()",
-        r#"Fn("f") == Fn("f")"#,
+        "let f = || 1; f == f",
         "[1].includes(1)",
     ] {
         let by_rhai = Engine::new().eval::<Dynamic>(expression);

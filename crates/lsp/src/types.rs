@@ -154,7 +154,7 @@ mod tests {
             ("let t = 1 + f(2); t", None),
             ("\"a\".len()", Some("integer")),
             ("f(1)", None),
-            ("import \"wait\" as w; w::wait_for(f)", Some("boolean")),
+            ("import \"db\" as d; d::databases()", Some("array")),
         ] {
             let index = ScriptIndex::new(text.to_owned());
             assert_eq!(type_before(&index, index.code.len()).as_deref(), expected, "{text}");
