@@ -194,7 +194,7 @@ def test_a_process_exits_while_a_call_of_a_daemon_thread_needs_python(python: An
             time.sleep(0.05)
 
         called = threading.Event()
-        shell = agencysh.Shell(launch={"backend": "embedded", "agents": 1})
+        shell = agencysh.Shell(launch={{"backend": "embedded", "agents": 1}})
         agency = shell.agency
         agency.set("x", 1)
         # the daemon thread wakes up while the interpreter destroys this
