@@ -25,7 +25,7 @@ const MISSED_HEARTBEATS: u32 = 3;
 /// The same where heartbeats are the only evidence. By default, the supervision tolerates as many.
 const MISSED_HEARTBEATS_ALONE: u32 = 5;
 
-/// What is known about a server.
+/// The result of checking whether a server is alive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Liveness {
     Alive,

@@ -41,7 +41,7 @@ pub(super) enum WriteCall {
     Transact,
 }
 
-/// Who has chosen the client ids of a request.
+/// The origin of the client ids of a request.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum IdOrigin {
     /// The client has generated all of them, so that they are new.
