@@ -163,8 +163,8 @@ fn _collection(name) {
 ///
 /// `db::member(name: string) -> collection`
 fn member(name) {
-    let without_view = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND, errors::NOT_IMPLEMENTED] };
-    js::defined(_collection(name)) ?? view_handle(api::send(#{ name: name }, "GET /_api/view/{name}", without_view))
+    js::defined(_collection(name))
+        ?? view_handle(api::send(#{ name: name }, "GET /_api/view/{name}", global::MAY_BE_MISSING))
 }
 
 /// Lists the collections of the current database, sorted by name.

@@ -2,7 +2,7 @@
 //!
 //! Drivers read them when they open a database. They are empty, except for the views of a loaded dump.
 
-use agencysh_agency::Value;
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::paths;
 use serde_json::{Value as Json, json};
 
@@ -22,7 +22,8 @@ const LISTS: [(&str, List); 6] = [
 ];
 
 pub(super) fn routes() -> Routes<Coordinator> {
-    LISTS.into_iter().fold(Routes::new(), |routes, (path, list)| {
+    let routes = Routes::<Coordinator>::new().any("/_api/view/{name}", async |this, request| view(&this, &request));
+    LISTS.into_iter().fold(routes, |routes, (path, list)| {
         // a creation is valid but not implemented, so it must not get status 405
         routes.any(path, move |this, request| async move {
             if request.is_read() {
@@ -38,6 +39,20 @@ fn views(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {
     let tree = coordinator.view().tree();
     let views = tree.node(paths::PLAN_VIEWS).child(&*request.database).children();
     http_json::result(views.map(|(_, view)| view_summary(view.value())).collect::<Vec<Json>>())
+}
+
+/// Looks a view up, as arangosh does for each `db.NAME` that is no collection, and as tests do to clean up.
+fn view(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {
+    let name = request.path_parameter("name");
+    let tree = coordinator.view().tree();
+    let views = tree.node(paths::PLAN_VIEWS).child(&*request.database).children();
+    let mut views = views.map(|(_, view)| view_summary(view.value()));
+
+    match views.find(|view| view["name"] == name || view["id"] == name) {
+        Some(view) if request.is_read() => ok(view),
+        Some(_) => Err(fallback_error(request)),
+        None => Err(ErrorCode::ArangoDataSourceNotFound.into()),
+    }
 }
 
 fn view_summary(view: Option<&Value>) -> Json {
@@ -65,6 +80,13 @@ mod tests {
 
         let view = json!({"id": "9", "name": "v", "type": "arangosearch", "links": {}});
         cluster.set("/arango/Plan/Views/_system/9", view);
+        for (request, status) in [
+            ("GET /_api/view/v", 200),
+            ("GET /_api/view/w", 404),
+            ("DELETE /_api/view/v", 501),
+        ] {
+            assert_eq!(coordinator.status(request, None).await, status, "{request}");
+        }
         let listed = coordinator.send("GET /_api/view", None).await.1;
         assert_eq!(
             listed["result"],
