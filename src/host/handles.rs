@@ -21,6 +21,12 @@ impl Host {
         self.context.extension::<Clusters>().crashes()
     }
 
+    /// What emulated servers were asked for since the last call and do not emulate, such as `POST /_api/view`. An
+    /// option or a failure point without effect is returned for as long as a server has it.
+    pub fn take_unsupported(&self) -> Vec<String> {
+        self.context.take_unsupported()
+    }
+
     /// Returns whether something has failed in a suite that a script has run itself, as those of jsunity do.
     pub fn has_failed_suites(&self) -> bool {
         self.context

@@ -1,8 +1,9 @@
 //! Clusters without scripts: simulated, embedded, in processes, and attached.
 
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
+use agencysh::client::Request;
 use agencysh::cluster::{BackendKind, Role, State};
 use agencysh::{Cluster, Host, HostError, LaunchOptions, Target};
 use serde_json::json;
@@ -36,6 +37,75 @@ fn an_embedded_cluster_has_no_files_and_no_seed() {
         (backend.kind(), backend.root(), cluster.seed()),
         (BackendKind::Embedded, None, None)
     );
+}
+
+#[test]
+fn the_record_and_the_responses_name_what_is_unsupported() {
+    let cluster = Cluster::launch(LaunchOptions::simulated(1, 1, 1).with_seed(1)).unwrap();
+    let dbserver = cluster.find("dbserver1").unwrap().id.unwrap();
+    let forwarded = format!("/_admin/debug/failat/%C3%A4%25?serverId={dbserver}");
+    let query = Request::new("POST", "/_api/cursor").body(r#"{"query": "RETURN SUM([])"}"#);
+    let point = Some("the failure point \"ä%\"");
+
+    for (request, expected) in [
+        (
+            Request::new("POST", "/_db/_system/_api/view?a=1"),
+            Some("POST /_api/view"),
+        ),
+        (
+            Request::new("POST", "/_api/explain").header("x-arango-async", "store"),
+            Some("POST /_api/explain"),
+        ),
+        (Request::new("GET", "/_api/agency/config"), None),
+        (query, Some("the function SUM() in AQL")),
+        (
+            Request::new("PUT", "/_admin/debug/failat/LogicalCollection::read"),
+            None,
+        ),
+        (Request::new("PUT", &forwarded), point),
+    ] {
+        let start = SystemTime::now();
+        cluster.send("coordinator1", request).unwrap();
+        assert_eq!(Vec::from_iter(cluster.unsupported_since(start)), expected.as_slice());
+        assert_eq!(
+            Vec::from_iter(cluster.deadline().take_unsupported()),
+            expected.as_slice()
+        );
+    }
+
+    let active = || Vec::from_iter(cluster.unsupported_since(SystemTime::now()));
+    assert_eq!(active(), point.as_slice());
+    cluster
+        .send("dbserver1", Request::new("DELETE", "/_admin/debug/failat"))
+        .unwrap();
+    assert!(active().is_empty());
+
+    cluster.send("coordinator1", Request::new("PUT", &forwarded)).unwrap();
+    cluster.restart("dbserver1").unwrap();
+    assert!(active().is_empty());
+}
+
+#[test]
+fn what_is_unsupported_outlasts_a_server_process() {
+    let folder = tempfile::tempdir().unwrap();
+    let start = SystemTime::now();
+    let mut options = processes(folder.path(), 1);
+    options
+        .arguments
+        .insert("agent".into(), vec!["--query.tracking=false".into()]);
+    let cluster = Cluster::launch(options).unwrap();
+    let option = "the server option --query.tracking";
+
+    cluster
+        .send("agent1", Request::new("PUT", "/_admin/debug/failat/x"))
+        .unwrap();
+    cluster.kill("agent1").unwrap();
+    cluster.restart("agent1").unwrap();
+    assert_eq!(
+        Vec::from_iter(cluster.unsupported_since(start)),
+        ["the failure point \"x\"", option]
+    );
+    assert_eq!(Vec::from_iter(cluster.unsupported_since(SystemTime::now())), [option]);
 }
 
 #[test]

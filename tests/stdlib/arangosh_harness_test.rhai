@@ -30,15 +30,18 @@ fn test_failure_points_go_to_the_servers_that_match() {
     assert(instanceManager::debugCanUseFailAt() && helper::debugCanUseFailAt(second.url));
     assert(internal::debugCanUseFailAt());
 
-    internal::debugSetFailAt("all");
-    instanceManager::debugSetFailAt("data", "dbserver");
-    instanceManager::debugSetFailAt("one/of two?", "", second.url);
-    assert::equal(points(), [["all"], ["all", "data"], ["all", "data", "one/of two?"], ["all"]]);
+    let on_all = "LogicalCollection::truncate";
+    let on_data = "Maintenance::doNotRemoveUnPlannedFollowers";
+    let on_one = "SynchronizeShard::disable";
+    internal::debugSetFailAt(on_all);
+    instanceManager::debugSetFailAt(on_data, "dbserver");
+    instanceManager::debugSetFailAt(on_one, "", second.url);
+    assert::equal(points(), [[on_all], [on_all, on_data], [on_all, on_data, on_one], [on_all]]);
 
-    instanceManager::debugRemoveFailAt("all", "dbserver", second.id);
+    instanceManager::debugRemoveFailAt(on_all, "dbserver", second.id);
     instanceManager::debugClearFailAt("", "coordinator");
-    instanceManager::debugClearFailAt("data", "agent", second.id);
-    assert::equal(points(), [["all"], ["all", "data"], ["data", "one/of two?"], []]);
+    instanceManager::debugClearFailAt(on_data, "agent", second.id);
+    assert::equal(points(), [[on_all], [on_all, on_data], [on_data, on_one], []]);
 
     instanceManager::debugResetRaceControl();
     internal::debugClearFailAt();
@@ -55,24 +58,26 @@ fn test_a_failure_point_needs_a_name_and_a_server() {
 fn test_a_suspended_server_is_cleared_when_it_resumes() {
     testing::skip_without("failure_points");
     let server = helper::getDBServers()[0];
+    let kept = "LogicalCollection::truncate";
+    let removed = "SynchronizeShard::disable";
     for resume in [|| internal::continueExternal(server.pid), || instanceManager::continueServerWaitOk()] {
-        server.debugSetFailAt("kept");
-        server.debugSetFailAt("removed");
+        server.debugSetFailAt(kept);
+        server.debugSetFailAt(removed);
         assert(internal::suspendExternal(server.pid));
 
         let start = time::monotonic();
-        instanceManager::debugRemoveFailAt("removed");
+        instanceManager::debugRemoveFailAt(removed);
         assert(time::monotonic() - start < 1.0);
 
         resume.call();
-        assert::equal(points(), [[], ["kept"], [], []]);
+        assert::equal(points(), [[], [kept], [], []]);
     }
 }
 
 fn test_a_terminated_server_has_ended_and_is_skipped() {
     testing::skip_without("failure_points");
     let server = helper::getDBServers()[1];
-    server.debugSetFailAt("point");
+    server.debugSetFailAt("LogicalCollection::truncate");
     server.debugTerminate();
     assert(!server.isRunning() && js::is_null(server.pid));
 

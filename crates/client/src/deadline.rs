@@ -3,6 +3,7 @@
 //! All waits of a run share one [`Deadline`]. They shorten their timeouts with [`Deadline::clamp`]
 //! and end as soon as [`Deadline::check`] returns an error.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
@@ -11,7 +12,7 @@ use agencysh_os::detached::run_detached;
 use agencysh_os::memory::MemoryMeter;
 use agencysh_os::{POLL_INTERVAL, lock};
 
-use crate::Environment;
+use crate::{Environment, unsupported};
 
 /// Maximum time between two calls of the hook of [`Deadline::set_wait_hook`].
 pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
@@ -136,6 +137,8 @@ struct DeadlineInner {
     real_limit: OnceLock<Instant>,
     memory: OnceLock<MemoryMeter>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
+    /// It is kept here because the deadline is the one thing that all requests of a run have in common.
+    unsupported: Mutex<BTreeSet<String>>,
 }
 
 impl Deadline {
@@ -237,6 +240,18 @@ impl Deadline {
     pub fn run_wait_hook(&self) {
         if let Some(hook) = self.inner.wait_hook.get() {
             hook();
+        }
+    }
+
+    /// Takes what the responses under this deadline have reported as [`unsupported`].
+    pub fn take_unsupported(&self) -> BTreeSet<String> {
+        std::mem::take(&mut lock(&self.inner.unsupported))
+    }
+
+    pub(crate) fn add_unsupported(&self, entry: String) {
+        let mut entries = lock(&self.inner.unsupported);
+        if entries.len() < unsupported::MAX_ENTRIES {
+            entries.insert(entry);
         }
     }
 

@@ -6,11 +6,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{ClientAuth, Deadline, JwtSecret};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::backend::agent_urls;
+use crate::backend::unsupported_below;
 use crate::processes::{ControlRequest, ServerStatus, log_tail, send_request};
 use crate::{
     Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess, Topology,
@@ -201,6 +203,19 @@ impl Backend for Attached {
             control: can_control,
             ..Capabilities::default()
         }
+    }
+
+    fn unsupported(&self) -> Vec<UnsupportedRecord> {
+        // A log is `ROOT/SERVER/log`. The root also has the servers that were added after the topology was read.
+        let root = self
+            .servers
+            .iter()
+            .find_map(|server| server.log_file.as_deref()?.parent()?.parent());
+        root.map(unsupported_below).unwrap_or_default()
+    }
+
+    fn is_single(&self) -> bool {
+        self.servers.iter().any(|server| server.role == Role::Single)
     }
 
     fn jwt_secret_file(&self) -> Option<PathBuf> {

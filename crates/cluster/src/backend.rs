@@ -1,11 +1,12 @@
 //! The interface between a [`Cluster`](crate::Cluster) and the backend that runs its servers.
 
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Weak;
 use std::time::Duration;
 
 use agencysh_client::http::TlsOptions;
+use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientAuth, Deadline};
 use agencysh_logging::server_log::ServerLog;
 use serde::{Deserialize, Serialize};
@@ -163,6 +164,11 @@ pub trait Backend: Send + Sync {
         Ok(Vec::new())
     }
 
+    /// What its servers were asked for and do not emulate. Neither starts them nor sends a request.
+    fn unsupported(&self) -> Vec<UnsupportedRecord> {
+        self.root().as_deref().map(unsupported_below).unwrap_or_default()
+    }
+
     /// Fails if this process must not shut the cluster down.
     fn check_shutdown_allowed(&self) -> Result<()> {
         Ok(())
@@ -177,6 +183,14 @@ pub(crate) fn agent_urls(servers: &[Server]) -> Vec<String> {
         .iter()
         .filter(|server| server.role == Role::Agent)
         .map(|agent| agent.url.clone())
+        .collect()
+}
+
+/// Reads the records of the servers that have their folders in `root`.
+pub(crate) fn unsupported_below(root: &Path) -> Vec<UnsupportedRecord> {
+    let folders = std::fs::read_dir(root).into_iter().flatten().flatten();
+    folders
+        .filter_map(|folder| UnsupportedRecord::read(&folder.path()))
         .collect()
 }
 

@@ -1,8 +1,9 @@
 //! The handle of a cluster.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
 use agencysh_client::{AgencyClient, ClientOptions, Deadline};
@@ -535,6 +536,25 @@ impl Cluster {
     pub fn crashes(&self) -> Result<Vec<Crash>> {
         self.check_owner()?;
         self.backend.crashes(&self.deadline)
+    }
+
+    /// What any client has asked of its emulated servers since `start` that they do not emulate, such as
+    /// `POST /_api/view`, with the options and failure points without effect that they still have.
+    ///
+    /// Sends no request. It is empty for real servers, and for those of which only the endpoints are known.
+    pub fn unsupported_since(&self, start: SystemTime) -> BTreeSet<String> {
+        let mut entries = BTreeSet::new();
+        if !self.owner.is_current() {
+            return entries;
+        }
+
+        for record in self.backend.unsupported() {
+            entries.extend(record.asked_since(start));
+            if !self.backend.is_shut_down() {
+                entries.extend(record.active);
+            }
+        }
+        entries
     }
 
     /// Stops all servers gracefully, even if other handles use the cluster; those still running after `timeout` are

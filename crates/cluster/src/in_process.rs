@@ -6,11 +6,12 @@ use std::sync::{Arc, Mutex, Once, Weak};
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
+use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientOptions, Deadline};
 use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
-use agencysh_emulator::web::to_url;
+use agencysh_emulator::web::{UnsupportedRecorder, to_url};
 use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
 use agencysh_logging::server_log::ServerLog;
 use agencysh_os::lock;
@@ -88,6 +89,8 @@ pub(crate) struct InProcess {
     host_logs: HostLogs,
     /// In the order in which they were noticed.
     crashes: Mutex<Vec<Crash>>,
+    /// By role and number; they outlast the servers.
+    unsupported: Mutex<BTreeMap<(Role, usize), UnsupportedRecorder>>,
 }
 
 /// The servers are started on first use, and only once.
@@ -272,7 +275,12 @@ impl InProcess {
             phase: Mutex::new(Phase::New),
             host_logs: HostLogs::default(),
             crashes: Mutex::default(),
+            unsupported: Mutex::default(),
         }
+    }
+
+    fn unsupported_recorder(&self, key: (Role, usize)) -> UnsupportedRecorder {
+        lock(&self.unsupported).entry(key).or_default().clone()
     }
 
     /// Records the servers that have crashed, before a restart or the shutdown forgets them.
@@ -405,6 +413,7 @@ impl InProcess {
                 supervision: self.options.supervision_config(),
                 host_logs: self.host_logs.clone(),
                 names: names.clone(),
+                unsupported: self.unsupported_recorder((Role::Agent, index + 1)),
                 ..AgentConfig::new(id, endpoint, ordered_pool.clone())
             };
 
@@ -447,6 +456,7 @@ impl InProcess {
             let config = MemberConfig {
                 storage: Storage::Emulated(EmulatedDisk::default()),
                 timing: self.settings.timing,
+                unsupported: self.unsupported_recorder((role, number)),
                 system_replication_factor: Some(system_replication_factor(self.options.dbservers)),
                 ..MemberConfig::new(member_role, address.endpoint(), agents.clone())
             };
@@ -567,6 +577,7 @@ impl Backend for InProcess {
 
         if matches!(action, Action::Restart(_)) {
             self.record_crashes();
+            self.unsupported_recorder(key).deactivate_all();
             running.start(key, address, config, deadline)?;
             running.slot(name)?.1.server.supervise();
         }
@@ -621,6 +632,13 @@ impl Backend for InProcess {
     fn crashes(&self, _deadline: &Deadline) -> Result<Vec<Crash>> {
         self.record_crashes();
         Ok(lock(&self.crashes).clone())
+    }
+
+    fn unsupported(&self) -> Vec<UnsupportedRecord> {
+        lock(&self.unsupported)
+            .values()
+            .map(UnsupportedRecorder::record)
+            .collect()
     }
 
     /// Each agent gets [`STOP_TIMEOUT`], whatever the timeout; the other servers are killed at once.

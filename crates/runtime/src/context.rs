@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::time::SystemTime;
 
 use agencysh_client::deadline::{Deadline, Stop};
 use rhai::{Dynamic, NativeCallContext};
@@ -11,6 +12,7 @@ use rhai::{Dynamic, NativeCallContext};
 use super::error::{ErrorName, NativeError};
 use super::permissions::Permissions;
 use super::random;
+use crate::cluster::Clusters;
 use crate::limits::Limits;
 use crate::lock;
 use crate::script::resolver::Resolver;
@@ -39,6 +41,8 @@ pub struct NativeContext {
     output: Mutex<OutputSink>,
     notes: OutputSink,
     written: AtomicU64,
+    /// The time of the last call of [`Self::take_unsupported`].
+    unsupported_taken: Mutex<SystemTime>,
     /// Resource limits.
     pub limits: Limits,
     pub(super) permissions: Permissions,
@@ -127,6 +131,17 @@ impl NativeContext {
         std::mem::replace(&mut *lock(&self.output), sink)
     }
 
+    /// What emulated servers were asked for since the last call and do not emulate, as sorted noun phrases such as
+    /// `POST /_api/view`. An option or a failure point without effect is returned for as long as a server has it.
+    pub fn take_unsupported(&self) -> Vec<String> {
+        let start = std::mem::replace(&mut *lock(&self.unsupported_taken), SystemTime::now());
+        let mut entries = self.deadline.take_unsupported();
+        for cluster in self.extension::<Clusters>().started_clusters() {
+            entries.extend(cluster.unsupported_since(start));
+        }
+        entries.into_iter().collect()
+    }
+
     /// Returns the state of one namespace in this run, created on first use.
     ///
     /// `T` is the key: each namespace has its own type.
@@ -208,6 +223,7 @@ impl NativeContextBuilder {
             output: Mutex::new(self.output.unwrap_or_else(|| Arc::new(|_: &str| {}))),
             notes: self.notes.unwrap_or_else(|| Arc::new(|_: &str| {})),
             written: AtomicU64::new(0),
+            unsupported_taken: Mutex::new(SystemTime::now()),
             limits: self.limits,
             permissions: self.permissions.unwrap_or_else(Permissions::all),
             random,

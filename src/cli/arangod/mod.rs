@@ -21,6 +21,7 @@ use agencysh_emulator::agent::{
     AgentConfig, CompactionRule, JwtSecrets, LogControl, ServerCertificate, Storage, SupervisionConfig,
 };
 use agencysh_emulator::process::{AgentProcess, MemberProcess, ServerProcessError};
+use agencysh_emulator::web::UnsupportedRecorder;
 use agencysh_emulator::{ARANGODB_VERSION, CreationPolicy, MemberConfig, MemberRole};
 use agencysh_natives::with_causes;
 use agencysh_os::atomic_file;
@@ -209,11 +210,27 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     }
 
     stop_with_parent();
+    let unsupported = unsupported_recorder(ignored);
     match role {
-        ArangodRole::Agent => agent(options, setup).run()?,
-        ArangodRole::Member(role) => member_process(options, role, setup).run()?,
+        ArangodRole::Agent => agent(options, setup, unsupported).run()?,
+        ArangodRole::Member(role) => member_process(options, role, setup, unsupported).run()?,
     }
     Ok(())
+}
+
+/// Begins the record with the ignored options. A cluster of processes reads it in the folder that it gives the server.
+fn unsupported_recorder(ignored: &[String]) -> UnsupportedRecorder {
+    let recorder = match std::env::var_os("ARANGODB_SERVER_DIR") {
+        Some(folder) => UnsupportedRecorder::in_folder(folder.into()),
+        None => UnsupportedRecorder::default(),
+    };
+    for name in ignored
+        .iter()
+        .filter(|name| !options::ROUTINE_OPTIONS.contains(&name.as_str()))
+    {
+        recorder.activate(&format!("the server option --{name}"));
+    }
+    recorder
 }
 
 /// Starts the log, reads the secrets and binds the port: all that is done before the process gives up its privileges.
@@ -287,7 +304,7 @@ fn storage(options: &ArangodOptions) -> Storage {
     directory.map_or(Storage::Memory, Storage::Disk)
 }
 
-fn agent(options: &ArangodOptions, setup: ServerSetup) -> AgentProcess {
+fn agent(options: &ArangodOptions, setup: ServerSetup, unsupported: UnsupportedRecorder) -> AgentProcess {
     // id and pool are determined at the start
     let mut config = AgentConfig::new("", setup.endpoint, Vec::new());
     config.storage = storage(options);
@@ -301,6 +318,7 @@ fn agent(options: &ArangodOptions, setup: ServerSetup) -> AgentProcess {
         keep: options.compaction_keep_size,
     };
     config.log = setup.log;
+    config.unsupported = unsupported;
     config.supervision = SupervisionConfig {
         enabled: options.supervision,
         frequency: options.supervision_frequency,
@@ -457,7 +475,12 @@ fn advertised(options: &ArangodOptions) -> Option<&String> {
         .filter(|given| !given.is_empty())
 }
 
-fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup) -> MemberProcess {
+fn member_process(
+    options: &ArangodOptions,
+    role: MemberRole,
+    setup: ServerSetup,
+    unsupported: UnsupportedRecorder,
+) -> MemberProcess {
     let agency = options.cluster_agency_endpoint.clone();
     let mut config = MemberConfig::new(role, setup.endpoint, agency);
     config.advertised_endpoint = advertised(options).cloned().unwrap_or_default();
@@ -465,6 +488,7 @@ fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup
     config.authentication = setup.authentication;
     config.certificate = setup.certificate;
     config.log = setup.log;
+    config.unsupported = unsupported;
     config.system_replication_factor = options.cluster_system_replication_factor;
     config.creation = creation_policy(options);
     config.failed_write_concern_status = options.failed_write_concern_status;

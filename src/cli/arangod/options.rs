@@ -15,6 +15,19 @@ use crate::cli::seconds::parse_seconds;
 /// The options of arangod, one per line. The first line describes the table.
 const KNOWN_OPTIONS: &str = include_str!("known_options.txt");
 
+/// Ignored options that do not count as unsupported, because a cluster of processes gives them to every server.
+pub(super) const ROUTINE_OPTIONS: [&str; 9] = [
+    "foxx.force-update-on-startup",
+    "foxx.queues",
+    "http.trusted-origin",
+    "javascript.app-path",
+    "javascript.copy-installation",
+    "javascript.module-directory",
+    "javascript.startup-directory",
+    "server.telemetrics-api",
+    "temp.path",
+];
+
 /// Supported options, with arangod's names.
 #[derive(Debug, Clone, Args)]
 pub(super) struct ArangodOptions {

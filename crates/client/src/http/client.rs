@@ -15,7 +15,7 @@ use super::{
     AllowedHosts, Auth, Endpoint, HttpError, HttpOptions, HttpPhase, LazyResolver, PollingConnector, Request, Response,
     Result, current_request, tls,
 };
-use crate::Deadline;
+use crate::{Deadline, unsupported};
 
 /// Longer timeouts could exceed the range of `Instant`.
 const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
@@ -135,6 +135,7 @@ impl HttpClient {
             });
 
             let response = self.exchange(&request, &endpoint, deadline)?;
+            unsupported::from_headers(response.headers()).for_each(|entry| deadline.add_unsupported(entry));
             let status = response.status().as_u16();
             if !matches!(status, 301 | 302 | 307) || request.max_redirects == 0 {
                 let (url, limit) = (request.url, request.max_body_bytes);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Value as Json, json};
 
 use super::{CompactionRule, HostLogs, PoolMembers, Storage, pool_json};
-use crate::web::{JwtSecrets, LogControl, ServerCertificate, ServerLimits};
+use crate::web::{JwtSecrets, LogControl, ServerCertificate, ServerLimits, UnsupportedRecorder};
 
 /// Configuration of an agent. The defaults are those of `arangod`; id, endpoint and pool are required.
 #[derive(Clone, Debug)]
@@ -38,6 +38,8 @@ pub struct AgentConfig {
     pub supervision: SupervisionConfig,
     /// Limits for clients.
     pub limits: ServerLimits,
+    /// Records what the server is asked for and does not emulate.
+    pub unsupported: UnsupportedRecorder,
     /// Log levels of the process.
     pub log: LogControl,
     /// Logs of the host, which also receive the trace of Raft.
@@ -108,6 +110,7 @@ impl AgentConfig {
             storage: Storage::default(),
             supervision: SupervisionConfig::default(),
             limits: ServerLimits::default(),
+            unsupported: UnsupportedRecorder::default(),
             log: LogControl::default(),
             host_logs: HostLogs::default(),
             names: BTreeMap::new(),

@@ -13,7 +13,7 @@ use super::Coordinator;
 use super::collections::PlannedCollection;
 use super::documents::Access;
 use crate::documents::WriteOptions;
-use crate::web::{ApiError, ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult, unsupported};
 use crate::{environment, tasks};
 
 /// A query with everything that it needs, so that it can run twice in the same way.
@@ -140,8 +140,11 @@ async fn compute<T: Send + 'static>(step: impl FnOnce() -> Result<T, QueryError>
 
 impl From<QueryError> for ApiError {
     fn from(error: QueryError) -> Self {
-        let status = match error {
-            QueryError::Unsupported(_) => StatusCode::NOT_IMPLEMENTED,
+        let status = match &error {
+            QueryError::Unsupported(construct) => {
+                unsupported::note(&format!("{construct} in AQL"));
+                StatusCode::NOT_IMPLEMENTED
+            }
             QueryError::ResourceLimit(_) => StatusCode::INTERNAL_SERVER_ERROR,
             QueryError::IdAsKey(_) => StatusCode::NOT_FOUND,
             _ => StatusCode::BAD_REQUEST,

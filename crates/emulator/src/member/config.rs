@@ -8,7 +8,7 @@ use agencysh_model::paths;
 use super::CreationPolicy;
 use crate::ARANGODB_VERSION;
 use crate::agent::Storage;
-use crate::web::{JwtSecrets, LogControl, ServerCertificate, ServerLimits};
+use crate::web::{JwtSecrets, LogControl, ServerCertificate, ServerLimits, UnsupportedRecorder};
 
 /// Configuration of a member.
 #[derive(Clone, Debug)]
@@ -29,6 +29,8 @@ pub struct MemberConfig {
     pub certificate: Option<ServerCertificate>,
     /// Limits for requests and connections.
     pub limits: ServerLimits,
+    /// Records what the server is asked for and does not emulate.
+    pub unsupported: UnsupportedRecorder,
     /// Log levels.
     pub log: LogControl,
     /// Reported ArangoDB version.
@@ -94,6 +96,7 @@ impl MemberConfig {
             authentication: None,
             certificate: None,
             limits: ServerLimits::default(),
+            unsupported: UnsupportedRecorder::default(),
             log: LogControl::default(),
             version: ARANGODB_VERSION.to_owned(),
             system_replication_factor: None,

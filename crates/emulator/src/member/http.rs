@@ -264,6 +264,7 @@ impl Server for RunningMember {
             statistics: &self.statistics,
             jobs: &self.jobs,
             failure_points: &self.failure_points,
+            unsupported: &self.config.unsupported,
         }
     }
 
@@ -287,8 +288,12 @@ impl Server for RunningMember {
 /// Handles a request to `member`.
 pub(super) async fn respond(member: Arc<RunningMember>, request: Request<Body>) -> Response {
     let jobs = Arc::clone(&member.jobs);
+    let unsupported = member.config.unsupported.clone();
     let next: Next = Box::new(|request| Box::pin(respond_authenticated(member, request)));
-    cors::allow_origin(request, |request| async_jobs::authenticate_and_run(jobs, request, next)).await
+    cors::allow_origin(request, |request| {
+        async_jobs::authenticate_and_run(jobs, unsupported, request, next)
+    })
+    .await
 }
 
 async fn respond_authenticated(member: Arc<RunningMember>, request: Request<Body>) -> Response {

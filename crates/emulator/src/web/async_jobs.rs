@@ -17,6 +17,7 @@ use tokio::task::AbortHandle;
 
 use super::auth::{self, Access};
 use super::service::{ASYNC_HEADER, AuthenticatedUser};
+use super::unsupported::{RequestEntries, UnsupportedRecorder};
 use super::{
     ApiError, ApiRequest, ApiResult, BoxFuture, JwtSecrets, ResponseFormat, ServerLimits, TrackedConnection,
     UserDirectory, body, response,
@@ -194,7 +195,12 @@ impl AsyncJobs {
 pub(crate) type Next = Box<dyn FnOnce(Request<Body>) -> BoxFuture<'static, Response> + Send>;
 
 /// Middleware that authenticates a request and runs it, at once or as an async job.
-pub(crate) async fn authenticate_and_run(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next) -> Response {
+pub(crate) async fn authenticate_and_run(
+    jobs: Arc<AsyncJobs>,
+    unsupported: UnsupportedRecorder,
+    request: Request<Body>,
+    next: Next,
+) -> Response {
     let format = ResponseFormat::requested(&request);
     let (mut head, body) = request.into_parts();
     let users = jobs.users.get().map(|users| &**users);
@@ -221,12 +227,15 @@ pub(crate) async fn authenticate_and_run(jobs: Arc<AsyncJobs>, request: Request<
         Err(error) => return format.encode(Err(error)),
     }
 
+    let entries = RequestEntries::new(unsupported);
+    let next = Arc::clone(&entries).around(next);
     let store_result = match request.headers().get(&ASYNC_HEADER).map(HeaderValue::as_bytes) {
         Some(b"store") => true,
         Some(b"true") => false,
         _ => return respond_now(next, request).await,
     };
-    format.encode(start_job(jobs, request, next, store_result).await)
+    // The client may never fetch the result, so it is told now what the job has met so far.
+    entries.with_header(format.encode(start_job(jobs, request, next, store_result).await))
 }
 
 /// Runs a request that is no async job.

@@ -107,7 +107,7 @@ pub(crate) async fn receive(headers: &HeaderMap, body: Body, limit: usize) -> Ap
     }
 }
 
-fn is_chunked(headers: &HeaderMap) -> bool {
+pub(super) fn is_chunked(headers: &HeaderMap) -> bool {
     let mut encodings = headers.get_all(header::TRANSFER_ENCODING).iter();
     encodings.any(|encoding| encoding.as_bytes().to_ascii_lowercase().ends_with(b"chunked"))
 }

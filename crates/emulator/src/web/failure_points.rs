@@ -45,7 +45,8 @@ pub(super) fn routes<S: Server>() -> Routes<S> {
     Routes::<S>::new()
         .get("/_admin/debug/failat", async |_, _| confirmed())
         .delete("/_admin/debug/failat", async |server, _| {
-            lock(&server.info().failure_points.0).clear();
+            let names = lock(&server.info().failure_points.0).clone();
+            names.iter().for_each(|name| remove(&*server, name));
             confirmed()
         })
         .get("/_admin/debug/failat/{name}", async |server, request| {
@@ -55,7 +56,7 @@ pub(super) fn routes<S: Server>() -> Routes<S> {
             set(&*server, &request)
         })
         .delete("/_admin/debug/failat/{name}", async |server, request| {
-            server.info().failure_points.remove(&name(&request));
+            remove(&*server, &name(&request));
             confirmed()
         })
         // the emulator has no race control, so there is none to reset
@@ -80,7 +81,9 @@ fn list(server: &impl Server, request: &ApiRequest) -> ApiResult {
 fn set(server: &impl Server, request: &ApiRequest) -> ApiResult {
     let info = server.info();
     let name = name(request);
-    if info.role != "PRIMARY" || !DB_SERVER_POINTS.contains(&name.as_str()) {
+    // Tests often set a point on all servers. One about shards is not missed on those that have none.
+    if !DB_SERVER_POINTS.contains(&name.as_str()) {
+        info.unsupported.activate(&unsupported_entry(&name));
         tracing::warn!(
             "the failure point {name:?} has no effect on the emulated server {}",
             info.id
@@ -89,6 +92,16 @@ fn set(server: &impl Server, request: &ApiRequest) -> ApiResult {
 
     info.failure_points.set(&name);
     confirmed()
+}
+
+fn remove(server: &impl Server, name: &str) {
+    let info = server.info();
+    info.failure_points.remove(name);
+    info.unsupported.deactivate(&unsupported_entry(name));
+}
+
+fn unsupported_entry(name: &str) -> String {
+    format!("the failure point {name:?}")
 }
 
 fn name(request: &ApiRequest) -> String {

@@ -9,7 +9,7 @@
 //! 4. `response` encodes the result; `error` turns an error into such a response.
 //!
 //! `server_info`, `statistics`, `log` and `failure_points` have the routes of all servers; `peer_client` sends requests
-//! to other servers.
+//! to other servers. `unsupported` records what a request asks for in vain.
 
 pub(crate) mod async_jobs;
 pub(crate) mod auth;
@@ -27,6 +27,7 @@ pub(crate) mod server_info;
 pub(crate) mod service;
 pub(crate) mod statistics;
 pub(crate) mod tls;
+pub(crate) mod unsupported;
 
 use std::pin::Pin;
 
@@ -48,6 +49,7 @@ pub(crate) use routes::Routes;
 pub(crate) use service::ApiRequest;
 pub use service::to_url;
 pub use tls::ServerCertificate;
+pub use unsupported::UnsupportedRecorder;
 
 /// A boxed future, for object-safe async methods.
 pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

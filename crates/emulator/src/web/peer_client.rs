@@ -146,7 +146,7 @@ impl PeerClient {
         let url = message.uri().clone();
         let sending = self.send_message(message, request.endpoint, request.max_response_bytes);
         match tokio::time::timeout(request.timeout, environment::transmit(&url, sending)).await {
-            Ok(Some(response)) => response,
+            Ok(Some(response)) => response.inspect(|response| super::unsupported::pass_on(response.headers())),
             Ok(None) => Err(PeerError::Partitioned { endpoint: endpoint() }),
             Err(_) => Err(PeerError::Timeout { endpoint: endpoint() }),
         }

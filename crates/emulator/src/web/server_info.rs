@@ -11,7 +11,7 @@ use serde_json::{Map, Value as Json, json};
 use super::async_jobs::{self, AsyncJobs};
 use super::failure_points::{self, FailurePoints};
 use super::statistics::{Metric, ServerStatistics};
-use super::{ApiRequest, ApiResult, LogControl, Routes, log, response};
+use super::{ApiRequest, ApiResult, LogControl, Routes, UnsupportedRecorder, log, response, unsupported};
 use crate::environment;
 
 /// Types of indexes that a collection may have.
@@ -54,6 +54,7 @@ pub(crate) struct ServerInfo<'a> {
     pub(crate) statistics: &'a Arc<ServerStatistics>,
     pub(crate) jobs: &'a AsyncJobs,
     pub(crate) failure_points: &'a FailurePoints,
+    pub(crate) unsupported: &'a UnsupportedRecorder,
 }
 
 /// The endpoints that all servers have.
@@ -106,7 +107,12 @@ fn ok(body: Json) -> ApiResult {
     Ok(response::ok(&body))
 }
 
-async fn metrics<S: Server>(server: Arc<S>, _: ApiRequest) -> ApiResult {
+async fn metrics<S: Server>(server: Arc<S>, request: ApiRequest) -> ApiResult {
+    // Only the client knows which metric it has looked for in vain. arangod ignores this parameter.
+    if let Some(name) = request.parameter("missing") {
+        unsupported::note(&format!("the metric {name:?}"));
+    }
+
     let info = server.info();
     Ok(text(info.statistics.to_prometheus(info.role, server.metrics())))
 }

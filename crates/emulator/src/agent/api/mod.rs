@@ -46,8 +46,9 @@ static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
 /// Handles a request to `agent`.
 pub(super) async fn respond(agent: Arc<Agent>, request: Request<Body>) -> Response {
     let jobs = Arc::clone(&agent.async_jobs);
+    let unsupported = agent.config.unsupported.clone();
     let next: Next = Box::new(|request| Box::pin(respond_authenticated(agent, request)));
-    async_jobs::authenticate_and_run(jobs, request, next).await
+    async_jobs::authenticate_and_run(jobs, unsupported, request, next).await
 }
 
 async fn respond_authenticated(agent: Arc<Agent>, request: Request<Body>) -> Response {
@@ -166,6 +167,7 @@ impl Server for Agent {
             statistics: &self.statistics,
             jobs: &self.async_jobs,
             failure_points: &self.failure_points,
+            unsupported: &self.config.unsupported,
         }
     }
 

@@ -18,7 +18,7 @@ use super::collections::{EDGE_COLLECTION, PlannedCollection, find_collection, pr
 use crate::documents::{
     DocumentError, Item, MAX_DEPTH, Operation, Outcome, Write, WriteOptions, is_deeper, is_valid_key,
 };
-use crate::web::{ApiError, ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult, unsupported};
 
 pub(super) use api::routes;
 pub(super) use sharding::Sharding;
@@ -32,6 +32,7 @@ pub(super) enum Access {
 
 /// Status 501 for a feature of ArangoDB whose absence would give a wrong result.
 pub(super) fn not_emulated(feature: &str) -> ApiError {
+    unsupported::note(feature);
     let message = format!("not implemented: the emulator has no {feature}");
     ApiError::new(ErrorCode::NotImplemented, message)
 }

@@ -1,0 +1,81 @@
+//! What an emulated server was asked for and does not emulate, as its clients learn of it.
+//!
+//! An entry is a noun phrase, such as `POST /_api/view` or `the failure point "x"`. Whoever has started a server reads
+//! its [`UnsupportedRecord`] from memory or from a file, so that it does not matter who has asked, nor whether the
+//! server still responds. Whoever knows only its endpoint finds the entries for a request in the [`HEADER`] of the
+//! response. Neither needs a request, which would cost time on real servers and change the course of a simulation.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::time::SystemTime;
+
+use percent_encoding::{AsciiSet, CONTROLS, percent_decode, utf8_percent_encode};
+use serde::{Deserialize, Serialize};
+use ureq::http::{HeaderMap, HeaderValue};
+
+/// The response header with one percent-encoded entry; it may be repeated.
+pub const HEADER: &str = "x-agencysh-unsupported";
+
+/// The name of the record in the folder of a server process.
+pub const FILE_NAME: &str = "unsupported.json";
+
+/// Limits the memory that a client, or a server, can make the other side use.
+pub(crate) const MAX_ENTRIES: usize = 256;
+
+/// Clients limit the number of headers.
+const MAX_HEADERS: usize = 16;
+
+const ENCODED: &AsciiSet = &CONTROLS.add(b'%');
+
+/// What one server was asked for and does not emulate.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct UnsupportedRecord {
+    /// When each entry was last asked for. This is the system's time even in a simulation, which never reads it.
+    last_asked: BTreeMap<String, SystemTime>,
+    /// The entries that apply until further notice: options, and failure points that are set.
+    pub active: BTreeSet<String>,
+}
+
+impl UnsupportedRecord {
+    /// Reads the record in the folder of a server; `None` if it has none, as a real server never has.
+    pub fn read(folder: &Path) -> Option<Self> {
+        serde_json::from_slice(&std::fs::read(folder.join(FILE_NAME)).ok()?).ok()
+    }
+
+    /// Notes that something is asked for now. A full record forgets its oldest entry.
+    pub fn add(&mut self, entry: &str) {
+        self.last_asked.insert(entry.to_owned(), SystemTime::now());
+
+        if self.last_asked.len() > MAX_ENTRIES
+            && let Some((oldest, _)) = self.last_asked.iter().min_by_key(|(_, time)| **time)
+        {
+            self.last_asked.remove(&oldest.clone());
+        }
+    }
+
+    /// The entries that were asked for at `start` or later.
+    pub fn asked_since(&self, start: SystemTime) -> impl Iterator<Item = String> {
+        let recent = self.last_asked.iter().filter(move |(_, time)| **time >= start);
+        recent.map(|(entry, _)| entry.clone())
+    }
+}
+
+/// Adds entries to those in the headers of a response.
+pub fn add_to_headers(headers: &mut HeaderMap, mut entries: BTreeSet<String>) {
+    entries.extend(from_headers(headers));
+    headers.remove(HEADER);
+
+    for entry in entries.iter().take(MAX_HEADERS) {
+        if let Ok(value) = HeaderValue::try_from(utf8_percent_encode(entry, ENCODED).to_string()) {
+            headers.append(HEADER, value);
+        }
+    }
+}
+
+/// The entries in the headers of a response, without control characters, as they may be shown in a terminal.
+pub fn from_headers(headers: &HeaderMap) -> impl Iterator<Item = String> {
+    headers.get_all(HEADER).iter().map(|value| {
+        let entry = percent_decode(value.as_bytes()).decode_utf8_lossy();
+        entry.replace(char::is_control, " ")
+    })
+}
