@@ -195,6 +195,7 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
         }
 
         let result = read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
+        note_unsupported(&host);
         exit_code(options, &result, ExitCode::of_exit_call);
         cluster = host
             .cluster()
@@ -242,7 +243,21 @@ fn read_and_run(
     let text = read();
     interrupt::reset();
 
-    text.and_then(|text| interrupt::run_script(host.interrupt_handle(), options.reporter(), || run(&text)))
+    let result =
+        text.and_then(|text| interrupt::run_script(host.interrupt_handle(), options.reporter(), || run(&text)));
+    note_unsupported(host);
+    result
+}
+
+/// Says what the emulator has lacked during a run, since the script may have caught the error, or have got none.
+fn note_unsupported(host: &Host) {
+    let entries = host.take_unsupported();
+    if !entries.is_empty() {
+        output::note(&format!(
+            "note: the emulator does not support {}; use --arangod PROGRAM for real servers",
+            entries.join(", ")
+        ));
+    }
 }
 
 /// Runs code and prints its value, which determines the exit code.
@@ -272,11 +287,11 @@ pub(super) fn eval(
 
 pub(super) fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResult<RunResult> {
     let host = options.script_host()?;
-    Ok(interrupt::run_script(
-        host.interrupt_handle(),
-        options.reporter(),
-        || host.run_str("<eval>", code, args),
-    ))
+    let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
+        host.run_str("<eval>", code, args)
+    });
+    note_unsupported(&host);
+    Ok(result)
 }
 
 /// Runs code whose `agency` reads the tree of a dump.

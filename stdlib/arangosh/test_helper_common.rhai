@@ -453,6 +453,8 @@ private fn sum_of_samples(texts, name) {
         samples += text.split("\n").filter(|line| line.starts_with(name));
     }
     if samples.is_empty() {
+        // An emulated server records the metric as unsupported; arangod ignores the parameter.
+        connection::GET_RAW(`/_admin/metrics?missing=${values::encoded(name)}`);
         throw js::error(`there is no metric '${name}'`);
     }
 

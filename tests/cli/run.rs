@@ -380,3 +380,19 @@ fn without_an_option_dbservers_start_when_a_script_needs_them() {
     let result = agencysh(&["eval", code]);
     assert_eq!(result.stdout, "0\n0\n3\n", "{}", result.stderr);
 }
+
+#[test]
+fn a_run_says_once_what_the_emulator_does_not_support() {
+    let code = r#"
+        import "agency/servers" as servers;
+        import "arangosh/test_helper_common" as helper;
+        servers::fail_at("dbserver1", "one/of two?");
+        servers::fail_at("coordinator1", "one/of two?");
+        try { helper::getMetricSingle("missing"); } catch (error) { print(error.message); }
+    "#;
+    let output = agencysh(&["--simulated=1,1,1", "--seed", "1", "eval", code]);
+
+    let note = r#"does not support the failure point "one/of two?", the metric "missing"; use --arangod"#;
+    assert_eq!(output.stderr.matches(note).count(), 1, "{}", output.stderr);
+    assert_eq!(output.stdout, "there is no metric 'missing'\n");
+}

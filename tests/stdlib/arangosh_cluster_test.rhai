@@ -232,7 +232,6 @@ fn test_metrics() {
     let name = "arangodb_process_statistics_number_of_threads";
     assert(helper::getMetric(helper::getDBServers()[0].url, name) >= 1 && helper::getMetricSingle(name) >= 1);
     assert(helper::getCompleteMetricsValues(js::list([name]), "all")[0] >= 5);
-    assert("missing" in error_of(|| helper::getMetricSingle("missing")).message);
     same(connection::getRole(), "COORDINATOR");
 }
 
