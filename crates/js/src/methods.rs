@@ -39,7 +39,7 @@ const OBJECT_METHODS: MethodTable = &[
 const STRING_METHODS: MethodTable = &[
     "toLocaleLowerCase toLocaleString toLocaleUpperCase toLowerCase toString toUpperCase trimEnd trimLeft trimRight \
      trimStart valueOf",
-    "at charAt charCodeAt codePointAt hasOwnProperty matchAll repeat search",
+    "at charAt charCodeAt codePointAt hasOwnProperty matchAll normalize repeat search",
     "endsWith includes indexOf lastIndexOf padEnd padStart replaceAll slice startsWith substr substring",
     "localeCompare",
     "",

@@ -90,28 +90,9 @@ pub(crate) fn parse_float(text: &str) -> f64 {
         .unwrap_or(f64::NAN)
 }
 
-/// JavaScript writes numbers from this one on with an exponent.
-const MIN_EXPONENTIAL: f64 = 1e21;
-
 /// `String(number)`
 pub(crate) fn number_to_string(number: f64) -> String {
-    if number.is_nan() {
-        "NaN".to_owned()
-    } else if number.is_infinite() {
-        if number > 0.0 { "Infinity" } else { "-Infinity" }.to_owned()
-    } else if number == 0.0 {
-        "0".to_owned()
-    } else if (1e-6..MIN_EXPONENTIAL).contains(&number.abs()) {
-        // if two texts of the shortest length are equally close, JavaScript takes the even one
-        let shortest = number.to_string();
-        let decimals = shortest.split_once('.').map_or(0, |(_, fraction)| fraction.len());
-        let rounded = (decimals > 0).then(|| format!("{number:.decimals$}"));
-        rounded
-            .filter(|rounded| rounded.parse() == Ok(number))
-            .unwrap_or(shortest)
-    } else {
-        with_signed_exponent(&format!("{number:e}"))
-    }
+    ryu_js::Buffer::new().format(number).to_owned()
 }
 
 /// Converts `1e21` to `1e+21`.
@@ -143,8 +124,9 @@ pub(crate) fn call(ctx: &Call, number: f64, name: &str, args: &[Dynamic]) -> Met
         _ if !number.is_finite() && name.starts_with("to") => number_to_string(number),
         "toString" | "toPrecision" if first.is_unit() => number_to_string(number),
         "toString" => in_radix(number, in_range(2, 36)?),
-        "toFixed" if number.abs() < MIN_EXPONENTIAL => fixed(number, in_range(0, 100)? as usize),
-        "toFixed" => number_to_string(number),
+        "toFixed" => ryu_js::Buffer::new()
+            .format_to_fixed(number, in_range(0, 100)? as u8)
+            .to_owned(),
         "toExponential" if first.is_unit() => with_signed_exponent(&format!("{number:e}")),
         "toExponential" => exponential(number, in_range(0, 100)? as usize),
         "toPrecision" => precise(number, in_range(1, 100)? as usize),

@@ -15,8 +15,7 @@ const OBJECT: &str = "hasOwnProperty isPrototypeOf toLocaleString toString value
 
 /// Standard methods that this library lacks.
 const MISSING: &str = "anchor big blink bold compile copyWithin fixed fontcolor fontsize getYear isDisjointFrom \
-    isSubsetOf isSupersetOf isWellFormed italics normalize propertyIsEnumerable setYear symmetricDifference \
-    toWellFormed";
+    isSubsetOf isSupersetOf isWellFormed italics propertyIsEnumerable setYear symmetricDifference toWellFormed";
 
 /// Returns whether JavaScript's arrays, strings, numbers, dates, regular expressions or sets have a method of this name
 /// that this library lacks. Names that scripts also give to their own methods, such as `link` or `union`, do not count.
@@ -46,7 +45,7 @@ fn own_methods(class: &str) -> &'static str {
         "Set" => "add clear delete entries forEach has keys values",
         "String" => {
             "at charAt charCodeAt codePointAt concat endsWith includes indexOf lastIndexOf localeCompare match \
-             matchAll padEnd padStart repeat replace replaceAll search slice split startsWith substr substring \
+             matchAll normalize padEnd padStart repeat replace replaceAll search slice split startsWith substr substring \
              toLocaleLowerCase toLocaleUpperCase toLowerCase toUpperCase trim trimEnd trimLeft trimRight trimStart"
         }
         _ => "",

@@ -1,6 +1,7 @@
 //! The methods of strings. Positions and lengths count characters, not UTF-16 code units.
 
 use rhai::{Dynamic, INT, ImmutableString};
+use unicode_normalization::UnicodeNormalization;
 
 use crate::characters::{byte_offset, char_count};
 use crate::coercion::{clamped_index, relative_index, to_integer, to_string};
@@ -35,6 +36,25 @@ fn padding(ctx: &Call, text: &str, args: &[Dynamic]) -> Result<String> {
 
     let missing = length.saturating_sub(char_count(text));
     Ok(filler.chars().cycle().take(missing).collect())
+}
+
+/// `text.normalize(form)`
+fn normalize(ctx: &Call, text: &str, form: &Dynamic) -> Result<String> {
+    let form = if form.is_unit() {
+        "NFC".into()
+    } else {
+        to_string(ctx, form)?
+    };
+    match form.as_str() {
+        "NFC" => Ok(text.nfc().collect()),
+        "NFD" => Ok(text.nfd().collect()),
+        "NFKC" => Ok(text.nfkc().collect()),
+        "NFKD" => Ok(text.nfkd().collect()),
+        _ => Err(error::range_error(
+            ctx,
+            "the normalization form must be NFC, NFD, NFKC or NFKD",
+        )),
+    }
 }
 
 /// Calls a method of strings; `None` if there is none of this name.
@@ -123,6 +143,7 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
             let order = options.key(text).cmp(&options.key(&to_string(ctx, first)?));
             Dynamic::from_int(order as INT)
         }
+        "normalize" => normalize(ctx, text, first)?.into(),
         "toUpperCase" | "toLocaleUpperCase" | "to_upper" => text.to_uppercase().into(),
         "toLowerCase" | "toLocaleLowerCase" | "to_lower" => text.to_lowercase().into(),
         "toString" | "valueOf" => text.clone().into(),

@@ -3,32 +3,30 @@
 /// Number of decimal digits that show whether a float lies exactly between two rounded values.
 const TIE_DIGITS: usize = 30;
 
-/// Moves a number away from zero if the digits after the rounded ones are exactly one half: Rust rounds these to even.
-fn round_ties_away(number: f64, digits: &str) -> f64 {
-    let rest = &digits[digits.len() - TIE_DIGITS..];
-    let is_tie = rest.starts_with('5') && rest[1..].bytes().all(|digit| digit == b'0');
-    if is_tie {
-        number.signum() * number.abs().next_up()
-    } else {
-        number
-    }
-}
+/// JavaScript's `toFixed` writes numbers from this one on with an exponent.
+const MIN_EXPONENTIAL: f64 = 1e21;
 
-/// Formats a finite number with a fixed number of decimals; ties are rounded away from zero.
+/// Formats a finite number with a fixed number of decimals; up to 100 decimals, ties are rounded away from zero.
 pub fn fixed(number: f64, digits: usize) -> String {
-    let number = round_ties_away(number, &format!("{number:.*}", digits + TIE_DIGITS));
-    let text = format!("{number:.digits$}");
-    // JavaScript writes -0 without a sign
-    if number == 0.0 {
-        text.trim_start_matches('-').to_owned()
-    } else {
-        text
+    match u8::try_from(digits) {
+        Ok(digits @ ..=100) if number.abs() < MIN_EXPONENTIAL => {
+            ryu_js::Buffer::new().format_to_fixed(number, digits).to_owned()
+        }
+        _ => format!("{number:.digits$}"),
     }
 }
 
 /// Formats a finite number as `1.25e3`, with a fixed number of decimals; ties are rounded away from zero.
 pub fn exponential(number: f64, digits: usize) -> String {
     let exact = format!("{number:.*e}", digits + TIE_DIGITS);
-    let number = round_ties_away(number, exact.split('e').next().unwrap_or_default());
-    format!("{number:.digits$e}")
+    let (mantissa, exponent) = exact.split_once('e').unwrap_or_default();
+    let (kept, rest) = mantissa.split_at(mantissa.len().saturating_sub(TIE_DIGITS));
+    let is_tie = rest.trim_end_matches('0') == "5";
+
+    // Rust rounds a tie to the even digit. That is wrong only after an even digit, where adding one has no carry.
+    let mut kept = kept.trim_end_matches('.').to_owned();
+    match kept.pop().and_then(|last| last.to_digit(10)) {
+        Some(last) if is_tie && last.is_multiple_of(2) => format!("{kept}{}e{exponent}", last + 1),
+        _ => format!("{number:.digits$e}"),
+    }
 }
