@@ -6,7 +6,7 @@ use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map, Position};
 use crate::characters::char_count;
 use crate::coercion::{primitive_to_string, to_string, truthy, type_of};
 use crate::convert::{from_len, to_js, to_object};
-use crate::entries::{Entries, with_entries};
+use crate::entries::live_pairs;
 use crate::function::{call, get_property};
 use crate::iteratee::Iteratee;
 use crate::null::is_null;
@@ -76,34 +76,6 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
         .collect()
 }
 
-/// The elements of a `Set` or `Map`, also those that are added during the iteration.
-fn live_elements(object: JsObject) -> impl Iterator<Item = Dynamic> {
-    let mut visited = Entries::default();
-    let mut pending = Vec::new().into_iter();
-
-    std::iter::from_fn(move || {
-        loop {
-            let Some((key, element)) = pending.next() else {
-                // look for entries that were added meanwhile
-                let elements = iterable_elements(&object).unwrap_or_default();
-                let keys = with_entries(&object, |entries| entries.keys());
-                let new = keys.into_iter().zip(elements).filter(|(key, _)| !visited.contains(key));
-                pending = new.collect::<Vec<_>>().into_iter();
-                if pending.as_slice().is_empty() {
-                    return None;
-                }
-                continue;
-            };
-
-            // the body of the loop may have deleted it
-            if with_entries(&object, |entries| entries.contains(&key)) {
-                visited.insert(key, Dynamic::UNIT);
-                return Some(element);
-            }
-        }
-    })
-}
-
 /// The elements of a `for` loop. An array, `Set` or `Map` can change during the loop.
 pub(crate) fn elements(value: &Dynamic) -> Box<dyn Iterator<Item = Result>> {
     let iterated = JsObject::of(value).and_then(|array| array.own_property(ITERATED));
@@ -113,7 +85,9 @@ pub(crate) fn elements(value: &Dynamic) -> Box<dyn Iterator<Item = Result>> {
         return Box::new((0..).map_while(move |index| array.element(index).map(Ok)));
     }
     if let Some(object) = object.filter(|object| matches!(object.class_name(), "Set" | "Map")) {
-        return Box::new(live_elements(object).map(Ok));
+        let is_map = object.class_name() == "Map";
+        let element = move |[key, value]: [Dynamic; 2]| if is_map { new_array(vec![key, value]) } else { key };
+        return Box::new(live_pairs(object).map(element).map(Ok));
     }
 
     let message = if is_null(value) {

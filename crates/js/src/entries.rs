@@ -42,19 +42,26 @@ impl Hash for Key {
 
 /// Keys and values of a `Map`, or the elements of a `Set`, which are keys and values.
 #[derive(Clone, Default)]
-pub(crate) struct Entries(OrderedMap<Key, Dynamic>);
+pub(crate) struct Entries {
+    /// Each value with the serial number of its entry, by which an iteration finds its place after a change.
+    map: OrderedMap<Key, (u64, Dynamic)>,
+    last_serial: u64,
+}
 
 impl Entries {
     pub(crate) fn len(&self) -> usize {
-        self.0.len()
+        self.map.len()
     }
 
     pub(crate) fn insert(&mut self, key: Dynamic, value: Dynamic) {
-        self.0.insert(Key(key), value);
+        let key = Key(key);
+        self.last_serial += 1;
+        let serial = self.map.get(&key).map_or(self.last_serial, |(serial, _)| *serial);
+        self.map.insert(key, (serial, value));
     }
 
     pub(crate) fn get(&self, key: &Dynamic) -> Option<Dynamic> {
-        self.0.get(&Key(key.clone())).cloned()
+        self.map.get(&Key(key.clone())).map(|(_, value)| value.clone())
     }
 
     pub(crate) fn contains(&self, key: &Dynamic) -> bool {
@@ -62,7 +69,7 @@ impl Entries {
     }
 
     pub(crate) fn remove(&mut self, key: &Dynamic) -> bool {
-        self.0.remove(&Key(key.clone())).is_some()
+        self.map.remove(&Key(key.clone())).is_some()
     }
 
     pub(crate) fn keys(&self) -> Vec<Dynamic> {
@@ -70,20 +77,24 @@ impl Entries {
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&Dynamic, &Dynamic)> {
-        self.0.iter().map(|(key, value)| (&key.0, value))
+        self.map.iter().map(|(key, (_, value))| (&key.0, value))
     }
 
     /// Removes and returns all entries.
     pub(crate) fn take(&mut self) -> impl Iterator<Item = (Dynamic, Dynamic)> + use<> {
-        std::mem::take(&mut self.0)
+        std::mem::take(&mut self.map)
             .into_entries()
-            .map(|(key, value)| (key.0, value))
+            .map(|(key, (_, value))| (key.0, value))
     }
 }
 
 impl FromIterator<(Dynamic, Dynamic)> for Entries {
     fn from_iter<I: IntoIterator<Item = (Dynamic, Dynamic)>>(entries: I) -> Self {
-        Self(entries.into_iter().map(|(key, value)| (Key(key), value)).collect())
+        let mut all = Self::default();
+        for (key, value) in entries {
+            all.insert(key, value);
+        }
+        all
     }
 }
 
@@ -127,6 +138,36 @@ fn pairs(object: &JsObject) -> Vec<[Dynamic; 2]> {
     })
 }
 
+/// The keys and values as they are when their turn comes: with entries that are added meanwhile, without deleted ones.
+pub(crate) fn live_pairs(object: JsObject) -> impl Iterator<Item = [Dynamic; 2]> {
+    let mut visited = 0;
+    // the next key is the last one
+    let mut pending: Vec<(u64, Key)> = Vec::new();
+
+    std::iter::from_fn(move || {
+        loop {
+            if pending.is_empty() {
+                pending = with_entries(&object, |entries| {
+                    let keys = entries
+                        .map
+                        .iter()
+                        .rev()
+                        .map(|(key, (serial, _))| (*serial, key.clone()));
+                    keys.take_while(|(serial, _)| *serial > visited).collect()
+                });
+            }
+            let (serial, key) = pending.pop()?;
+            visited = serial;
+
+            // a key that was deleted and added again has a later turn
+            let entry = with_entries(&object, |entries| entries.map.get(&key).cloned());
+            if let Some((_, value)) = entry.filter(|(current, _)| *current == serial) {
+                return Some([key.0, value]);
+            }
+        }
+    })
+}
+
 /// Calls a method of `Set` or `Map`; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     let (key, value) = (to_js(arg(args, 0).clone()), to_js(arg(args, 1).clone()));
@@ -147,19 +188,21 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
         }
         "clear" => {
             // dropped when the object is no longer locked
-            drop(with_entries(object, std::mem::take));
+            drop(with_entries(object, |entries| std::mem::take(&mut entries.map)));
             Dynamic::UNIT
         }
         "keys" => new_array(pairs(object).into_iter().map(|[key, _]| key).collect()),
         "values" => new_array(pairs(object).into_iter().map(|[_, value]| value).collect()),
         "entries" => new_array(pairs(object).into_iter().map(|pair| new_array(pair.into())).collect()),
         "forEach" => {
-            let callback = key;
-            for [key, value] in pairs(object) {
-                // entries that the callback deletes are not visited
-                if with_entries(object, |entries| entries.contains(&key)) {
-                    drop(call_function(ctx, &callback, None, vec![value, key, this()])?);
-                }
+            let (callback, receiver) = (key, value);
+            for [key, value] in live_pairs(object.clone()) {
+                drop(call_function(
+                    ctx,
+                    &callback,
+                    Some(&receiver),
+                    vec![value, key, this()],
+                )?);
             }
             Dynamic::UNIT
         }

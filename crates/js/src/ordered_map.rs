@@ -57,7 +57,7 @@ impl<K: Hash + Eq + Clone, V> OrderedMap<K, V> {
         Some(removed)
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> {
         self.slots.iter().flatten().map(|(key, value)| (key, value))
     }
 
