@@ -1,4 +1,4 @@
-//! What the library `js` needs a host for: the source of scripts, the end of a run, other namespaces.
+//! What the library `js` needs a host for: the end of a run, other namespaces.
 
 use std::sync::{Arc, Mutex};
 
@@ -30,31 +30,13 @@ fn output(main: &str, lib: &str) -> String {
 }
 
 #[test]
-fn members_keep_the_order_in_which_they_are_written() {
-    let lib = "fn make() { js::object(#{ b: 1, a: 2 }) }
-        fn maker() { || js::object(#{ b: 1, a: 2 }) }
-        fn run(make) { js::invoke(make) }
-        export const MADE = js::object(#{ b: 1, a: 2 });";
-    let own = "fn make() { js::object(#{ b: 1, a: 2 }) }";
-    let import = "import `./lib` as lib;";
-
-    for (before, expression) in [
-        ("", "js::object(#{ b: 1, a: 2 })"),
-        ("", "js::list([5, [#{ inner: #{ b: 1, a: 2 } }]])[1][0].inner"),
-        ("", "js::construct(js::class(`A`, #{ b: 1, a: 2 }))"),
-        ("", "js::list([1]).map(|n| js::object(#{ b: n, a: 2 }))[0]"),
-        ("", "js::object(#{ method: || js::object(#{ b: 1, a: 2 }) }).method()"),
-        (own, "make()"),
-        (own, "js::invoke(make)"),
-        (import, "lib::make()"),
-        (import, "lib::MADE"),
-        (import, "lib::maker().call()"),
-        (import, "lib::run(|| js::object(#{ b: 1, a: 2 }))"),
-        ("", "js::require(`./lib`).make()"),
-    ] {
-        let main = format!("{before} print(js::stringify({expression}));");
-        assert_eq!(output(&main, lib), "{\"b\":1,\"a\":2}\n", "{expression}");
-    }
+fn the_order_of_keys_depends_only_on_the_arguments() {
+    let main = "let map = #{ c: 1, b: 2, a: 3 };
+        for object in [js::object(#{ c: 1, b: 2, a: 3 }), js::object(map), js::object(map, [`c`])] {
+            print(js::keys(object).join());
+        }
+        try { js::object(map, [`d`]); } catch (error) { print(error.name); }";
+    assert_eq!(output(main, ""), "a,b,c\na,b,c\nc,a,b\nTypeError\n");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use rhai::{Dynamic, ImmutableString};
 
 use crate::coercion::{to_string, type_of};
 use crate::constructors::{array_of_length, new_regex};
-use crate::convert::{elements_of, from_literal, is_function, to_js, to_object};
+use crate::convert::{elements_of, is_function, to_js, to_object};
 use crate::function::{Function, call};
 use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
@@ -98,7 +98,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
     let mut statics = Properties::default();
     let mut fields = Properties::default();
 
-    let body = JsObject::of(&from_literal(ctx, body)?);
+    let body = JsObject::of(&to_js(body));
     let body = body.map(|body| body.content().properties).unwrap_or_default();
     for (key, value) in body.into_entries() {
         if key == "constructor" {
@@ -296,7 +296,7 @@ pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Resul
 pub mod natives {
     /// Creates a class.
     ///
-    /// `js::class(name: string, parent?: any, body: map) -> function`
+    /// `js::class(name: string, parent?: any, body: map | Object) -> function`
     ///
     /// `body` has the `constructor`, methods, accessors (`"get name"`), `"static name"`, and fields, of which each
     /// object gets a copy; a function called `"field name"` is called for each object. `parent` is a class or the name

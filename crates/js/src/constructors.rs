@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use agencysh_macros::natives;
-use rhai::{Dynamic, ImmutableString};
+use rhai::{Array, Dynamic, ImmutableString, Map};
 
 use crate::coercion::{to_number, to_string};
-use crate::convert::{from_len, from_literal, to_js};
+use crate::convert::{from_len, to_js};
 use crate::function::call;
 use crate::null::is_nil;
-use crate::object::{JsObject, Kind, Properties, new_array, new_object};
+use crate::object::{JsObject, Kind, Properties, define, new_array, new_object};
 use crate::regex::RegExp;
 use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, check_size, collection, entries, error, properties};
 
@@ -42,28 +42,53 @@ pub(crate) fn new_regex(ctx: &Call, source: &Dynamic, flags: &Dynamic) -> Result
     RegExp::compile(ctx, &source, &flags)
 }
 
+/// An object with the members of a map: those with the `first_keys`, then the others.
+fn ordered_object(ctx: &Call, members: Dynamic, first_keys: Dynamic) -> Result {
+    let (Some(mut members), Some(first_keys)) = (members.try_cast::<Map>(), first_keys.try_cast::<Array>()) else {
+        return Err(error::type_error(
+            ctx,
+            "js::object takes a map and an array of its keys",
+        ));
+    };
+
+    let mut properties = Properties::default();
+    for key in first_keys {
+        let key = to_string(ctx, &key)?;
+        let Some(value) = members.remove(key.as_str()) else {
+            let message = format!("the key \"{key}\" is not in the map, or is listed twice; remove it from the list");
+            return Err(error::type_error(ctx, &message));
+        };
+        define(&mut properties, key, to_js(value));
+    }
+    for (key, value) in members {
+        define(&mut properties, key.into(), to_js(value));
+    }
+    Ok(new_object(properties))
+}
+
 #[natives("js")]
 pub mod natives {
     /// Creates an object, which all variables share that hold it.
     ///
-    /// `js::object(properties?: map) -> Object`
+    /// `js::object(properties?: map, first_keys?: array) -> Object`
     ///
-    /// Arrays and maps inside become lists and objects. The members of map literals in the argument keep the order in
-    /// which they are written; those of other maps are sorted. Functions with keys such as `"get name"` and `"set
-    /// name"` are accessors. Properties are read and written as in maps; `object.name(…)` calls a function with the
-    /// object as `this`.
+    /// Arrays and maps inside become lists and objects. The members with the `first_keys` come first, in that order;
+    /// the others are sorted, as in every map. Functions with keys such as `"get name"` and `"set name"` are accessors.
+    /// Properties are read and written as in maps; `object.name(…)` calls a function with the object as `this`.
+    /// Errors: `TypeError` if the map lacks one of the `first_keys`.
     /// arangosh equivalent: `{ … }`.
     ///
     /// ```rhai
-    /// let account = js::object(#{ entries: [], add: |n| { this.entries.push(n); } });
+    /// let account = js::object(#{ entries: [], add: |n| { this.entries.push(n); } }, ["entries"]);
     /// account.add(5);
     /// assert::equal(account.entries[0], 5);
     /// assert::equal(js::keys(account), ["entries", "add"]);
     /// ```
-    fn object(ctx: &Call, properties: Optional) -> Result {
-        match properties {
-            Some(properties) => from_literal(ctx, properties),
-            None => Ok(new_object(Properties::default())),
+    fn object(ctx: &Call, properties: Optional, first_keys: Optional) -> Result {
+        match (properties, first_keys) {
+            (Some(properties), Some(first_keys)) => ordered_object(ctx, properties, first_keys),
+            (Some(properties), None) => Ok(to_js(properties)),
+            (None, _) => Ok(new_object(Properties::default())),
         }
     }
 
@@ -72,7 +97,6 @@ pub mod natives {
     /// `js::list(elements?: any) -> List`
     ///
     /// `elements` is an iterable value: an array, a list, a string, a `Set`, a `Map`, or an object with `length`.
-    /// Map literals in an array literal keep the order of their members, as in `js::object`.
     /// Errors: `TypeError` for other values.
     /// arangosh equivalent: `[ … ]`.
     ///
@@ -83,7 +107,7 @@ pub mod natives {
     /// ```
     fn list(ctx: &Call, elements: Optional) -> Result {
         match elements {
-            Some(array) if array.is_array() => from_literal(ctx, array),
+            Some(array) if array.is_array() => Ok(to_js(array)),
             Some(elements) => collection::iterate(ctx, &elements).map(new_array),
             None => Ok(new_array(Vec::new())),
         }

@@ -3,8 +3,6 @@
 use std::sync::Arc;
 
 use agencysh_runtime::LargeInteger;
-use agencysh_runtime::script::Shape;
-use agencysh_runtime::script::sources::Sources;
 use agencysh_runtime::tree::{of_tree, open_tree};
 use agencysh_runtime::{DataHandle, HandleContent, SharedData};
 use rhai::{Array, Dynamic, INT, ImmutableString, Map};
@@ -81,46 +79,9 @@ fn convert(value: Dynamic, part: fn(Dynamic) -> Dynamic) -> Dynamic {
     value.as_char().map_or(value, |letter| letter.to_string().into())
 }
 
-/// Like [`to_js`], for the last argument of a call: members of its map literals keep the order of the source.
-pub(crate) fn from_literal(ctx: &Call, argument: Dynamic) -> Result {
-    let sources = run_of(ctx)?.extension::<Sources>();
-    let shape = ctx
-        .call_source()
-        .and_then(|name| sources.last_argument(name, ctx.call_position()));
-    Ok(in_shape(argument, shape.as_deref().unwrap_or(&Shape::Other)))
-}
-
-/// Converts a value and orders its members as in `shape`.
-///
-/// Nothing is lost if the value has another shape, which happens if another script of the same name was compiled since.
-fn in_shape(value: Dynamic, shape: &Shape) -> Dynamic {
-    match shape {
-        Shape::Array(shapes) if value.is_array() => {
-            let shapes = shapes.iter().chain(std::iter::repeat(&Shape::Other));
-            let elements = value.cast::<Array>().into_iter().zip(shapes);
-            new_array(elements.map(|(element, shape)| in_shape(element, shape)).collect())
-        }
-        Shape::Map(members) if value.is_map() => {
-            let mut map = value.cast::<Map>();
-            let mut properties = Properties::default();
-            for (key, shape) in members {
-                if let Some(value) = map.remove(key.as_str()) {
-                    define(&mut properties, key.clone(), in_shape(value, shape));
-                }
-            }
-
-            for (key, value) in map {
-                define(&mut properties, key.into(), to_js(value));
-            }
-            new_object(properties)
-        }
-        _ => to_js(value),
-    }
-}
-
 /// The object that `value` refers to, or a new one with the contents of an array or map.
 pub(crate) fn to_object(value: &Dynamic) -> Option<JsObject> {
-    if value.is_array() || value.is_map() || of_tree(value).is_some() {
+    if value.is_array() || value.is_map() || value.is_blob() || of_tree(value).is_some() {
         return JsObject::of(&to_js(value.clone()));
     }
     JsObject::of(value)

@@ -4,7 +4,7 @@ use agencysh_js::{Builtin, builtin};
 
 use super::Emitter;
 use super::calls::needs_list;
-use super::literals::member_key;
+use super::literals::{member_key, ordered_map};
 use crate::rhai::{self, Items, js};
 use crate::syntax::{Class, Expr, Key, Member, MemberKind};
 
@@ -16,7 +16,7 @@ impl<'a> Emitter<'a> {
 
         let outer = std::mem::replace(&mut self.at.parent_class, class.parent.as_deref());
         let members = class.members.iter().map(|member| (member.span, member));
-        let body = rhai::Expr::Map(self.items(class.span, members, Self::class_member));
+        let body = ordered_map(self.items(class.span, members, Self::class_member));
         self.at.parent_class = outer;
 
         let args: Items = [name].into_iter().chain(parent).chain([body]).collect();

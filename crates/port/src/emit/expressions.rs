@@ -5,7 +5,6 @@ use super::calls::MAX_ARGUMENTS;
 use super::conditions::is_nullish;
 use super::effects::is_listed;
 use super::jumps::FrameKind;
-use super::literals::is_sorted;
 use crate::numbers;
 use crate::operator::UnaryOp;
 use crate::paths::Path;
@@ -84,7 +83,7 @@ impl<'a> Emitter<'a> {
                 "regex",
                 [rhai::Expr::RawStr(pattern.clone()), rhai::Expr::string(flags)],
             ),
-            ExprKind::Array(_) | ExprKind::Object(_) => self.literal(expr, is_sorted(expr)),
+            ExprKind::Array(_) | ExprKind::Object(_) => self.literal(expr, !self.needs_order(expr)),
             ExprKind::Function(function) => self.function_value(function),
             ExprKind::Class(class) => self.class(class),
             ExprKind::Unary(operator, value) => self.unary(expr, *operator, value),

@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use super::Emitter;
 use super::calls::MAX_ARGUMENTS;
 use crate::rhai::{self, Items, js};
+use crate::scopes::Parent;
 use crate::syntax::{Expr, ExprKind, Key, MemberKind, Property, Span};
 
 impl<'a> Emitter<'a> {
@@ -21,6 +22,9 @@ impl<'a> Emitter<'a> {
             ExprKind::Object(properties) if !is_map(properties) => {
                 return self.entries(expr.span, properties);
             }
+            ExprKind::Object(properties) if !is_plain && !are_sorted(properties) => {
+                return ordered_map(self.members(expr.span, properties));
+            }
             ExprKind::Object(properties) => ("object", rhai::Expr::Map(self.members(expr.span, properties))),
             _ => return self.operand(expr),
         };
@@ -32,9 +36,28 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// A value inside of a literal: `js` converts all literals that are nested in its argument, and keeps their order.
-    fn nested(&mut self, expr: &'a Expr) -> rhai::Expr {
-        self.literal(expr, true)
+    /// Returns whether it could show that Rhai sorts the members of a literal.
+    pub(super) fn needs_order(&self, literal: &Expr) -> bool {
+        matches!(&literal.kind, ExprKind::Object(properties) if !are_sorted(properties))
+            && !self.is_only_compared(literal)
+    }
+
+    /// Returns whether a literal is an operand of an assertion that ignores the order of keys, or a part of one.
+    fn is_only_compared(&self, literal: &Expr) -> bool {
+        let Parent::Expr(user) = self.scopes.parent(literal) else {
+            return false;
+        };
+        match &user.kind {
+            ExprKind::Array(_) | ExprKind::Object(_) => self.is_only_compared(user),
+            ExprKind::Call { callee, args, .. } => {
+                let name = self.scopes.builtin(callee);
+                matches!(
+                    name.as_deref(),
+                    Some("assertions.assertEqual" | "assertions.assertNotEqual")
+                ) && args.iter().take(2).any(|arg| std::ptr::eq(arg, literal))
+            }
+            _ => false,
+        }
     }
 
     fn elements(&mut self, span: Span, items: &'a [Option<Expr>]) -> Items {
@@ -46,14 +69,14 @@ impl<'a> Emitter<'a> {
             .iter()
             .map(|item| (item.as_ref().map_or(hole, |item| item.span), item.as_ref()));
         self.items(span, parts, |this, item| {
-            (None, item.map_or(rhai::Expr::Unit, |item| this.nested(item)))
+            (None, item.map_or(rhai::Expr::Unit, |item| this.operand(item)))
         })
     }
 
     fn members(&mut self, span: Span, properties: &'a [Property]) -> Items {
         self.items(span, values(properties), |this, (key, kind, value)| {
             let name = if let Key::Name(name) = key { name.as_str() } else { "" };
-            (Some(member_key(name, kind)), this.nested(value))
+            (Some(member_key(name, kind)), this.operand(value))
         })
     }
 
@@ -85,10 +108,7 @@ impl<'a> Emitter<'a> {
             });
             parts.push(match (group, span) {
                 ([Property::Spread(value)], _) => self.operand(value),
-                (_, Some(span)) if is_map(group) => {
-                    let map = rhai::Expr::Map(self.members(span, group));
-                    if are_sorted(group) { map } else { js("object", [map]) }
-                }
+                (_, Some(span)) if is_map(group) => ordered_map(self.members(span, group)),
                 (_, span) => self.entries(span.unwrap_or_default(), group),
             });
         }
@@ -140,13 +160,15 @@ fn is_map(properties: &[Property]) -> bool {
     values(properties).all(|(_, (key, kind, _))| matches!(key, Key::Name(name) if seen.insert(member_key(name, kind))))
 }
 
-/// Returns whether a literal keeps the order of all its members as one of Rhai, which sorts them.
-pub(super) fn is_sorted(literal: &Expr) -> bool {
-    match &literal.kind {
-        ExprKind::Array(items) => items.iter().flatten().all(is_sorted),
-        ExprKind::Object(properties) => !is_map(properties) || are_sorted(properties),
-        _ => true,
-    }
+/// An argument of `js` with these members in this order: a map if they are sorted, else an object.
+pub(super) fn ordered_map(members: Items) -> rhai::Expr {
+    let keys: Vec<&str> = members.items.iter().filter_map(|item| item.key.as_deref()).collect();
+    let Some(last_unsorted) = keys.windows(2).rposition(|pair| pair[0] > pair[1]) else {
+        return rhai::Expr::Map(members);
+    };
+
+    let first_keys = keys[..=last_unsorted].iter().copied().map(rhai::Expr::string).collect();
+    js("object", [rhai::Expr::Map(members), rhai::Expr::Array(first_keys)])
 }
 
 fn are_sorted(properties: &[Property]) -> bool {
@@ -154,7 +176,7 @@ fn are_sorted(properties: &[Property]) -> bool {
         Key::Name(name) => member_key(name, kind),
         Key::Computed(_) => String::new(),
     });
-    keys.is_sorted() && values(properties).all(|(_, (_, _, value))| is_sorted(value))
+    keys.is_sorted()
 }
 
 /// The key of a member in a map that `js` converts.

@@ -62,6 +62,10 @@ type Printed = Result<(), Stop>;
 
 impl Printer {
     fn write(&mut self, text: &str) -> Printed {
+        // without indentation, an empty text would begin the same line twice
+        if text.is_empty() && self.depth == 0 {
+            return Ok(());
+        }
         if self.lines.is_empty() || self.text.ends_with('\n') {
             self.begin_line(self.depth);
         }
@@ -540,9 +544,13 @@ impl Printer {
         } else {
             ""
         };
+        let keys_width = map_before_keys(items).map_or(0, |(_, width)| width);
+
         for (at, item) in items.items.iter().enumerate() {
             self.write(if at == 0 { padding } else { ", " })?;
-            self.nested(0, self.reserved + close.len() + padding.len(), |this| this.item(item))?;
+            let keys = if at == 0 { keys_width } else { 0 };
+            let reserved = self.reserved + close.len() + padding.len() + keys;
+            self.nested(0, reserved, |this| this.item(item))?;
         }
 
         self.write(padding)?;
@@ -657,6 +665,10 @@ fn is_short(value: &Expr) -> bool {
 
 /// The innermost array or map with which some items end, if a break there leaves all others on one line.
 fn last_bracket(items: &Items) -> Option<&Items> {
+    if let Some((members, _)) = map_before_keys(items) {
+        return Some(members);
+    }
+
     let (last, others) = items.items.split_last()?;
     if last.key.is_some() || !others.iter().all(|item| is_short(&item.value)) {
         return None;
@@ -666,6 +678,23 @@ fn last_bracket(items: &Items) -> Option<&Items> {
         Expr::Call { args, .. } => last_bracket(args),
         _ => None,
     }
+}
+
+/// The members of the arguments `#{ … }, ["key"]`, which are broken rather than the keys, and the width of the rest.
+fn map_before_keys(args: &Items) -> Option<(&Items, usize)> {
+    let [map, keys] = args.items.as_slice() else {
+        return None;
+    };
+    let (None, Expr::Map(members), Expr::Array(keys)) = (&map.key, &map.value, &keys.value) else {
+        return None;
+    };
+
+    let widths = keys.items.iter().map(|key| match &key.value {
+        Expr::Str(key) => Some(", ".len() + quoted(key).len()),
+        _ => None,
+    });
+    let width = widths.sum::<Option<usize>>()? + "[]".len();
+    (members.len() > 1).then_some((members, width))
 }
 
 /// Identifies items in the tree, since equal ones may occur in several places.

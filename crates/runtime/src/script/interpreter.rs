@@ -66,7 +66,7 @@ impl Interpreter {
         self.sources.add_text(name, text);
         let mut ast = self.resolver.parse_to_run(scope, text)?;
         ast.set_source(name);
-        self.sources.add_syntax(name, &ast);
+        self.sources.add_functions(name, &ast);
         Ok(ast)
     }
 
@@ -74,7 +74,7 @@ impl Interpreter {
         let parse = |text: &str| self.resolver.parse_to_run(scope, text);
         let ast = self.resolver.linker.prepare(ast, name, text, parse)?;
         // its closures may have other names now
-        self.sources.add_syntax(name, &ast);
+        self.sources.add_functions(name, &ast);
         Ok(ast)
     }
 

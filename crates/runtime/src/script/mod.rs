@@ -8,14 +8,12 @@
 //! | [`resolver`], [`stdlib`] | imports; the modules and commands that are written in Rhai |
 //! | [`translation`] | JavaScript files, which a translator of the host turns into scripts |
 //! | `script_text`, [`sources`], `error` | script files; their texts for errors; uncaught errors |
-//! | `literals` | the order in which the members of map literals are written |
 //! | [`operands`] | the values that the condition of an assertion has compared |
 
 pub mod engine;
 mod error;
 mod exit;
 pub mod interpreter;
-mod literals;
 pub mod operands;
 pub mod parser;
 pub mod resolver;
@@ -28,7 +26,6 @@ pub mod translation;
 
 pub use error::{Cause, FoldedFrame, Frame, Location, ScriptError, split_causes};
 pub use exit::{ExitRequest, abort, exit};
-pub use literals::Shape;
 pub use script_text::{
     ScriptFileError, read as read_script, read_bytes as read_script_bytes, read_from as read_script_from,
     strip_bom_and_shebang,

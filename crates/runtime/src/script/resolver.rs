@@ -350,7 +350,7 @@ impl Resolver {
             parse(&text)?
         };
         let ast = self.linker.prepare(ast, name, &text, parse)?;
-        self.sources.add_syntax(name, &ast);
+        self.sources.add_functions(name, &ast);
 
         lock(&self.loading).push(module.clone());
         let exports = self.linker.load_module(engine, &ast);

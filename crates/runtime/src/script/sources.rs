@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex};
 use rhai::{AST, Position};
 
 use super::error::{Location, ScriptError};
-use super::literals::{self, Shape};
 use super::translation::TranslatedScript;
 use crate::lock;
 
@@ -25,8 +24,6 @@ struct Source {
     text: Arc<str>,
     /// The parameters of its functions and closures, by name; one of each name.
     functions: HashMap<String, Vec<String>>,
-    /// The literals that are the last arguments of calls, by the position of the call.
-    literals: HashMap<Position, Arc<Shape>>,
 }
 
 impl Sources {
@@ -89,8 +86,8 @@ impl Sources {
             .cloned()
     }
 
-    /// Stores the functions and literals of the source called `name`.
-    pub(super) fn add_syntax(&self, name: &str, ast: &AST) {
+    /// Stores the functions of the source called `name`.
+    pub(super) fn add_functions(&self, name: &str, ast: &AST) {
         if let Some(source) = lock(&self.texts).get_mut(name) {
             let functions = ast.iter_fn_def().map(|function| {
                 (
@@ -99,13 +96,7 @@ impl Sources {
                 )
             });
             source.functions = functions.collect();
-            source.literals = literals::last_arguments(ast);
         }
-    }
-
-    /// Returns the shape of the last argument of `namespace::function(…)` at a position, if it has map literals.
-    pub fn last_argument(&self, name: &str, call: Position) -> Option<Arc<Shape>> {
-        lock(&self.texts).get(name)?.literals.get(&call).cloned()
     }
 
     /// Returns the location with the source line of a position in the source called `name`.
@@ -119,6 +110,13 @@ impl Sources {
             column: position.position(),
             text,
         })
+    }
+
+    /// Returns the names of all sources, sorted.
+    pub fn names(&self) -> Vec<String> {
+        let mut names: Vec<String> = lock(&self.texts).keys().cloned().collect();
+        names.sort();
+        names
     }
 
     /// Returns the source text called `name`.
