@@ -1,7 +1,8 @@
 //! Decides what the declarations of a file become in Rhai, and what they are called.
 //!
 //! Functions of the top level become `fn`. These see no variables, only constants (`global::NAME`); so the variables
-//! that they share become members of one constant object.
+//! that they share become members of one constant object. An inner function that needs nothing of the functions around
+//! it is lifted to the top level, and becomes a `fn` as well.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -10,7 +11,7 @@ use crate::interface::{self, Interface, Member};
 use crate::names::{export_name, rhai_name};
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::scopes::{BindingId, BindingKind, FILE, Parent, Scopes, Source};
-use crate::suites::Suite;
+use crate::suites::{Suite, is_called_by_runner};
 use crate::syntax::{Expr, ExprKind, Function, Pattern, StmtKind};
 
 /// Functions that Rhai or the translation call without a namespace. A `fn` of that name would be called instead.
@@ -63,8 +64,32 @@ impl Plan {
             }
         }
 
+        plan.lift_functions(scopes);
         plan.choose_names(scopes, suite);
         plan
+    }
+
+    /// Adds the inner functions that use only what a `fn` can reach.
+    fn lift_functions(&mut self, scopes: &Scopes<'_>) {
+        let mut lifted: HashMap<BindingId, &Function> = (0..scopes.bindings.len())
+            .filter_map(|id| Some((id, inner_helper(scopes, id)?)))
+            .collect();
+
+        // they may call each other, so one that has to stay keeps its callers there
+        while let Some(staying) = lifted.keys().copied().find(|id| {
+            let mut free = scopes.info(lifted[id]).free.iter();
+            free.any(|used| !lifted.contains_key(used) && !self.is_visible_in_fn(scopes, *used))
+        }) {
+            lifted.remove(&staying);
+        }
+
+        for (id, function) in lifted {
+            self.functions.insert(id, overloads(scopes, id, function));
+        }
+    }
+
+    fn is_visible_in_fn(&self, scopes: &Scopes<'_>, id: BindingId) -> bool {
+        self.functions.contains_key(&id) || self.is_global(id) || scopes.alias(id).is_some()
     }
 
     /// Returns whether a variable of the file is used inside of a function that becomes a `fn`.
@@ -86,6 +111,7 @@ impl Plan {
         let function_names: HashSet<&str> = self
             .functions
             .keys()
+            .filter(|id| !needs_number(scopes, **id))
             .map(|id| scopes.bindings[*id].name.as_str())
             .collect();
 
@@ -99,7 +125,12 @@ impl Plan {
                 function_names.contains(name)
             };
 
-            let written = if rhai_name(name) == name && !is_misread {
+            let written = if is_function && needs_number(scopes, id) {
+                let mut numbered = (1..).map(|number| format!("{}{number}", rhai_name(name)));
+                numbered
+                    .find(|name| self.taken.insert(name.clone()))
+                    .unwrap_or_default()
+            } else if rhai_name(name) == name && !is_misread {
                 name.to_owned()
             } else if let Some(known) = renamed.get(&(name, is_function)) {
                 known.clone()
@@ -191,6 +222,27 @@ fn plain_function<'a>(scopes: &Scopes<'a>, exports: &Exports, id: BindingId) -> 
     // a `fn` is exported under its own name
     let keeps_name = exports.names_of(name).all(|export| is_written_as(scopes, name, export));
     (scopes.is_called_plainly(id) && keeps_name).then_some(function)
+}
+
+/// The function of a declaration inside of another one, if nothing but its free variables could keep it there.
+fn inner_helper<'a>(scopes: &Scopes<'a>, id: BindingId) -> Option<&'a Function> {
+    let binding = &scopes.bindings[id];
+    let function = scopes.function_of(id).filter(|_| binding.function != FILE)?;
+
+    // as a value, it would be another object in each call of the outer function
+    let is_only_called = scopes.name_of(function) == Some(id) && scopes.call_exprs(function).is_some();
+    // a name that gets a number is worth it only where a closure would need `js::invoke`
+    let has_good_name =
+        (!needs_number(scopes, id) || binding.is_captured()) && !is_called_by_runner(&rhai_name(&binding.name));
+    let mut outer = scopes.functions_between(binding.function, FILE);
+    let may_share_arguments = function.arrow && outer.any(|outer| scopes.functions[outer].uses_arguments);
+
+    (is_only_called && has_good_name && !may_share_arguments && scopes.is_called_plainly(id)).then_some(function)
+}
+
+/// Returns whether an inner function shares its name with another declaration, and so cannot keep it as a `fn`.
+fn needs_number(scopes: &Scopes<'_>, id: BindingId) -> bool {
+    !scopes.is_top_level(id) && scopes.bindings_named(&scopes.bindings[id].name).count() > 1
 }
 
 /// Returns whether the name of a function in Rhai is certain to be that of an export.

@@ -25,9 +25,13 @@ pub(crate) struct Suite {
 impl Suite {
     /// Returns whether the test runner would call a function that is no member of the suite.
     pub(crate) fn would_run(&self, name: &str) -> bool {
-        let is_special = name.starts_with("test_") || name == "cluster" || HOOKS.iter().any(|(_, hook)| *hook == name);
-        is_special && !self.functions.contains_key(name)
+        is_called_by_runner(name) && !self.functions.contains_key(name)
     }
+}
+
+/// Returns whether a `fn` of this name has a meaning for the test runner.
+pub(crate) fn is_called_by_runner(name: &str) -> bool {
+    name.starts_with("test_") || name == "cluster" || HOOKS.iter().any(|(_, hook)| *hook == name)
 }
 
 /// Replaces the suite of a file by its statements and a function for each member.

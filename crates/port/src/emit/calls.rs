@@ -105,9 +105,13 @@ impl<'a> Emitter<'a> {
                 .then(|| rhai::Expr::call(self.plan.name(id), self.arguments(call, args)));
         }
 
+        let params = function.params.len();
         let is_locked = self.is_variable(id) && self.is_reentrant(id, function, call.span);
-        let is_direct = self.scopes.is_called_plainly(id) && function.params.len() == args.len() && !is_locked;
-        is_direct.then(|| self.variable(id).method("call", self.arguments(call, args)))
+        let is_direct = self.scopes.is_called_plainly(id) && args.len() <= params && !is_locked;
+        is_direct.then(|| {
+            self.variable(id)
+                .method("call", self.arguments(call, args).padded(params))
+        })
     }
 
     /// Arguments for a function of a script, which may keep and change them.

@@ -134,6 +134,8 @@ struct Output {
     aliases: BTreeMap<String, String>,
     /// Variables and functions that have been declared.
     declared: HashSet<BindingId>,
+    /// Inner functions that go before the current statement of the file, with their comments.
+    lifted: rhai::Block,
 }
 
 /// The surroundings of the code that is being translated.

@@ -212,8 +212,9 @@ impl<'a> Emitter<'a> {
             return self.module_call(module, function, [list].into());
         }
 
-        if !spreads && !function.has_rest && function.counts.contains(&args.len()) {
-            let args = self.arguments(call, args);
+        let overload = function.counts.iter().filter(|count| **count >= args.len()).min();
+        if let Some(params) = overload.filter(|_| !spreads && !function.has_rest) {
+            let args = self.arguments(call, args).padded(*params);
             return self.module_call(module, function, args);
         }
 

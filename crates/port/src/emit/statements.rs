@@ -29,7 +29,13 @@ impl<'a> Emitter<'a> {
         let mut parts: Vec<Block> = Vec::with_capacity(body.len());
         for (at, stmt) in body.iter().enumerate() {
             let tail = if Some(at) == last { tail } else { Tail::Nothing };
-            parts.push(self.block(|this| this.statement(stmt, tail)));
+            let mut part = self.block(|this| this.statement(stmt, tail));
+            if std::ptr::eq(body, self.source.program.body.as_slice()) {
+                part.splice(0..0, std::mem::take(&mut self.out.lifted));
+            } else {
+                self.lift_functions(&mut part);
+            }
+            parts.push(part);
         }
 
         let mut ordered: Vec<((usize, Rank), Block)> = Vec::with_capacity(parts.len());
@@ -48,6 +54,23 @@ impl<'a> Emitter<'a> {
 
         ordered.sort_by_key(|(place, _)| *place);
         self.out.block.extend(ordered.into_iter().flat_map(|(_, part)| part));
+    }
+
+    /// Takes each `fn` out of the translation of an inner statement: Rhai has them only at the top level.
+    fn lift_functions(&mut self, code: &mut Block) {
+        if !code.iter().any(|stmt| fn_name(stmt).is_some()) {
+            return;
+        }
+        let functions: Block = code
+            .extract_if(.., |stmt| fn_name(stmt).is_some() || !stmt.is_code())
+            .collect();
+
+        // some code is translated twice, such as the end of a round that has a `continue`
+        let first = functions.iter().find_map(fn_name);
+        if !self.out.lifted.iter().any(|stmt| fn_name(stmt) == first) {
+            let blank = self.block(|this| this.push(rhai::StmtKind::Blank));
+            self.out.lifted.extend([blank.clone(), functions, blank].concat());
+        }
     }
 
     /// The statements between braces, with the comments before the closing one.
@@ -181,5 +204,12 @@ impl<'a> Emitter<'a> {
                 self.push(rhai::StmtKind::Effect { expr, is_unit });
             }
         }
+    }
+}
+
+fn fn_name(stmt: &rhai::Stmt) -> Option<&str> {
+    match &stmt.kind {
+        rhai::StmtKind::Function { name, .. } => Some(name),
+        _ => None,
     }
 }

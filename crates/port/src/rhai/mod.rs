@@ -209,6 +209,12 @@ impl Items {
         self.items.len()
     }
 
+    /// These arguments, and `()` for each that is missing from `count`.
+    pub(crate) fn padded(mut self, count: usize) -> Self {
+        self.items.resize(count.max(self.len()), Expr::Unit.into());
+        self
+    }
+
     /// These items after some others.
     pub(crate) fn after<const N: usize>(mut self, first: [Expr; N]) -> Self {
         self.items.splice(0..0, first.map(Item::from));
