@@ -60,6 +60,11 @@ pub(crate) struct Function {
 }
 
 impl Function {
+    /// The first of the types of its result: `server` of `server | ()`.
+    pub(crate) fn main_result(&self) -> &str {
+        self.result.split(' ').next().unwrap_or_default()
+    }
+
     /// Returns whether it has a parameter for each of so many arguments.
     pub(crate) fn uses(&self, arguments: usize) -> bool {
         self.has_rest || self.counts.iter().any(|count| *count >= arguments)
@@ -110,7 +115,8 @@ impl Interface {
                 (Member::Function(function), Some(property)) => (property.to_owned(), Member::Getter(function)),
                 (Member::Function(function), None) if name == "member" => {
                     // other functions of this name know a few names only, and would hide the missing ones
-                    interface.other_members = Some(function).filter(|function| function.result.ends_with("collection"));
+                    interface.other_members =
+                        Some(function).filter(|function| function.main_result().ends_with("collection"));
                     continue;
                 }
                 (Member::Function(function), None) if path.rsplit('/').next() == Some(&name) => {
@@ -190,5 +196,5 @@ fn documented_result(function: &Declaration) -> Option<&str> {
         .comment
         .lines()
         .find_map(|line| line.trim().strip_suffix('`')?.rsplit_once(") -> "))?;
-    signature.1.split(' ').next()
+    Some(signature.1)
 }

@@ -245,3 +245,31 @@ fn operators_are_those_of_rhai_if_the_types_are_certain() {
         "fn half(n) {\n    if n % 2 == 0 && n > 2 { n - 1 } else { n * 3 }\n}\n\nprint(half(4), \"a\" < \"b\");",
     );
 }
+
+#[test]
+fn only_codes_of_responses_and_errors_are_compared_by_rhai() {
+    for (source, is_plain) in [
+        (
+            "const get = () => arango.GET_RAW('/'); let r; r = get(); print(r.code === 200);",
+            true,
+        ),
+        (
+            "try { db._drop('c'); } catch (e) { if (e.code === 200) throw e; }",
+            true,
+        ),
+        (
+            "const r = arango.GET('/_api/document/c/k'); print(r.code === 200);",
+            false,
+        ),
+        (
+            "const r = arango.GET_RAW('/'); r.code /= 3; print(r.code === 200);",
+            false,
+        ),
+        (
+            "try { throw { code: NaN }; } catch (e) { print(e.code === 200); }",
+            false,
+        ),
+    ] {
+        assert_eq!(translation(source).text.contains(".code == 200"), is_plain, "{source}");
+    }
+}

@@ -172,7 +172,7 @@ impl<'a> Emitter<'a> {
                     start: user.span.end,
                     end: call.span.end,
                 };
-                let races = if self.may_run_script(call) {
+                let races = if self.may_run_script(call) && !self.only_sends_request(link, name, args) {
                     variable.is_none_or(|id| self.is_reached_from(id, arguments))
                 } else {
                     args.iter().any(|arg| self.may_hold_closure(arg, variable)) && is_open()
@@ -188,6 +188,20 @@ impl<'a> Emitter<'a> {
             }
             _ => false,
         }
+    }
+
+    /// Returns whether a call is that of a collection's method, which cannot call a function of the file.
+    fn only_sends_request(&self, object: &Expr, method: &str, args: &[Expr]) -> bool {
+        // these would run while the arguments are converted
+        let has_conversions = !self.scopes.accessors.is_empty()
+            || ["toJSON", "toString", "valueOf"]
+                .iter()
+                .any(|name| self.scopes.methods.contains(*name));
+        let handle = self.types.handle_without_own(object, method);
+
+        handle.is_some_and(|handle| handle.name() == "collection")
+            && !has_conversions
+            && !args.iter().any(|arg| self.may_hold_closure(arg, None))
     }
 
     /// Returns whether the functions that a part of the source contains or calls may use a variable.

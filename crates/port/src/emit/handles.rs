@@ -1,24 +1,11 @@
 //! Checks the members of arangosh's objects, such as collections, servers and chai's expectations.
 //!
-//! Each kind is a module of the standard library, and the signature of a function says which kind it returns. Where
-//! the kind of a value is not known, a method that is missing ends the run when it is called.
+//! Where the kind of a value is not known, a method that is missing ends the run when it is called.
 
 use super::Emitter;
-use crate::interface::{Function, Member, Module};
-use crate::paths::{Path, is_inherited};
+use crate::interface::Member;
 use crate::rhai;
-use crate::scopes::Source;
 use crate::syntax::{Expr, ExprKind};
-
-/// Maximum number of variables through which a value is followed.
-const MAX_VARIABLES: usize = 8;
-
-/// The type of a result in a signature.
-#[derive(PartialEq)]
-enum Kind {
-    Handle(Module),
-    ListOf(Module),
-}
 
 impl<'a> Emitter<'a> {
     /// Reports the call of a method that a handle lacks, or that would ignore an argument.
@@ -29,7 +16,7 @@ impl<'a> Emitter<'a> {
         name: &str,
         arguments: usize,
     ) -> Option<rhai::Expr> {
-        let module = self.handle_without_own(object, name)?;
+        let module = self.types.handle_without_own(object, name)?;
         match module.member(name) {
             Some(Member::Function(function)) if !function.uses(arguments) => {
                 Some(self.surplus_arguments(call.span, &module, name, function))
@@ -41,104 +28,30 @@ impl<'a> Emitter<'a> {
 
     /// Reports a property that a handle lacks, and that would silently be undefined.
     pub(super) fn missing_handle_member(&mut self, member: &Expr, object: &Expr, name: &str) -> Option<rhai::Expr> {
-        let module = self.handle_without_own(object, name)?;
+        if name == "should" && self.library_calls(("chai", "should")).next().is_some() {
+            return Some(self.unsupported(member.span, "chai's should", "use expect"));
+        }
+
+        let module = self.types.handle_without_own(object, name)?;
         let is_missing = module.member(name).is_none() && module.interface.other_members.is_none();
-        is_missing.then(|| self.missing_member(member.span, &module, name))
+        (is_missing && !self.is_added_to_chai(name)).then(|| self.missing_member(member.span, &module, name))
     }
 
-    /// The kind of a handle, unless the file may have given it this member.
-    fn handle_without_own(&self, object: &Expr, name: &str) -> Option<Module> {
-        let Kind::Handle(module) = self.kind_of(object, MAX_VARIABLES)? else {
-            return None;
-        };
-        let is_assigned = self
-            .scopes
-            .written_members
-            .iter()
-            .any(|member| member.member().is_some_and(|(_, own)| own == name));
-        (!is_assigned && !is_inherited(name)).then_some(module)
+    /// Returns whether the file adds this word to chai's expectations.
+    fn is_added_to_chai(&self, word: &str) -> bool {
+        let mut names = self
+            .library_calls(("assertion", "addProperty"))
+            .filter_map(<[Expr]>::first);
+        names.any(|name| matches!(&name.kind, ExprKind::Str(name) if name == word))
     }
 
-    fn kind_of(&self, expr: &Expr, variables: usize) -> Option<Kind> {
-        if let Some(Path::Member(module, name)) = self.scopes.path(expr) {
-            return match module.member(&name) {
-                Some(Member::Getter(getter)) => result_of(getter),
-                Some(_) => None,
-                None => result_of(module.interface.other_members.as_ref()?),
-            };
-        }
-
-        match &expr.kind {
-            ExprKind::Index { object, .. } => self.element_of(object, variables),
-            ExprKind::Call { callee, .. } => match (self.scopes.path(callee), callee.member()) {
-                (Some(Path::Member(module, name)), _) => match module.member(&name)? {
-                    Member::Function(function) => result_of(function),
-                    _ => None,
-                },
-                (_, Some((list, "filter" | "slice"))) => self.kind_of(list, variables),
-                (_, Some((list, "find"))) => self.element_of(list, variables),
-                (_, Some((object, name))) => match self.member_of(object, name, variables)? {
-                    Member::Function(function) | Member::Getter(function) => result_of(&function),
-                    _ => None,
-                },
-                _ => None,
-            },
-            ExprKind::Member { object, name, .. } => match self.member_of(object, name, variables)? {
-                Member::Getter(getter) => result_of(&getter),
-                _ => None,
-            },
-            _ => self.kind_of_variable(expr, variables.checked_sub(1)?),
-        }
-    }
-
-    /// The declaration of a member of a handle.
-    fn member_of(&self, object: &Expr, name: &str, variables: usize) -> Option<Member> {
-        let Kind::Handle(module) = self.kind_of(object, variables)? else {
-            return None;
-        };
-        module.member(name).cloned()
-    }
-
-    /// The kind that all values of a variable have.
-    fn kind_of_variable(&self, name: &Expr, variables: usize) -> Option<Kind> {
-        let id = self.scopes.binding_of(name)?;
-        let mut kinds = self.scopes.bindings[id]
-            .sources
-            .iter()
-            .filter_map(|source| match source {
-                Source::Uninitialized => None,
-                Source::Value(value) if value.is_literal() => None,
-                Source::Value(value) => Some(self.kind_of(value, variables)),
-                Source::Element(list) => Some(self.element_of(list, variables)),
-                Source::Argument(callback, 0) => Some(
-                    self.types
-                        .receiver_of(*callback)
-                        .and_then(|list| self.element_of(list, variables)),
-                ),
-                _ => Some(None),
-            });
-
-        let first = kinds.next()??;
-        let is_whole = !self.scopes.part_keys.contains_key(&id);
-        (is_whole && kinds.all(|kind| kind.as_ref() == Some(&first))).then_some(first)
-    }
-
-    fn element_of(&self, list: &Expr, variables: usize) -> Option<Kind> {
-        match self.kind_of(list, variables)? {
-            Kind::ListOf(module) => Some(Kind::Handle(module)),
-            Kind::Handle(_) => None,
-        }
-    }
-}
-
-/// The kind that a signature gives as its result: `collection`, or `[collection]` for a list.
-fn result_of(function: &Function) -> Option<Kind> {
-    let element = function
-        .result
-        .strip_prefix('[')
-        .and_then(|result| result.strip_suffix(']'));
-    match element {
-        Some(element) => Module::library(element).map(Kind::ListOf),
-        None => Module::library(&function.result).map(Kind::Handle),
+    /// The arguments of each call of a function of arangosh, given as module and name.
+    fn library_calls(&self, function: (&str, &str)) -> impl Iterator<Item = &'a [Expr]> {
+        self.scopes.all_calls().filter_map(move |call| match &call.kind {
+            ExprKind::Call { callee, args, .. } if self.scopes.path(callee)?.library_member()? == function => {
+                Some(args.as_slice())
+            }
+            _ => None,
+        })
     }
 }

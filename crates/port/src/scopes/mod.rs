@@ -68,6 +68,8 @@ pub(crate) struct Binding<'a> {
     /// The first is the declaration's.
     pub(crate) sources: Vec<Source<'a>>,
     pub(crate) references: Vec<Reference<'a>>,
+    /// An assignment is certain to have run before each read, as in `var i; for (i = 0; i < n; i++) { … }`.
+    pub(crate) is_assigned_before_use: bool,
 }
 
 #[derive(Debug, Clone, Copy)]

@@ -1,9 +1,13 @@
 //! Type inference within a file. Nothing is known about members of objects and about values from other files.
 //!
-//! `kinds` has the types, `results` those of calls and well-known names; this file infers the others.
+//! `kinds` has the types, `results` those of calls and well-known names; this file infers the others. `handles` and
+//! `status_codes` follow the values that come from arangosh's API.
 
+mod handles;
 mod kinds;
+mod mixed_data;
 mod results;
+mod status_codes;
 
 use crate::numbers;
 use crate::operator::{BinaryOp, UnaryOp};
@@ -101,6 +105,7 @@ impl<'a> Types<'a> {
                 self.bindings[id],
                 value.map_or(Type::of(Kinds::INT), |value| self.expr(value)),
             ),
+            Source::Uninitialized if self.scopes.bindings[id].is_assigned_before_use => Type::default(),
             Source::Uninitialized => Type::of(Kinds::UNDEFINED),
             Source::Argument(function, at) => self.argument(function, at),
             Source::Rest => Type::of(Kinds::ARRAY),
@@ -267,7 +272,9 @@ impl<'a> Types<'a> {
                 let object_type = self.expr(object);
                 let is_length = object_type.kinds.is_empty()
                     || object_type.is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH)
-                    || object_type.is_unknown() && !self.scopes.methods.contains("length");
+                    || object_type.is_unknown()
+                        && !self.scopes.methods.contains("length")
+                        && !self.is_mixed_data(object);
                 if is_length { Type::of(Kinds::INT) } else { Type::any() }
             }
             ExprKind::Index { object, index, .. } if self.expr(index).is(Kinds::INT) => {

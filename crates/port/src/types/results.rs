@@ -1,7 +1,7 @@
 //! Types of the results of calls, and of names of arangosh and JavaScript.
 
 use super::{Kinds, Type, Types};
-use crate::interface::Member;
+use crate::interface::{Function, Member};
 use crate::paths::Path;
 use crate::syntax::{Expr, ExprKind};
 
@@ -20,7 +20,11 @@ impl Types<'_> {
 
         match &callee.kind {
             ExprKind::Member { object, name, .. } if !self.scopes.methods.contains(name) => {
-                self.method(self.expr(object), name, args)
+                let handle = self.handle_without_own(object, name);
+                match handle.as_ref().and_then(|handle| handle.member(name)) {
+                    Some(Member::Function(function)) => documented_type(function),
+                    _ => self.method(self.expr(object), name, args),
+                }
             }
             _ => Type::any(),
         }
@@ -75,12 +79,7 @@ impl Types<'_> {
         if let Path::Member(module, name) = path
             && let Some(Member::Function(function)) = module.member(name)
         {
-            return match function.result.as_str() {
-                "()" => Type::of(Kinds::UNDEFINED),
-                "boolean" => Type::of(Kinds::BOOL),
-                "string" => Type::of(Kinds::STRING),
-                _ => Type::any(),
-            };
+            return documented_type(function);
         }
 
         match path.builtin().unwrap_or_default() {
@@ -112,6 +111,16 @@ impl Types<'_> {
             "Number" | "parseFloat" | "parseInt" | "Date.parse" => Type::of(Kinds::NUMBER),
             _ => Type::any(),
         }
+    }
+}
+
+/// The type of the result that the signature of a function in Rhai promises.
+fn documented_type(function: &Function) -> Type {
+    match function.result.as_str() {
+        "()" => Type::of(Kinds::UNDEFINED),
+        "boolean" => Type::of(Kinds::BOOL),
+        "string" => Type::of(Kinds::STRING),
+        _ => Type::any(),
     }
 }
 

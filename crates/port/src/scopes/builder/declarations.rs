@@ -11,12 +11,15 @@ impl<'a> Walker<'a> {
         self.blocks.push(Block {
             names: HashMap::new(),
             span,
+            assigned_before: self.assigned.len(),
         });
         self.block = span;
     }
 
     pub(super) fn close(&mut self) {
-        self.blocks.pop();
+        if let Some(block) = self.blocks.pop() {
+            self.assigned.truncate(block.assigned_before);
+        }
         self.block = self.blocks.last().map(|block| block.span).unwrap_or_default();
     }
 
@@ -35,6 +38,7 @@ impl<'a> Walker<'a> {
                 block: self.block,
                 sources: Vec::new(),
                 references: Vec::new(),
+                is_assigned_before_use: true,
             });
             id
         });

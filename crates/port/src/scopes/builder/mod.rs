@@ -26,6 +26,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
         blocks: Vec::new(),
         function: FILE,
         block: Span::default(),
+        assigned: Vec::new(),
     };
 
     walker.scopes.functions.push(FunctionInfo::default());
@@ -67,6 +68,8 @@ fn is_used_early(binding: &Binding<'_>) -> bool {
 struct Block {
     names: HashMap<String, BindingId>,
     span: Span,
+    /// The length of [`Walker::assigned`] where the block begins.
+    assigned_before: usize,
 }
 
 struct Walker<'a> {
@@ -75,6 +78,8 @@ struct Walker<'a> {
     function: FunctionId,
     /// The innermost block.
     block: Span,
+    /// The variables that have been assigned to on every way to the current code.
+    assigned: Vec<BindingId>,
 }
 
 impl<'a> Walker<'a> {
@@ -102,6 +107,9 @@ impl<'a> Walker<'a> {
         self.scopes.bindings[id]
             .references
             .push(Reference { at, function, expr });
+        if expr.is_some() && !self.assigned.contains(&id) {
+            self.scopes.bindings[id].is_assigned_before_use = false;
+        }
 
         // all functions between the use and the declaration capture the variable
         let mut inner = function;
@@ -185,10 +193,30 @@ impl<'a> Walker<'a> {
         self.close();
     }
 
+    /// Reads statements whose assignments do not count for the code after them, since they may be skipped.
+    fn branch(&mut self, body: impl IntoIterator<Item = &'a Stmt>) {
+        let assigned_before = self.assigned.len();
+        for stmt in body {
+            self.stmt(stmt);
+        }
+        self.assigned.truncate(assigned_before);
+    }
+
+    fn mark_assigned(&mut self, pattern: &Pattern) {
+        for name in pattern.names() {
+            self.assigned.extend(self.scopes.binding_at(name.span.start));
+        }
+    }
+
     fn stmt(&mut self, stmt: &'a Stmt) {
         let here = Parent::Stmt(stmt);
         match &stmt.kind {
-            StmtKind::Expr(expr) => self.expr(expr, here),
+            StmtKind::Expr(expr) => {
+                self.expr(expr, here);
+                if let ExprKind::Assign { target, .. } = &expr.kind {
+                    self.mark_assigned(target);
+                }
+            }
             StmtKind::Throw(expr) => {
                 self.scopes.thrown.push(expr);
                 self.expr(expr, here);
@@ -203,9 +231,17 @@ impl<'a> Walker<'a> {
                         None => Source::Uninitialized,
                     };
                     self.bind(&declarator.pattern, source, PatternUse::Declaration);
+                    if declarator.init.is_some() {
+                        self.mark_assigned(&declarator.pattern);
+                    }
                 }
             }
-            StmtKind::Function(function) => self.function(function, None),
+            StmtKind::Function(function) => {
+                // it is hoisted, and may be called before the assignments above it
+                let assigned = std::mem::take(&mut self.assigned);
+                self.function(function, None);
+                self.assigned = assigned;
+            }
             StmtKind::Class(class) => self.class(class),
             StmtKind::Return(value) => {
                 if let Some(value) = value {
@@ -215,10 +251,8 @@ impl<'a> Walker<'a> {
             }
             StmtKind::If { test, then, otherwise } => {
                 self.expr(test, here);
-                self.stmt(then);
-                if let Some(otherwise) = otherwise {
-                    self.stmt(otherwise);
-                }
+                self.branch([&**then]);
+                self.branch(otherwise.as_deref());
             }
             StmtKind::For {
                 init,
@@ -258,12 +292,13 @@ impl<'a> Walker<'a> {
                     PatternUse::Assignment
                 };
                 self.bind(left, source, usage);
+                self.mark_assigned(left);
                 self.stmt(body);
                 self.close();
             }
             StmtKind::While { test, body } | StmtKind::DoWhile { body, test } => {
                 self.expr(test, here);
-                self.stmt(body);
+                self.branch([&**body]);
             }
             StmtKind::Switch { value, cases } => {
                 self.expr(value, here);
@@ -275,7 +310,7 @@ impl<'a> Walker<'a> {
                     if let Some(test) = &case.test {
                         self.expr(test, Parent::Other);
                     }
-                    case.body.iter().for_each(|inner| self.stmt(inner));
+                    self.branch(&case.body);
                 }
                 self.close();
             }
