@@ -299,6 +299,9 @@ char *agencysh_call(const agencysh_host *host,
  * `failures`, `skip_reason`, `output`, `notes` and `tests`; those with `test` (the name), `verdict` ("passed",
  * "flaky", "failed", "skipped"), `attempts`, `duration`, `set_up`, `tear_down`, `failures` (errors, as
  * agencysh_error_json() has them, with `phase`), `skip_reason`, `output`, `notes`.
+ *
+ * A test that needs what the emulator lacks has the verdict "unsupported", and lists the causes in `unsupported`. The
+ * result counts such tests in `unsupported`, and is no success then.
  */
 char *agencysh_tests(const agencysh_host *host, const char *options_json, agencysh_error **error);
 

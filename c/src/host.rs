@@ -161,6 +161,9 @@ pub unsafe extern "C" fn agencysh_call(
 /// `failures`, `skip_reason`, `output`, `notes` and `tests`; those with `test` (the name), `verdict` ("passed",
 /// "flaky", "failed", "skipped"), `attempts`, `duration`, `set_up`, `tear_down`, `failures` (errors, as
 /// agencysh_error_json() has them, with `phase`), `skip_reason`, `output`, `notes`.
+///
+/// A test that needs what the emulator lacks has the verdict "unsupported", and lists the causes in `unsupported`. The
+/// result counts such tests in `unsupported`, and is no success then.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn agencysh_tests(
     host: *const Host,

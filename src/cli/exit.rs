@@ -25,6 +25,8 @@ impl ExitCode {
     pub const PRECONDITION_FAILED: Self = Self(6);
     /// There was no test to run.
     pub const NO_TESTS: Self = Self(7);
+    /// No test has failed, but some need what the emulator does not support.
+    pub const UNSUPPORTED: Self = Self(8);
     /// The deadline has passed.
     pub const DEADLINE: Self = Self(124);
     /// Interrupted by Ctrl-C.

@@ -22,7 +22,8 @@ use crate::host::{Host, HostBuilder, read_script, shortest_path};
 const FILE_NAME: &str = "agencysh.toml";
 
 /// The remedy for a mistake in the structure of the file.
-const FORMAT: &str = "the file has module-path = [\"FOLDER\", …], working-dir = \"FOLDER\" and a table [cluster]";
+const FORMAT: &str = "the file has module-path = [\"FOLDER\", …], working-dir = \"FOLDER\", \
+                      allow-unsupported = true and a table [cluster]";
 
 /// Options of a cluster whose values are paths.
 const PATH_OPTIONS: [&str; 3] = ["jwt_secret_file", "output_directory", "root"];
@@ -36,6 +37,8 @@ pub(super) struct Project {
     pub(super) modules: ModuleSettings,
     /// Options of `cluster::launch`; `None` if no file has `[cluster]`.
     pub(super) cluster: Option<Map<String, Value>>,
+    /// As `test --allow-unsupported`.
+    pub(super) allow_unsupported: bool,
 }
 
 /// The settings that decide which modules a script gets.
@@ -51,6 +54,7 @@ pub(super) struct ModuleSettings {
 struct Keys {
     module_path: Option<Vec<Spanned<PathBuf>>>,
     working_dir: Option<Spanned<PathBuf>>,
+    allow_unsupported: Option<bool>,
     cluster: Option<Spanned<BTreeMap<String, Spanned<Value>>>>,
 }
 
@@ -160,6 +164,9 @@ impl<'a> ProjectFile<'a> {
         }
         if let Some(folder) = &keys.working_dir {
             project.modules.working_dir = Some(self.existing_folder(folder)?);
+        }
+        if let Some(is_allowed) = keys.allow_unsupported {
+            project.allow_unsupported = is_allowed;
         }
         if let Some(table) = &keys.cluster {
             self.apply_cluster(table, project.cluster.get_or_insert_default())?;

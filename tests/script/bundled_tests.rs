@@ -4,9 +4,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use agencysh::cluster::BackendKind;
-use agencysh::host::testing::{
-    Failure, LaunchOverrides, Selection, TestRunner, TestSettings, TestTarget, Verdict, find_files,
-};
+use agencysh::host::testing::{Failure, LaunchOverrides, Selection, TestRunner, TestSettings, TestTarget, find_files};
 use agencysh::host::{Host, Permissions};
 
 /// Runs the test files in these folders; fails with the failures of all tests.
@@ -41,8 +39,9 @@ fn run(folders: &[&str], backend: Option<BackendKind>) {
 
     let mut failures = String::new();
     for file in &outcome.files {
-        for test in file.tests.iter().filter(|test| test.verdict == Verdict::Failed) {
+        for test in file.results().filter(|test| !file.accepts(test.verdict)) {
             let _ = writeln!(failures, "{}::{}", file.name(), test.name);
+            failures.extend(test.unsupported_message().map(|message| format!("    {message}\n")));
             failures.extend(test.failures.iter().map(describe));
         }
         for failure in file.failures_outside_tests() {

@@ -16,6 +16,8 @@ pub enum Verdict {
     Flaky,
     /// Failed.
     Failed,
+    /// It needs something that the emulator does not support, so it has neither passed nor failed.
+    Unsupported,
     /// Not run, or skipped by the test itself.
     Skipped,
 }
@@ -27,6 +29,7 @@ impl Verdict {
             Self::Passed => "passed",
             Self::Flaky => "flaky",
             Self::Failed => "failed",
+            Self::Unsupported => "unsupported",
             Self::Skipped => "skipped",
         }
     }
@@ -155,6 +158,9 @@ pub struct TestResult {
     pub failures: Vec<Failure>,
     /// Reason if it was skipped.
     pub skip_reason: Option<String>,
+    /// What the emulator was asked for and does not support, such as `POST /_api/view`. This includes what happened
+    /// while the file was loaded, and in `set_up_all`.
+    pub unsupported: Vec<String>,
     /// Number of attempts.
     pub attempts: u32,
     /// Start time.
@@ -181,6 +187,7 @@ impl TestResult {
             verdict,
             failures: Vec::new(),
             skip_reason: None,
+            unsupported: Vec::new(),
             attempts: 0,
             began: SystemTime::now(),
             duration: Duration::ZERO,
@@ -204,6 +211,18 @@ impl TestResult {
             failures: vec![failure.clone()],
             ..Self::new(name, Verdict::Failed)
         }
+    }
+
+    /// A sentence with what is [unsupported](Self::unsupported) and the remedy; `None` if there is nothing.
+    pub fn unsupported_message(&self) -> Option<String> {
+        let features = self.unsupported.join(", ");
+        (!features.is_empty())
+            .then(|| format!("the emulator does not support {features}; use a real server with --arangod PROGRAM"))
+    }
+
+    /// Returns whether it has ended with a failure, even if that does not count because the test is unsupported.
+    pub fn ended_with_failure(&self) -> bool {
+        self.verdict != Verdict::Flaky && !self.failures.is_empty()
     }
 
     /// Returns whether a time limit ended the test or a hook, so that parts of it may still be running.
@@ -232,6 +251,11 @@ pub struct FileResult {
     pub tests: Vec<TestResult>,
     /// Failures outside of tests in order. A failure of `set_up_all` is also listed at each test.
     pub failures: Vec<Failure>,
+    /// The parts outside of tests that are unsupported, unless tests have that verdict in their place. Each has the
+    /// name of its [`Phase`], and the failure that it has ended with, if any.
+    pub unsupported_phases: Vec<TestResult>,
+    /// True if it succeeds even with unsupported tests or phases.
+    pub allows_unsupported: bool,
     /// Reason if the whole file was skipped.
     pub skip_reason: Option<String>,
     /// Output and log messages outside of tests.
@@ -266,7 +290,7 @@ impl FileResult {
 
     /// Returns whether a test or anything else in the file has failed, even if a retry has passed.
     pub fn has_failed_once(&self) -> bool {
-        !self.succeeded() || self.count(Verdict::Flaky) > 0
+        self.has_failed() || self.count(Verdict::Flaky) > 0
     }
 
     /// Failures that are not listed at any test.
@@ -281,9 +305,28 @@ impl FileResult {
         self.tests.iter().filter(|test| test.verdict == verdict).count()
     }
 
-    /// Returns whether nothing failed.
+    /// Its tests, and then its unsupported phases.
+    pub fn results(&self) -> impl Iterator<Item = &TestResult> {
+        self.tests.iter().chain(&self.unsupported_phases)
+    }
+
+    /// Returns whether a result with this verdict lets the file succeed.
+    pub fn accepts(&self, verdict: Verdict) -> bool {
+        match verdict {
+            Verdict::Passed | Verdict::Flaky | Verdict::Skipped => true,
+            Verdict::Unsupported => self.allows_unsupported,
+            Verdict::Failed => false,
+        }
+    }
+
+    /// Returns whether a test or anything else in the file has failed.
+    pub fn has_failed(&self) -> bool {
+        !self.failures.is_empty() || self.count(Verdict::Failed) > 0
+    }
+
+    /// Returns whether nothing failed, and nothing is unsupported unless that is allowed.
     pub fn succeeded(&self) -> bool {
-        self.failures.is_empty() && self.count(Verdict::Failed) == 0
+        self.failures.is_empty() && self.results().all(|result| self.accepts(result.verdict))
     }
 }
 
@@ -336,14 +379,21 @@ impl TestRun {
         self.count(Verdict::Failed) + outside_tests
     }
 
-    /// Returns whether nothing failed and the run was complete.
+    /// Number of unsupported tests and [phases](FileResult::unsupported_phases).
+    pub fn unsupported(&self) -> usize {
+        let results = self.files.iter().flat_map(FileResult::results);
+        results.filter(|result| result.verdict == Verdict::Unsupported).count()
+    }
+
+    /// Returns whether all files have [succeeded](FileResult::succeeded) and the run was complete.
     pub fn succeeded(&self) -> bool {
         self.stopped.is_none() && self.files.iter().all(FileResult::succeeded)
     }
 
-    /// Returns whether a test has run to its end. A run without one proves nothing, even if it has no failures.
+    /// Returns whether there is a result other than a skip. A run without one proves nothing.
     pub fn has_run_tests(&self) -> bool {
-        self.tests() > self.count(Verdict::Skipped)
+        let mut results = self.files.iter().flat_map(FileResult::results);
+        results.any(|result| result.verdict != Verdict::Skipped)
     }
 
     /// Number of tests.

@@ -5,14 +5,15 @@ use serde_json::{Value, json};
 use super::results::{ClusterEvent, Event, Failure, FileResult, StopReason, TestResult, TestRun, Verdict};
 
 impl TestRun {
-    /// An object with the numbers `passed`, `flaky`, `failed`, `skipped` and `failures`; `success`; `duration` in
-    /// seconds; `stopped`, which is `interrupted`, `deadline` or `fail_fast` if the run ended early; `files`, an array
-    /// of [`FileResult::to_json`].
+    /// An object with the numbers `passed`, `flaky`, `failed`, `unsupported`, `skipped` and `failures`; `success`;
+    /// `duration` in seconds; `stopped`, which is `interrupted`, `deadline` or `fail_fast` if the run ended early;
+    /// `files`, an array of [`FileResult::to_json`].
     pub fn to_json(&self) -> Value {
         json!({
             "passed": self.count(Verdict::Passed),
             "flaky": self.count(Verdict::Flaky),
             "failed": self.count(Verdict::Failed),
+            "unsupported": self.unsupported(),
             "skipped": self.count(Verdict::Skipped),
             "failures": self.failures(),
             "success": self.succeeded(),
@@ -29,13 +30,15 @@ impl TestRun {
 
 impl FileResult {
     /// An object with `file`, `round`, `seed` (null unless simulated), `success`, `duration` in seconds, `failures`
-    /// outside of tests, `skip_reason`, `output`, `notes`, and `tests`, an array of [`TestResult::to_json`].
+    /// outside of tests, `skip_reason`, `output`, `notes`; `tests` and `unsupported_phases`, which are arrays of
+    /// [`TestResult::to_json`].
     pub fn to_json(&self) -> Value {
         json!({
             "file": self.name(),
             "round": self.round,
             "seed": self.seed,
             "tests": self.tests.iter().map(TestResult::to_json).collect::<Vec<_>>(),
+            "unsupported_phases": self.unsupported_phases.iter().map(TestResult::to_json).collect::<Vec<_>>(),
             "success": self.succeeded(),
             "duration": self.duration.as_secs_f64(),
             "failures": self.failures_outside_tests().map(Failure::to_json).collect::<Vec<_>>(),
@@ -50,11 +53,13 @@ impl TestResult {
     /// An object with the name as `test`; `verdict`; `attempts`; `duration`, `set_up` and `tear_down` in seconds;
     /// `failures`, an array of [`ScriptError::to_json`](agencysh_runtime::script::ScriptError::to_json) with an
     /// additional `phase` and `sections` (each with `title` and `text`); `skip_reason`, `output`, `notes`; `events` as
-    /// of `agencysh events`, each with `after`, the seconds since the begin of the test.
+    /// of `agencysh events`, each with `after`, the seconds since the begin of the test; `unsupported`, an array of
+    /// what the emulator lacks.
     pub fn to_json(&self) -> Value {
         json!({
             "test": self.name,
             "verdict": self.verdict.name(),
+            "unsupported": self.unsupported,
             "attempts": self.attempts,
             "duration": self.duration.as_secs_f64(),
             "set_up": self.set_up.as_secs_f64(),

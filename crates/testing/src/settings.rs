@@ -25,6 +25,8 @@ pub struct TestSettings {
     pub marks: bool,
     /// True if files fail if they leave something behind in their own cluster, which is stopped afterwards.
     pub strict: bool,
+    /// True if a run succeeds even with [unsupported](crate::Verdict::Unsupported) tests.
+    pub allow_unsupported: bool,
     /// Checks of remaining objects to skip; see [`ISOLATION_CHECKS`](super::ISOLATION_CHECKS).
     pub skipped_checks: Vec<String>,
     /// Folder for dumps of the agency after failed tests; `None` disables them.
@@ -50,6 +52,7 @@ impl Default for TestSettings {
             seeds: 1,
             marks: false,
             strict: false,
+            allow_unsupported: false,
             skipped_checks: Vec::new(),
             dumps: None,
             output_directory: "out".into(),

@@ -52,8 +52,8 @@ impl JsonLines {
     }
 
     /// Writes the last line, with the totals. Fails if any line could not be written.
-    pub(super) fn end(&self, run: &TestRun) -> Result<(), ReportError> {
-        self.write(&jsonl::last_line(run));
+    pub(super) fn end(&self, run: &TestRun, success: bool) -> Result<(), ReportError> {
+        self.write(&jsonl::last_line(run, success));
         let Some((path, file)) = &self.file else { return Ok(()) };
 
         let written = match lock(&self.error).take() {

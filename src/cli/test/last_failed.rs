@@ -51,7 +51,7 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
             match test.verdict {
                 Verdict::Failed => failed_now.insert(name),
                 Verdict::Passed | Verdict::Flaky => passed_now.insert(name),
-                Verdict::Skipped => continue,
+                Verdict::Unsupported | Verdict::Skipped => continue,
             };
             // a file whose tests have run has no entry of its own, unless it has failed outside of them again
             passed_now.insert(file.name());

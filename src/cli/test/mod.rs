@@ -50,6 +50,10 @@ impl Observer for LiveReports {
 }
 
 pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
+    if let Some(folder) = &args.legacy_reports {
+        report::remove_legacy_verdict(folder);
+    }
+
     let paths = TestPaths::parse(&args.paths)?;
     let permissions = options.permissions()?;
     let mut files = paths.files(&permissions)?;
@@ -112,9 +116,10 @@ fn run_files(
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
         }
-        let has_missing_tests = report_missing_tests(options, args, paths, files, &listed);
+        let missing = missing_tests(args, paths, files, &listed);
+        print_errors(options, &missing);
         return Ok(match list::print(options, &listed) {
-            ExitCode::OK if has_missing_tests => ExitCode::NO_TESTS,
+            ExitCode::OK if !missing.is_empty() => ExitCode::NO_TESTS,
             code => code,
         });
     }
@@ -130,7 +135,17 @@ fn run_files(
     let reports = begin_reports(options, args, paths, restrictions)?;
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 
-    let problems = write_reports(args, &reports.jsonl, &run, restrictions);
+    let missing = match run.stopped {
+        None => missing_tests(args, paths, files, &run.files),
+        Some(_) => Vec::new(),
+    };
+    let code = match exit_code(&run) {
+        ExitCode::FAILED => connection_exit_code(options, &run).unwrap_or(ExitCode::FAILED),
+        ExitCode::OK if !missing.is_empty() => ExitCode::NO_TESTS,
+        code => code,
+    };
+
+    let problems = write_reports(args, &reports.jsonl, &run, code == ExitCode::OK, restrictions);
     let updated = last_failed::update(&args.output_directory, &run, restrictions);
 
     reports.text.summary(&run);
@@ -141,12 +156,10 @@ fn run_files(
         let message = "cannot save the list of failed tests for --failed";
         output::eprintln(&format!("warning: {message}: {error}"));
     }
-    let has_missing_tests = run.stopped.is_none() && report_missing_tests(options, args, paths, files, &run.files);
+    print_errors(options, &missing);
 
     keep::wait(&run, ends_at);
-    Ok(match exit_code(&run) {
-        ExitCode::FAILED => connection_exit_code(options, &run).unwrap_or(ExitCode::FAILED),
-        ExitCode::OK if has_missing_tests => ExitCode::NO_TESTS,
+    Ok(match code {
         ExitCode::OK if !problems.is_empty() => ExitCode::FAILED,
         code => code,
     })
@@ -181,40 +194,48 @@ fn write_reports(
     args: &TestArgs,
     jsonl: &[JsonLines],
     run: &TestRun,
+    success: bool,
     restrictions: &NativeContext,
 ) -> Vec<ReportError> {
-    let ended = jsonl.iter().map(|report| report.end(run));
     let written = args.report.iter().map(|report| report.write(run, restrictions));
-    let mut problems: Vec<ReportError> = ended.chain(written).filter_map(Result::err).collect();
+    let mut problems: Vec<ReportError> = written.filter_map(Result::err).collect();
 
+    // A missing report fails the run, so those with a verdict on the whole run come last.
+    for report in jsonl {
+        problems.extend(report.end(run, success && problems.is_empty()).err());
+    }
     if let Some(folder) = &args.legacy_reports {
-        problems.extend(report::write_legacy(folder, run, restrictions));
+        problems.extend(report::write_legacy(
+            folder,
+            run,
+            success && problems.is_empty(),
+            restrictions,
+        ));
     }
     problems
 }
 
-/// Reports each `FILE::TEST` that does not exist, and returns whether there is any.
-fn report_missing_tests(
-    options: &GlobalOptions,
-    args: &TestArgs,
-    paths: &TestPaths,
-    files: &[PathBuf],
-    results: &[FileResult],
-) -> bool {
+/// A message for each `FILE::TEST` that does not exist.
+fn missing_tests(args: &TestArgs, paths: &TestPaths, files: &[PathBuf], results: &[FileResult]) -> Vec<String> {
     if args.has_selecting_options() {
-        return false;
+        return Vec::new();
     }
+    paths.missing_tests(files, results)
+}
 
-    let messages = paths.missing_tests(files, results);
-    for message in &messages {
+fn print_errors(options: &GlobalOptions, messages: &[String]) {
+    for message in messages {
         options.reporter().message(message, None);
     }
-    !messages.is_empty()
 }
 
 /// The settings of a file's project, below those of the command line.
 fn file_settings(options: &GlobalOptions, builder: &HostBuilder, file: &Path) -> CommandResult<FileSettings> {
-    let Project { modules, mut cluster } = Project::of(file, builder)?;
+    let Project {
+        modules,
+        mut cluster,
+        allow_unsupported,
+    } = Project::of(file, builder)?;
 
     if let Some(size) = options.connection.cluster_size() {
         let counts = [
@@ -229,6 +250,7 @@ fn file_settings(options: &GlobalOptions, builder: &HostBuilder, file: &Path) ->
     Ok(FileSettings {
         builder: modules.apply(builder.clone()),
         cluster,
+        allow_unsupported,
     })
 }
 
@@ -257,7 +279,8 @@ fn exit_code(run: &TestRun) -> ExitCode {
         Some(StopReason::Interrupted) => ExitCode::INTERRUPTED,
         Some(StopReason::Deadline) => ExitCode::DEADLINE,
         Some(StopReason::FailFast) => ExitCode::FAILED,
-        None if !run.succeeded() => ExitCode::FAILED,
+        None if run.failures() > 0 => ExitCode::FAILED,
+        None if !run.succeeded() => ExitCode::UNSUPPORTED,
         None if !run.has_run_tests() => ExitCode::NO_TESTS,
         None => ExitCode::OK,
     }

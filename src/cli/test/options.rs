@@ -90,6 +90,9 @@ pub(in crate::cli) struct TestArgs {
     /// Also fail files that leave something behind in their own cluster
     #[arg(long)]
     strict: bool,
+    /// Succeed even if tests need what the emulator does not support
+    #[arg(long)]
+    allow_unsupported: bool,
     /// Skip this check of what tests leave behind: see docs/testing.md
     #[arg(long, value_name = "NAME", value_parser = parse_check)]
     skip_check: Vec<String>,
@@ -249,6 +252,7 @@ impl TestArgs {
             seeds: self.seeds,
             marks: self.marks,
             strict: self.strict,
+            allow_unsupported: self.allow_unsupported,
             skipped_checks: self.skip_check.clone(),
             output_directory: self.output_directory.clone(),
             dumps: (!self.no_dump).then(|| self.output_directory.clone()),

@@ -88,7 +88,9 @@ impl TestPaths {
         for file in files {
             let result = results.iter().find(|result| result.file == *file);
             // the tests of a file that could not be loaded are not known
-            if result.is_some_and(|result| !result.failures.is_empty() || result.skip_reason.is_some()) {
+            if result.is_some_and(|result| {
+                !result.failures.is_empty() || !result.unsupported_phases.is_empty() || result.skip_reason.is_some()
+            }) {
                 continue;
             }
 

@@ -96,9 +96,20 @@ pub(super) fn write_initial_legacy(folder: &Path, options: &str, restrictions: &
         .try_for_each(|(name, text)| write_file(&folder.join(name), text, restrictions))
 }
 
+/// Removes the verdict of an earlier run, which a run that cannot even begin would otherwise pass off as its own.
+pub(super) fn remove_legacy_verdict(folder: &Path) {
+    // Usually there is none. A folder that cannot be changed is reported when the initial files are written.
+    let _ = std::fs::remove_file(folder.join(legacy::VERDICT_FILE));
+}
+
 /// Writes the results as arangosh's test framework does, and returns an error for each file that is not written.
-pub(super) fn write_legacy(folder: &Path, run: &TestRun, restrictions: &NativeContext) -> Vec<ReportError> {
-    let summaries = legacy::summary_files(run, render).map(|(name, text)| (name.to_owned(), text));
+pub(super) fn write_legacy(
+    folder: &Path,
+    run: &TestRun,
+    success: bool,
+    restrictions: &NativeContext,
+) -> Vec<ReportError> {
+    let summaries = legacy::summary_files(run, success, render).map(|(name, text)| (name.to_owned(), text));
     let details = run.files.iter().map(|file| legacy::xml_file(file, render));
 
     let mut errors = Vec::new();

@@ -1,5 +1,6 @@
 //! Readable test results: a line per test while they run, and a summary at the end.
 
+use std::collections::BTreeMap;
 use std::io::{IsTerminal, stderr, stdout};
 use std::sync::Mutex;
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -101,6 +102,7 @@ impl TextReport {
             Verdict::Passed => ("ok     ", ansi::GREEN),
             Verdict::Flaky => ("FLAKY  ", ansi::YELLOW),
             Verdict::Failed => ("FAILED ", ansi::RED),
+            Verdict::Unsupported => ("UNSUPPORTED", ansi::YELLOW),
             Verdict::Skipped => ("skipped", ansi::YELLOW),
         };
         self.painted(label, color)
@@ -121,9 +123,16 @@ impl TextReport {
             None => text += &format!(" ({:.2} s)\n", result.total_duration().as_secs_f64()),
         }
 
+        text + self.details(result).as_str()
+    }
+
+    /// The lines below the verdict.
+    fn details(&self, result: &TestResult) -> String {
+        let unsupported = result.unsupported_message().unwrap_or_default();
+        let mut text = indented(&escape_control_characters(&unsupported));
         text += &self.failures(&result.failures);
         text += &events(&result.events);
-        if self.show_output || result.verdict == Verdict::Failed {
+        if self.show_output || result.ended_with_failure() {
             text += &printed(&result.output);
         }
 
@@ -159,6 +168,15 @@ impl TextReport {
             text += &format!("{} {}\n", self.label(Verdict::Failed), result.display_name());
             text += &self.failures(&own);
         }
+        for phase in &result.unsupported_phases {
+            text += &format!(
+                "{} {} ({})\n",
+                self.label(phase.verdict),
+                result.display_name(),
+                phase.name
+            );
+            text += &self.details(phase);
+        }
         if let Some(reason) = &result.skip_reason {
             text += &format!("{} {}: {reason}\n", self.label(Verdict::Skipped), result.display_name());
         }
@@ -182,6 +200,7 @@ impl TextReport {
                 text += &format!("    {name}\n");
             }
         }
+        text += &unsupported_features(run);
         text += &slow_tests(run);
         text += &self.repeat.section(run);
 
@@ -214,7 +233,13 @@ impl Observer for TextReport {
 
 /// The last line of the summary.
 fn totals(run: &TestRun) -> String {
-    let verdicts = [Verdict::Passed, Verdict::Flaky, Verdict::Failed, Verdict::Skipped];
+    let verdicts = [
+        Verdict::Passed,
+        Verdict::Flaky,
+        Verdict::Failed,
+        Verdict::Unsupported,
+        Verdict::Skipped,
+    ];
     let mut parts: Vec<String> = verdicts
         .into_iter()
         .filter(|verdict| *verdict == Verdict::Passed || run.count(*verdict) > 0)
@@ -224,8 +249,12 @@ fn totals(run: &TestRun) -> String {
     if outside_tests > 0 {
         parts.push(format!("{outside_tests} failed outside of tests"));
     }
+    let unsupported_phases = run.unsupported() - run.count(Verdict::Unsupported);
+    if unsupported_phases > 0 {
+        parts.push(format!("{unsupported_phases} unsupported outside of tests"));
+    }
 
-    let counts = if run.tests() + outside_tests == 0 {
+    let counts = if run.tests() + outside_tests + unsupported_phases == 0 {
         "no tests found".to_owned()
     } else if run.succeeded() && !run.has_run_tests() {
         format!("no test has run: {} skipped", run.tests())
@@ -254,6 +283,36 @@ fn failed(run: &TestRun) -> Vec<String> {
         );
     }
     names
+}
+
+/// What the emulator lacks, each with the number of tests that need it; empty if nothing is unsupported.
+fn unsupported_features(run: &TestRun) -> String {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut is_allowed = true;
+    for file in &run.files {
+        for result in file.results().filter(|result| result.verdict == Verdict::Unsupported) {
+            is_allowed &= file.allows_unsupported;
+            for feature in &result.unsupported {
+                *counts.entry(feature).or_default() += 1;
+            }
+        }
+    }
+    if counts.is_empty() {
+        return String::new();
+    }
+
+    let mut text = String::from("\nnot supported by the emulator:\n");
+    for (feature, count) in counts {
+        text += &format!(
+            "    {} ({})\n",
+            escape_control_characters(feature),
+            plural(count, "test")
+        );
+    }
+    if !is_allowed {
+        text += "run these tests with --arangod PROGRAM, or accept a run without them with --allow-unsupported\n";
+    }
+    text
 }
 
 /// The list of slow tests; empty if there are none.

@@ -43,6 +43,9 @@ const EXIT_FAILED: u8 = 101;
 /// with its own servers unless [`Self::host`] sets a target with running ones. The options are those of Rust's test
 /// programs: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--show-output`, `--test-threads`,
 /// `--quiet`, `--format`, `--color`, `--ignored`, `--include-ignored`.
+///
+/// Cargo has no outcome for an [unsupported](Verdict::Unsupported) test. The totals count it as failed, or as ignored
+/// with [`TestSettings::allow_unsupported`].
 #[derive(Clone, derive_more::Debug)]
 #[debug("Harness({})", folder.display())]
 #[must_use]
@@ -143,13 +146,15 @@ impl Harness {
         let mut output = lock(&reporter.output);
         let verdict = if run.succeeded() { "ok" } else { "FAILED" };
         let passed = run.count(Verdict::Passed) + run.count(Verdict::Flaky);
+        let (failed, ignored) = if self.settings.allow_unsupported {
+            (run.failures(), run.count(Verdict::Skipped) + run.unsupported())
+        } else {
+            (run.failures() + run.unsupported(), run.count(Verdict::Skipped))
+        };
         writeln!(
             output,
-            "\ntest result: {verdict}. {passed} passed; {} failed; {} ignored; 0 measured; {} filtered out; \
-             finished in {:.2}s\n",
-            run.failures(),
-            run.count(Verdict::Skipped),
-            filtered_out,
+            "\ntest result: {verdict}. {passed} passed; {failed} failed; {ignored} ignored; 0 measured; \
+             {filtered_out} filtered out; finished in {:.2}s\n",
             run.duration.as_secs_f64(),
         )?;
         Ok(run.succeeded())
@@ -199,14 +204,23 @@ impl HarnessReporter<'_> {
             (Verdict::Passed, _) => "ok".to_owned(),
             (Verdict::Flaky, _) => format!("ok (after {} attempts)", result.attempts),
             (Verdict::Failed, _) => "FAILED".to_owned(),
+            (Verdict::Unsupported, _) if self.harness.settings.allow_unsupported => "ignored, unsupported".to_owned(),
+            (Verdict::Unsupported, _) => "UNSUPPORTED".to_owned(),
             (Verdict::Skipped, Some(reason)) => format!("ignored, {reason}"),
             (Verdict::Skipped, None) => "ignored".to_owned(),
         };
 
         let mut text = format!("test {name} ... {verdict}\n");
+        if !result.unsupported.is_empty() {
+            text += &indented(&format!(
+                "the emulator does not support {}; use a real server with the option `arangod` of the cluster, \
+                 as `agencysh test --arangod` does",
+                result.unsupported.join(", ")
+            ));
+        }
         text.extend(result.failures.iter().map(failure_text));
         text.extend(result.events.iter().map(|event| format!("    event: {event}\n")));
-        if self.show_output || result.verdict == Verdict::Failed {
+        if self.show_output || result.ended_with_failure() {
             text += &indented(&result.output);
         }
 
@@ -214,15 +228,17 @@ impl HarnessReporter<'_> {
         text
     }
 
-    /// Failures of a file outside of its tests.
+    /// What has failed or is unsupported outside of the tests of a file.
     fn file(&self, result: &FileResult) -> String {
-        let mut failures = result.failures_outside_tests().peekable();
-        if failures.peek().is_none() {
-            return String::new();
-        }
         let name = self.harness.name(&result.file, "");
-        let failures: String = failures.map(failure_text).collect();
-        format!("test {name} ... FAILED\n{failures}{}", indented(&result.output))
+        let phases = result.unsupported_phases.iter();
+        let mut text: String = phases.map(|phase| self.test(&name, phase)).collect();
+
+        let failures: String = result.failures_outside_tests().map(failure_text).collect();
+        if !failures.is_empty() {
+            text += &format!("test {name} ... FAILED\n{failures}{}", indented(&result.output));
+        }
+        text
     }
 }
 

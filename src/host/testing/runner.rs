@@ -28,6 +28,8 @@ pub struct FileSettings {
     pub builder: HostBuilder,
     /// Options of `cluster::launch`, in case that the file has no `fn cluster()` and gets a cluster of its own.
     pub cluster: Option<Map<String, Value>>,
+    /// As [`TestSettings::allow_unsupported`], for this file.
+    pub allow_unsupported: bool,
 }
 
 impl TestRunner {

@@ -1,17 +1,24 @@
 //! GitHub workflow commands, which annotate the lines that failed.
 
+use super::unsupported_line;
 use crate::{Failure, TestRun, Verdict};
 
-/// An error for each failure, and a warning for each failed attempt of a flaky test.
+/// An error for each failure, and a warning for each failed attempt of a flaky test. An unsupported test is an
+/// error, or a warning if it is allowed; its failures are warnings.
 pub fn report(run: &TestRun) -> String {
     let mut text = String::new();
     for file in &run.files {
-        for test in &file.tests {
+        for test in file.results() {
             let title = format!("{}::{}", file.display_name(), test.name);
-            let command = if test.verdict == Verdict::Flaky {
-                "warning"
-            } else {
+            if test.verdict == Verdict::Unsupported {
+                let command = if file.allows_unsupported { "warning" } else { "error" };
+                text += &annotation(command, &file.name(), 1, &title, &unsupported_line(test));
+            }
+
+            let command = if test.verdict == Verdict::Failed {
                 "error"
+            } else {
+                "warning"
             };
             for failure in &test.failures {
                 text += &line(command, &title, &file.name(), failure);
@@ -32,11 +39,15 @@ fn line(command: &str, title: &str, file: &str, failure: &Failure) -> String {
     let line = location.map_or(1, |location| location.line);
     let title = format!("{title} ({})", failure.phase);
     let message = format!("{}: {}", failure.error.kind, failure.error.message);
+    annotation(command, file, line, &title, &message)
+}
+
+fn annotation(command: &str, file: &str, line: usize, title: &str, message: &str) -> String {
     format!(
         "::{command} file={},line={line},title={}::{}\n",
         escape_property(file),
-        escape_property(&title),
-        escape(&message)
+        escape_property(title),
+        escape(message)
     )
 }
 

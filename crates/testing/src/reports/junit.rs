@@ -3,7 +3,7 @@
 pub use quick_junit::SerializeError;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestRerun, TestSuite};
 
-use super::{RenderError, failure_text, test_text};
+use super::{RenderError, failure_text, test_text, unsupported_line};
 use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 
 /// The whole document.
@@ -21,7 +21,7 @@ fn suite(file: &FileResult, render: RenderError) -> TestSuite {
     let name = file.display_name();
     let mut suite = TestSuite::new(name.as_str());
     suite.set_time(file.duration);
-    suite.add_test_cases(file.tests.iter().map(|test| case(&name, test, render)));
+    suite.add_test_cases(file.results().map(|test| case(file, test, render)));
 
     for failure in file.failures_outside_tests() {
         let status = failed_status(std::slice::from_ref(failure), failure_text(failure, render));
@@ -36,12 +36,18 @@ fn suite(file: &FileResult, render: RenderError) -> TestSuite {
     suite
 }
 
-fn case(file: &str, test: &TestResult, render: RenderError) -> TestCase {
+fn case(file: &FileResult, test: &TestResult, render: RenderError) -> TestCase {
     let mut status = match test.verdict {
         Verdict::Passed | Verdict::Flaky => TestCaseStatus::success(),
         Verdict::Failed => failed_status(&test.failures, test_text(test, render)),
-        Verdict::Skipped => TestCaseStatus::skipped(),
+        Verdict::Unsupported if !file.allows_unsupported => TestCaseStatus::non_success(NonSuccessKind::Error),
+        Verdict::Unsupported | Verdict::Skipped => TestCaseStatus::skipped(),
     };
+    if test.verdict == Verdict::Unsupported {
+        status.set_type(test.verdict.name());
+        status.set_message(unsupported_line(test));
+        status.set_description(test_text(test, render));
+    }
     if test.verdict == Verdict::Skipped {
         status.set_message(test.skip_reason.as_deref().unwrap_or_default());
     }
@@ -57,7 +63,7 @@ fn case(file: &str, test: &TestResult, render: RenderError) -> TestCase {
     }
 
     let mut case = TestCase::new(test.name.as_str(), status);
-    case.set_classname(file);
+    case.set_classname(file.display_name());
     case.set_time(test.total_duration());
     if !test.output.is_empty() {
         case.set_system_out(test.output.as_str());

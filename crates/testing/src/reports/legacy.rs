@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{RenderError, failure_text, failures_text};
+use super::{RenderError, failure_text, failures_text, unsupported_line};
 use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 
 /// The file that says whether the run has succeeded. It is the last of [`summary_files`].
@@ -23,14 +23,15 @@ pub fn initial_files(options: &str) -> [(&'static str, String); 3] {
     ]
 }
 
-/// Names and texts of the files about the whole run.
-pub fn summary_files(run: &TestRun, render: RenderError) -> [(&'static str, String); 4] {
-    let tree = result_tree(run, render);
+/// Names and texts of the files about the whole run. `success` is the verdict of the caller, who may know more reasons
+/// against it, such as a requested test that does not exist.
+pub fn summary_files(run: &TestRun, success: bool, render: RenderError) -> [(&'static str, String); 4] {
+    let tree = result_tree(run, success, render);
     [
         ("UNITTEST_RESULT.json", format!("{tree:#}\n")),
         ("UNITTEST_RESULT_CRASHED.json", format!("{}\n", tree["crashed"])),
         ("testfailures.txt", failures(run, render)),
-        (VERDICT_FILE, format!("{}\n", run.succeeded())),
+        (VERDICT_FILE, format!("{success}\n")),
     ]
 }
 
@@ -43,10 +44,10 @@ pub fn xml_file(file: &FileResult, render: RenderError) -> (String, String) {
 }
 
 /// Content of `UNITTEST_RESULT.json`: suite, files, tests.
-fn result_tree(run: &TestRun, render: RenderError) -> Value {
+fn result_tree(run: &TestRun, success: bool, render: RenderError) -> Value {
     let start: Duration = run.files.iter().map(|file| file.start).sum();
     let mut suite = json!({
-        "status": run.succeeded(),
+        "status": success,
         "failed": run.failures(),
         "shutdown": true,
         "startupTime": start.as_secs_f64(),
@@ -60,7 +61,7 @@ fn result_tree(run: &TestRun, render: RenderError) -> Value {
 
     let crashes = crashes(run);
     let mut tree = json!({
-        "status": run.succeeded(), "crashed": !crashes.is_empty(), (SUITE): suite,
+        "status": success, "crashed": !crashes.is_empty(), (SUITE): suite,
     });
 
     if !crashes.is_empty() {
@@ -107,8 +108,8 @@ fn file_tree(file: &FileResult, render: RenderError) -> Value {
         tree["message"] = reason.as_str().into();
     }
 
-    for test in &file.tests {
-        tree[&test.name] = test_tree(test, render);
+    for test in file.results() {
+        tree[&test.name] = test_tree(file, test, render);
     }
 
     let isolation = file
@@ -131,8 +132,8 @@ fn file_tree(file: &FileResult, render: RenderError) -> Value {
     })
 }
 
-fn test_tree(test: &TestResult, render: RenderError) -> Value {
-    let mut tree = json!({"status": test.verdict != Verdict::Failed});
+fn test_tree(file: &FileResult, test: &TestResult, render: RenderError) -> Value {
+    let mut tree = json!({"status": file.accepts(test.verdict)});
     if let Some(reason) = &test.skip_reason {
         tree["skipped"] = true.into();
         tree["message"] = reason.as_str().into();
@@ -144,6 +145,11 @@ fn test_tree(test: &TestResult, render: RenderError) -> Value {
     if test.verdict == Verdict::Failed {
         tree["message"] = failures_text(&test.failures, render).into();
     }
+    if test.verdict == Verdict::Unsupported {
+        tree["unsupported"] = json!(test.unsupported);
+        tree["skipped"] = file.allows_unsupported.into();
+        tree["message"] = unsupported_text(test, render).into();
+    }
 
     let mut kinds = test.failures.iter().map(|failure| failure.error.kind.as_str());
     if kinds.any(|kind| matches!(kind, "test.timeout" | "test.deadline")) {
@@ -152,7 +158,19 @@ fn test_tree(test: &TestResult, render: RenderError) -> Value {
     tree
 }
 
-/// The failed files and tests with their messages.
+/// What an unsupported test needs, and its failures.
+fn unsupported_text(test: &TestResult, render: RenderError) -> String {
+    let text = format!("{}\n{}", unsupported_line(test), failures_text(&test.failures, render));
+    text.trim_end().to_owned()
+}
+
+/// The unsupported tests and phases that keep a file from succeeding.
+fn rejected_unsupported(file: &FileResult) -> impl Iterator<Item = &TestResult> {
+    file.results()
+        .filter(|test| test.verdict == Verdict::Unsupported && !file.allows_unsupported)
+}
+
+/// The files that have not succeeded, with the responsible tests and their messages.
 fn failures(run: &TestRun, render: RenderError) -> String {
     let mut text = String::new();
     for file in run.files.iter().filter(|file| !file.succeeded()) {
@@ -163,6 +181,9 @@ fn failures(run: &TestRun, render: RenderError) -> String {
                 test.name,
                 failures_text(&test.failures, render)
             );
+        }
+        for test in rejected_unsupported(file) {
+            text += &format!("  - \"{}\" is {}\n", test.name, unsupported_text(test, render));
         }
         for failure in file.failures_outside_tests() {
             text += &format!("  - {} failed: {}\n", failure.phase, failure_text(failure, render));
@@ -197,11 +218,11 @@ fn xml_document(file: &FileResult, render: RenderError) -> String {
 
     let failures = file.count(Verdict::Failed);
     // the failures outside of tests count as one more test case
-    let tests = file.tests.len() + usize::from(!file_failures.is_empty());
+    let tests = file.results().count() + usize::from(!file_failures.is_empty());
     let mut text = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
          <testsuite errors=\"{}\" failures=\"{failures}\" tests=\"{}\" name=\"{}\" time=\"{}\">\n",
-        usize::from(!file_failures.is_empty()),
+        usize::from(!file_failures.is_empty()) + rejected_unsupported(file).count(),
         tests.max(1),
         attribute(&xml_name(file)),
         file.duration.as_secs_f64(),
@@ -211,22 +232,30 @@ fn xml_document(file: &FileResult, render: RenderError) -> String {
     if !file_failures.is_empty() {
         let title = format!("{prefix}whole testsuite {} failed", file.display_name());
         text += &failed_case(&title, file.duration.as_secs_f64(), &file_failures.join("\n"));
-    } else if file.tests.is_empty() {
+    } else if tests == 0 {
         let title = format!("{prefix}all_tests_in_{}", file.display_name());
         let _ = writeln!(text, "<testcase name=\"{}\"/>", attribute(&title));
     }
 
-    for test in &file.tests {
-        text += &case(&prefix, test, render);
+    for test in file.results() {
+        text += &case(file, test, render);
     }
     text + "</testsuite>\n"
 }
 
-fn case(prefix: &str, test: &TestResult, render: RenderError) -> String {
-    let title = format!("{prefix}{}", test.name);
+fn case(file: &FileResult, test: &TestResult, render: RenderError) -> String {
+    let title = format!("{}{}", prefix(file), test.name);
     let time = test.duration.as_secs_f64();
     match test.verdict {
         Verdict::Failed => failed_case(&title, time, &failures_text(&test.failures, render)),
+        Verdict::Unsupported => {
+            let element = if file.allows_unsupported { "skipped" } else { "error" };
+            format!(
+                "<testcase name=\"{}\" time=\"{time}\"><{element}><![CDATA[{}]]></{element}></testcase>\n",
+                attribute(&title),
+                cdata(&unsupported_text(test, render))
+            )
+        }
         Verdict::Skipped => {
             format!("<testcase name=\"{}\"><skipped/></testcase>\n", attribute(&title))
         }

@@ -39,6 +39,11 @@ fn failures_text<'a>(failures: impl IntoIterator<Item = &'a Failure>, render: Re
     texts.join("\n")
 }
 
+/// The first line about an unsupported test, for formats that have no such outcome.
+fn unsupported_line(test: &TestResult) -> String {
+    format!("unsupported: {}", test.unsupported_message().unwrap_or_default())
+}
+
 /// The failures of a test, and what happened in the cluster meanwhile.
 fn test_text(test: &TestResult, render: RenderError) -> String {
     let mut text = failures_text(&test.failures, render);

@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use serde_json::{Value, json};
 
-use super::{RenderError, error_text};
-use crate::{Failure, TestRun, Verdict};
+use super::{RenderError, error_text, unsupported_line};
+use crate::{Failure, TestResult, TestRun, Verdict};
 
 /// The whole document.
 pub fn report(run: &TestRun, render: RenderError) -> String {
@@ -17,21 +17,26 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
 
     for file in &run.files {
         let name = file.display_name();
-        for test in &file.tests {
+        for test in file.results() {
             let directive = match test.verdict {
                 Verdict::Skipped => {
                     let reason = test.skip_reason.as_deref().unwrap_or_default();
                     format!(" # SKIP {}", reason.replace('\n', " "))
                 }
+                Verdict::Unsupported if file.allows_unsupported => {
+                    format!(" # SKIP {}", unsupported_line(test).replace('\n', " "))
+                }
                 _ => String::new(),
             };
-            let passed = test.verdict != Verdict::Failed;
-            document.add_point(passed, &format!("{name}::{}", test.name), &directive, &test.failures);
+            let passed = file.accepts(test.verdict);
+            document.add_point(passed, &format!("{name}::{}", test.name), &directive);
+            document.add_details(test);
         }
 
         for failure in file.failures_outside_tests() {
             let name = format!("{name} ({})", failure.phase);
-            document.add_point(false, &name, "", std::slice::from_ref(failure));
+            document.add_point(false, &name, "");
+            document.add_diagnostics("fail", &failure.error.message, std::slice::from_ref(failure));
         }
     }
 
@@ -39,6 +44,8 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
     let _ = writeln!(text, "1..{count}");
     if run.stopped.is_some() {
         text += "Bail out! ended early\n";
+    } else if run.succeeded() && !run.has_run_tests() {
+        text += "Bail out! no test has run\n";
     }
     text
 }
@@ -51,28 +58,34 @@ struct Document {
 }
 
 impl Document {
-    fn add_point(&mut self, passed: bool, name: &str, directive: &str, failures: &[Failure]) {
+    fn add_point(&mut self, passed: bool, name: &str, directive: &str) {
         self.count += 1;
         let status = if passed { "ok" } else { "not ok" };
         // ' # ' begins a directive
         let name = name.replace('\\', "\\\\").replace('#', "\\#");
 
         let _ = writeln!(self.text, "{status} {} - {name}{directive}", self.count);
-        if !failures.is_empty() {
-            self.text += &diagnostics(failures, self.render);
+    }
+
+    fn add_details(&mut self, test: &TestResult) {
+        if test.verdict == Verdict::Unsupported {
+            self.add_diagnostics(test.verdict.name(), &unsupported_line(test), &test.failures);
+        } else if let Some(first) = test.failures.first() {
+            self.add_diagnostics("fail", &first.error.message, &test.failures);
         }
     }
-}
 
-/// The failures as a YAML block; its values are JSON, which is valid YAML.
-fn diagnostics(failures: &[Failure], render: RenderError) -> String {
-    let message = json!(failures.first().map(|first| &first.error.message));
-    let failures: Value = failures
-        .iter()
-        .map(|failure| {
-            let text = error_text(failure, render);
-            json!({"phase": failure.phase.name(), "kind": failure.error.kind, "text": text})
-        })
-        .collect();
-    format!("  ---\n  message: {message}\n  severity: \"fail\"\n  failures: {failures}\n  ...\n")
+    /// Adds a YAML block; its values are JSON, which is valid YAML.
+    fn add_diagnostics(&mut self, severity: &str, message: &str, failures: &[Failure]) {
+        let message = json!(message);
+        let failures: Value = failures
+            .iter()
+            .map(|failure| {
+                let text = error_text(failure, self.render);
+                json!({"phase": failure.phase.name(), "kind": failure.error.kind, "text": text})
+            })
+            .collect();
+        self.text +=
+            &format!("  ---\n  message: {message}\n  severity: \"{severity}\"\n  failures: {failures}\n  ...\n");
+    }
 }
