@@ -44,11 +44,11 @@ private fn create_and_drop(database, version) {
     let index = shop::send("POST", `${api}/index?collection=items`, #{ type: "geo", fields: ["place"] });
     shop::send("DELETE", `${api}/index/${index.id}`);
 
+    // The emulator has neither graphs nor views, and a request for one would leave the test without a verdict.
+    if "agencysh-version" in shop::send("GET", "/_api/version?details=true").details { return; }
+
     let edges = [#{ collection: "knows", from: ["people"], to: ["people"] }];
-    let graph = shop::try_send("POST", `${api}/gharial`, #{ name: "social", edgeDefinitions: edges });
-    // The emulator has neither graphs nor views.
-    if graph.code == 501 { return; }
-    assert(!graph.error, `${graph}`);
+    shop::send("POST", `${api}/gharial`, #{ name: "social", edgeDefinitions: edges });
 
     let links = #{ orders: #{ includeAllFields: true } };
     shop::send("POST", `${api}/view`, #{ name: "search", type: "arangosearch", links: links });
