@@ -542,6 +542,8 @@ impl Host {
             if let Some(traced) = traced {
                 error.location = traced.location;
                 error.trace = traced.trace;
+            } else {
+                error = self.interpreter.sources.with_original_locations(error);
             }
             return Err(self.script_error(error));
         }

@@ -135,6 +135,14 @@ fn rhai_still_has_the_faults_that_we_describe() {
 }
 
 #[test]
+fn rhai_gives_no_position_to_an_error_of_the_callback_for_missing_functions() {
+    let mut engine = Engine::new();
+    #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
+    engine.on_missing_function(|_, _, _, _| Err("broken".into()));
+    assert!(engine.run("1.missing()").unwrap_err().position().is_none());
+}
+
+#[test]
 fn our_workarounds_give_the_expected_results() {
     for (script, expected) in [
         (r#"print(["abs", "len"].index_of("len"));"#, "1"),

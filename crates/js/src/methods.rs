@@ -23,7 +23,7 @@ use crate::{
 /// Names of methods, separated by spaces; the index is their maximum number of arguments.
 type MethodTable = &'static [&'static str];
 
-/// Frequent methods of objects. As registered functions they are faster than others, and their errors have a position.
+/// Frequent methods of objects. As registered functions they are faster than others.
 ///
 /// `tag`, `set_tag`, `take`, `exit` and `sleep` are here because they exist for all values, and would hide a method.
 const OBJECT_METHODS: MethodTable = &[
@@ -106,6 +106,7 @@ pub(crate) fn register(engine: &mut Engine) {
 
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_missing_function(|name, args, is_method, mut context| {
+        let position = link::take_method_position();
         if let Some(result) = link::call_new_gateway(name, args, is_method, &mut context)? {
             return Ok(Some(result));
         }
@@ -132,6 +133,10 @@ pub(crate) fn register(engine: &mut Engine) {
         match find_and_call(&ctx, receiver, name, &args) {
             // the host reports the error that ends the run, at the position of the engine's error
             Err(error) if error.position().is_none() && is_ending(&ctx) => Ok(None),
+            Err(mut error) if error.position().is_none() => {
+                error.set_position(position);
+                Err(error)
+            }
             result => result,
         }
     });

@@ -11,6 +11,7 @@
 
 mod file;
 mod function;
+mod method_positions;
 mod prepare;
 
 use std::collections::HashMap;
@@ -24,9 +25,11 @@ use rhai::{
 
 use crate::{EngineResult, NativeContext, lock};
 use file::{ENTER, FILE_NUMBER};
+use method_positions::MethodPositions;
 
 pub use file::{Export, File, written_name};
 pub use function::{LinkedFunction, call_new_gateway};
+pub use method_positions::take_method_position;
 pub(crate) use prepare::Usage;
 
 /// Prefix of the engine's names for closures.
@@ -57,6 +60,7 @@ pub struct Linker {
     nesting: AtomicUsize,
     /// Set while a file is parsed with [`POINTER_TO`].
     renames_pointers: AtomicBool,
+    method_positions: MethodPositions,
 }
 
 #[derive(Default)]
@@ -157,13 +161,13 @@ impl Linker {
     /// Links a script that [`Self::prepare`] has returned. It begins with the constants of its scope as `global::`
     /// constants.
     pub fn link_script(&self, engine: &Engine, ast: &AST) -> EngineResult<AST> {
-        let file = Arc::new(File::new(engine, SCRIPT, ast)?);
+        let file = Arc::new(File::new(engine, SCRIPT, ast, &self.method_positions)?);
         Ok(with_records(ast, &file, Imports::new()))
     }
 
     /// Links the next input of a session like a script. It continues the former input, with the `inherited` imports.
     pub fn link_input(&self, engine: &Engine, ast: &AST, inherited: Imports) -> EngineResult<AST> {
-        let mut file = File::new(engine, SCRIPT, ast)?;
+        let mut file = File::new(engine, SCRIPT, ast, &self.method_positions)?;
         if let Some(former) = self.script() {
             file.extension = Arc::clone(&former.extension);
         }
@@ -188,7 +192,7 @@ impl Linker {
     /// Runs a module that [`Self::prepare`] has returned. Returns its exports, for [`Self::view`].
     pub fn load_module(&self, engine: &Engine, ast: &AST) -> EngineResult<Shared<Module>> {
         let number = lock(&self.files).modules.len() + 1;
-        let file = Arc::new(File::new(engine, number, ast)?);
+        let file = Arc::new(File::new(engine, number, ast, &self.method_positions)?);
         {
             let mut files = lock(&self.files);
             files.modules.push(Arc::clone(&file));

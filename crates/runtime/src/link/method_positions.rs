@@ -1,0 +1,108 @@
+//! The position of a call that ends in `Engine::on_missing_function`, as most methods of `js` objects do.
+//!
+//! Rhai tells that callback no position, and adds none to its errors (docs/upstream.md). But it also calls it after a
+//! registered function has failed. So a file gets a function for each method that it calls. That function notes its
+//! position, and then fails as if it were missing.
+
+use std::any::TypeId;
+use std::cell::Cell;
+use std::collections::HashSet;
+use std::sync::OnceLock;
+
+use rhai::{
+    AST, ASTNode, Dynamic, Engine, EvalAltResult, Expr, FnNamespace, FuncRegistration, Module, NativeCallContext,
+    Position, Stmt,
+};
+
+use crate::script::stdlib::SOURCE_PREFIX;
+use crate::{DataHandle, EngineResult, dispatch};
+
+thread_local! {
+    static POSITION: Cell<Position> = const { Cell::new(Position::NONE) };
+}
+
+/// The name of a method, and its number of parameters with the receiver.
+type Method = (String, usize);
+
+/// For `Engine::on_missing_function`, which has to call it first: the position of the call, if that is known.
+pub fn take_method_position() -> Position {
+    POSITION.replace(Position::NONE)
+}
+
+/// Adds these functions to the files of one engine.
+#[derive(Default)]
+pub(super) struct MethodPositions {
+    /// The functions of the engine that take an object. One in a file would hide them.
+    registered: OnceLock<HashSet<Method>>,
+}
+
+impl MethodPositions {
+    /// Adds a function for each method that `ast` calls to the library of its file.
+    pub(super) fn add_functions(&self, engine: &Engine, ast: &AST, library: &mut Module) {
+        // errors are not shown at places in the standard library
+        if ast.source().is_some_and(|name| name.starts_with(SOURCE_PREFIX)) {
+            return;
+        }
+
+        for method in called_methods(ast) {
+            let registered = self.registered.get_or_init(|| registered_methods(engine));
+            if !registered.contains(&method) {
+                let (name, parameters) = method;
+                let mut types = vec![TypeId::of::<Dynamic>(); parameters];
+                types[0] = TypeId::of::<DataHandle>();
+                dispatch::add_function(library, FuncRegistration::new(name), &types, note_position);
+            }
+        }
+    }
+}
+
+/// The methods that a script calls; none unless it uses `js` or a module of arangosh, and so has objects.
+fn called_methods(ast: &AST) -> HashSet<Method> {
+    let mut methods = HashSet::new();
+    let mut has_objects = false;
+    ast.walk(&mut |nodes| {
+        match nodes.last() {
+            Some(ASTNode::Expr(Expr::MethodCall(call, _))) => {
+                methods.insert((call.name.to_string(), call.args.len() + 1));
+            }
+            Some(ASTNode::Expr(Expr::FnCall(call, _)) | ASTNode::Stmt(Stmt::FnCall(call, _))) => {
+                has_objects |= call.namespace.path.first().is_some_and(|root| root.name == "js");
+            }
+            Some(ASTNode::Stmt(Stmt::Import(import, _))) => {
+                has_objects |= matches!(&import.0, Expr::StringConstant(path, _) if path.starts_with("arangosh/"));
+            }
+            _ => {}
+        }
+        true
+    });
+
+    if has_objects { methods } else { HashSet::new() }
+}
+
+fn registered_methods(engine: &Engine) -> HashSet<Method> {
+    let receivers = [TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>()];
+    let methods = engine.collect_fn_metadata(
+        None,
+        |function| {
+            let metadata = function.metadata;
+            let is_global = function.namespace.is_empty() || metadata.namespace == FnNamespace::Global;
+            let takes_object = receivers.contains(metadata.param_types.first()?);
+            (is_global && takes_object).then(|| (metadata.name.to_string(), metadata.num_params))
+        },
+        true,
+    );
+    methods.into_iter().collect()
+}
+
+/// Fails with the error that Rhai has for a missing function.
+fn note_position(call: Option<NativeCallContext>, arguments: &mut [&mut Dynamic]) -> EngineResult<Dynamic> {
+    let call = call.ok_or("a method was called without a context")?;
+    POSITION.set(call.call_position());
+
+    let types: Vec<&str> = arguments
+        .iter()
+        .map(|argument| call.engine().map_type_name(argument.type_name()))
+        .collect();
+    let signature = format!("{} ({})", call.fn_name(), types.join(", "));
+    Err(EvalAltResult::ErrorFunctionNotFound(signature, call.call_position()).into())
+}
