@@ -53,8 +53,8 @@ fn the_record_and_the_responses_name_what_is_unsupported() {
             Some("POST /_api/view"),
         ),
         (
-            Request::new("POST", "/_api/explain").header("x-arango-async", "store"),
-            Some("POST /_api/explain"),
+            Request::new("POST", "/nothing").header("x-arango-async", "store"),
+            Some("POST /nothing"),
         ),
         (Request::new("GET", "/_api/agency/config"), None),
         (query, Some("the function SUM() in AQL")),

@@ -213,7 +213,7 @@ fn responses_have_no_other_headers() {
         (READ, &b"[[]]"[..]),
         (READ, b"["),
         ("GET /_api/version", b""),
-        ("GET /", b""),
+        ("GET /_api/agency/nothing", b""),
         ("PATCH /_api/agency/read", b"[]"),
     ] {
         let response = connection.send(line, &["Accept-Encoding: gzip", "Origin: http://localhost"], body);
