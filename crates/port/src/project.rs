@@ -163,7 +163,9 @@ impl Unit {
             specs::complete(source, &graph.paths[id])?
         };
         let (mut source, exports) = exports::rewrite(source, graph.cycle(id))?;
-        let suite = if exports.is_module() {
+        // only the functions of the file that is run can be tests
+        let is_required = graph.needs.iter().any(|needs| needs.contains(&id));
+        let suite = if exports.is_module() || is_required {
             None
         } else {
             suites::flatten(&mut source.program)

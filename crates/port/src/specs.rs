@@ -5,7 +5,7 @@ use std::path::Path;
 use crate::TranslateError;
 use crate::scopes::Scopes;
 use crate::source::Source;
-use crate::syntax::Span;
+use crate::syntax::{Span, has_return};
 
 const MOCHA_GLOBALS: [&str; 8] = [
     "after",
@@ -43,5 +43,10 @@ pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateE
         start: source.text.len(),
         end: source.text.len(),
     };
+    if source.program.body.iter().any(has_return) {
+        // the tests that are declared before a `return` run all the same
+        let beginning = (Span { start: 0, end: 0 }, "(function () {".to_owned());
+        return source.edited(vec![beginning, (end, format!("\n}}());{ending}"))]);
+    }
     source.edited(vec![(end, ending)])
 }
