@@ -183,8 +183,11 @@ private fn enter_group(group) {
     let entered = global::ENTERED_GROUPS;
     if !js::includes(entered, group) {
         entered.push(group);
+        // this stays if the hook ends in a way that no `catch` gets, such as at a place without a translation
+        group.failure = js::error(`the hook before of "${js::text(group.title)}" has failed in an earlier test`);
         try {
             run_hooks(group, "before");
+            group.failure = ();
         } catch (error) {
             group.failure = js::caught(error);
         }
