@@ -104,21 +104,21 @@ fn listTree(path) { js::list([""] + if fs::is_dir(path) { fs::list_tree(path) } 
 /// `fs::read(path: string) -> string`
 fn read(path) { fs::read(path) }
 
-/// Reads a file as a string, also without an encoding.
+/// Reads a file as a string or as a buffer.
 ///
-/// `fs::readFileSync(path: string, encoding?: any) -> string`
+/// `fs::readFileSync(path: string, encoding?: any) -> string | Buffer`
 ///
-/// Errors: `argument.invalid` for an encoding other than UTF-8.
-fn readFileSync(path) { readFileSync(path, ()) }
+/// `encoding` is one of `js::buffer`, or an object with one. Without it, the result is a buffer.
+fn readFileSync(path) { readBuffer(path) }
 fn readFileSync(path, encoding) {
-    check_encoding(encoding);
-    fs::read(path)
+    let name = encoding_name(encoding);
+    if name == () { readBuffer(path) } else { readBuffer(path).toString(name) }
 }
 
 /// Reads the bytes of a file, which `write` and the bodies of requests accept.
 ///
-/// `fs::readBuffer(path: string) -> blob`
-fn readBuffer(path) { fs::read_blob(path) }
+/// `fs::readBuffer(path: string) -> Buffer`
+fn readBuffer(path) { js::value(fs::read_blob(path)) }
 
 /// Reads a file and encodes it as base64.
 ///
@@ -143,11 +143,10 @@ fn write(path, content, flush) {
 ///
 /// `fs::writeFileSync(path: string, content: any, encoding?: any) -> boolean`
 ///
-/// Errors: `argument.invalid` for an encoding other than UTF-8.
+/// `encoding` is as for `readFileSync`.
 fn writeFileSync(path, content) { writeFileSync(path, content, ()) }
 fn writeFileSync(path, content, encoding) {
-    check_encoding(encoding);
-    write(path, content)
+    write(path, if js::is_string(content) { js::buffer(content, encoding_name(encoding)) } else { content })
 }
 
 /// Appends to a file, which is created if it is missing.
@@ -262,13 +261,10 @@ fn writePipe(pid, text) { process::write_pipe(pid, text) }
 fn closePipe(pid, read) { process::close_pipe(pid, if js::truthy(read) { "read" } else { "write" }); }
 
 private fn content_of(content) {
-    if type_of(content) == "blob" { content } else { js::text(content) }
+    if js::instance_of(content, "Buffer") { js::plain(content) } else { js::text(content) }
 }
 
 /// `encoding` is a name, or an object with one.
-private fn check_encoding(encoding) {
-    let name = if type_of(encoding) == "string" { encoding } else { values::options(encoding, ["encoding"]).encoding };
-    if name != () && !(name.to_lower() in ["utf8", "utf-8"]) {
-        throw errors::of_kind("argument.invalid", `the encoding must be "utf-8", not "${name}"`);
-    }
+private fn encoding_name(encoding) {
+    if type_of(encoding) == "string" { encoding } else { values::options(encoding, ["encoding"]).encoding }
 }

@@ -148,7 +148,7 @@ fn download(url, body, options, file) {
     let method = values::members(options)["method"] ?? "GET";
     let native = #{ body_on_error: false } + downloads::native_options(options);
     if js::truthy(body) {
-        native.body = body;
+        native.body = if js::instance_of(body, "Buffer") { js::plain(body) } else { body };
     }
 
     if !js::is_nil(file) && method.to_upper() != "GET" {

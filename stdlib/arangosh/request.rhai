@@ -116,9 +116,10 @@ private fn content_of(options) {
         return typed_body("application/json", if "body" in options { js::stringify(options.body) } else { "" });
     }
 
-    switch type_of(options.body) {
-        "string" => typed_body("text/plain; charset=utf-8", options.body),
-        "blob" => typed_body("application/octet-stream", options.body),
+    let body = js::plain(options.body);
+    switch type_of(body) {
+        "string" => typed_body("text/plain; charset=utf-8", body),
+        "blob" => typed_body("application/octet-stream", body),
         "()" if "form" in options => typed_body("application/x-www-form-urlencoded", form_text(options.form)),
         // arangosh sends an object only with `json`
         _ => #{ body: "", headers: #{} },

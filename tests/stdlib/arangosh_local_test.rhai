@@ -42,9 +42,9 @@ fn test_files_are_written_read_and_removed() {
     files::append(file, "2");
     files::appendFileSync(file, "3");
     same([files::read(file), files::readFileSync(file, "utf8"), files::read64(file)], ["123", "123", "MTIz"]);
-    same([files::size(file), files::adler32(file), files::readBuffer(file).len()], [3, 19726487, 3]);
+    same([files::size(file), files::adler32(file), files::readBuffer(file).length], [3, 19726487, 3]);
     assert(files::isFile(file) && !files::isDirectory(file) && files::mtime(file) <= time::now());
-    same(error_of(|| files::readFileSync(file, "latin1")).kind, "argument.invalid");
+    same([files::readFileSync(file, "hex"), files::readFileSync(file)[0]], ["313233", 49]);
 
     files::copyFile(file, root + "/copy");
     files::move(root + "/copy", root + "/moved");

@@ -13,7 +13,7 @@ use crate::function::{Function, call};
 use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
 use crate::object::{Accessor, Content, JsObject, Kind, Properties, define};
-use crate::{Call, Optional, Rest, Result, arg, date, deep, entries, error};
+use crate::{Call, Optional, Rest, Result, arg, buffer, date, deep, entries, error};
 
 /// A class that the script defines.
 pub(crate) struct Class {
@@ -199,6 +199,7 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
     let kind = match name {
         "Array" if args.len() == 1 && type_of(&first) == "number" => Kind::Array(array_of_length(ctx, &first)?),
         "Array" => Kind::Array(args),
+        "Buffer" => Kind::Buffer(buffer::construct(ctx, &first, arg(&args, 1))?),
         "RegExp" => Kind::RegExp(new_regex(ctx, &first, arg(&args, 1))?),
         "Function" => {
             return Err(error::unsupported(ctx, "a function cannot be created from a string"));

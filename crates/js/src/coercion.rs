@@ -188,6 +188,7 @@ pub(crate) fn non_array_to_string(object: &JsObject) -> ImmutableString {
         return text;
     }
     object.with(|content| match &content.kind {
+        Kind::Buffer(bytes) => String::from_utf8_lossy(bytes).into_owned().into(),
         Kind::Date(time) => date::to_string(*time).into(),
         Kind::RegExp(regex) => regex.to_string().into(),
         Kind::Function(function) => format!("function {}() {{ … }}", function.name()).into(),

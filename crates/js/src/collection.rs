@@ -3,6 +3,7 @@
 use agencysh_runtime::{ErrorName, NativeError};
 use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map, Position};
 
+use crate::buffer::from_byte;
 use crate::characters::char_count;
 use crate::coercion::{primitive_to_string, to_string, truthy, type_of};
 use crate::convert::{from_len, to_js, to_object};
@@ -14,10 +15,11 @@ use crate::object::{JsObject, Kind, Properties, array_index, define, new_array, 
 use crate::string_methods::char_at;
 use crate::{Call, MAX_ARRAY_LENGTH, Result, error, properties};
 
-/// The elements of an array or `Set`, or the `[key, value]` pairs of a `Map`.
+/// The elements of an array, buffer or `Set`, or the `[key, value]` pairs of a `Map`.
 pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
     object.with(|content| match &content.kind {
         Kind::Array(elements) => Some(elements.clone()),
+        Kind::Buffer(bytes) => Some(bytes.iter().copied().map(from_byte).collect()),
         Kind::Set(entries) => Some(entries.keys()),
         Kind::Map(entries) => {
             let pairs = entries.iter().map(|(key, value)| vec![key.clone(), value.clone()]);
@@ -27,7 +29,7 @@ pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
     })
 }
 
-/// A hidden property of the result of [`iterable`]: the `Set` or `Map` that its elements are from.
+/// A hidden property of the result of [`iterable`]: the buffer, `Set` or `Map` that its elements are from.
 const ITERATED: &str = "[[Iterated]]";
 
 /// An array for loops, spreading and destructuring: the value itself, if it is one.
@@ -35,7 +37,7 @@ pub(crate) fn iterable(ctx: &Call, value: Dynamic) -> Result {
     let value = to_js(value);
     match JsObject::of(&value).map(|object| object.class_name()) {
         Some("Array") => Ok(value),
-        Some("Set" | "Map") => {
+        Some("Buffer" | "Set" | "Map") => {
             let array = JsObject::new(Kind::Array(iterate(ctx, &value)?));
             array.insert_hidden(ITERATED, value);
             Ok(array.into())
@@ -81,7 +83,7 @@ pub(crate) fn elements(value: &Dynamic) -> Box<dyn Iterator<Item = Result>> {
     let iterated = JsObject::of(value).and_then(|array| array.own_property(ITERATED));
     let object = JsObject::of(iterated.as_ref().unwrap_or(value));
 
-    if let Some(array) = object.clone().filter(JsObject::is_array) {
+    if let Some(array) = object.clone().filter(|object| object.indexed_len().is_some()) {
         return Box::new((0..).map_while(move |index| array.element(index).map(Ok)));
     }
     if let Some(object) = object.filter(|object| matches!(object.class_name(), "Set" | "Map")) {
@@ -116,7 +118,7 @@ pub(crate) fn entries_of<'a>(
     let Some(object) = JsObject::of(&collection) else {
         return Box::new(std::iter::empty());
     };
-    if let Some(length) = object.array_len() {
+    if let Some(length) = object.indexed_len() {
         return Box::new((0..length).map_while(move |index| Some(Ok((from_len(index), object.element(index)?)))));
     }
 
@@ -227,7 +229,7 @@ pub(crate) fn keys(value: &Dynamic) -> Vec<Dynamic> {
     let object = to_object(value);
     let length = match value.read_lock::<ImmutableString>() {
         Some(text) => Some(char_count(&text)),
-        None => object.as_ref().and_then(JsObject::array_len),
+        None => object.as_ref().and_then(JsObject::indexed_len),
     };
     match (length, object) {
         (Some(length), _) => (0..length).map(from_len).collect(),

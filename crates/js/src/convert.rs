@@ -11,7 +11,7 @@ use crate::coercion::{non_array_to_string, primitive_to_string};
 use crate::collection::iterable_elements;
 use crate::null::null;
 use crate::object::{Accessor, Content, Inner, JsObject, Kind, Properties, define, new_array, new_object};
-use crate::{Call, Result, date, run_of};
+use crate::{buffer, date};
 
 /// 2^53: beyond it, floats skip integers.
 const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
@@ -36,7 +36,7 @@ pub(crate) fn from_index(index: Option<usize>) -> Dynamic {
     index.map_or_else(|| Dynamic::from_int(-1), from_len)
 }
 
-/// Converts arrays, maps and trees to objects, at any depth; whole floats to integers; characters to strings.
+/// Converts arrays, maps, blobs and trees to objects, at any depth; whole floats to integers; characters to strings.
 pub(crate) fn to_js(value: Dynamic) -> Dynamic {
     // a tree is JSON, which has no `undefined`
     if of_tree(&value).is_some() {
@@ -67,6 +67,9 @@ fn convert(value: Dynamic, part: fn(Dynamic) -> Dynamic) -> Dynamic {
             define(&mut properties, key.into(), part(value));
         }
         return new_object(properties);
+    }
+    if value.is_blob() {
+        return JsObject::new(Kind::Buffer(value.cast())).into();
     }
 
     if let Ok(number) = value.as_float() {
@@ -106,6 +109,9 @@ impl SharedData for Inner {
         let object = JsObject::from(self);
         if let Some(text) = date::iso_string(&object) {
             return HandleContent::Text(text.into());
+        }
+        if let Some(bytes) = buffer::with_bytes(&object, |bytes| bytes.to_vec()) {
+            return HandleContent::Bytes(bytes);
         }
         if let Some(elements) = object.elements() {
             return HandleContent::Elements(elements);

@@ -50,6 +50,7 @@ fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
             return has_equal_length;
         }
         (Kind::Set(a), Kind::Set(b)) | (Kind::Map(a), Kind::Map(b)) => has_equal_entries(&a, &b, pending),
+        (Kind::Buffer(a), Kind::Buffer(b)) => a == b,
         (Kind::Date(a), Kind::Date(b)) => a == b || a.is_nan() && b.is_nan(),
         (Kind::RegExp(a), Kind::RegExp(b)) => a.to_string() == b.to_string(),
         (Kind::Function(a), Kind::Function(b)) => Arc::ptr_eq(&a, &b),

@@ -2,18 +2,19 @@
 
 use std::collections::HashSet;
 
+use agencysh_agency::vpack;
 use agencysh_macros::natives;
 use agencysh_runtime::to_json;
 use rhai::Dynamic;
 use serde_json::Value;
 
 use crate::coercion::{as_number, clamped_index, primitive_to_string, to_string};
-use crate::convert::{elements_of, is_function, to_js};
+use crate::convert::{elements_of, is_function, to_js, to_object};
 use crate::function::{call, get_property, invoke};
 use crate::null::null;
 use crate::number::number_to_string;
 use crate::object::{JsObject, Kind, new_array, new_object};
-use crate::{Call, Optional, Result, collection, date, error, properties};
+use crate::{Call, Optional, Result, buffer, collection, date, error, properties};
 
 /// Converts parsed JSON; objects keep the order of their properties.
 fn from_json(value: Value) -> Dynamic {
@@ -70,6 +71,8 @@ impl Writer<'_> {
         if let Some(object) = JsObject::of(&value) {
             if date::time_of(&object).is_some() {
                 value = date::iso_string(&object).map_or_else(null, Into::into);
+            } else if let Some(replaced) = buffer::to_json(&object) {
+                value = replaced;
             } else if let Some(replaced) = invoke(self.ctx, &object, "toJSON", std::slice::from_ref(&key))? {
                 value = replaced;
             }
@@ -227,6 +230,24 @@ pub mod natives {
             Some(reviver) => revive(ctx, &reviver, &holder_of(&value), "".into(), value),
             None => Ok(value),
         }
+    }
+
+    /// Decodes VelocyPack to the values that `js::parse` returns for the same data as JSON.
+    ///
+    /// `js::parse_vpack(bytes: Buffer) -> any`
+    ///
+    /// Unlike the maps of `vpack::decode`, the objects keep the order of their properties.
+    /// Errors: `SyntaxError` for what `vpack::decode` rejects; `TypeError` unless it is a buffer or a blob.
+    ///
+    /// ```rhai
+    /// assert::equal(js::parse_vpack(vpack::encode(#{ a: [1, 4.0] })).a[1], 4);
+    /// ```
+    fn parse_vpack(ctx: &Call, bytes: Dynamic) -> Result {
+        to_object(&bytes)
+            .and_then(|object| buffer::with_bytes(&object, |bytes| vpack::decode_lenient(bytes)))
+            .ok_or_else(|| error::thrown(ctx, "TypeError", "VelocyPack must be given as a buffer"))?
+            .map(from_json)
+            .map_err(|problem| error::thrown(ctx, "SyntaxError", &format!("invalid VelocyPack: {problem}")))
     }
 
     /// Serializes a value as JSON.

@@ -22,6 +22,7 @@
 mod array_methods;
 pub mod assertions;
 pub mod bitwise;
+pub mod buffer;
 pub mod builtins;
 mod characters;
 pub mod class;
@@ -70,7 +71,7 @@ use agencysh_runtime::{EngineResult, ErrorName, NativeContext, NativeError, disp
 use rhai::plugin::ModuleManifest;
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
 
-pub use builtins::{Builtin, builtin};
+pub use builtins::{Builtin, builtin, lodash_name};
 pub use error::thrown_to_error_map;
 pub use modules::member_name;
 use native::Native;

@@ -28,6 +28,17 @@ fn list_of_names(names: impl IntoIterator<Item = ImmutableString>) -> Dynamic {
     new_array(names.into_iter().map(Into::into).collect())
 }
 
+/// The names that `for…in` visits.
+fn enumerable_keys(value: &Dynamic) -> Vec<ImmutableString> {
+    let mut names = own_keys(value);
+    if let Some(object) = JsObject::of(value).filter(|object| object.prototype().is_some()) {
+        names.extend(object.prototype_chain().flat_map(|prototype| prototype.own_keys()));
+        let mut known = HashSet::new();
+        names.retain(|name| known.insert(name.clone()));
+    }
+    names
+}
+
 /// `value[key]`
 fn of_any(ctx: &Call, value: Dynamic, key: &Dynamic) -> Result {
     if is_nil(&value) {
@@ -302,13 +313,24 @@ pub mod natives {
     /// assert::equal(js::keys_in(server), ["id", "role"]);
     /// ```
     fn keys_in(value: Dynamic) -> Dynamic {
-        let mut names = own_keys(&value);
-        if let Some(object) = JsObject::of(&value).filter(|object| object.prototype().is_some()) {
-            names.extend(object.prototype_chain().flat_map(|prototype| prototype.own_keys()));
-            let mut known = HashSet::new();
-            names.retain(|name| known.insert(name.clone()));
+        list_of_names(enumerable_keys(&value))
+    }
+
+    /// Returns an object that has the enumerable properties of a value as its own, also the inherited ones.
+    ///
+    /// `js::to_plain_object(value: any) -> Object`
+    ///
+    /// arangosh equivalent: `_.toPlainObject(value)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::keys(js::to_plain_object(js::create(#{ role: "agent" }))), ["role"]);
+    /// ```
+    fn to_plain_object(ctx: &Call, value: Dynamic) -> Result {
+        let mut properties = Properties::default();
+        for name in enumerable_keys(&value) {
+            properties.insert(name.clone(), member(ctx, &value, &name.into())?);
         }
-        list_of_names(names)
+        Ok(new_object(properties))
     }
 
     /// Returns the names of the own properties, also of those that are not enumerable.

@@ -16,8 +16,8 @@ use crate::modules::{ArangoshModule, has_own_property};
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array};
 use crate::{
-    Call, MethodResult, Result, add_function, arg, array_methods, check_size, collection, date, entries, error, number,
-    properties, regex_methods, run_of, string_methods,
+    Call, MethodResult, Result, add_function, arg, array_methods, buffer, check_size, collection, date, entries, error,
+    number, properties, regex_methods, run_of, string_methods,
 };
 
 /// Names of methods, separated by spaces; the index is their maximum number of arguments.
@@ -210,6 +210,7 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
     let methods = object.with(|content| -> Methods {
         match &content.kind {
             Kind::Array(_) => array_methods::call,
+            Kind::Buffer(_) => buffer::call,
             Kind::Set(_) | Kind::Map(_) => entries::call,
             Kind::Date(_) => date::call,
             Kind::RegExp(_) => regex_methods::call,

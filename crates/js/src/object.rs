@@ -7,6 +7,7 @@ use agencysh_os::lock;
 use agencysh_runtime::DataHandle;
 use rhai::{Dynamic, ImmutableString};
 
+use crate::buffer::from_byte;
 use crate::convert::is_function;
 use crate::entries::Entries;
 use crate::function::Function;
@@ -45,6 +46,7 @@ pub(crate) enum Kind {
     #[default]
     Plain,
     Array(Vec<Dynamic>),
+    Buffer(Vec<u8>),
     Set(Entries),
     Map(Entries),
     /// Milliseconds since 1970; NaN for an invalid date.
@@ -60,6 +62,7 @@ impl Kind {
         match self {
             Self::Plain => "Object",
             Self::Array(_) => "Array",
+            Self::Buffer(_) => "Buffer",
             Self::Set(_) => "Set",
             Self::Map(_) => "Map",
             Self::Date(_) => "Date",
@@ -169,6 +172,15 @@ impl JsObject {
         })
     }
 
+    /// The length of an array or buffer; `None` for other objects.
+    pub(crate) fn indexed_len(&self) -> Option<usize> {
+        self.with(|content| match &content.kind {
+            Kind::Array(elements) => Some(elements.len()),
+            Kind::Buffer(bytes) => Some(bytes.len()),
+            _ => None,
+        })
+    }
+
     /// The number of elements of an array, `Set` or `Map`; `None` for other objects.
     pub(crate) fn element_count(&self) -> Option<usize> {
         self.with(|content| match &content.kind {
@@ -190,9 +202,13 @@ impl JsObject {
         })
     }
 
-    /// An element of an array.
+    /// An element of an array or buffer.
     pub(crate) fn element(&self, index: usize) -> Option<Dynamic> {
-        self.with_elements(|elements| elements.get(index).cloned())
+        self.with(|content| match &content.kind {
+            Kind::Array(elements) => elements.get(index).cloned(),
+            Kind::Buffer(bytes) => bytes.get(index).copied().map(from_byte),
+            _ => None,
+        })
     }
 
     /// Reads or changes the elements of an array; returns the default for other objects.

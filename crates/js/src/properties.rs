@@ -15,7 +15,7 @@ use crate::modules::has_property;
 use crate::object::{JsObject, Kind, array_index};
 use crate::operators::OPERATORS;
 use crate::prototypes::Method;
-use crate::{Call, MAX_ARRAY_LENGTH, Result, add_function, arg, builtins, check_size, collection, error};
+use crate::{Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins, check_size, collection, error};
 
 /// The engine's name for `object[key] = value`.
 ///
@@ -154,7 +154,7 @@ pub(crate) fn to_index(key: &Dynamic) -> Option<usize> {
 /// `object[key]`; `()` for missing properties.
 pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
     if let Some(index) = to_index(key)
-        && object.is_array()
+        && object.indexed_len().is_some()
     {
         return Ok(object.element(index).unwrap_or_default());
     }
@@ -195,6 +195,17 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
             elements[index] = value;
         });
         return check_size(ctx, object);
+    }
+
+    if let Some(index) = to_index(key).filter(|_| object.class_name() == "Buffer") {
+        // a buffer does not grow
+        let byte = buffer::to_byte(ctx, &value)?;
+        buffer::with_bytes(object, |bytes| {
+            if let Some(place) = bytes.get_mut(index) {
+                *place = byte;
+            }
+        });
+        return Ok(());
     }
 
     let name = to_string(ctx, key)?;
@@ -238,7 +249,7 @@ pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
 /// `Object.hasOwn(object, name)`
 pub(crate) fn has_own(object: &JsObject, name: &str) -> bool {
     let is_of_array = object
-        .array_len()
+        .indexed_len()
         .is_some_and(|length| name == "length" || array_index(name).is_some_and(|index| (index as usize) < length));
     is_of_array || object.own_property(name).is_some()
 }
@@ -266,6 +277,7 @@ pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
 fn computed(object: &JsObject, name: &str) -> Dynamic {
     object.with(|content| match (&content.kind, name) {
         (Kind::Array(elements), "len" | "length") => from_len(elements.len()),
+        (Kind::Buffer(bytes), "length") => from_len(bytes.len()),
         (Kind::Set(entries) | Kind::Map(entries), "size") => from_len(entries.len()),
         (Kind::RegExp(regex), "source") => regex.source().into(),
         (Kind::RegExp(regex), "flags") => regex.flags().into(),

@@ -31,6 +31,7 @@ fn own_methods(class: &str) -> &'static str {
              indexOf join keys lastIndexOf map pop push reduce reduceRight reverse shift slice some sort splice \
              toReversed toSorted toSpliced unshift values with"
         }
+        "Buffer" => "utf8Slice",
         "Date" => {
             "getDate getDay getFullYear getHours getMilliseconds getMinutes getMonth getSeconds getTime \
              getTimezoneOffset getUTCDate getUTCDay getUTCFullYear getUTCHours getUTCMilliseconds getUTCMinutes \

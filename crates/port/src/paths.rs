@@ -3,7 +3,7 @@
 //! A variable that only stands for such a name is an *alias*, and has no translation of its own: after
 //! `const { time } = require('internal')`, `time` is `internal.time`.
 
-use agencysh_js::{Builtin, builtin};
+use agencysh_js::{Builtin, builtin, lodash_name};
 
 use crate::interface::{Member, Module};
 use crate::requires::Required;
@@ -60,9 +60,12 @@ impl Path {
             "aql" | "arango" | "db" | "fs" | "internal" | "jsunity" | "process" => Self::library_module(name),
             "instanceManager" | "theInstanceManager" => Self::library_module("instance_manager"),
             "ARGUMENTS" => Self::library_module("internal")?.member(name),
+            "NORMALIZE_STRING" | "SYS_IS_V8_BUILD" | "V8_TO_VPACK" | "VPACK_TO_V8" => {
+                Self::library_module("globals")?.member(name)
+            }
             "_" => Some(Self::Builtin("lodash".to_owned())),
             // these are known under their names only after a `require`
-            "assertions" | "errors" | "lodash" => None,
+            "assertions" | "errors" | "lodash" | "underscore" => None,
             _ => [name.to_owned(), format!("assertions.{name}")]
                 .into_iter()
                 .find(|path| builtin(path).is_some())
@@ -73,8 +76,7 @@ impl Path {
     /// A module that arangosh has, by its name in `require`.
     pub(crate) fn library(name: &str) -> Option<Self> {
         let module = match name {
-            "lodash" | "underscore" => return Some(Self::Builtin("lodash".to_owned())),
-            "console" => return Some(Self::Builtin(name.to_owned())),
+            "console" | "lodash" | "underscore" => return Some(Self::Builtin(name.to_owned())),
             "@arangodb" | "org/arangodb" => "arangodb",
             "assert" | "chai" | "fs" | "internal" | "jsunity" | "mocha" | "path" | "process" | "semver" | "util" => {
                 name
@@ -93,6 +95,7 @@ impl Path {
     /// The path of a member; `None` if it is one of a value, which is only known at run time.
     pub(crate) fn member(&self, name: &str) -> Option<Self> {
         match self {
+            Self::Builtin(path) if path == "underscore" => builtin_member("lodash", lodash_name(name)),
             Self::Builtin(path) => builtin_member(path, name),
             Self::Global => Self::global(name),
             Self::Module(module) if name == "load" && module.path == "arangosh/internal" => Some(Self::Load),

@@ -19,6 +19,8 @@ pub enum HandleContent {
     Null,
     /// A value without parts, such as a date.
     Text(ImmutableString),
+    /// Binary data: what Rhai calls a blob.
+    Bytes(Vec<u8>),
     /// The elements of a list.
     Elements(Vec<Dynamic>),
     /// The members of an object, in the order in which JSON has them.
@@ -102,6 +104,7 @@ fn to_plain_within(value: &Dynamic, enclosing: &mut Vec<DataHandle>) -> Dynamic 
     let plain = match content {
         HandleContent::Null => Dynamic::UNIT,
         HandleContent::Text(text) => text.into(),
+        HandleContent::Bytes(bytes) => Dynamic::from_blob(bytes),
         HandleContent::Elements(elements) => {
             let elements = elements.iter().map(|element| to_plain_within(element, enclosing));
             elements.collect::<Array>().into()

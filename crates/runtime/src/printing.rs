@@ -165,6 +165,7 @@ impl<'d> Printer<'d> {
                 let members = members.iter().map(|(name, value)| (Some(name.as_str()), value));
                 self.list(members, ['{', '}'], depth, out);
             }
+            HandleContent::Bytes(bytes) => out.push_str(&Dynamic::from_blob(bytes).to_string()),
             HandleContent::Null => out.push_str("null"),
             HandleContent::Text(text) => out.push_str(&text),
         }

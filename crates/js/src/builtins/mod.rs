@@ -53,10 +53,17 @@ pub fn builtin(path: &str) -> Option<Builtin> {
     })
 }
 
+/// The name in lodash of a function of underscore, such as `includes` for `contains`.
+pub fn lodash_name(name: &str) -> &str {
+    let renamed = table::UNDERSCORE.iter().find(|(own, _)| *own == name);
+    renamed.map_or(name, |(_, in_lodash)| in_lodash)
+}
+
 /// The modules with functions that have a path.
 pub(crate) static MANIFESTS: &[&ModuleManifest] = &[
     &crate::assertions::natives::RHAI_MANIFEST,
     &crate::bitwise::natives::RHAI_MANIFEST,
+    &crate::buffer::natives::RHAI_MANIFEST,
     &crate::class::natives::RHAI_MANIFEST,
     &crate::console::natives::RHAI_MANIFEST,
     &crate::constructors::natives::RHAI_MANIFEST,
@@ -131,8 +138,15 @@ fn definitions() -> Vec<(String, Definition)> {
     let entries = MANIFESTS.iter().flat_map(|manifest| manifest.functions());
     let entries: HashMap<&str, _> = entries.map(|entry| (entry.name(), entry)).collect();
     for (path, name) in table::FUNCTIONS {
-        if let Some(entry) = entries.get(name) {
-            add(path, Definition::Function(Native::new(entry)));
+        let Some(entry) = entries.get(name) else { continue };
+        let function = Definition::Function(Native::new(entry));
+        add(path, function);
+
+        if let Some(in_lodash) = path.strip_prefix("lodash.") {
+            let names = table::UNDERSCORE.iter().map(|(own, _)| *own).chain([in_lodash]);
+            for own in names.filter(|own| lodash_name(own) == in_lodash) {
+                add(&format!("underscore.{own}"), function);
+            }
         }
     }
 

@@ -5,11 +5,20 @@ use std::f64::consts;
 use crate::convert::MAX_SAFE_INTEGER;
 
 /// Objects that only have members. The members of `errors` are ArangoDB's errors.
-pub(super) const NAMESPACES: &[&str] = &["JSON", "Math", "assertions", "console", "errors", "lodash"];
+pub(super) const NAMESPACES: &[&str] = &[
+    "JSON",
+    "Math",
+    "assertions",
+    "console",
+    "errors",
+    "lodash",
+    "underscore",
+];
 
 pub(super) const CLASSES: &[&str] = &[
     "ArangoError",
     "Array",
+    "Buffer",
     "Date",
     "Error",
     "EvalError",
@@ -49,6 +58,30 @@ pub(super) const CONSTANTS: &[(&str, f64)] = &[
     ("Number.POSITIVE_INFINITY", f64::INFINITY),
 ];
 
+/// The functions of underscore that have another name in lodash.
+pub(super) const UNDERSCORE: &[(&str, &str)] = &[
+    ("all", "every"),
+    ("any", "some"),
+    ("collect", "map"),
+    ("contains", "includes"),
+    ("detect", "find"),
+    ("findWhere", "find"),
+    ("flatten", "flattenDeep"),
+    ("foldl", "reduce"),
+    ("include", "includes"),
+    ("indexBy", "keyBy"),
+    ("inject", "reduce"),
+    ("mapObject", "mapValues"),
+    ("max", "maxBy"),
+    ("min", "minBy"),
+    ("pairs", "toPairs"),
+    ("pluck", "map"),
+    ("rest", "drop"),
+    ("select", "filter"),
+    ("unique", "uniq"),
+    ("where", "filter"),
+];
+
 /// The path of each function, and its name in `js`.
 pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("Boolean", "truthy"),
@@ -66,6 +99,7 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("Array.from", "list_from"),
     ("Array.isArray", "is_list"),
     ("Array.of", "list_with"),
+    ("Buffer.from", "buffer"),
     ("Date.UTC", "date_utc"),
     ("Date.now", "now"),
     ("Date.parse", "parse_date"),
@@ -242,6 +276,7 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("lodash.times", "times"),
     ("lodash.toArray", "values_of"),
     ("lodash.toPairs", "entries_of"),
+    ("lodash.toPlainObject", "to_plain_object"),
     ("lodash.union", "union"),
     ("lodash.uniq", "uniq"),
     ("lodash.uniqBy", "uniq_by"),
