@@ -9,9 +9,15 @@
 import "arangosh/support/expectations" as expectations;
 
 export const assert = js::require("arangosh/chai/assert");
+export const Assertion = js::require("arangosh/chai/assertion");
 
 /// Begins a chain of assertions about a value; `message` precedes the text of their errors.
 ///
 /// `chai::expect(value: any, message?: any) -> expectation`
 fn expect(value) { expect(value, ()) }
 fn expect(value, message) { expectations::about(value, message) }
+
+/// Lets a file load that turns on the style `value.should` without using it. `port` reports each use.
+///
+/// `chai::should() -> ()`
+fn should() {}

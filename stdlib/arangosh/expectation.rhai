@@ -166,10 +166,14 @@ fn get_undefined() { expectations::verify(this, js::identical(this._state.subjec
 /// `expectation.get_exist() -> expectation`
 fn get_exist() { expectations::verify(this, !js::is_nil(this._state.subject), "exist", []) }
 
-/// Asserts a list or string without elements, or an object without keys.
+/// Asserts a list without elements, an object without keys, or a falsy value of another type.
 ///
 /// `expectation.get_empty() -> expectation`
-fn get_empty() { expectations::verify(this, js::is_empty(js::keys(this._state.subject)), "be empty", []) }
+fn get_empty() {
+    let subject = this._state.subject;
+    let content = if js::typeof(subject) == "object" { js::keys(subject).length } else { subject };
+    expectations::verify(this, !js::truthy(content), "be empty", [])
+}
 
 /// Asserts the same value; after `deep`, the same contents.
 ///
@@ -264,6 +268,7 @@ fn lengthOf(length, message) {
 ///
 /// `expectation.instanceof(class: any, message?: any) -> expectation`
 fn instanceof(class, message) {
+    has_type(expectations::about(class, message), "function");
     let holds = js::instance_of(this._state.subject, class);
     expectations::verify(noted(this, message), holds, "be an instance of", [class])
 }
@@ -277,7 +282,21 @@ fn instanceOf(class, message) { this.instanceof(class, message) }
 ///
 /// `expectation.oneOf(list: List, message?: any) -> expectation`
 fn oneOf(list, message) {
-    expectations::verify(noted(this, message), js::includes(list, this._state.subject), "be one of", [list])
+    has_type(expectations::about(list, message), "array");
+    expectations::verify(noted(this, message), list.indexOf(this._state.subject) >= 0, "be one of", [list])
+}
+
+/// Asserts a list with these elements in any order; after `include` it may have others.
+///
+/// `expectation.members(list: List, message?: any) -> expectation`
+fn members(list, message) {
+    let state = this._state;
+    has_type(expectations::about(state.subject, message), "array");
+    has_type(expectations::about(list, message), "array");
+
+    let holds = is_subset(state, list, state.subject)
+        && (state.allows_others == true || is_subset(state, state.subject, list));
+    expectations::verify(noted(this, message), holds, "have the members", [list])
 }
 
 /// Asserts that a regular expression matches.
@@ -292,7 +311,7 @@ fn match_(pattern, message) {
 /// `expectation.string(part: string, message?: any) -> expectation`
 fn string(part, message) {
     has_type(precondition(noted(this, message)), "string");
-    has_part(noted(this, message), part)
+    has_part(noted(this, message), js::text(part))
 }
 
 /// Asserts an own member.
@@ -313,15 +332,20 @@ fn haveOwnProperty(name, message) { this.ownProperty(name, message) }
 fn property(name, rest) {
     let expectation = noted(this, rest[1]);
     let state = this._state;
-    let path = if state.is_deep == true { name } else { [name] };
-    let value = js::get(state.subject, path);
-    let exists = value != () || js::has(state.subject, path);
+    // only a path may lead through a missing value, also after `not`
+    let value = if state.is_deep == true { js::get(state.subject, name) } else { js::property(state.subject, name) };
+    let exists = value != () || if state.is_deep == true {
+        js::has(state.subject, name)
+    } else {
+        !js::is_string(state.subject) && !js::is_number(state.subject) && js::in_object(name, state.subject)
+    };
 
     if js::is_empty(rest) {
         expectations::verify(expectation, exists, "have the property", [name]);
     } else {
         // `not` is about the value only
-        expectations::verify(precondition(expectation), exists, "have the property", [name]);
+        let has_value = if state.is_negated == true { value != () } else { exists };
+        expectations::verify(precondition(expectation), has_value, "have the property", [name]);
         expectations::verify(expectation, js::identical(value, rest[0]), `have the property '${name}' of`, [rest[0]]);
     }
     expectations::changed(expectation, #{ subject: value })
@@ -336,6 +360,9 @@ fn keys(rest) {
     if js::is_empty(names) {
         throw js::error("keys required");
     }
+    if js::is_object(first) && rest.length > 1 {
+        throw js::error("keys takes one list, one object, or several strings");
+    }
 
     let state = this._state;
     let actual = js::keys(state.subject);
@@ -343,7 +370,9 @@ fn keys(rest) {
     let holds = if state.needs_any == true {
         matches > 0
     } else {
-        matches == js::size(names) && (state.allows_others == true || matches == js::size(actual))
+        // after `not`, other keys do not make up for the presence of these
+        let allows_others = state.allows_others == true || state.is_negated == true;
+        matches == js::size(names) && (allows_others || matches == js::size(actual))
     };
     expectations::verify(this, holds, "have the keys", [names])
 }
@@ -359,7 +388,10 @@ fn throw_(expected, text, message) {
         js::invoke(this._state.subject);
     } catch (error) {
         let error = js::caught(error);
-        let holds = fits(error, expected) && fits(error, text);
+        // after `not`, chai requires each of class and text to differ
+        let is_either = this._state.is_negated == true && js::is_function(expected) && js::truthy(text);
+        let results = [fits(error, expected), fits(error, text)];
+        let holds = if is_either { true in results } else { false !in results };
         let wanted = [expected, text].filter(|operand| operand != ());
         expectations::verify(expectation, holds, `throw (it threw ${js::text(error)})`, wanted);
         return expectations::changed(expectation, #{ subject: error });
@@ -391,6 +423,8 @@ private fn precondition(expectation) { expectations::changed(expectation, #{ is_
 
 private fn is_same(state, a, b) { if state.is_deep == true { js::is_equal(a, b) } else { js::identical(a, b) } }
 
+private fn is_subset(state, part, whole) { js::every(part, |a| js::some(whole, |b| is_same(state, a, b))) }
+
 private fn length_of(state) {
     let length = js::optional(state.subject, "length");
     expectations::verify(expectations::about(state.subject, state.message), length != (), "have a length", []);
@@ -412,17 +446,22 @@ private fn has_type(expectation, type) {
 
 private fn has_part(expectation, part) {
     let whole = expectation._state.subject;
-    let is_container = js::is_string(whole) || js::typeof(whole) == "object" && !js::is_null(whole);
+    let is_container = js::class_text(whole) in ["[object Array]", "[object Object]", "[object String]"];
     expectations::verify(precondition(expectation), is_container, "be a list, an object or a string", []);
 
-    if js::is_plain_object(part) && !js::is_list(whole) {
+    let is_object = js::class_text(part) == "[object Object]";
+    if is_object && !js::is_list(whole) {
+        if expectation._state.is_negated == true {
+            let has_all = js::every(part, |value, name| js::is_equal(js::property(whole, name), value));
+            return expectations::verify(expectation, has_all, "include", [part]);
+        }
         for name in js::keys(part) {
             js::apply_method(expectation, "property", [name, part[name]]);
         }
         return link(expectation);
     }
 
-    let holds = if js::is_plain_object(part) {
+    let holds = if is_object {
         js::some(whole, |element| js::is_equal(element, part))
     } else {
         js::apply_method(whole, "indexOf", [part]) >= 0
@@ -430,17 +469,14 @@ private fn has_part(expectation, part) {
     expectations::verify(expectation, holds, "include", [part])
 }
 
-/// Returns whether a thrown value is what an argument of `throw` describes.
+/// Returns whether a thrown value is what an argument of `throw` describes. chai ignores arguments of other types.
 private fn fits(error, expected) {
-    if js::is_nil(expected) {
-        return true;
-    }
-
     let text = js::text(js::optional(error, "message") ?? error);
     switch js::class_text(expected) {
         "[object Function]" => js::instance_of(error, expected),
         "[object RegExp]" => js::truthy(expected.exec(text)),
         "[object String]" => expected in text,
-        _ => js::identical(error, expected),
+        "[object Error]" => js::identical(error, expected),
+        _ => true,
     }
 }

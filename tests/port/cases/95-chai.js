@@ -1,4 +1,4 @@
-const { expect, assert } = require('chai');
+const { expect, assert, Assertion } = require('chai');
 
 function check (name, action) {
   try {
@@ -60,9 +60,20 @@ check('chain', () => expect(shard).to.have.property('followers').that.has.length
 check('element', () => expect(shard.followers).to.include('a'));
 check('object element', () => expect([{ a: 1 }]).to.include({ a: 1 }));
 check('members', () => expect(shard).to.include({ leader: 'a' }));
+check('same elements', () => expect(shard.followers).to.have.members(['c', 'b']));
+check('fewer elements', () => expect(shard.followers).to.have.members(['c']));
 check('substring', () => expect('leader').to.contain('lea').and.have.string('der'));
 check('match', () => expect('s100').to.match(/^s\d+$/));
 check('no match', () => expect('x').to.match(/^s/));
+
+check('no property of nothing', () => expect(shard.other).to.not.have.property('error'));
+check('not the value of nothing', () => expect({ a: 1 }).to.not.include({ b: 1 }));
+check('not these keys', () => expect(shard).to.not.have.keys('leader'));
+check('empty number', () => { expect(3).to.be.empty; });
+check('not one of nothing', () => expect('a').to.not.be.oneOf(shard.other));
+
+Assertion.addProperty('does', function () { return this; });
+check('added word', () => expect(shard).to.be.an('object').that.does.not.have.property('leader'));
 
 const refuse = () => { throw new RangeError('too many shards'); };
 check('throw', () => expect(refuse).to.throw());

@@ -1,5 +1,6 @@
 import "arangosh/chai" as chai;
 import "arangosh/chai/assert" as assert;
+import "arangosh/chai/assertion" as Assertion;
 
 fn check(name, action) {
     try {
@@ -11,7 +12,12 @@ fn check(name, action) {
     }
 }
 
-const shard = js::object(#{ leader: "a", followers: ["b", "c"], progress: js::NULL, plan: #{ term: 3 } });
+const shard = js::object(#{
+    leader: "a",
+    followers: ["b", "c"],
+    progress: js::NULL,
+    plan: #{ term: 3 },
+}, ["leader", "followers", "progress"]);
 
 for value in [0, 1, "1", true, false, js::NULL, ()] {
     let value = value;
@@ -64,9 +70,20 @@ check("chain", || chai::expect(shard).to.have.property("followers").that.has.len
 check("element", || chai::expect(shard.followers).to.include("a"));
 check("object element", || chai::expect(js::list([#{ a: 1 }])).to.include(#{ a: 1 }));
 check("members", || chai::expect(shard).to.include(#{ leader: "a" }));
+check("same elements", || chai::expect(shard.followers).to.have.members(["c", "b"]));
+check("fewer elements", || chai::expect(shard.followers).to.have.members(["c"]));
 check("substring", || chai::expect("leader").to.contain("lea").and.have.string("der"));
 check("match", || js::matches(chai::expect("s100").to, js::regex(#"^s\d+$"#)));
 check("no match", || js::matches(chai::expect("x").to, js::regex("^s")));
+
+check("no property of nothing", || chai::expect(shard.other).to.not.have.property("error"));
+check("not the value of nothing", || chai::expect(js::object(#{ a: 1 })).to.not.include(#{ b: 1 }));
+check("not these keys", || chai::expect(shard).to.not.have.keys("leader"));
+check("empty number", || { chai::expect(3).to.be.empty; () });
+check("not one of nothing", || js::apply_method(chai::expect("a").to.not.be, "oneOf", [shard.other]));
+
+Assertion::addProperty("does", || { this });
+check("added word", || chai::expect(shard).to.be.an("object").that.does.not.have.property("leader"));
 
 fn refuse() {
     throw js::error("too many shards", "RangeError");

@@ -1,0 +1,21 @@
+//! `chai.Assertion`, by which a test adds words to the chains of `expect`.
+//!
+//! ```rhai
+//! import "arangosh/chai" as chai;
+//! import "arangosh/chai/assertion" as assertion;
+//! assertion::addProperty("does", || this);
+//! chai::expect([1]).does.not.include(2);
+//! ```
+
+import "arangosh/support/expectations" as expectations;
+
+/// Adds a word. Its `getter` has the expectation as `this`; the chain goes on with its result, if it has one.
+///
+/// `assertion::addProperty(name: string, getter: function) -> ()`
+fn addProperty(name, getter) {
+    let get = || {
+        let expectation = expectations::changed(this, #{});
+        js::call_on(expectation, getter) ?? expectation
+    };
+    js::define_property(js::require("arangosh/expectation"), name, #{ get: get });
+}
