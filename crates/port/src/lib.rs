@@ -4,6 +4,7 @@
 //!
 //! 1. `parser` reads it into the tree of `syntax`; `project` follows its `requires` to the other files.
 //!    `function_text` keeps the source of functions that run in the server.
+//!    `shared_scope` lets a script and the files that it loads see each other's names.
 //! 2. `wrapper`, `specs`, `exports` and `suites` bring it into the shape of a Rhai file: declarations at the top level.
 //! 3. `scopes`, `paths`, `types` and `plan` find out what each name is, and what is certain about it. `interface`
 //!    tells what other modules offer, those of arangosh included.
@@ -23,6 +24,7 @@ mod project;
 mod requires;
 mod rhai;
 mod scopes;
+mod shared_scope;
 mod source;
 mod specs;
 mod suites;

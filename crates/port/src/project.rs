@@ -11,6 +11,7 @@ use crate::paths::Path;
 use crate::plan::Plan;
 use crate::requires::{Finder, Request, Required, Target, normalized};
 use crate::scopes::Scopes;
+use crate::shared_scope::SharedScope;
 use crate::source::Source;
 use crate::suites::{self, Suite};
 use crate::types::Types;
@@ -32,17 +33,22 @@ pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -
         .iter()
         .map(|source| source.as_ref().map_or(0, |source| source.text.lines().count()))
         .collect();
+    let mut assigned_globals = HashSet::new();
+    let shared_scopes: Vec<_> = (0..sources.len()).map(|id| graph.shared_scope(id, &sources)).collect();
     let units = sources
         .into_iter()
         .enumerate()
-        .map(|(id, source)| Unit::new(source?, id, &graph))
+        .map(|(id, source)| match &shared_scopes[id] {
+            Some(shared) => Unit::new(shared.publish(source?, &mut assigned_globals)?, id, &graph),
+            None => Unit::new(source?, id, &graph),
+        })
         .collect();
     let mut project = Project {
         finder,
         graph,
         units,
         assigned_members: Vec::new(),
-        assigned_globals: HashSet::new(),
+        assigned_globals,
     };
     project.find_assignments();
 
@@ -115,6 +121,23 @@ impl Graph {
         }
 
         sources
+    }
+
+    /// The global scope of a file that is loaded, or that loads others. A module has a scope of its own.
+    fn shared_scope(&self, id: FileId, sources: &[Result<Source, TranslateError>]) -> Option<SharedScope> {
+        let is_main = |id: &FileId| !self.needs.iter().flatten().any(|needed| needed == id);
+        let scripts: Vec<FileId> = if self.loaded.contains(&id) {
+            (0..sources.len()).filter(|script| self.reaches(*script, id)).collect()
+        } else {
+            Some(id).filter(is_main).into_iter().collect()
+        };
+
+        let loaded = self
+            .loaded
+            .iter()
+            .filter(|loaded| scripts.iter().any(|script| self.reaches(*script, **loaded)));
+        let others: Vec<_> = loaded.chain(&scripts).filter(|other| **other != id).collect();
+        (!others.is_empty()).then(|| SharedScope::of(others.iter().filter_map(|other| sources[**other].as_ref().ok())))
     }
 
     fn cycle(&self, id: FileId) -> Cycle {
@@ -218,7 +241,7 @@ impl Project<'_> {
         }
 
         self.assigned_members = members;
-        self.assigned_globals = globals;
+        self.assigned_globals.extend(globals);
     }
 
     /// The scopes of a file, with all that it knows about the others.

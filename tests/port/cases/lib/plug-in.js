@@ -1,0 +1,6 @@
+function addName () {
+  count += 1;
+  names.push(label(count));
+}
+addName();
+print(prefix);
