@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use agencysh_client::{Deadline, Stop};
 use agencysh_cluster::processes::{
-    ClusterOptions, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit, WatchedCluster, rename_servers,
+    ClusterOptions, ControlRequest, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit, WatchedCluster,
+    rename_servers, send_request,
 };
 use agencysh_cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, ServerOption, State};
 use agencysh_dump::replay::read_tree;
@@ -68,6 +69,9 @@ pub(super) struct UpArgs {
     /// Program to start instead of the emulator, such as a real arangod
     #[arg(long, value_name = "PROGRAM")]
     arangod: Option<PathBuf>,
+    /// Start the program of --arangod as a single server instead of a cluster
+    #[arg(long, requires = "arangod", conflicts_with_all = ["agents", "dbservers", "coordinators", "from"])]
+    single: bool,
     /// Option of arangod for all servers; repeatable
     #[arg(long, value_name = "NAME=VALUE")]
     server_option: Vec<ServerOption>,
@@ -132,7 +136,7 @@ fn failure(error: ProcessClusterError) -> Failure {
 pub(super) fn run(options: &GlobalOptions, command: &ClusterCommand) -> ExitCode {
     let result = match command {
         ClusterCommand::Up(up) => start(options, up),
-        ClusterCommand::Down => attach(options).and_then(|cluster| succeed(cluster.shutdown())),
+        ClusterCommand::Down => attach(options).and_then(|(cluster, _)| succeed(cluster.shutdown())),
         ClusterCommand::Status => status(options),
         ClusterCommand::Kill(servers) => act(options, servers, &Action::KILL),
         ClusterCommand::Stop(servers) => act(options, servers, &Action::Stop),
@@ -159,6 +163,7 @@ fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions,
         coordinators: up.coordinators,
         arangod: up.arangod.clone(),
         jwt_secret_file: options.connection.jwt_secret_file.as_deref().map(absolute_path),
+        single: up.single,
         tls: up.tls,
         root: up.data.clone(),
         supervision: up.dbservers + up.coordinators > 0,
@@ -177,7 +182,11 @@ fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions,
 fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
     let launch = launch_options(options, up)?;
 
-    let servers = up.agents + up.dbservers + up.coordinators;
+    let servers = if up.single {
+        1
+    } else {
+        up.agents + up.dbservers + up.coordinators
+    };
     let port_base = up.port_base.map(NonZeroU16::get);
     if let Some(base) = port_base
         && usize::from(u16::MAX - base) + 1 < servers
@@ -219,7 +228,9 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
         error => failure(error),
     })?;
 
-    output::note(&format!("supervision: {}", describe_supervision(&topology)));
+    if !up.single {
+        output::note(&format!("supervision: {}", describe_supervision(&topology)));
+    }
     if let Err(code) = output::try_write(&format!("ready: {}\n", topology.display())) {
         return Ok(code);
     }
@@ -267,8 +278,8 @@ fn succeed(result: Result<(), ClusterError>) -> Result<ExitCode, Failure> {
     result.map(|()| ExitCode::OK).map_err(cluster_failure)
 }
 
-/// The cluster of a `cluster up`.
-fn attach(options: &GlobalOptions) -> Result<Cluster, Failure> {
+/// The cluster of a `cluster up`, and its topology file.
+fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), Failure> {
     let Some(topology) = options.connection.announced_topology_file() else {
         return Err(usage("--topology FILE is needed; `cluster up` prints it".to_owned()));
     };
@@ -280,18 +291,27 @@ fn attach(options: &GlobalOptions) -> Result<Cluster, Failure> {
     }
 
     let timeout = options.connection.timeout.unwrap_or(SHORT_NAME_TIMEOUT);
-    Ok(cluster.with_operation_timeout(Some(timeout)))
+    Ok((cluster.with_operation_timeout(Some(timeout)), topology))
 }
 
 fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Result<ExitCode, Failure> {
-    let cluster = attach(options)?;
+    let (cluster, topology) = attach(options)?;
     // all names are checked before the first action
     let servers: Result<Vec<Server>, _> = servers.names.iter().map(|name| cluster.find(name)).collect();
-    succeed(servers.and_then(|servers| servers.iter().try_for_each(|server| cluster.act(&server.name, action))))
+
+    // Unlike `Cluster::act`, this does not wait for a restarted server, which may need the next one to become ready.
+    for server in servers.map_err(cluster_failure)? {
+        let request = ControlRequest::Act {
+            server: server.name,
+            action: action.clone(),
+        };
+        send_request(&topology, &request, cluster.deadline()).map_err(cluster_failure)?;
+    }
+    Ok(ExitCode::OK)
 }
 
 fn status(options: &GlobalOptions) -> Result<ExitCode, Failure> {
-    let cluster = attach(options)?;
+    let (cluster, _) = attach(options)?;
     let servers = cluster.servers().map_err(cluster_failure)?;
     for (server, label) in servers.iter().zip(cluster.labels(&servers)) {
         let Server { name, state, url, .. } = server;

@@ -7,8 +7,7 @@ use agencysh_client::Deadline;
 use agencysh_client::connection::ConnectionOptions;
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_cluster::{
-    Attachment, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Role, Server,
-    program_from_environment,
+    Attachment, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Server, program_from_environment,
 };
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
@@ -114,6 +113,7 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
         on_crash: _,
         memory: _,
         defer_members: _,
+        single: _,
     } = options;
 
     // the servers read and write these paths, and follow any link in them
@@ -205,15 +205,10 @@ pub(super) fn register(
         .extension(Arc::new(clusters))
 }
 
-/// The first coordinator, or the first agent if there is none.
+/// The connection to the [frontend](Cluster::frontend).
 fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
     cluster.backend().start_deferred_members(cluster.deadline())?;
-    let servers = cluster.servers()?;
-    let first = servers
-        .iter()
-        .find(|server| server.role == Role::Coordinator)
-        .or(servers.first());
-    let endpoint = Endpoint::parse(first.map_or("", |server| &server.url))?;
+    let endpoint = Endpoint::parse(&cluster.frontend()?.url)?;
     Ok(ConnectionOptions {
         auth: cluster.backend().access()?.auth,
         ..ConnectionOptions::new(endpoint)

@@ -296,7 +296,10 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
         c.find("dbserver1").restart();
         assert::equal(c.find("dbserver1").state, "running");
 
-        assert::throws(|| c.find("dbserver1").restart(["--log.level", "x=info"]), "cluster.unsupported");
+        // an option that the server rejects is not kept
+        assert::throws(|| c.find("dbserver1").restart(["--no-such-option", "1"]));
+        assert("--no-such-option" !in ours.find("dbserver1").arguments);
+
         assert::throws(|| c.add_dbserver(), "cluster.not_ours");
         assert::throws(|| cluster::adopt(folder + "/none.json"), "cluster.no_topology");
 

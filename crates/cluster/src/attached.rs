@@ -198,7 +198,7 @@ impl Backend for Attached {
         let can_control = self.topology.is_some();
         Capabilities {
             coordinator_api: self.servers.iter().any(|server| server.role == Role::Coordinator),
-            supervision: self.servers.iter().any(|server| server.role != Role::Agent),
+            supervision: self.servers.iter().any(|server| server.role.member_role().is_some()),
             signals: can_control,
             control: can_control,
             ..Capabilities::default()
@@ -239,21 +239,14 @@ impl Backend for Attached {
     }
 
     fn act(&self, server: &str, action: &Action, deadline: &Deadline) -> Result<()> {
-        // `cluster up` would wait without end for a server that survives its signal
-        let is_supported = match action {
-            Action::Kill(_) => *action == Action::KILL,
-            Action::Restart(arguments) => arguments.is_empty(),
-            _ => true,
-        };
-        if !is_supported {
-            return Err(ClusterError::Unsupported(
-                "`cluster up` supports only signal 9, and restarts without arguments",
-            ));
-        }
-
-        let request = ControlRequest::Act {
-            server: server.to_owned(),
-            action: action.clone(),
+        let server = server.to_owned();
+        let request = match action.clone() {
+            // `cluster up` would wait without end for a server that survives its signal
+            Action::Kill(_) if *action != Action::KILL => {
+                return Err(ClusterError::Unsupported("`cluster up` supports only signal 9"));
+            }
+            Action::Restart(arguments) => ControlRequest::Restart { server, arguments },
+            action => ControlRequest::Act { server, action },
         };
         self.send(&request, deadline).map(drop)
     }

@@ -85,6 +85,11 @@ pub trait Backend: Send + Sync {
     /// Features of the cluster.
     fn capabilities(&self) -> Capabilities;
 
+    /// Returns whether there is only a single server, and so no agency.
+    fn is_single(&self) -> bool {
+        false
+    }
+
     /// Returns whether the servers have been started, and not shut down.
     fn is_started(&self) -> bool {
         true

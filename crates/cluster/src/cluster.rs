@@ -170,6 +170,11 @@ impl Cluster {
     /// As [`Self::agent_urls`]; a URL is invalid; the credentials or TLS settings cannot be used.
     pub fn agency(&self) -> Result<AgencyClient> {
         self.check_owner()?;
+        if self.backend.is_single() {
+            return Err(ClusterError::Unsupported(
+                "a single server has no agency: use a cluster",
+            ));
+        }
         if let Some(client) = self.backend.given_agency() {
             return Ok(client.clone());
         }
@@ -227,6 +232,18 @@ impl Cluster {
             .into_iter()
             .filter(|server| server.role == role)
             .collect())
+    }
+
+    /// The server that clients talk to: the first coordinator or the single server, or else the first agent.
+    ///
+    /// # Errors
+    /// As [`Self::servers`]; there are no servers.
+    pub fn frontend(&self) -> Result<Server> {
+        let first = self
+            .servers()?
+            .into_iter()
+            .min_by_key(|server| !server.role.is_frontend());
+        first.ok_or(ClusterError::Unsupported("the cluster has no servers"))
     }
 
     /// Omits the servers that are down and have been removed from the Plan. All stay while the agency does not respond.

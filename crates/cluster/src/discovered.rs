@@ -1,4 +1,5 @@
-//! The backend `attached` when only the agency is known: the servers are those that it lists.
+//! The backend `attached` when only an endpoint is known: the servers are those that the agency or the coordinator
+//! there lists, or the single server itself.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -9,6 +10,7 @@ use agencysh_client::{AgencyClient, ClientError, Deadline};
 use agencysh_model::{Role as MemberRole, Tree, paths};
 use agencysh_os::lock;
 
+use crate::backend::agent_urls;
 use crate::server::number_in;
 use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, Server, ServerAccess, State};
 
@@ -20,24 +22,27 @@ const SERVER_PATHS: [&str; 5] = [
     paths::SHORT_IDS,
 ];
 
+/// Time for the agents behind a coordinator to respond. In Docker and Kubernetes their addresses often lead nowhere.
+const AGENT_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
 impl Cluster {
-    /// The cluster that an agency belongs to. Its servers can be observed and sent requests, but not controlled.
+    /// The deployment behind the endpoint of a client, which is that of an agent, a coordinator or a single server.
+    /// Its servers can be observed and sent requests, but not controlled.
     ///
     /// # Errors
-    /// [`ClusterError::NotOurs`] if the client's endpoint is not an agent; the agency does not respond.
-    pub fn of_agency(agency: AgencyClient) -> Result<Self> {
-        if let Err(error) = agency.config(None) {
-            return Err(match error {
-                ClientError::NotAnAgent { endpoint, .. } => ClusterError::NotOurs(format!(
-                    "the servers of the cluster are unknown, since {endpoint} is not an agent: connect to an agent"
-                )),
-                other => other.into(),
-            });
-        }
-
-        let deadline = agency.deadline().clone();
-        let seen = Mutex::default();
-        Ok(Self::new(Arc::new(Discovered { agency, seen }), deadline))
+    /// [`ClusterError::NotOurs`] if the server has another role; it does not respond.
+    pub fn discover(client: AgencyClient) -> Result<Self> {
+        let deadline = client.deadline().clone();
+        let backend = match client.config(None) {
+            Ok(_) => Discovered {
+                agency: client,
+                listed: None,
+                seen: Mutex::default(),
+            },
+            Err(ClientError::NotAnAgent { endpoint, .. }) => Discovered::at_frontend(client, &endpoint)?,
+            Err(error) => return Err(error.into()),
+        };
+        Ok(Self::new(Arc::new(backend), deadline))
     }
 }
 
@@ -45,9 +50,59 @@ impl Cluster {
 type Servers = BTreeMap<(Role, usize), Server>;
 
 struct Discovered {
+    /// The client of the agents, or of the given endpoint if they cannot be used.
     agency: AgencyClient,
+    /// The servers according to a coordinator or a single server, which is asked only once.
+    listed: Option<Vec<Server>>,
     /// Every server that the agency has listed so far, so that a name never passes to another one.
     seen: Mutex<Servers>,
+}
+
+impl Discovered {
+    fn at_frontend(client: AgencyClient, url: &str) -> Result<Self> {
+        let servers = match client.server_report("/_admin/server/role")?["role"].as_str() {
+            Some("SINGLE") => vec![Server::new(format!("{}1", Role::Single), Role::Single, url.to_owned())],
+            Some("COORDINATOR") => servers_of_coordinator(&client, url)?,
+            _ => {
+                return Err(ClusterError::NotOurs(format!(
+                    "{url} does not list the servers: connect to an agent, a coordinator or a single server"
+                )));
+            }
+        };
+
+        // Agents also reject the credentials of a user. The tree can still be read through the coordinator then.
+        let urls = agent_urls(&servers);
+        let endpoints = urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect();
+        let agents = client.with_agents(endpoints).ok();
+        let usable = agents.filter(|agents| agents.probe(AGENT_PROBE_TIMEOUT).config(None).is_ok());
+        Ok(Self {
+            agency: usable.unwrap_or(client),
+            listed: Some(servers),
+            seen: Mutex::default(),
+        })
+    }
+}
+
+/// The servers in the health report of the coordinator at `url`. It keeps that URL, and is the first of its role.
+fn servers_of_coordinator(client: &AgencyClient, url: &str) -> Result<Vec<Server>> {
+    let own = client.server_report("/_admin/server/id")?;
+    let report = client.server_report("/_admin/cluster/health")?;
+
+    let mut seen = Servers::new();
+    for (id, health) in report["Health"].as_object().into_iter().flatten() {
+        let role = health["Role"].as_str().unwrap_or_default().to_lowercase();
+        let Ok(role) = role.parse() else { continue };
+        let endpoint = if own["id"] == *id {
+            Some(url)
+        } else {
+            health["Endpoint"].as_str()
+        };
+        record(&mut seen, role, id, endpoint, health["ShortName"].as_str());
+    }
+
+    let mut servers: Vec<Server> = seen.into_values().collect();
+    servers.sort_by_key(|server| (server.role, server.url != url));
+    Ok(servers)
 }
 
 /// Records a server as running. A new one gets the first free number from that of its short name on.
@@ -70,7 +125,7 @@ fn record(seen: &mut Servers, role: Role, id: &str, endpoint: Option<&str>, shor
 }
 
 fn no_control() -> ClusterError {
-    let message = "these servers cannot be controlled, since only their agency is known: use their topology file";
+    let message = "these servers cannot be controlled, since only an endpoint is known: use their topology file";
     ClusterError::NotOurs(message.to_owned())
 }
 
@@ -79,9 +134,13 @@ impl Backend for Discovered {
         let servers = self.servers(self.agency.deadline()).unwrap_or_default();
         Capabilities {
             coordinator_api: servers.iter().any(|server| server.role == Role::Coordinator),
-            supervision: servers.iter().any(|server| server.role != Role::Agent),
+            supervision: !self.is_single() && servers.iter().any(|server| server.role != Role::Agent),
             ..Capabilities::default()
         }
+    }
+
+    fn is_single(&self) -> bool {
+        self.listed.iter().flatten().any(|server| server.role == Role::Single)
     }
 
     fn given_agency(&self) -> Option<&AgencyClient> {
@@ -96,6 +155,10 @@ impl Backend for Discovered {
     }
 
     fn servers(&self, _deadline: &Deadline) -> Result<Vec<Server>> {
+        if let Some(servers) = &self.listed {
+            return Ok(servers.clone());
+        }
+
         let agents = self.agency.agents()?;
         let tree = Tree::new(self.agency.read_value(&SERVER_PATHS)?);
 

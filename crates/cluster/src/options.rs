@@ -61,7 +61,7 @@ impl FromStr for ServerOption {
 pub(crate) const SECRET_FILE: &str = "jwt-secret";
 
 /// The keys of the option `arguments`.
-const ROLES: [&str; 3] = ["agent", "dbserver", "coordinator"];
+const ROLES: [&str; 4] = ["agent", "dbserver", "coordinator", "single"];
 const MAX_AGENTS: usize = 99;
 const MAX_MEMBERS_PER_ROLE: usize = 100;
 /// An unknown option that is at most this many edits away from a known one counts as a typo.
@@ -132,6 +132,9 @@ pub struct LaunchOptions {
     /// True if DB-servers and coordinators in this process start only when a script asks for the cluster or uses `db`.
     #[serde(skip)]
     pub defer_members: bool,
+    /// True for one [`arangod`](Self::arangod) without a cluster; the numbers of servers do not apply then.
+    #[serde(skip)]
+    pub single: bool,
 }
 
 impl Default for LaunchOptions {
@@ -165,6 +168,7 @@ impl Default for LaunchOptions {
             memory: None,
             hidden_variables: Vec::new(),
             defer_members: false,
+            single: false,
         }
     }
 }
@@ -325,6 +329,12 @@ impl LaunchOptions {
 
         if self.jwt_secret.is_some() && self.jwt_secret_file.is_some() {
             return Err(invalid_option("jwt_secret", "cannot be combined with jwt_secret_file"));
+        }
+        if self.single && self.arangod.is_none() {
+            return Err(invalid_option(
+                "single",
+                "needs arangod, since the emulator has no single server",
+            ));
         }
         if self.backend == BackendKind::Attached {
             return Err(invalid_option("backend", "must be simulated, embedded or processes"));

@@ -22,11 +22,18 @@ pub enum Role {
     DbServer,
     /// Handles client requests.
     Coordinator,
+    /// Does all the work of a deployment that is no cluster. Only a real arangod can have this role.
+    Single,
 }
 
 impl Role {
     /// All roles, in the order in which servers start.
-    pub const ALL: [Self; 3] = [Self::Agent, Self::DbServer, Self::Coordinator];
+    pub const ALL: [Self; 4] = [Self::Agent, Self::DbServer, Self::Coordinator, Self::Single];
+
+    /// Returns whether clients send their requests to servers of this role.
+    pub fn is_frontend(self) -> bool {
+        matches!(self, Self::Coordinator | Self::Single)
+    }
 }
 
 impl fmt::Display for Role {
@@ -43,7 +50,9 @@ impl FromStr for Role {
             .into_iter()
             .find(|role| role.to_string() == name)
             .ok_or_else(|| {
-                ClusterError::InvalidArgument(format!("a role must be agent, dbserver or coordinator, not '{name}'"))
+                ClusterError::InvalidArgument(format!(
+                    "a role must be agent, dbserver, coordinator or single, not '{name}'"
+                ))
             })
     }
 }

@@ -12,7 +12,7 @@ use std::process::{Child, Command, Stdio};
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
 
-use crate::{BackendKind, Cluster, ClusterError, Exit, Result, Role, Server, State, layout};
+use crate::{BackendKind, Cluster, ClusterError, Exit, Result, Server, State, layout};
 
 /// The client tools, and whether each has the option `--server.jwt-secret-keyfile` (the manual, 3.11 to 4.x).
 const TOOLS: [(&str, bool); 5] = [
@@ -115,8 +115,8 @@ impl Cluster {
             return self.find(name);
         }
 
-        let mut coordinators = self.servers_with(Role::Coordinator)?.into_iter();
-        let running = coordinators.find(|server| server.state == State::Running);
+        let mut servers = self.servers()?.into_iter();
+        let running = servers.find(|server| server.role.is_frontend() && server.state == State::Running);
         running.ok_or(ClusterError::Unsupported(
             "client tools need a running coordinator: start one, or name another server with the option 'server'",
         ))

@@ -27,6 +27,9 @@ pub struct Topology<S = TopologyServer> {
     /// Coordinators.
     #[serde(default = "Vec::new")]
     pub coordinators: Vec<S>,
+    /// The server of a deployment that is no cluster; the lists are empty then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub single: Option<S>,
     /// JWT secret file.
     pub jwt_secret_file: Option<PathBuf>,
     /// Certificate of the authority, if the servers use TLS.
@@ -84,6 +87,10 @@ impl<S> Topology<S> {
 
     /// All servers; agents first, then DB-servers and coordinators.
     pub fn servers(&self) -> impl Iterator<Item = &S> {
-        self.agents.iter().chain(&self.dbservers).chain(&self.coordinators)
+        self.agents
+            .iter()
+            .chain(&self.dbservers)
+            .chain(&self.coordinators)
+            .chain(&self.single)
     }
 }

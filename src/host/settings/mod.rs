@@ -194,9 +194,10 @@ impl HostSettings {
             path: file.clone(),
             source,
         })?;
-        let agents = topology.agents.into_iter().map(|agent| agent.endpoint).collect();
+        let servers = topology.agents.into_iter().chain(topology.single);
+        let endpoints = servers.map(|server| server.endpoint).collect();
         Ok(Target::Running {
-            agency: Box::new(self.client(agents, topology.jwt_secret_file, topology.ca_file)?),
+            agency: Box::new(self.client(endpoints, topology.jwt_secret_file, topology.ca_file)?),
             coordinator: topology.coordinators.into_iter().next().map(|first| first.endpoint),
             topology: Some(file.clone()),
         })
@@ -311,7 +312,7 @@ fn missing(setting: &str, needed: &str) -> Result<(), SettingsError> {
 /// Reads a topology file, as far as clients need it.
 fn read_topology(file: &Path) -> Result<Topology<TopologyEndpoint>, Box<dyn std::error::Error + Send + Sync>> {
     let topology = Topology::parse(&std::fs::read(file)?)?;
-    if topology.agents.is_empty() {
+    if topology.agents.is_empty() && topology.single.is_none() {
         return Err("it lists no agents".into());
     }
     Ok(topology)

@@ -233,19 +233,30 @@ impl AgencyClient {
         Self {
             read_only: true,
             timeout: None,
-            ..self.with_options(options, self.deadline().independent())
+            ..self.with_options(options, self.inner.endpoints.all(), self.deadline().independent())
         }
     }
 
     /// The same client under another deadline; shares the connections.
     #[must_use]
     pub fn with_deadline(&self, deadline: Deadline) -> Self {
-        self.with_options(self.inner.options.clone(), deadline)
+        self.with_options(self.inner.options.clone(), self.inner.endpoints.all(), deadline)
+    }
+
+    /// A client of the agents that a coordinator has named, with the credentials and the restrictions of this one.
+    ///
+    /// # Errors
+    /// [`ClientError::NoEndpoints`].
+    pub fn with_agents(&self, agents: Vec<Endpoint>) -> Result<Self> {
+        if agents.is_empty() {
+            return Err(ClientError::NoEndpoints);
+        }
+        Ok(self.with_options(self.inner.options.clone(), agents, self.deadline().clone()))
     }
 
     /// Shares the connections, but neither the likely leader nor the redirect listener.
-    fn with_options(&self, options: ClientOptions, deadline: Deadline) -> Self {
-        let endpoints = Endpoints::new(self.inner.endpoints.all());
+    fn with_options(&self, options: ClientOptions, endpoints: Vec<Endpoint>, deadline: Deadline) -> Self {
+        let endpoints = Endpoints::new(endpoints);
         Self {
             inner: Arc::new(ClientInner {
                 options,

@@ -234,6 +234,11 @@ impl AgencyClient {
         Ok((agents, route))
     }
 
+    /// The body of the response to a GET request, for an endpoint that is a coordinator or a single server.
+    pub fn server_report(&self, path: &str) -> Result<Json> {
+        finish(self.get_json(path, &self.budget()))
+    }
+
     /// The agents in a coordinator's report of the cluster's health; `not_an_agent` is the error for other servers.
     fn agents_of_coordinator(&self, not_an_agent: ClientError) -> Result<Agents> {
         let call = ApiCall {

@@ -1,6 +1,5 @@
 //! The backend `processes`: servers that are started on first use, and stopped with their cluster.
 
-use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -140,6 +139,10 @@ impl Backend for Processes {
         BackendKind::Processes
     }
 
+    fn is_single(&self) -> bool {
+        self.options.single
+    }
+
     fn is_started(&self) -> bool {
         lock(&self.state).running.is_some()
     }
@@ -154,9 +157,9 @@ impl Backend for Processes {
         Capabilities {
             real_servers,
             coordinator_api,
-            supervision: self.options.supervision,
+            supervision: self.options.supervision && !self.options.single,
             signals: true,
-            collections: real_servers && coordinator_api,
+            collections: real_servers && (coordinator_api || self.options.single),
             control: true,
             faults: false,
         }
@@ -213,11 +216,16 @@ impl Backend for Processes {
             return cluster.act(server, action);
         };
 
-        let arguments: Vec<OsString> = arguments.iter().map(Into::into).collect();
-        Ok(cluster.restart(server, &arguments, &|| deadline.check().is_err())?)
+        Ok(cluster.restart(server, arguments, &|| deadline.check().is_err())?)
     }
 
     fn add_dbserver(&self, deadline: &Deadline) -> Result<String> {
+        if self.options.single {
+            return Err(ClusterError::Unsupported(
+                "a single server cannot have DB-servers: use a cluster",
+            ));
+        }
+
         let running = self.start(deadline)?;
         let added = running.cluster().add_dbserver(&|| deadline.check().is_err());
         Ok(added?)

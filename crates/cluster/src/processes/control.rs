@@ -39,6 +39,8 @@ pub enum ControlRequest {
     Status,
     /// Change the state of the server with this name. A restart does not wait until it is ready.
     Act { server: String, action: Action },
+    /// Restart the server with this name, and wait until it is ready; the arguments replace options of their names.
+    Restart { server: String, arguments: Vec<String> },
     /// Stop the cluster.
     Down,
 }

@@ -125,13 +125,10 @@ fn needs_startup_directory(launch: &LaunchOptions) -> bool {
         "--javascript.enabled",
         "--configuration",
     ];
-    let mut given = launch
-        .arguments
-        .get(&Role::Coordinator.to_string())
-        .into_iter()
-        .flatten();
+    let role = if launch.single { Role::Single } else { Role::Coordinator };
+    let mut given = launch.arguments.get(&role.to_string()).into_iter().flatten();
     let is_given = given.any(|argument| options.iter().any(|name| argument.starts_with(name)));
-    launch.coordinators > 0 && !is_given
+    (launch.single || launch.coordinators > 0) && !is_given
 }
 
 /// Runs `command` with `--version`, and returns its output.

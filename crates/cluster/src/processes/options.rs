@@ -65,12 +65,14 @@ impl ClusterOptions {
             Role::Agent => self.launch.agents,
             Role::DbServer => self.launch.dbservers,
             Role::Coordinator => self.launch.coordinators,
+            Role::Single => 1,
         };
         let percent = match role {
             _ if self.member_count() == 0 => 100,
             Role::Agent => 8,
             Role::DbServer => 69,
             Role::Coordinator => 23,
+            Role::Single => 100,
         };
         Some(self.launch.memory? / 100 * percent / count.max(1) as u64)
     }
@@ -222,7 +224,7 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
         for endpoint in &settings.agents {
             line.add("cluster.agency-endpoint", endpoint);
         }
-    } else {
+    } else if settings.role == Role::Agent {
         line.add_agency_options(settings);
     }
 
@@ -299,9 +301,9 @@ impl CommandLine {
         // the starter copies the scripts, to survive an upgrade of the package; that would slow down every test
         self.add("javascript.copy-installation", "false");
 
-        let is_coordinator = settings.role == Role::Coordinator;
-        self.add("foxx.queues", is_coordinator.to_string());
-        if is_coordinator {
+        let is_frontend = settings.role.is_frontend();
+        self.add("foxx.queues", is_frontend.to_string());
+        if is_frontend {
             self.add("foxx.force-update-on-startup", "true");
         }
     }

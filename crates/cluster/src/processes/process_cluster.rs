@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 
 use super::certificates::Certificates;
 use super::control::{ControlRequest, ControlResponse, ControlSocket, PendingRequest, ServerStatus};
-use super::options::{ClusterOptions, replace_options, server_name};
+use super::options::{ClusterOptions, server_name};
 use super::server::{Process, UnexpectedExit};
 use super::startup::START_TIMEOUT;
 use super::{Installation, POLL_INTERVAL, ProcessClusterError, Result, ports};
@@ -41,6 +41,7 @@ impl ProcessCluster {
             agents: self.servers_with(Role::Agent),
             dbservers: self.servers_with(Role::DbServer),
             coordinators: self.servers_with(Role::Coordinator),
+            single: self.servers_with(Role::Single).pop(),
             jwt_secret_file: self.options.launch.jwt_secret_file.clone(),
             ca_file: self.ca_file(),
             control: Some(self.control.path.clone()),
@@ -76,6 +77,9 @@ impl ProcessCluster {
         self.processes.iter_mut().for_each(Process::detect_suspension);
         let result = match request {
             ControlRequest::Act { server, action } => self.act(server, action),
+            ControlRequest::Restart { server, arguments } => {
+                self.restart(server, arguments, &|| false).map_err(Into::into)
+            }
             _ => Ok(()),
         };
         // the client may have disconnected
@@ -99,7 +103,7 @@ impl ProcessCluster {
     /// Stops all servers: the agents last, because the others unregister there.
     pub(super) fn stop_all(&mut self, timeout: Duration) {
         let begin = Instant::now();
-        for role in [Role::Coordinator, Role::DbServer, Role::Agent] {
+        for role in Role::ALL.into_iter().rev() {
             let processes = self.processes.iter_mut().rev();
             let processes = processes.filter(|process| process.status.server.role == role);
             // each role has some time, even if the one before has used up the timeout
@@ -162,14 +166,9 @@ impl ProcessCluster {
             }
             Action::PowerOff => return Err(no_faults()),
             Action::Stop => stop(vec![process], STOP_TIMEOUT),
-            Action::Restart(arguments) if arguments.is_empty() => {
+            Action::Restart(arguments) => {
                 stop(vec![&mut *process], STOP_TIMEOUT);
-                process.restart()?;
-            }
-            Action::Restart(_) => {
-                return Err(ClusterError::Unsupported(
-                    "`cluster up` restarts servers only with the same arguments",
-                ));
+                process.restart(arguments)?;
             }
         }
         Ok(())
@@ -188,7 +187,7 @@ impl ProcessCluster {
     ///
     /// # Errors
     /// There is no such server, or it does not start.
-    pub fn restart(&mut self, server: &str, arguments: &[OsString], interrupted: &dyn Fn() -> bool) -> Result<()> {
+    pub fn restart(&mut self, server: &str, arguments: &[String], interrupted: &dyn Fn() -> bool) -> Result<()> {
         let index = self.index_of(server)?;
         let readiness = self.readiness()?;
         // a member has registered again when its reboot id has grown
@@ -198,10 +197,10 @@ impl ProcessCluster {
         }
 
         let process = &mut self.processes[index];
-        process.command.arguments = replace_options(&process.command.arguments, arguments);
-        process.restart()?;
+        let old_arguments = process.command.arguments.clone();
+        process.restart(arguments)?;
 
-        self.wait_ready(index..index + 1, START_TIMEOUT, interrupted, |processes| {
+        let ready = self.wait_ready(index..index + 1, START_TIMEOUT, interrupted, |processes| {
             let process = &processes[0];
             let problem = if !readiness.responds(process) {
                 "does not respond"
@@ -211,7 +210,13 @@ impl ProcessCluster {
                 return None;
             };
             Some(format!("{} {problem}", process.name()))
-        })?;
+        });
+
+        // An option that the server rejects must not prevent all later restarts.
+        if !self.processes[index].is_alive() {
+            self.processes[index].command.arguments = old_arguments;
+        }
+        ready?;
         self.write_topology()
     }
 

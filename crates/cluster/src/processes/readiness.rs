@@ -20,11 +20,12 @@ const MAX_PROBE_BYTES: u64 = 1 << 20;
 pub(super) struct ReadinessProbe {
     http: HttpClient,
     auth: ClientAuth,
-    agency: AgencyClient,
+    /// `None` for a single server.
+    agency: Option<AgencyClient>,
 }
 
 impl ReadinessProbe {
-    pub(super) fn new(agency: AgencyClient, auth: ClientAuth, tls: TlsOptions) -> Result<Self> {
+    pub(super) fn new(agency: Option<AgencyClient>, auth: ClientAuth, tls: TlsOptions) -> Result<Self> {
         let options = HttpOptions {
             timeout: PROBE_TIMEOUT,
             tls,
@@ -44,7 +45,7 @@ impl ReadinessProbe {
             };
         }
         member_problem(
-            &self.agency,
+            self.agency.as_ref()?,
             process.status.server.role,
             &process.status.server.id,
             true,
@@ -53,7 +54,7 @@ impl ReadinessProbe {
 
     /// Reason why these servers are still expected to create the system collections, or `None`.
     pub(super) fn bootstrap_problem(&self, processes: &[Process]) -> Option<String> {
-        let tree = match self.agency.read(&BOOTSTRAP_PATHS) {
+        let tree = match self.agency.as_ref()?.read(&BOOTSTRAP_PATHS) {
             Ok(tree) => Tree::from(tree),
             Err(error) => return Some(error.to_string()),
         };
@@ -65,10 +66,10 @@ impl ReadinessProbe {
         is_pending.then(|| "the system collections do not exist yet".to_owned())
     }
 
-    /// Returns whether the HTTP server responds.
+    /// Returns whether the HTTP server responds. After a restart with another secret, it rejects our credentials.
     pub(super) fn responds(&self, process: &Process) -> bool {
         self.get(process, "/_api/version")
-            .is_ok_and(|response| response.status == 200)
+            .is_ok_and(|response| matches!(response.status, 200 | 401))
     }
 
     /// Reboot id of a member in the agency.
@@ -76,7 +77,7 @@ impl ReadinessProbe {
         // agents have none
         process.status.server.role.member_role()?;
         let path = paths::reboot_id(&process.status.server.id);
-        self.agency.get(&path).ok()??.as_i64()
+        self.agency.as_ref()?.get(&path).ok()??.as_i64()
     }
 
     fn server_id(&self, process: &Process) -> Result<Option<String>, HttpError> {

@@ -14,7 +14,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 use nix::unistd::Pid;
 
-use super::{Exit, ProcessClusterError, Result, Role, ServerStatus, State, file_error};
+use super::{Exit, ProcessClusterError, Result, Role, ServerStatus, State, file_error, replace_options};
 use crate::TopologyServer;
 use crate::crash_analysis::{core_file, sanitizer};
 
@@ -138,8 +138,10 @@ impl Process {
         self.status.state.is_alive()
     }
 
-    /// Starts the server again with the same arguments; the old process must have ended.
-    pub(super) fn restart(&mut self) -> Result<()> {
+    /// Starts the server again; `arguments` replace options with the same names. The old process must have ended.
+    pub(super) fn restart(&mut self, arguments: &[String]) -> Result<()> {
+        let arguments: Vec<OsString> = arguments.iter().map(Into::into).collect();
+        self.command.arguments = replace_options(&self.command.arguments, &arguments);
         self.child = self.command.spawn()?;
         self.status.server.pid = self.child.id();
         self.status.state = State::Running;

@@ -48,7 +48,11 @@ impl ProcessCluster {
     ) -> Result<Self> {
         let mut cluster = Self::prepare(options, requests)?;
         cluster.inspect_arangod(interrupted)?;
-        cluster.start_all(interrupted)?;
+        if cluster.options.launch.single {
+            cluster.start_single(interrupted)?;
+        } else {
+            cluster.start_all(interrupted)?;
+        }
         Ok(cluster)
     }
 
@@ -111,6 +115,22 @@ impl ProcessCluster {
         self.installation = Installation::inspect(&program, &self.options.launch, interrupted)?;
         self.options.program = vec![program.into()];
         Ok(())
+    }
+
+    fn start_single(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+        let servers = [(Role::Single, 1)];
+        let fixed = self.options.port_base.map(|port| vec![port]);
+        let readiness = self.readiness()?;
+
+        self.retry_if_port_taken(fixed.is_some(), |cluster| {
+            let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
+            cluster.start_servers(&servers, reserved, &[])?;
+            cluster.wait_ready(0..1, START_TIMEOUT, interrupted, |processes| {
+                let single = &processes[0];
+                (!readiness.responds(single)).then(|| format!("{} does not respond", single.name()))
+            })
+        })?;
+        self.write_topology()
     }
 
     fn start_all(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
@@ -340,7 +360,8 @@ impl ProcessCluster {
     }
 
     pub(super) fn readiness(&self) -> Result<ReadinessProbe> {
-        ReadinessProbe::new(self.client(PROBE_TIMEOUT)?, self.auth()?, self.tls())
+        let agency = (!self.options.launch.single).then(|| self.client(PROBE_TIMEOUT));
+        ReadinessProbe::new(agency.transpose()?, self.auth()?, self.tls())
     }
 
     /// Endpoints of the agents.

@@ -39,10 +39,10 @@ impl Topology {
 }
 
 impl Role {
-    /// `None` for agents, which are not members of the cluster.
+    /// `None` for agents and single servers, which are not members of a cluster.
     pub(crate) fn member_role(self) -> Option<MemberRole> {
         match self {
-            Self::Agent => None,
+            Self::Agent | Self::Single => None,
             Self::DbServer => Some(MemberRole::DbServer),
             Self::Coordinator => Some(MemberRole::Coordinator),
         }
@@ -54,14 +54,14 @@ pub(super) const INSTANCE_INFO_VARIABLE: &str = "INSTANCEINFO";
 /// Snapshot of these servers. Without secrets and pids, so that restarted servers get the same text.
 pub(super) fn instance_info(root: &Path, servers: &[TopologyServer], supervision: bool) -> String {
     let agents = with_role(servers, Role::Agent);
-    let coordinators = with_role(servers, Role::Coordinator);
-    let frontends = if coordinators.is_empty() {
-        &agents
-    } else {
-        &coordinators
-    };
+    let mut frontends: Vec<_> = servers.iter().filter(|server| server.role.is_frontend()).collect();
+    if frontends.is_empty() {
+        frontends.clone_from(&agents);
+    }
 
-    let is_tls = agents.first().is_some_and(|agent| agent.endpoint.starts_with("ssl:"));
+    let is_tls = servers
+        .first()
+        .is_some_and(|server| server.endpoint.starts_with("ssl:"));
     let protocol = if is_tls { "ssl" } else { "tcp" };
 
     json!({
@@ -78,8 +78,8 @@ pub(super) fn instance_info(root: &Path, servers: &[TopologyServer], supervision
             "urls": urls(&agents),
             "endpoints": endpoints(&agents),
         },
-        "urls": urls(frontends),
-        "endpoints": endpoints(frontends),
+        "urls": urls(&frontends),
+        "endpoints": endpoints(&frontends),
         "arangods": servers.iter().map(|server| instance(server, root, protocol)).collect::<Value>(),
     })
     .to_string()

@@ -49,7 +49,7 @@ pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
     Ok(with_permissions(run, client))
 }
 
-/// Returns the cluster that the run's agency lists, always the same one; `None` when the run has no agency.
+/// Returns the deployment behind the run's endpoint, always the same one; `None` when the run has no endpoint.
 pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
     let run = NativeContext::of(ctx)?;
     let target = run.extension::<AgencyTarget>();
@@ -59,7 +59,7 @@ pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
 
     let mut cluster = lock(&target.cluster);
     if cluster.is_none() {
-        *cluster = Some(Cluster::of_agency(with_permissions(&run, client))?);
+        *cluster = Some(Cluster::discover(with_permissions(&run, client))?);
     }
     Ok(cluster.clone())
 }

@@ -158,9 +158,9 @@ pub mod natives {
     ///
     /// `cluster::current() -> Cluster`
     ///
-    /// Its servers are started on first use. If the run has only the endpoint of an agent, the servers are those that
-    /// the agency lists: they have ids, health, requests and waits, but cannot be controlled, and their `state` is
-    /// "running" for as long as they are listed.
+    /// Its servers are started on first use. If the run has only the endpoint of an agent or a coordinator, the servers
+    /// are those that it lists: they have ids, health, requests and waits, but cannot be controlled, and their `state`
+    /// is "running" for as long as they are listed. A single server is the only one, with the role "single".
     /// Errors: `cluster.not_ours` (11) when the run has neither a cluster nor an agency; those of `agency.config`.
     /// arangosh equivalent: `global.instanceManager`.
     ///

@@ -23,12 +23,8 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let flag = |key, default| options.get(key).and_then(Value::as_bool).unwrap_or(default);
 
     let agents = with_role(&instances, Role::Agent);
-    let coordinators = with_role(&instances, Role::Coordinator);
-    let client_facing = if coordinators.is_empty() {
-        &agents
-    } else {
-        &coordinators
-    };
+    let frontends: Vec<_> = instances.iter().filter(|server| server.role.is_frontend()).collect();
+    let client_facing = if frontends.is_empty() { &agents } else { &frontends };
 
     let uses_tls = instances.first().is_some_and(|server| server.url.starts_with("https:"));
     let jwt_secret = Value::from(backend.jwt_secret());
