@@ -21,17 +21,17 @@ export const agencyMgr = js::require("arangosh/agency_mgr");
 // `handle` and `database` of the connection that `rememberConnection` has saved.
 const REMEMBERED = js::object();
 
-/// The servers: agents, DB-servers, coordinators.
+/// The servers: agents, DB-servers, coordinators; or the single server.
 ///
 /// `instance_manager::get_arangods() -> [server]`
 fn get_arangods() { servers::with_role() }
 
-/// The URL of the first coordinator, or of the first agent if there is none.
+/// The URL of the first coordinator or the single server, or else of the first agent.
 ///
 /// `instance_manager::get_url() -> string`
 fn get_url() { servers::frontends()[0].url }
 
-/// The URLs of the coordinators, or of the agents if there are none.
+/// The URLs of the coordinators or the single server, or else of the agents.
 ///
 /// `instance_manager::get_urls() -> List`
 fn get_urls() { js::map(servers::frontends(), "url") }
@@ -129,8 +129,8 @@ fn continueServerWaitOk(server) {
         server.resume();
     }
     for server in suspended {
-        // An agent only has to respond, as the others may still be suspended.
-        if server.role == "agent" {
+        // An agent only has to respond, as the others may still be suspended. A single server has no health status.
+        if server.role in ["agent", "single"] {
             wait::retry(|| server.request("GET", "/_api/version"));
         } else {
             server.wait_until_healthy();
@@ -184,7 +184,7 @@ fn resignLeaderShip(server) { jobs::resign_leadership(servers::instance_of(serve
 /// Returns whether the current server has failure points.
 ///
 /// `instance_manager::debugCanUseFailAt() -> boolean`
-fn debugCanUseFailAt() { requests::raw("GET", "/_admin/debug/failat", (), ()).body == "true" }
+fn debugCanUseFailAt() { requests::raw("GET", "/_admin/debug/failat", (), ()).parsedBody == true }
 
 /// Sets a failure point on all running servers, or those that match.
 ///

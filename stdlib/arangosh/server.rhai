@@ -92,10 +92,10 @@ fn isRole(role) { this.instanceRole == role }
 /// `server.isAgent() -> boolean`
 fn isAgent() { this.instanceRole == "agent" }
 
-/// Returns whether the server is a coordinator.
+/// Returns whether the server is a coordinator or a single server.
 ///
 /// `server.isFrontend() -> boolean`
-fn isFrontend() { this.instanceRole == "coordinator" }
+fn isFrontend() { this.instanceRole in ["coordinator", "single"] }
 
 /// Returns whether the server has a role, and an id, short name, URL or endpoint; both are optional.
 ///
@@ -171,9 +171,24 @@ fn waitForInstanceShutdown(seconds) {
 
 /// Starts the server again with its data and further options, and waits until it responds.
 ///
-/// `server.restartOneInstance(moreArgs?: Object) -> ()`
+/// `server.restartOneInstance(moreArgs?: Object, instanceJson?: any) -> ()`
+///
+/// The options also apply to later restarts. `instanceJson` is ignored: the server keeps its `INSTANCEINFO`.
 fn restartOneInstance() { this.restartOneInstance(()) }
-fn restartOneInstance(moreArgs) { servers::instance_of(this).restart(values::data(moreArgs) ?? #{}); }
+fn restartOneInstance(moreArgs) { this.restartOneInstance(moreArgs, ()) }
+fn restartOneInstance(moreArgs, instanceJson) {
+    servers::instance_of(this).restart(values::data(moreArgs) ?? #{});
+
+    // Tests set these to null before a restart, which would hide the state of the new process.
+    js::delete(this, "pid");
+    js::delete(this, "exitStatus");
+}
+
+/// Same as `restartOneInstance`.
+///
+/// `server.launchInstance(moreArgs?: Object) -> ()`
+fn launchInstance() { this.restartOneInstance(()) }
+fn launchInstance(moreArgs) { this.restartOneInstance(moreArgs) }
 
 /// Makes the server the current one of `arango`, in the database `_system`.
 ///

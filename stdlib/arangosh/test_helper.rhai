@@ -212,6 +212,37 @@ fn debugRemoveFailAt(server, point) { common::debugRemoveFailAt(server, point) }
 /// `test_helper::debugClearFailAt(server: string) -> boolean`
 fn debugClearFailAt(server) { common::debugClearFailAt(server) }
 
+/// Same as `test_helper_common::runWithRetry`.
+///
+/// `test_helper::runWithRetry(action: Fn, onFailure: Fn, retries?: integer) -> ()`
+fn runWithRetry(action, onFailure) { runWithRetry(action, onFailure, ()) }
+fn runWithRetry(action, onFailure, retries) { common::runWithRetry(action, onFailure, retries) }
+
+/// Same as `test_helper_common::deriveTestSuiteWithnamespace`.
+///
+/// `test_helper::deriveTestSuiteWithnamespace(from: Object, to: Object, suffix: string) -> Object`
+fn deriveTestSuiteWithnamespace(from, to, suffix) { common::deriveTestSuiteWithnamespace(from, to, suffix) }
+
+/// Same as `test_helper_common::triggerMetrics`.
+///
+/// `test_helper::triggerMetrics() -> ()`
+fn triggerMetrics() { common::triggerMetrics() }
+
+/// Same as `test_helper_common::activateFailure`.
+///
+/// `test_helper::activateFailure(point: string) -> ()`
+fn activateFailure(point) { common::activateFailure(point) }
+
+/// Same as `test_helper_common::clearAllFailurePoints`.
+///
+/// `test_helper::clearAllFailurePoints() -> ()`
+fn clearAllFailurePoints() { common::clearAllFailurePoints() }
+
+/// Same as `test_helper_common::debugResetRaceControl`.
+///
+/// `test_helper::debugResetRaceControl(server: string) -> ()`
+fn debugResetRaceControl(server) { common::debugResetRaceControl(server) }
+
 /// Same as `test_helper_common::AQL_EXPLAIN`.
 ///
 /// `test_helper::AQL_EXPLAIN(text: string, bindVars?: Object, options?: Object) -> Object`

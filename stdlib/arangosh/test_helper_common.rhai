@@ -1,6 +1,6 @@
 //! arangosh's module `@arangodb/test-helper-common`: finds the servers of the run, and reads their metrics.
 //!
-//! A role is "agent", "dbserver" or "coordinator".
+//! A role is "agent", "dbserver", "coordinator" or "single".
 //!
 //! ```rhai
 //! import "arangosh/test_helper_common" as helper;
@@ -229,6 +229,10 @@ fn getMetricSingle(name) { sum_of_samples([requests::send("GET", "/_admin/metric
 /// `test_helper_common::getAllMetricsFromEndpoints(roles?: string) -> List`
 fn getAllMetricsFromEndpoints() { getAllMetricsFromEndpoints(()) }
 fn getAllMetricsFromEndpoints(roles) {
+    if !servers::matching("single", ()).is_empty() {
+        return js::map(getEndpoints("single"), |url| getAllMetric(url));
+    }
+
     let urls = switch values::given_or(roles, "") {
         "" | "dbservers" => getDBServerEndpoints(),
         "coordinators" => getCoordinatorEndpoints(),
@@ -318,6 +322,67 @@ fn debugRemoveFailAt(server, point) {
 ///
 /// `test_helper_common::debugClearFailAt(server: string) -> boolean`
 fn debugClearFailAt(server) { debugRemoveFailAt(server, ()) }
+
+/// Calls a function until it does not throw, and `onFailure` before each retry; by default there are three retries.
+///
+/// `test_helper_common::runWithRetry(action: Fn, onFailure: Fn, retries?: integer) -> ()`
+fn runWithRetry(action, onFailure) { runWithRetry(action, onFailure, ()) }
+fn runWithRetry(action, onFailure, retries) {
+    for retry in 0..values::given_or(retries, 3) {
+        try {
+            js::invoke(action);
+            return;
+        } catch {
+            js::invoke(onFailure);
+        }
+    }
+    js::invoke(action);
+}
+
+/// Returns a suite with the members of two others, in which the names of all tests have a suffix.
+///
+/// `test_helper_common::deriveTestSuiteWithnamespace(from: Object, to: Object, suffix: string) -> Object`
+fn deriveTestSuiteWithnamespace(from, to, suffix) {
+    let suite = js::object();
+    deriveTestSuite(to, suite, suffix);
+    deriveTestSuite(from, suite, suffix);
+    suite
+}
+
+/// Lets the coordinators collect the metrics of the DB-servers, and gives them two seconds for it.
+///
+/// `test_helper_common::triggerMetrics() -> ()`
+fn triggerMetrics() {
+    for (url, index) in js::plain(getCoordinatorEndpoints()) {
+        getRawMetric(url, if index == 0 { "?mode=write_global" } else { "?mode=trigger_global" });
+    }
+    time::sleep(2);
+}
+
+/// Sets a failure point on all servers but the agents.
+///
+/// `test_helper_common::activateFailure(point: string) -> ()`
+fn activateFailure(point) {
+    for instance in non_agents() {
+        fail_points::set_on(point, (), instance);
+    }
+}
+
+/// Removes the failure points of all servers but the agents.
+///
+/// `test_helper_common::clearAllFailurePoints() -> ()`
+fn clearAllFailurePoints() {
+    for instance in non_agents() {
+        fail_points::clear_on((), (), instance);
+    }
+}
+
+/// Resets the race control of a server.
+///
+/// `test_helper_common::debugResetRaceControl(server: string) -> ()`
+fn debugResetRaceControl(server) {
+    requests::on_server(server, || requests::send("DELETE", "/_admin/debug/raceControl"));
+}
 
 /// Returns the plans of a query, like `explain` of a statement.
 ///
@@ -450,7 +515,8 @@ private fn sortable_revision(id) {
 private fn sum_of_samples(texts, name) {
     let samples = [];
     for text in texts {
-        samples += text.split("\n").filter(|line| line.starts_with(name));
+        // A real server has thousands of lines, too many to look at each in a script.
+        samples += ("\n" + text).split("\n" + name).extract(1).map(|rest| name + rest.split("\n", 2)[0]);
     }
     if samples.is_empty() {
         // An emulated server records the metric as unsupported; arangod ignores the parameter.
@@ -461,3 +527,5 @@ private fn sum_of_samples(texts, name) {
     // the value follows the labels, or the name if there are none
     js::sum(samples.map(|line| js::parse_float(js::replace(line, js::regex(`^(.*\}|\S+)`), ""))))
 }
+
+private fn non_agents() { servers::matching((), ()).filter(|instance| instance.role != "agent") }

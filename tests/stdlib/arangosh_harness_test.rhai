@@ -147,3 +147,15 @@ fn test_values_and_revisions_are_compared() {
         assert::equal(helper::compareStringIds(newer, newer), 0);
     }
 }
+
+fn test_run_with_retry_throws_the_error_of_the_last_retry() {
+    let calls = js::list();
+    let action = || {
+        calls.push("action");
+        throw errors::of_kind("test.attempt", "no");
+    };
+
+    let helper = js::require("arangosh/test_helper");
+    assert::throws(|| helper.runWithRetry(action, || calls.push("failure"), 1), "test.attempt");
+    assert::equal(js::plain(calls), ["action", "failure", "action"]);
+}

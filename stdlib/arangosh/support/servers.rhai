@@ -5,31 +5,18 @@
 //! assert(servers::with_role("agent")[0].isAgent());
 //! ```
 
-import "arangosh/support/requests" as requests;
-
 // Scripts store members of their own in a handle, so there is only one for each server.
 const HANDLES = js::object();
 
-// The `cluster` of a run that has only the endpoint of a coordinator.
-const ADOPTED = js::object();
+// The `details` of the servers' version, which are requested once.
+const BUILD = js::object();
 
-/// Returns the cluster of the run; for a run with only an endpoint, the cluster behind that.
+/// Returns the cluster of the run; for a run with only an endpoint, the deployment behind that.
 ///
 /// `servers::current() -> Cluster`
 ///
 /// Errors: `cluster.start`; those of the server at the endpoint.
-fn current() {
-    let adopted = global::ADOPTED;
-    if js::is_empty(adopted) {
-        try {
-            return cluster::current();
-        } catch (error) {
-            if errors::normalize(error).kind != "cluster.not_ours" { throw; }
-        }
-        adopted.cluster = adopt();
-    }
-    adopted.cluster
-}
+fn current() { cluster::current() }
 
 /// Returns the agency of that cluster.
 ///
@@ -100,26 +87,26 @@ fn handle_of(instance) {
     handles[key]
 }
 
-/// Lists the servers that clients talk to: the coordinators, or the agents if there are none.
+/// Lists the servers that clients talk to: the coordinators or the single server, or else the agents.
 ///
 /// `servers::frontends() -> [server]`
 fn frontends() {
-    let coordinators = with_role("coordinator");
-    if js::is_empty(coordinators) { with_role("agent") } else { coordinators }
+    let frontends = js::filter(with_role(), |server| server.isFrontend());
+    if js::is_empty(frontends) { with_role("agent") } else { frontends }
 }
 
 /// Returns the options of arangosh's test runner that describe the cluster.
 ///
 /// `servers::options() -> Object`
 fn options() {
-    let cluster = current();
+    let build = build_details();
     js::object(#{
         agencySize: matching("agent", ()).len(),
-        cluster: true,
+        cluster: matching("single", ()).is_empty(),
         coordinators: matching("coordinator", ()).len(),
         dbServers: matching("dbserver", ()).len(),
-        isInstrumented: false,
-        skipServerJS: !cluster.capabilities().real_servers,
+        isInstrumented: "true" in [build.asan, build.tsan, build.coverage],
+        skipServerJS: (build["v8-version"] ?? "none") in ["none", ""],
     })
 }
 
@@ -139,21 +126,19 @@ fn structure() {
     })
 }
 
-/// Adopts the cluster of the coordinator that the run is connected to.
-private fn adopt() {
-    let members = #{ agents: [], dbservers: [], coordinators: [] };
-    let health = js::plain(requests::send("GET", "/_admin/cluster/health").Health);
-
-    for id in health.keys() {
-        let group = switch id.split("-")[0] {
-            "AGNT" => "agents",
-            "CRDN" => "coordinators",
-            _ => "dbservers",
-        };
-        members[group].push(#{ endpoint: health[id].Endpoint, id: id });
+/// Returns what the servers tell about their build.
+private fn build_details() {
+    let build = global::BUILD;
+    if !("details" in build) {
+        // A test may have stopped the frontend, and the others may be out of reach.
+        let running = all_instances().filter(|instance| instance.state == "running");
+        let instance = running.find(|instance| instance.role == "coordinator") ?? running.get(0);
+        if instance == () {
+            return #{};
+        }
+        build.details = json::parse(instance.request("GET", "/_api/version?details=true").body).details ?? #{};
     }
-
-    cluster::adopt(members)
+    js::plain(build.details)
 }
 
 /// Lists all servers. Unlike `cluster.servers`, arangosh keeps those that have been removed from the agency.
