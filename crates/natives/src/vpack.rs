@@ -41,6 +41,6 @@ pub(super) mod natives {
     fn decode(bytes: Blob) -> Result<Dynamic> {
         let value = vpack::decode_lenient(&bytes)
             .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
-        Ok(from_json(value.into()))
+        Ok(from_json(value))
     }
 }

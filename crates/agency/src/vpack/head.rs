@@ -1,5 +1,6 @@
 //! The first byte of a value, which encodes type and layout.
 
+pub(super) const NONE: u8 = 0x00;
 pub(super) const EMPTY_ARRAY: u8 = 0x01;
 /// Arrays with members of equal size; four consecutive codes for the width of the length, as below.
 pub(super) const ARRAY: u8 = 0x02;
@@ -37,7 +38,7 @@ pub(super) fn describe(byte: Option<u8>) -> String {
     let Some(byte) = byte else { return "a value".to_owned() };
 
     let name = match byte {
-        0x00 => "no value",
+        NONE => "no value",
         EMPTY_ARRAY..=0x09 | COMPACT_ARRAY => "an array",
         EMPTY_OBJECT..=0x12 | COMPACT_OBJECT => "an object",
         0x17 => "an illegal value",

@@ -17,15 +17,17 @@ pub fn decode(bytes: &[u8]) -> Result<Value> {
     decode_with_max_values(MAX_VALUES, bytes)
 }
 
-/// Decodes a value that a server has written: of duplicate attributes the last one counts, and it may nest 500 levels
-/// deep.
+/// Decodes a value that a server has written, and keeps the order of attributes.
+///
+/// Of duplicate attributes the last one counts, and the value may nest 500 levels deep. An attribute of the type
+/// "none", which the result of a query can have, is left out.
 ///
 /// # Errors
 /// Otherwise as [`decode`].
-pub fn decode_lenient(bytes: &[u8]) -> Result<Value> {
+pub fn decode_lenient(bytes: &[u8]) -> Result<serde_json::Value> {
     let reader = VpackReader {
         max_depth: MAX_LENIENT_DEPTH,
-        unique_names: false,
+        skips_none: true,
         ..VpackReader::new(bytes, MAX_VALUES)
     };
     reader.read_to_end()
@@ -38,6 +40,25 @@ pub(super) fn decode_with_max_values(max_values: usize, bytes: &[u8]) -> Result<
 
 type Result<T> = std::result::Result<T, VpackError>;
 
+/// A type that the reader can produce.
+trait Decoded: From<Value> + From<Vec<Self>> {
+    /// Builds an object; the error is the name of a duplicate attribute.
+    fn object(attributes: Vec<(Arc<str>, Self)>) -> std::result::Result<Self, Arc<str>>;
+}
+
+impl Decoded for Value {
+    fn object(attributes: Vec<(Arc<str>, Self)>) -> std::result::Result<Self, Arc<str>> {
+        Object::from_unique(attributes).map(Self::Object)
+    }
+}
+
+impl Decoded for serde_json::Value {
+    fn object(attributes: Vec<(Arc<str>, Self)>) -> std::result::Result<Self, Arc<str>> {
+        let attributes = attributes.into_iter().map(|(name, value)| (name.to_string(), value));
+        Ok(Self::Object(attributes.collect()))
+    }
+}
+
 struct VpackReader<'a> {
     /// The input up to the end of the members of the current array or object.
     bytes: &'a [u8],
@@ -46,8 +67,8 @@ struct VpackReader<'a> {
     /// Number of open arrays and objects.
     depth: usize,
     max_depth: usize,
-    /// True if a duplicate attribute is an error.
-    unique_names: bool,
+    /// True if an attribute without a value is left out, instead of being an error.
+    skips_none: bool,
     /// Number of values that may follow.
     values_left: usize,
 }
@@ -86,13 +107,13 @@ impl<'a> VpackReader<'a> {
             at: 0,
             depth: 0,
             max_depth: MAX_DEPTH,
-            unique_names: true,
+            skips_none: false,
             values_left: max_values,
         }
     }
 
     /// Decodes the one value that the input consists of.
-    fn read_to_end(mut self) -> Result<Value> {
+    fn read_to_end<T: Decoded>(mut self) -> Result<T> {
         let value = self.value()?;
         if self.at < self.bytes.len() {
             return Err(VpackError::Trailing { offset: self.at });
@@ -101,14 +122,13 @@ impl<'a> VpackReader<'a> {
     }
 
     /// Decodes the next value.
-    fn value(&mut self) -> Result<Value> {
+    fn value<T: Decoded>(&mut self) -> Result<T> {
         self.values_left = self.values_left.checked_sub(1).ok_or(VpackError::TooManyValues)?;
         let header = self.read_head()?;
-        let code = header.head;
 
-        match code {
+        match header.head {
             head::EMPTY_ARRAY..=0x09 | head::COMPACT_ARRAY => {
-                let mut elements = Vec::new();
+                let mut elements = Vec::<T>::new();
                 self.members(header, |reader| reader.value().map(|value| elements.push(value)))?;
                 Ok(elements.into())
             }
@@ -116,17 +136,25 @@ impl<'a> VpackReader<'a> {
                 let mut children = Vec::new();
                 self.members(header, |reader| {
                     let name = reader.name()?;
+                    if reader.skips_none && reader.bytes.get(reader.at) == Some(&head::NONE) {
+                        reader.at += 1;
+                        return Ok(());
+                    }
                     reader.value().map(|value| children.push((name, value)))
                 })?;
-                if !self.unique_names {
-                    return Ok(Value::Object(children.into_iter().collect()));
-                }
-                let object = Object::from_unique(children).map_err(|name| VpackError::DuplicateName {
+                T::object(children).map_err(|name| VpackError::DuplicateName {
                     offset: header.offset,
                     name,
-                })?;
-                Ok(Value::Object(object))
+                })
             }
+            _ => self.scalar(header).map(T::from),
+        }
+    }
+
+    /// Decodes a value that is neither an array nor an object.
+    fn scalar(&mut self, header: ValueHead) -> Result<Value> {
+        let code = header.head;
+        match code {
             head::NULL => Ok(Value::Null),
             head::FALSE | head::TRUE => Ok(Value::Bool(code == head::TRUE)),
             head::DOUBLE => {

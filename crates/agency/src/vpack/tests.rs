@@ -494,3 +494,10 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_response_keeps_the_order_of_its_attributes_and_loses_those_without_a_value() {
+    let bytes = b"\x14\x0f\x41z\x31\x41n\x00\x41a\x32\x41z\x33\x04";
+    assert_eq!(decode_lenient(bytes).unwrap().to_string(), r#"{"z":3,"a":2}"#);
+    assert_rejected(bytes, "vpack.no_json_form");
+}

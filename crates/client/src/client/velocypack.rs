@@ -39,6 +39,6 @@ pub(super) fn decode_response(response: Response) -> Result<Response, HttpError>
         }
     })?;
     let mut body = Vec::new();
-    json::write(&value, &mut body);
+    json::write(&value.into(), &mut body);
     Ok(Response { body, ..response })
 }

@@ -153,7 +153,7 @@ impl ServerResponse {
             VELOCYPACK => match vpack::decode_lenient(&bytes) {
                 Err(VpackError::TooManyValues) => return Err(too_many().into()),
                 Err(error) => return Err(invalid(error.to_string())),
-                Ok(decoded) => (ResponseContent::Bytes(bytes), Some(decoded.into())),
+                Ok(decoded) => (ResponseContent::Bytes(bytes), Some(decoded)),
             },
             name if name.starts_with("text/") => (text(bytes), None),
             _ => (ResponseContent::Bytes(bytes), None),
