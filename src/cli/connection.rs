@@ -32,7 +32,7 @@ pub(super) const HELP_HEADING: &str = "Connection";
 #[derive(Debug, Args)]
 #[command(next_help_heading = HELP_HEADING)]
 pub(super) struct ConnectionArgs {
-    /// An agent, such as http://127.0.0.1:8531, or a coordinator for commands that only read; repeatable
+    /// An agent, such as http://127.0.0.1:8531, or a coordinator for reads and tests; repeatable
     /// [env: AGENCYSH_ENDPOINT, separated by commas]
     #[arg(long, value_name = "URL", alias = "server.endpoint")]
     endpoint: Vec<String>,
@@ -249,6 +249,7 @@ impl ConnectionArgs {
             "arangod": self.arangod,
             "timeout": self.timeout.as_ref().map(Duration::as_secs_f64),
             "database": self.database,
+            "force-json": self.force_json,
             "insecure": self.insecure,
         })
     }

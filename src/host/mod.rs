@@ -177,6 +177,11 @@ impl Host {
     /// Resets the state of the last run, and starts the deadline.
     fn start_run(&self, script: Option<&Path>, timeout: Option<Duration>) {
         self.interpreter.resolver.begin_run(script);
+        self.reset_limits(timeout);
+    }
+
+    /// Forgets why the last code has ended, and starts the deadline.
+    fn reset_limits(&self, timeout: Option<Duration>) {
         self.exit.clear();
         self.context.reset_output_count();
         self.context.deadline.start_run(timeout);
@@ -201,8 +206,17 @@ impl Host {
 
     /// Runs `work` on the large stack.
     fn run_on_script_stack<T: 'static>(&self, work: impl FnOnce(&Interpreter) -> T + 'static) -> Result<T, HostError> {
+        self.run_with_pauses(work, || ())
+    }
+
+    /// As [`Self::run_on_script_stack`]; `on_pause` runs whenever the script waits for the test runner.
+    fn run_with_pauses<T: 'static>(
+        &self,
+        work: impl FnOnce(&Interpreter) -> T + 'static,
+        on_pause: impl FnMut(),
+    ) -> Result<T, HostError> {
         let interpreter = Arc::clone(&self.interpreter);
-        let result = self.stack.run(move || work(&interpreter));
+        let result = self.stack.run(move || work(&interpreter), on_pause);
 
         // the lines that servers have logged since the last operation of the script
         agencysh_runtime::log::log_server_lines(&self.context);

@@ -12,7 +12,7 @@ use agencysh_os::lock;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
 use agencysh_runtime::script::{read_script, strip_bom_and_shebang};
 use agencysh_syntax::tokens::tokenize;
-use rhai::{AST, CallFnOptions, Dynamic, EvalAltResult, FnPtr, Scope};
+use rhai::{AST, CallFnOptions, Dynamic, EvalAltResult, FnPtr, GlobalRuntimeState, NativeCallContext, Position, Scope};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -317,7 +317,7 @@ impl Host {
             .lock_run()
             .ok()
             .and_then(|_running| Some(self.last_script()?.source()?.to_owned()));
-        let error = error.into_engine_error(rhai::Position::NONE);
+        let error = error.into_engine_error(Position::NONE);
         self.explain_error(&error, &name.unwrap_or_default())
     }
 
@@ -445,12 +445,30 @@ impl Host {
         self.to_outcome(script.source().unwrap_or_default(), result)
     }
 
+    /// Calls a function in the state of the script that has paused. That run holds the lock of this host.
+    pub(super) fn call_during_pause(
+        &self,
+        function: FnPtr,
+        arguments: Vec<Dynamic>,
+        state: GlobalRuntimeState,
+        timeout: Option<Duration>,
+    ) -> RunResult {
+        self.reset_limits(timeout);
+
+        let name = state.source().unwrap_or_default().to_owned();
+        let result = self.run_on_script_stack(move |Interpreter { engine, .. }| {
+            let call = NativeCallContext::new_with_all_fields(engine, "", None, &state, Position::NONE);
+            function.call_within_context(&call, arguments)
+        })?;
+        self.to_outcome(&name, result)
+    }
+
     fn run(&self, name: &str, text: &str, script: Option<&Path>, arguments: &[impl AsRef<str>]) -> RunResult {
         let arguments = match arguments {
             [] => self.builder.arguments.clone(),
             words => words.iter().map(|word| word.as_ref().to_owned()).collect(),
         };
-        self.run_with_timeout(name, text, script, arguments, self.timeout)
+        self.run_with_timeout(name, text, script, arguments, self.timeout, || ())
     }
 
     pub(super) fn run_with_timeout(
@@ -460,6 +478,7 @@ impl Host {
         script: Option<&Path>,
         arguments: Vec<String>,
         timeout: Option<Duration>,
+        on_pause: impl FnMut(),
     ) -> RunResult {
         let _running = self.lock_run()?;
         self.context.set_invocation(Invocation {
@@ -481,7 +500,7 @@ impl Host {
             .has_functions()
             .then(|| Arc::new(without_top_level_code(&ast, &Scope::new())));
         let leaks_data = self.builder.leaks_data;
-        let (result, callable) = self.run_on_script_stack(move |Interpreter { engine, .. }| {
+        let work = move |Interpreter { engine, .. }: &Interpreter| {
             let mut scope = Scope::new();
             let result = engine.eval_ast_with_scope(&mut scope, &ast);
             let callable = without_top_level_code(&ast, &scope);
@@ -489,7 +508,8 @@ impl Host {
                 leak_data(scope);
             }
             (result, callable)
-        })?;
+        };
+        let (result, callable) = self.run_with_pauses(work, on_pause)?;
 
         *lock(&self.last_script) = Some(Arc::new(callable));
         self.to_outcome(name, result.map(without_objects))

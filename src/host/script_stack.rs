@@ -3,7 +3,6 @@
 //! So functions and callbacks of the embedding program run on its own thread, with its locks and thread-local values.
 
 use std::cell::Cell;
-use std::convert::Infallible;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Mutex;
 
@@ -17,7 +16,7 @@ use super::HostError;
 /// [`MAX_CALL_DEPTH`](super::MAX_CALL_DEPTH) levels of the deepest expressions fit in.
 const STACK_BYTES: usize = 256 << 20;
 
-type Caller = Yielder<(), Infallible>;
+type Caller = Yielder<(), ()>;
 
 scoped_tls::scoped_thread_local!(static CALLER: Caller);
 
@@ -35,14 +34,18 @@ pub(super) struct ScriptStack {
 }
 
 impl ScriptStack {
-    /// Runs `work` on the stack. Concurrent or nested work gets its own.
+    /// Runs `work` on the stack. Concurrent or nested work gets its own. `on_pause` runs whenever it calls [`pause`].
     ///
     /// # Errors
     /// The stack cannot be allocated.
     ///
     /// # Panics
     /// Propagates panics of `work`. The stack remains usable.
-    pub(super) fn run<T: 'static>(&self, work: impl FnOnce() -> T + 'static) -> Result<T, HostError> {
+    pub(super) fn run<T: 'static>(
+        &self,
+        work: impl FnOnce() -> T + 'static,
+        mut on_pause: impl FnMut(),
+    ) -> Result<T, HostError> {
         let kept = lock(&self.stack).take();
         let stack = match kept {
             Some(stack) => stack,
@@ -54,16 +57,27 @@ impl ScriptStack {
             // a panic is carried out as a value, so that the stack can be kept
             CALLER.set(caller, || catch_unwind(AssertUnwindSafe(work)))
         });
-        let objects = std::mem::take(&mut *lock(&self.objects));
-        let (objects, result) = objects.register_during(|| coroutine.resume(()));
-        lock(&self.objects).merge(objects);
+        let result = loop {
+            let objects = std::mem::take(&mut *lock(&self.objects));
+            let (objects, result) = objects.register_during(|| coroutine.resume(()));
+            lock(&self.objects).merge(objects);
 
-        let result = match result {
-            CoroutineResult::Return(result) => result,
-            CoroutineResult::Yield(never) => match never {},
+            match result {
+                CoroutineResult::Return(result) => break result,
+                CoroutineResult::Yield(()) => on_pause(),
+            }
         };
+
         *lock(&self.stack) = Some(coroutine.into_stack());
         result.map_or_else(|panic| resume_unwind(panic), Ok)
+    }
+}
+
+/// Passes control to the caller of [`ScriptStack::run`], and returns after its `on_pause`.
+pub(super) fn pause() {
+    if IS_ON_SCRIPT_STACK.get() {
+        let _left = StackSwitch::to(false);
+        CALLER.with(|caller| caller.suspend(()));
     }
 }
 

@@ -21,14 +21,10 @@ const HOOKS = #{ set_up: "setUp", set_up_all: "setUpAll", tear_down: "tearDown",
 /// `jsunity::run_tests() -> ()`
 ///
 /// `set_up_all`, `set_up`, `tear_down` and `tear_down_all` run as in `agencysh test`. A test is printed with its name
-/// in arangosh: `testSum` for `test_sum`, or the name in backquotes in the comment of the function. Does nothing when
-/// `agencysh test` loads the script, because it runs the tests itself.
+/// in arangosh: `testSum` for `test_sum`, or the name in backquotes in the comment of the function. Under
+/// `agencysh test`, the tests also run at this place, and not at all if the script does not get here.
 /// Errors: none. A test that throws has failed; the reason goes to stderr, and `agencysh run` exits with 1.
 fn run_tests() {
-    if test::is_loading() {
-        return;
-    }
-
     let tests = [];
     let hooks = #{};
     for declared in test::functions() {
@@ -37,26 +33,27 @@ fn run_tests() {
             let ignores_name = declared.parameters == 0 && !declared.name.ends_with("_all");
             hooks[declared.name] = if ignores_name { |name| function.call() } else { function };
         } else {
-            tests.push([title_of(declared), || function.call()]);
+            tests.push([if test::is_loading() { declared.name } else { title_of(declared) }, function]);
         }
     }
 
-    run_all(tests, hooks);
+    run_all("", tests, hooks);
+    ()
 }
 
 /// Runs a suite of jsunity and prints a line for each test.
 ///
-/// `jsunity::run(suite: function) -> ()`
+/// `jsunity::run(suite: function) -> Object`
 ///
-/// `suite` returns an object; its members that begin with `test` are run in their order. `setUp` runs before and
-/// `tearDown` after each one, with its name; `setUpAll` and `tearDownAll` run once. When `agencysh test` loads the
-/// script, the tests are added to those that it runs.
+/// `suite` returns an object; its members that begin with `test` are run in their order, inherited ones too. `setUp`
+/// runs before and `tearDown` after each one, with its name; `setUpAll` and `tearDownAll` run once. As in arangosh,
+/// hooks are not inherited. Returns the numbers `total`, `passed` and `failed`, also under `agencysh test`.
 /// Errors: those of `suite`. A test that throws has failed; the reason goes to stderr, and `agencysh run` exits with 1.
 fn run(suite) {
     let members = js::invoke(suite);
 
     let tests = [];
-    for name in js::keys(members).filter(|name| name.starts_with("test")) {
+    for name in js::keys_in(members).filter(|name| name.starts_with("test")) {
         // the closures of all rounds would share the variable of the loop
         let name = name;
         tests.push([name, || js::apply_method(members, name, [])]);
@@ -65,7 +62,7 @@ fn run(suite) {
     let hooks = #{};
     for hook in global::HOOKS.keys() {
         let name = global::HOOKS[hook];
-        if name in members {
+        if js::includes(js::keys(members), name) {
             hooks[hook] = if hook.ends_with("_all") {
                 || js::apply_method(members, name, [])
             } else {
@@ -74,13 +71,9 @@ fn run(suite) {
         }
     }
 
-    if test::is_loading() {
-        let name = suite.name;
-        // a closure has only a generated name, which contains `$`
-        test::add_suite(if "$" in name { "" } else { name }, tests, hooks);
-    } else {
-        run_all(tests, hooks);
-    }
+    // a closure has only a generated name, which contains `$`, and a bound function has none
+    let name = suite.name ?? "";
+    run_all(if "$" in name { "" } else { name }, tests, hooks)
 }
 
 /// Prints how many tests have passed and failed so far.
@@ -89,18 +82,25 @@ fn run(suite) {
 ///
 /// Returns `status`, true when no test has failed.
 fn done() {
-    if test::is_loading() {
-        return js::object(#{ status: true });
-    }
-
     let counts = global::COUNTS;
-    print(`${counts.passed} passed, ${counts.failed} failed`);
+    if !test::is_loading() {
+        print(`${counts.passed} passed, ${counts.failed} failed`);
+    }
     js::object(#{ status: counts.failed == 0 })
 }
 
-/// Runs tests, which are arrays of a name and a function.
-private fn run_all(tests, hooks) {
+/// Runs tests, which are arrays of a name and a function, and returns their numbers.
+private fn run_all(name, tests, hooks) {
+    let own = if test::is_loading() { test::await_suite(name, tests, hooks) } else { run_and_print(tests, hooks) };
+
     let counts = global::COUNTS;
+    counts.passed += own.passed;
+    counts.failed += own.failed;
+    js::object(#{ total: own.passed + own.failed, passed: own.passed, failed: own.failed })
+}
+
+private fn run_and_print(tests, hooks) {
+    let counts = js::object(#{ failed: 0, passed: 0 });
     let result = test::run_suite(tests, hooks, |test| {
         note_failures(test.name, test.failures);
         if test.verdict != "skipped" {
@@ -114,6 +114,7 @@ private fn run_all(tests, hooks) {
         note_failures(global::HOOKS[failure.phase], [failure]);
         counts.failed += 1;
     }
+    counts
 }
 
 /// The name of a test in arangosh.

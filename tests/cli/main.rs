@@ -41,6 +41,7 @@ mod inspect;
 mod installations;
 mod invalid_input;
 mod javascript;
+mod javascript_suites;
 mod lsp;
 #[cfg(feature = "emulator")]
 mod maintenance;

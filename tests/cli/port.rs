@@ -152,8 +152,8 @@ return jsunity.done();
 ";
     let folder = ported_suite(source);
     let all = [
-        "ok testFill_ShortSuite",
-        "ok testSmall_ShortSuite",
+        "ok testFill",
+        "ok testSmall",
         "ok testFill_LongSuite",
         "FAILED testSmall_LongSuite",
         "ok testOwn",

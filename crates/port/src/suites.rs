@@ -16,6 +16,9 @@ const HOOKS: &[(&str, &str)] = &[
     ("tearDownAll", "tear_down_all"),
 ];
 
+/// With these variables, ArangoDB's runner asks a file for something else than its tests, and reads what it returns.
+pub(crate) const PHASE_NAMES: [&str; 2] = ["getOptions", "runSetup"];
+
 /// A suite whose members have become functions of the file.
 pub(crate) struct Suite {
     /// The names of the functions, with the name of the test in arangosh where it does not follow from that.

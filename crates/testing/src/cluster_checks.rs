@@ -8,6 +8,8 @@ use agencysh_model::paths;
 use agencysh_natives::with_causes;
 use serde_json::Value;
 
+use crate::deployment::script_error;
+use crate::host::HostResult;
 use crate::isolation::StateSnapshot;
 use crate::requirements::ClusterRequirements;
 use crate::test_host::TestHost;
@@ -40,22 +42,27 @@ pub(crate) enum FailurePointsError {
 /// Reason why running servers do not meet the requirements of a file.
 ///
 /// # Errors
-/// The agency cannot be read.
-pub(crate) fn unmet_requirement(
-    agency: &AgencyClient,
-    required: &ClusterRequirements,
-) -> Result<Option<String>, ClientError> {
-    let agents = agency.agents()?.len();
-    let dbservers = count_keys(agency, paths::CURRENT_DB_SERVERS)?;
-    let coordinators = count_keys(agency, paths::CURRENT_COORDINATORS)?;
+/// The servers do not respond.
+pub(crate) fn unmet_requirement(host: &TestHost, required: &ClusterRequirements) -> HostResult<Option<String>> {
+    let found = if let Some(agency) = host.probe_agency(PROBE_TIMEOUT) {
+        count_servers(&agency).map_err(script_error)?
+    } else if let Some(deployment) = host.deployment() {
+        let servers = deployment.servers().map_err(script_error)?;
+        [Role::Agent, Role::DbServer, Role::Coordinator]
+            .map(|role| servers.iter().filter(|server| server.role == role).count())
+    } else {
+        return Ok(None);
+    };
+    Ok(required.unmet_by(found))
+}
 
-    let counts = [
-        ("agents", required.agents(), agents),
-        ("DB-servers", required.dbservers(), dbservers),
-        ("coordinators", required.coordinators(), coordinators),
-    ];
-    let unmet = counts.into_iter().find(|(_, required, running)| running < required);
-    Ok(unmet.map(|(servers, required, running)| format!("it requires {required} {servers}, found {running}")))
+/// Numbers of agents, DB-servers and coordinators.
+fn count_servers(agency: &AgencyClient) -> Result<[usize; 3], ClientError> {
+    Ok([
+        agency.agents()?.len(),
+        count_keys(agency, paths::CURRENT_DB_SERVERS)?,
+        count_keys(agency, paths::CURRENT_COORDINATORS)?,
+    ])
 }
 
 /// Number of keys of the object at a path; 0 if there is no object.
@@ -66,13 +73,13 @@ fn count_keys(agency: &AgencyClient, path: &str) -> Result<usize, ClientError> {
     })
 }
 
-/// Current state of agency and servers; `None` if the agency does not respond.
+/// Current state of agency and servers; `None` if the agency, or without one the frontend, does not respond.
 pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
-    let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
-        return Some(StateSnapshot::default());
+    let mut snapshot = match (host.probe_agency(PROBE_TIMEOUT), host.deployment()) {
+        (Some(agency), _) => StateSnapshot::of_agency(&agency).ok()?,
+        (None, Some(deployment)) => StateSnapshot::of_frontend(&deployment)?,
+        (None, None) => StateSnapshot::default(),
     };
-
-    let mut snapshot = StateSnapshot::of_agency(&agency).ok()?;
     let Some(cluster) = host.cluster() else {
         return Some(snapshot);
     };
@@ -122,7 +129,9 @@ pub(crate) fn remaining_objects(
     skipped_checks: &[&[String]],
     wait: bool,
 ) -> StateSnapshot {
-    let timeout = if wait { SETTLE_TIMEOUT } else { Duration::ZERO };
+    // Without an agency, nothing that the runner sees disappears by itself.
+    let may_settle = wait && host.probe_agency(PROBE_TIMEOUT).is_some();
+    let timeout = if may_settle { SETTLE_TIMEOUT } else { Duration::ZERO };
     let deadline = host.context().deadline.independent_after(timeout);
 
     loop {
@@ -208,7 +217,7 @@ mod tests {
         };
         let agency = AgencyClient::new(options, Deadline::default()).unwrap();
 
-        unmet_requirement(&agency, &ClusterRequirements::default()).unwrap_err();
+        count_servers(&agency).unwrap_err();
         count_keys(&agency, paths::CURRENT_DB_SERVERS).unwrap_err();
     }
 }

@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_syntax::index::ScriptIndex;
 
+use crate::protocols::TEST_MODULE_PREFIX;
+
 /// Prefix of the names of test functions.
 pub const TEST_PREFIX: &str = "test_";
 
@@ -33,7 +35,8 @@ pub struct DiscoveryError {
 }
 
 /// Finds test scripts: files as they are named, and all `*_test.rhai` and suites of jsunity below folders,
-/// sorted. Each file occurs once. Of a suite in JavaScript and its translation beside it, only the latter is taken.
+/// sorted. Each file occurs once. Of a suite in JavaScript and its translation beside it, only the latter is taken,
+/// unless the JavaScript has changed since: then both are, as either may have tests that the other lacks.
 /// Folders whose names begin with a dot, `target` and `node_modules` are skipped.
 ///
 /// # Errors
@@ -95,10 +98,27 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
 
 /// Returns whether a file is a ported suite that is not replaced by its translation.
 fn is_suite_to_run(path: &Path) -> bool {
+    if !has_extension(path, "js") {
+        return is_ported_suite(path);
+    }
+
+    let translation = path.with_extension("rhai");
+    let is_replaced = translation.is_file() && newer_original(&translation).is_none();
     // not every host has the translator
-    let is_left_out =
-        has_extension(path, "js") && (cfg!(not(feature = "javascript")) || path.with_extension("rhai").is_file());
-    !is_left_out && is_ported_suite(path)
+    cfg!(feature = "javascript") && !is_replaced && is_ported_suite(path)
+}
+
+/// The JavaScript beside a script, `NAME.js` or `NAME.inc`, if it has changed after the script.
+pub(crate) fn newer_original(script: &Path) -> Option<PathBuf> {
+    let stem = has_extension(script, "rhai").then(|| script.with_extension(""))?;
+    let original = if has_extension(&stem, "inc") {
+        stem
+    } else {
+        script.with_extension("js")
+    };
+
+    let modified = |path: &Path| path.metadata().and_then(|data| data.modified()).ok();
+    (modified(&original)? > modified(script)?).then_some(original)
 }
 
 /// Returns whether a file is a suite of jsunity or mocha, or the translation of one. Their names follow no rule.
@@ -110,7 +130,10 @@ pub fn is_ported_suite(path: &Path) -> bool {
 
     // a part that suites load, `NAME.inc`, may run tests too, but not by itself
     let is_loaded_part = is_script && has_extension(&path.with_extension(""), "inc");
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
     match text_of(&path.with_extension("js")) {
+        // it is found so that it is refused, and not overlooked
+        Some(_) if name.starts_with(TEST_MODULE_PREFIX) => true,
         Some(source) if is_javascript_suite(&source) || is_mocha_spec(path, &source) => true,
         _ => is_script && !is_loaded_part && text_of(path).is_some_and(is_rhai_suite),
     }

@@ -1,25 +1,28 @@
 //! Runs the tests of one file.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::ControlFlow;
 use std::path::Path;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use agencysh_cluster::{IncidentKind, IncidentMonitor};
 use agencysh_natives::kill_children;
-use agencysh_natives::test::{SKIPPED_KIND, TestSuite, sequence};
-use agencysh_runtime::NativeError;
+use agencysh_natives::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestSuite, sequence};
 use agencysh_runtime::script::ScriptError;
+use agencysh_runtime::script::sources::Sources;
 use serde_json::Value;
 
+use crate::discovery::newer_original;
 use crate::host::ServerRequest;
 use crate::isolation::StateSnapshot;
+use crate::protocols::{self, FileOptions};
 use crate::runner::{Runner, TestFile};
 use crate::script::TestScript;
 use crate::test_execution::skip_reason;
 use crate::test_host::TestHost;
 use crate::{
-    Event, Failure, FileResult, Observer, Phase, TestResult, TestSettings, Verdict, cluster_checks, crash_analysis,
+    ClusterRequirements, Event, Failure, FileResult, Observer, Phase, TestResult, TestSettings, Verdict,
+    cluster_checks, crash_analysis,
 };
 
 /// Skip reason of the tests after a failure with [`TestSettings::keep`].
@@ -27,6 +30,12 @@ const CLUSTER_KEPT: &str = "the cluster is kept as it was at the failure";
 
 /// Skip reason of tests that [`Observer::should_run`] rejects.
 const NOT_REQUESTED: &str = "not requested";
+
+/// Skip reason of a file for arangosh that ends without tests.
+const NO_SUITE: &str = "the file runs no suite here";
+
+/// Skip reason of tests whose `jsunity.run` is not reached.
+const SUITE_NOT_RUN: &str = "the file ends without running their suite";
 
 /// The run of one file.
 pub(crate) struct FileRun<'a> {
@@ -39,6 +48,12 @@ pub(crate) struct FileRun<'a> {
     result: FileResult,
     /// Set once the servers have to stay as they are.
     is_kept: bool,
+    /// What the emulator has lacked in the statements of the file so far, and in `set_up_all` of the running suite.
+    unsupported: BTreeSet<String>,
+    /// The result of the phase `getOptions`.
+    options: FileOptions,
+    /// The host of that phase. The options may name its temporary files.
+    options_host: Option<TestHost>,
 }
 
 /// A host of a file, and the state of its cluster.
@@ -48,6 +63,8 @@ pub(crate) struct FileHost<'a> {
     pub(crate) script: &'a TestScript,
     /// Suites that the file has added.
     suites: Vec<TestSuite>,
+    /// The names of their tests.
+    added_names: HashSet<String>,
     /// Index of the suite that runs; `None` for the functions of the file.
     suite: Option<usize>,
     /// Set after a timeout or a crash.
@@ -79,6 +96,7 @@ impl<'a> FileRun<'a> {
         let result = FileResult {
             file: file.path.clone(),
             round,
+            allows_unsupported: runner.settings.allow_unsupported || runner.hosts.allows_unsupported(&file.path),
             ..FileResult::default()
         };
         Self {
@@ -89,6 +107,9 @@ impl<'a> FileRun<'a> {
             observer,
             result,
             is_kept: false,
+            unsupported: BTreeSet::new(),
+            options: FileOptions::default(),
+            options_host: None,
         }
     }
 
@@ -126,11 +147,8 @@ impl<'a> FileRun<'a> {
         let mut tests = self.file.tests.clone();
         match &self.file.script {
             Ok(script) if !script.adds_suites => {}
-            Ok(script) => match self.create_host(script) {
-                Ok(host) => {
-                    tests.extend(self.added_tests(&host));
-                    kill_children(host.host.context());
-                }
+            Ok(script) => match self.list_added_tests(script) {
+                Ok(added) => tests.extend(added),
                 Err(failure) => match skip_reason(&failure) {
                     Some(reason) => self.result.skip_reason = Some(reason),
                     None => self.result.failures.push(*failure),
@@ -143,10 +161,20 @@ impl<'a> FileRun<'a> {
         self.result
     }
 
-    /// The selected tests of the suites that the file has added.
-    fn added_tests(&self, host: &FileHost<'_>) -> Vec<String> {
-        let names = host.suites.iter().flat_map(|suite| &suite.tests).map(|(name, _)| name);
-        names.filter(|name| self.file.selects(name)).cloned().collect()
+    /// Loads the file, and returns the selected tests of its suites.
+    fn list_added_tests(&mut self, script: &'a TestScript) -> Result<Vec<String>, Box<Failure>> {
+        let mut host = self.create_host(script)?;
+        let loaded = host.load(|_| Some(SuiteCounts::default()));
+        kill_children(host.host.context());
+        loaded?;
+        Ok(self.added_tests(script, &host.suites))
+    }
+
+    /// The selected tests of suites, without those that are functions of the file.
+    fn added_tests(&self, script: &TestScript, suites: &[TestSuite]) -> Vec<String> {
+        let names = suites.iter().flat_map(|suite| &suite.tests).map(|(name, _)| name);
+        let added = names.filter(|name| !script.tests.contains(name));
+        added.filter(|name| self.file.selects(name)).cloned().collect()
     }
 
     /// Runs tests until the host can no longer be used. Returns the remaining ones.
@@ -154,7 +182,8 @@ impl<'a> FileRun<'a> {
     /// `adds_tests`: also runs the selected tests of suites that the file adds.
     fn run_in_host(&mut self, script: &'a TestScript, mut tests: Vec<String>, adds_tests: bool) -> Vec<String> {
         let begin = Instant::now();
-        let mut host = match self.create_host(script) {
+        self.unsupported.clear();
+        let mut host = match self.create_host(script).and_then(|host| self.run_setup(host)) {
             Ok(host) => host,
             Err(failure) => {
                 self.result.skip_reason = skip_reason(&failure);
@@ -163,18 +192,94 @@ impl<'a> FileRun<'a> {
             }
         };
 
+        let mut suites_duration = Duration::ZERO;
+        let mut awaited = 0;
+        let loaded = host.load(|host| {
+            let begin = Instant::now();
+            if adds_tests {
+                tests.extend(self.added_tests(script, &host.suites[awaited..]));
+            }
+            let counts = self.run_awaited_suite(host, awaited, &mut tests);
+            awaited += 1;
+            suites_duration += begin.elapsed();
+
+            // the rest of the file would change a kept cluster
+            (!self.is_kept && self.runner.interruption().is_none()).then_some(counts)
+        });
+        self.result.start += begin.elapsed().saturating_sub(suites_duration);
+        self.note_unsupported(&host.host);
+
         if adds_tests {
-            tests.extend(self.added_tests(&host));
-            let is_empty = host.suites.iter().all(|suite| suite.tests.is_empty());
-            if script.tests.is_empty() && is_empty && !self.file.is_filtered() {
-                self.result.failures.push(no_tests());
+            tests.extend(self.added_tests(script, &host.suites[awaited..]));
+            self.result.notes.extend(host.outdated_translations());
+        }
+        match loaded {
+            Ok(()) => self.skip_missing_tests(&host, &mut tests),
+            Err(failure) => {
+                self.end_after_load(&host, &std::mem::take(&mut tests), &failure);
+                if awaited == 0 {
+                    return Vec::new();
+                }
             }
         }
-        self.result.start += begin.elapsed();
 
         let remaining = self.run_suites(&mut host, &tests);
+        // a file is also loaded just to learn that it has none of the selected tests
+        if remaining.is_empty() && !(self.file.is_filtered() && self.result.tests.is_empty()) {
+            self.report_remaining_unsupported(Phase::Load, &BTreeSet::new());
+        }
         self.finish_host(&mut host);
         remaining.to_vec()
+    }
+
+    /// Runs those `tests` that belong to the suite for which the file waits, and removes those that have ended.
+    fn run_awaited_suite(&mut self, host: &mut FileHost<'a>, suite: usize, tests: &mut Vec<String>) -> SuiteCounts {
+        let own: Vec<String> = tests
+            .extract_if(.., |test| host.suite_of(test) == Some(suite))
+            .collect();
+        let first = self.result.tests.len();
+        tests.extend_from_slice(self.run_suites(host, &own));
+
+        let mut counts = SuiteCounts::default();
+        for test in &self.result.tests[first..] {
+            counts.passed += i64::from(matches!(test.verdict, Verdict::Passed | Verdict::Flaky));
+            counts.failed += i64::from(test.ended_with_failure());
+        }
+        counts
+    }
+
+    /// Skips and removes the `tests` whose suite the file has not run. Says so if it has no tests at all.
+    fn skip_missing_tests(&mut self, host: &FileHost<'_>, tests: &mut Vec<String>) {
+        let script = host.script;
+        let missing: Vec<String> = tests.extract_if(.., |test| !host.has_test(test)).collect();
+        self.skip_all(
+            &missing,
+            &self.skip_reason().unwrap_or_else(|| SUITE_NOT_RUN.to_owned()),
+        );
+
+        if !script.tests.is_empty() || !host.added_names.is_empty() || self.file.is_filtered() {
+            return;
+        }
+        if !script.is_ported {
+            self.result.failures.push(no_tests());
+        } else if let Err(error) = protocols::check_entry_point(script) {
+            self.result.failures.push(Failure::new(Phase::Load, *error));
+        } else {
+            self.result.skip_reason = Some(NO_SUITE.to_owned());
+        }
+    }
+
+    /// Ends the tests that have not run when a statement of the file fails, or skips the file.
+    fn end_after_load(&mut self, host: &FileHost<'_>, tests: &[String], failure: &Failure) {
+        match skip_reason(failure) {
+            Some(reason) if self.result.tests.is_empty() => self.result.skip_reason = Some(reason),
+            Some(reason) => self
+                .result
+                .notes
+                .push(format!("the rest of the file is skipped: {reason}")),
+            None => self.keep_cluster(&host.host),
+        }
+        self.end_all(tests, failure);
     }
 
     /// Runs tests, suite by suite, until the host can no longer be used. Returns the remaining ones.
@@ -192,12 +297,15 @@ impl<'a> FileRun<'a> {
             let end = remaining.iter().position(|test| host.suite_of(test) != host.suite);
             let tests = &remaining[..end.unwrap_or(remaining.len())];
 
+            self.note_unsupported(&host.host);
+            let outside_suite = self.unsupported.clone();
             let mut suite = SuiteRun {
                 file: &mut *self,
                 host: &mut *host,
                 tests,
             };
             let count = sequence::run_suite(&mut suite, tests.len());
+            self.unsupported = outside_suite;
             remaining = &remaining[count..];
         }
         remaining
@@ -271,27 +379,112 @@ impl<'a> FileRun<'a> {
         }
     }
 
-    /// Creates a host with its servers, and loads the file. Fails with the kind [`SKIPPED_KIND`] if requirements are
-    /// not met.
-    fn create_host(&mut self, script: &'a TestScript) -> Result<FileHost<'a>, Box<Failure>> {
-        let settings = self.runner.settings;
-        let limit = settings.time_limit_from_now();
-        let requirements = &script.requirements;
+    /// A host whose servers start when they are used.
+    fn new_host(&mut self, requirements: &ClusterRequirements) -> Result<TestHost, Box<Failure>> {
         let request = ServerRequest {
             requirements,
             seed: self.seed,
-            needs_network: settings.keep,
+            needs_network: self.runner.settings.keep,
         };
+        match self.runner.hosts.create(&self.file.path, Some(request)) {
+            Ok(host) => Ok(TestHost(host.into())),
+            Err(error) if error.kind == SKIPPED_KIND && !self.options.names.is_empty() => {
+                Err(self.options_not_applied(&error.message))
+            }
+            Err(error) => Err(cluster_failure(*error)),
+        }
+    }
 
-        let host = self.runner.hosts.create(&self.file.path, Some(request));
-        let host = TestHost(host.map_err(|error| cluster_failure(*error))?);
+    /// Runs the phase `getOptions` if the file has it, once for all its hosts.
+    fn read_options(&mut self, script: &TestScript) -> Result<(), Box<Failure>> {
+        if !script.phases.contains(&LoadPhase::GetOptions) || self.options_host.is_some() {
+            return Ok(());
+        }
+
+        let host = self.new_host(&script.requirements)?;
+        let result = host.run_phase(LoadPhase::GetOptions, &self.file.path, script, self.runner.settings);
+        let options = result.and_then(|value| FileOptions::read(&value));
+        self.options = options.map_err(|error| Failure::new(Phase::Load, *error))?;
+
+        // the statements before the options may have asked a server, for example for its edition
+        if !self.runner.hosts.shares_servers() {
+            for cluster in &host.clusters() {
+                self.result.notes.extend(crash_analysis::stop_servers(cluster, true));
+            }
+        }
+        self.options_host = Some(host);
+        Ok(())
+    }
+
+    /// Ends the file, because its tests mean nothing on servers without its options. They are unsupported if the
+    /// backend of the emulator is the cause, and skipped otherwise.
+    fn options_not_applied(&mut self, cause: &str) -> Box<Failure> {
+        if self.options_host.as_ref().is_some_and(TestHost::has_servers_in_process) {
+            let feature = "server options from getOptions with --simulated or --embedded";
+            self.unsupported.insert(feature.to_owned());
+        }
+
+        let reason = format!("its getOptions sets {}, but {cause}", self.options.names.join(", "));
+        cluster_failure(ScriptError::new(SKIPPED_KIND, reason))
+    }
+
+    /// Skips the file if it cannot have its phases with the servers of this host.
+    fn check_phases(&mut self, script: &TestScript, host: &TestHost) -> Result<(), Box<Failure>> {
+        if self.runner.hosts.shares_servers() {
+            let cause = "running servers are left as they are; --arangod gives each file its own";
+            if !self.options.names.is_empty() {
+                return Err(self.options_not_applied(cause));
+            }
+            if script.phases.contains(&LoadPhase::RunSetup) {
+                let reason = format!("its runSetup needs a restart, but {cause}");
+                return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
+            }
+        }
+
+        if host.has_servers_in_process() && self.options.needs_processes() {
+            return Err(self.options_not_applied("servers inside this process have no command line"));
+        }
+        Ok(())
+    }
+
+    /// Runs the phase `runSetup` if the file has it, with the restart after it.
+    fn run_setup(&mut self, mut host: FileHost<'a>) -> Result<FileHost<'a>, Box<Failure>> {
+        if !host.script.phases.contains(&LoadPhase::RunSetup) {
+            return Ok(host);
+        }
+
+        let result = protocols::run_setup(&host.host, host.path, host.script, &self.options, host.settings);
+        self.note_unsupported(&host.host);
+        self.result.output += &host.host.take_output();
+        if let Err(error) = result {
+            if error.kind != SKIPPED_KIND {
+                self.keep_cluster(&host.host);
+            }
+            return Err(host.host.failure(Phase::Load, *error, host.settings).into());
+        }
+
+        // the data of this phase is meant to stay, and it may end with a crash
+        host.before = cluster_checks::take_snapshot(&host.host);
+        host.tree_before = None;
+        host.monitor.ignore_past(&host.host.clusters());
+        Ok(host)
+    }
+
+    /// Creates a host with its servers. Fails with the kind [`SKIPPED_KIND`] if requirements are not met.
+    fn create_host(&mut self, script: &'a TestScript) -> Result<FileHost<'a>, Box<Failure>> {
+        self.read_options(script)?;
+        let requirements = &self.options.requirements(script);
+        let host = self.new_host(requirements)?;
+        self.check_phases(script, &host)?;
+
+        let settings = self.runner.settings;
+        let limit = settings.time_limit_from_now();
         self.result.seed = host.cluster().and_then(|cluster| cluster.seed());
-        host.agency(limit.for_host(&host.context().deadline))
+        host.connect(limit.for_host(&host.context().deadline))
             .map_err(|error| cluster_failure(*error))?;
         if self.runner.hosts.shares_servers()
-            && let Some(agency) = host.probe_agency(cluster_checks::PROBE_TIMEOUT)
-            && let Some(reason) = cluster_checks::unmet_requirement(&agency, requirements)
-                .map_err(|error| cluster_failure(NativeError::from(error).into()))?
+            && let Some(reason) =
+                cluster_checks::unmet_requirement(&host, requirements).map_err(|error| cluster_failure(*error))?
         {
             return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
         }
@@ -309,17 +502,12 @@ impl<'a> FileRun<'a> {
             monitor.ignore_past(&host.clusters());
         }
 
-        let suites = host.load(&self.file.path, script, limit).map_err(|error| {
-            if error.kind != SKIPPED_KIND {
-                self.keep_cluster(&host);
-            }
-            host.failure(Phase::Load, *error, settings)
-        })?;
         Ok(FileHost {
             host,
             path: &self.file.path,
             script,
-            suites,
+            suites: Vec::new(),
+            added_names: HashSet::new(),
             suite: None,
             is_unusable: false,
             settings,
@@ -347,10 +535,10 @@ impl<'a> FileRun<'a> {
             file: &self.name,
             test: name,
         });
-        let mut result = host.run_test(name);
+        let mut result = host.run_test(name, &self.unsupported);
 
         let mut is_usable = !result.timed_out();
-        if result.verdict == Verdict::Failed {
+        if result.ended_with_failure() {
             self.keep_cluster(&host.host);
             is_usable = self.is_kept || self.recover(host, &mut result);
         }
@@ -416,9 +604,18 @@ impl<'a> FileRun<'a> {
         children.failures(&host.first_seen)
     }
 
-    /// Skips all tests if the script has requested it, or fails them.
+    /// Skips all tests if the script has requested it, or fails them. If the emulator may be the cause of either, they
+    /// are unsupported.
     fn end_all(&mut self, tests: &[String], failure: &Failure) {
-        if let Some(reason) = skip_reason(failure) {
+        if !self.unsupported.is_empty() {
+            for name in tests {
+                self.report(self.unsupported_result(name, Some(failure)));
+            }
+            if tests.is_empty() {
+                self.report_unsupported_phase(failure.phase, Some(failure));
+            }
+            self.result.skip_reason = None;
+        } else if let Some(reason) = skip_reason(failure) {
             self.skip_all(tests, &reason);
         } else {
             self.result.failures.push(failure.clone());
@@ -426,6 +623,34 @@ impl<'a> FileRun<'a> {
                 self.report(TestResult::failed(name, failure));
             }
         }
+    }
+
+    /// Notes what the emulator has lacked since the last test or hook.
+    fn note_unsupported(&mut self, host: &TestHost) {
+        self.unsupported.extend(host.context().take_unsupported());
+    }
+
+    /// Reports a phase as unsupported if it has needed something that is in no result, nor among the `earlier` needs.
+    fn report_remaining_unsupported(&mut self, phase: Phase, earlier: &BTreeSet<String>) {
+        let is_reported = |feature| self.result.results().any(|result| result.unsupported.contains(feature));
+        if !self.unsupported.difference(earlier).all(is_reported) {
+            self.report_unsupported_phase(phase, None);
+        }
+    }
+
+    fn report_unsupported_phase(&mut self, phase: Phase, failure: Option<&Failure>) {
+        let result = self.unsupported_result(phase.name(), failure);
+        self.result.unsupported_phases.push(result);
+    }
+
+    fn unsupported_result(&self, name: &str, failure: Option<&Failure>) -> TestResult {
+        let mut result = TestResult::new(name, Verdict::Unsupported);
+        result.unsupported.extend(self.unsupported.iter().cloned());
+        match failure.and_then(skip_reason) {
+            Some(reason) => result.notes.push(format!("it was skipped: {reason}")),
+            None => result.failures.extend(failure.cloned()),
+        }
+        result
     }
 
     fn skip_all(&mut self, tests: &[String], reason: &str) {
@@ -459,6 +684,7 @@ impl sequence::Suite for SuiteRun<'_, '_> {
     fn set_up_all(&mut self) -> Option<Failure> {
         let (failure, duration) = self.host.call_hook(Phase::SetUpAll, None);
         self.file.result.set_up_all += duration;
+        self.file.note_unsupported(&self.host.host);
         self.file.result.output += &self.host.host.take_output();
         if failure.is_none() {
             self.host.last = cluster_checks::take_snapshot(&self.host.host);
@@ -490,14 +716,75 @@ impl sequence::Suite for SuiteRun<'_, '_> {
         self.file.result.notes.extend(self.host.omitted_hook("tear_down_all"));
         let (failure, duration) = self.host.call_hook(Phase::TearDownAll, None);
         self.file.result.tear_down_all += duration;
-        if let Some(failure) = failure {
+
+        let earlier = self.file.unsupported.clone();
+        self.file.note_unsupported(&self.host.host);
+        let Some(failure) = failure else {
+            return self.file.report_remaining_unsupported(Phase::TearDownAll, &earlier);
+        };
+
+        if self.file.unsupported.is_empty() {
             self.file.result.failures.push(failure);
-            self.file.keep_cluster(&self.host.host);
+        } else {
+            self.file.report_unsupported_phase(Phase::TearDownAll, Some(&failure));
         }
+        self.file.keep_cluster(&self.host.host);
     }
 }
 
 impl FileHost<'_> {
+    /// Runs the statements of the file. Whenever they wait for a suite, that is added and `run_suite` is called.
+    fn load(&mut self, mut run_suite: impl FnMut(&mut Self) -> Option<SuiteCounts>) -> Result<(), Box<Failure>> {
+        let host = self.host.clone();
+        let loaded = host.load(None, self.path, self.script, self.settings, |suite| {
+            self.add_suite(suite);
+            run_suite(self)
+        });
+
+        let (_, added) = loaded.map_err(|error| host.failure(Phase::Load, *error, self.settings))?;
+        for suite in added {
+            self.add_suite(suite);
+        }
+        Ok(())
+    }
+
+    /// A test whose name is taken gets the name of its suite appended, or a number if that is not enough.
+    fn add_suite(&mut self, mut suite: TestSuite) {
+        for (name, _) in &mut suite.tests {
+            if self.has_test(name) && !suite.name.is_empty() {
+                *name = format!("{name}_{}", suite.name);
+            }
+
+            let base = name.clone();
+            let mut number = 1;
+            while self.has_test(name) {
+                number += 1;
+                *name = format!("{base}_{number}");
+            }
+            self.added_names.insert(name.clone());
+        }
+        self.suites.push(suite);
+    }
+
+    /// Returns whether a test is in a suite, or is a function that the runner calls by itself.
+    fn has_test(&self, name: &str) -> bool {
+        let is_function = !self.script.runs_own_tests && self.script.tests.iter().any(|test| test == name);
+        is_function || self.added_names.contains(name)
+    }
+
+    /// Notes for the scripts in use, modules included, whose JavaScript has changed since their translation.
+    fn outdated_translations(&self) -> Vec<String> {
+        let names = self.host.context().extension::<Sources>().names();
+        let notes = names.iter().filter_map(|name| {
+            let original = newer_original(Path::new(name))?;
+            let original = original.display();
+            Some(format!(
+                "'{name}' is older than '{original}'; `agencysh port --force {original}` replaces it"
+            ))
+        });
+        notes.collect()
+    }
+
     /// The suite with a test; `None` if the test is a function of the file.
     fn suite_of(&self, test: &str) -> Option<usize> {
         self.suites

@@ -2,8 +2,7 @@
 
 use std::path::Path;
 
-/// Tag of files for a server without a cluster, which agencysh does not have.
-const SINGLE_SERVER: &str = "noncluster";
+use crate::deployment::Features;
 
 /// Tag of files that run only on request.
 const NIGHTLY: &str = "nightly";
@@ -18,14 +17,11 @@ pub struct FileTags {
 }
 
 impl FileTags {
-    /// Reason to skip a file. A file that is `named` explicitly runs whatever its tags, except for `noncluster`.
+    /// Reason to skip a file. A file that is `named` explicitly is always selected.
     pub(crate) fn skip_reason(&self, file: &Path, named: bool) -> Option<String> {
         let tags = tags_of(file);
         let has = |wanted: &str| tags.iter().any(|tag| tag == wanted);
 
-        if has(SINGLE_SERVER) {
-            return Some(format!("-{SINGLE_SERVER}: it is for a server without a cluster"));
-        }
         if named {
             return None;
         }
@@ -39,6 +35,29 @@ impl FileTags {
         }
         has(NIGHTLY).then(|| format!("-{NIGHTLY} is skipped by default"))
     }
+}
+
+/// Reason why a file is not for this deployment. The functions, which may have to start or ask servers, are called only
+/// for a tag that needs them. If they cannot tell, the file runs, and so reports what is wrong with the servers.
+pub(crate) fn unmet_tag(
+    file: &Path,
+    is_single: impl Fn() -> Option<bool>,
+    features: impl Fn() -> Option<Features>,
+) -> Option<String> {
+    tags_of(file).iter().find_map(|tag| {
+        let reason = match tag.as_str() {
+            "cluster" if is_single()? => "it is for a cluster",
+            "noncluster" if !is_single()? => "it is for a server without a cluster",
+            "fp" if !features()?.has_failure_points => "the servers are built without failure points",
+            "r2" if !features()?.has_replication2 => {
+                "it needs the server option database.default-replication-version=2"
+            }
+            // ArangoDB has variants of this tag, such as `sjsapi`.
+            _ if tag.starts_with("sjs") && !features()?.has_javascript => "the servers do not run JavaScript",
+            _ => return None,
+        };
+        Some(format!("-{tag}: {reason}"))
+    })
 }
 
 /// Parts of the file name after the first `-`.
@@ -83,8 +102,25 @@ mod tests {
 
         for tags in [usual, skipping, only] {
             assert!(runs(&tags, "a-nightly-grey_test.rhai", true));
-            assert!(!runs(&tags, "a-noncluster_test.rhai", true));
-            assert!(runs(&tags, "a-cluster_test.rhai", true));
         }
+    }
+
+    #[test]
+    fn m89_tags_follow_from_the_deployment() {
+        let running = |features: Option<Features>| {
+            let mut files = vec!["a-cluster", "a-noncluster", "a-fp", "a-r2", "a-sjsapi", "a-fpu"];
+            files.retain(|file| unmet_tag(file.as_ref(), || Some(features?.is_single), || features).is_none());
+            files.join(" ")
+        };
+        let all = Features {
+            is_single: true,
+            has_failure_points: true,
+            has_replication2: true,
+            has_javascript: true,
+        };
+
+        assert_eq!(running(Some(Features::default())), "a-cluster a-fpu");
+        assert_eq!(running(Some(all)), "a-noncluster a-fp a-r2 a-sjsapi a-fpu");
+        assert_eq!(running(None), "a-cluster a-noncluster a-fp a-r2 a-sjsapi a-fpu");
     }
 }

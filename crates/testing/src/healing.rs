@@ -104,7 +104,7 @@ fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<St
     Ok((servers, actions))
 }
 
-fn escape_segment(text: &str) -> String {
+pub(crate) fn escape_segment(text: &str) -> String {
     percent_encoding::utf8_percent_encode(text, percent_encoding::NON_ALPHANUMERIC).to_string()
 }
 

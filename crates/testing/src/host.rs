@@ -7,7 +7,7 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_natives::NativeContext;
 use agencysh_runtime::script::ScriptError;
-use rhai::{AST, Dynamic, EvalAltResult, FnPtr};
+use rhai::{AST, Dynamic, EvalAltResult, FnPtr, GlobalRuntimeState};
 use serde_json::{Map, Value};
 
 use crate::ClusterRequirements;
@@ -25,6 +25,12 @@ pub trait HostFactory: Sync {
 
     /// Options of `cluster::launch` for a file without `fn cluster()`, if any were configured.
     fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>>;
+
+    /// Returns whether the settings of this file allow unsupported tests, whatever those of the run say.
+    fn allows_unsupported(&self, file: &Path) -> bool;
+
+    /// Returns whether each file gets a single server instead of a cluster.
+    fn launches_single(&self) -> bool;
 
     /// Returns whether all files use the same running servers.
     fn shares_servers(&self) -> bool;
@@ -48,10 +54,16 @@ pub struct ServerRequest<'a> {
 }
 
 /// Code for [`ScriptHost::run`].
-#[derive(Debug)]
+#[allow(missing_debug_implementations, reason = "it has a callback")]
 pub enum Code<'a> {
     /// The statements of a file outside of functions, and its text from [`ScriptHost::compile`].
-    File(&'a Path, &'a str),
+    ///
+    /// The callback is called whenever they wait in `test::await_suite`, and returns their next timeout.
+    File(&'a Path, &'a str, &'a mut dyn FnMut() -> Duration),
+    /// Statements of the runner's own.
+    Text(&'a str),
+    /// A function of the suite that the file waits for, with arguments and the state of the file.
+    Awaited(FnPtr, Vec<Dynamic>, &'a GlobalRuntimeState),
     /// A function of the last file, with arguments.
     Function(&'a str, Vec<Dynamic>),
     /// A closure that the last file has created, with arguments.

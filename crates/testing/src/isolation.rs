@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 
 use agencysh_client::{AgencyClient, ClientError};
+use agencysh_cluster::{Cluster, State};
 use agencysh_model::paths;
 use agencysh_runtime::script::ScriptError;
 use rhai::Dynamic;
 use serde_json::Value;
 
 use crate::cluster_checks::FailurePointsError;
-use crate::healing::Faults;
+use crate::deployment::get_json;
+use crate::healing::{Faults, escape_segment};
 use crate::{Failure, Phase};
 
 /// Names of the checks, which compare the state before and after a file.
@@ -85,6 +87,32 @@ impl StateSnapshot {
             paths::TEST_MARKERS,
         ])?;
         Ok(Self::of_tree(&tree))
+    }
+
+    /// Asks a single server or a coordinator for its databases and collections; `None` if it does not tell them.
+    pub(crate) fn of_frontend(deployment: &Cluster) -> Option<Self> {
+        let mut snapshot = Self::default();
+        let frontend = deployment.frontend().ok()?;
+        if frontend.state != State::Running {
+            snapshot.add(
+                "servers",
+                format!("the server {}, which is {}", frontend.name, frontend.state),
+            );
+            return Some(snapshot);
+        }
+
+        let databases = get_json(deployment, "/_api/database/user")?;
+        for database in databases["result"].as_array()?.iter().filter_map(Value::as_str) {
+            snapshot.add("databases", format!("the database {database}"));
+
+            let path = format!("/_db/{}/_api/collection?excludeSystem=true", escape_segment(database));
+            let collections = get_json(deployment, &path)?;
+            for collection in collections["result"].as_array().into_iter().flatten() {
+                let name = collection["name"].as_str()?;
+                snapshot.add("collections", format!("the collection {database}/{name}"));
+            }
+        }
+        Some(snapshot)
     }
 
     fn of_tree(tree: &Value) -> Self {

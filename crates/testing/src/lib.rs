@@ -7,6 +7,8 @@
 //! * `discovery`, `selection`, `file_tags`: selection of files and tests
 //! * `script`, `requirements`: the functions of a file, and the cluster that it requires
 //! * `runner`, `file_run`, `test_execution`, `test_host`: all files, one file, one test, and one call
+//! * `deployment`: the kind of servers that the tests run on
+//! * `protocols`: `getOptions` and `runSetup` of suites for arangosh
 //! * `false_passes`: tests that have checked nothing
 //! * `cluster_checks`, `isolation`, `healing`: what a file or a failed test leaves behind
 //! * `cluster_events`, `failure_dump`, `crash_analysis`, `test_markers`: what the cluster tells about a failure
@@ -17,6 +19,7 @@
 mod cluster_checks;
 mod cluster_events;
 mod crash_analysis;
+mod deployment;
 mod discovery;
 mod failure_dump;
 mod false_passes;
@@ -25,6 +28,7 @@ mod file_tags;
 mod healing;
 mod host;
 mod isolation;
+mod protocols;
 #[cfg(feature = "reports")]
 pub mod reports;
 mod requirements;

@@ -17,6 +17,8 @@ const ARANGOSH_CLUSTER: [(&str, usize); 3] = [("agents", 3), ("dbservers", 3), (
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ClusterRequirements {
     options: JsonMap<String, Value>,
+    /// Names and values for the command line of all servers.
+    server_options: Vec<(String, String)>,
 }
 
 impl ClusterRequirements {
@@ -30,7 +32,10 @@ impl ClusterRequirements {
                 .collect(),
             None => JsonMap::new(),
         };
-        let mut requirements = Self { options };
+        let mut requirements = Self {
+            options,
+            ..Self::default()
+        };
 
         // as ArangoDB's own framework starts it
         if is_ported && requirements.dbservers() + requirements.coordinators() == 0 {
@@ -50,10 +55,20 @@ impl ClusterRequirements {
         }
 
         let options = to_json(value)?.as_object().cloned().unwrap_or_default();
-        let requirements = Self { options };
+        let requirements = Self {
+            options,
+            ..Self::default()
+        };
         #[cfg(feature = "emulator")]
         requirements.options()?;
         Ok(requirements)
+    }
+
+    /// Replaces some options of `cluster::launch`, and adds options for all servers.
+    pub(crate) fn with_options(mut self, launch: JsonMap<String, Value>, servers: Vec<(String, String)>) -> Self {
+        self.options.extend(launch);
+        self.server_options.extend(servers);
+        self
     }
 
     /// The options, with their defaults.
@@ -63,6 +78,14 @@ impl ClusterRequirements {
     #[cfg(feature = "emulator")]
     pub fn options(&self) -> NativeResult<LaunchOptions> {
         LaunchOptions::from_map(&self.options)
+            .and_then(|mut options| {
+                let added = self
+                    .server_options
+                    .iter()
+                    .map(|(name, value)| format!("{name}={value}").parse());
+                options.add_server_options(&added.collect::<Result<Vec<_>, _>>()?);
+                Ok(options)
+            })
             .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error)))
     }
 
@@ -85,6 +108,18 @@ impl ClusterRequirements {
     /// Number of coordinators.
     pub fn coordinators(&self) -> usize {
         self.count("coordinators", 0)
+    }
+
+    /// Reason why these numbers of agents, DB-servers and coordinators are too few. Only what the file states counts.
+    pub fn unmet_by(&self, found: [usize; 3]) -> Option<String> {
+        let required = [
+            ("agents", self.count("agents", 0)),
+            ("DB-servers", self.dbservers()),
+            ("coordinators", self.coordinators()),
+        ];
+        let mut counts = required.into_iter().zip(found);
+        let ((servers, required), found) = counts.find(|((_, required), found)| found < required)?;
+        Some(format!("it requires {required} {servers}, found {found}"))
     }
 
     fn count(&self, key: &str, default: usize) -> usize {

@@ -9,12 +9,15 @@ use std::time::Instant;
 use agencysh_os::lock;
 use agencysh_runtime::script::ScriptError;
 
+use crate::deployment::Features;
 use crate::file_run::{FileRun, panicked_file, skipped_file};
-use crate::host::{HostFactory, HostResult};
+use crate::host::{HostFactory, HostResult, ServerRequest};
 use crate::isolation::LEFT_BEHIND_KIND;
 use crate::script::TestScript;
-use crate::test_host::panic_error;
-use crate::{Event, Failure, FileResult, Observer, Selection, StopReason, TestRun, TestSettings};
+use crate::test_host::{TestHost, panic_error};
+use crate::{
+    ClusterRequirements, Event, Failure, FileResult, Observer, Selection, StopReason, TestRun, TestSettings, file_tags,
+};
 
 /// One run of test files.
 pub struct Runner<'a> {
@@ -25,6 +28,8 @@ pub struct Runner<'a> {
     has_failed: AtomicBool,
     /// Reason if the shared cluster can no longer be used.
     broken_cluster: Mutex<Option<String>>,
+    /// Set when the first file has a tag that depends on them.
+    features: OnceLock<Option<Features>>,
 }
 
 /// Asks an observer which tests to run, and tells it nothing.
@@ -39,6 +44,7 @@ impl Observer for Unreported<'_> {
 }
 
 /// A selected file.
+#[derive(Clone)]
 pub(crate) struct TestFile {
     pub(crate) path: PathBuf,
     pub(crate) script: Result<TestScript, Box<ScriptError>>,
@@ -72,6 +78,7 @@ impl<'a> Runner<'a> {
             seed,
             has_failed: AtomicBool::new(false),
             broken_cluster: Mutex::default(),
+            features: OnceLock::new(),
         }
     }
 
@@ -80,7 +87,7 @@ impl<'a> Runner<'a> {
     /// # Errors
     /// The file cannot be read or compiled, a test has parameters, or these functions fail.
     pub fn test_names(&self, file: &Path) -> HostResult<Vec<String>> {
-        Ok(TestScript::read(file, self.hosts, self.settings)?.tests)
+        Ok(TestScript::read(file, self.hosts, self.settings, self.seed)?.tests)
     }
 
     /// The selected tests of these files, all as skipped. A file that may add suites is loaded, with its cluster; no
@@ -202,7 +209,7 @@ impl<'a> Runner<'a> {
                 catch_unwind(run).unwrap_or_else(|panic| panicked_file(file, round, panic_error(&*panic)))
             }
         };
-        if !result.succeeded() {
+        if result.has_failed() {
             self.note_failure();
         }
 
@@ -215,23 +222,23 @@ impl<'a> Runner<'a> {
         let count = u64::from(self.settings.seeds.max(1));
         let first = self.seed.wrapping_add(u64::from(round - 1) * count);
         if count == 1 {
-            return FileRun::new(self, file, round, first, observer).run();
+            return self.run_with_seed(file, round, first, observer);
         }
 
         let mut tried = 0;
         let mut result = loop {
             let seed = first.wrapping_add(tried);
-            let result = FileRun::new(self, file, round, seed, &Unreported(observer)).run();
+            let result = self.run_with_seed(file, round, seed, &Unreported(observer));
             tried += 1;
 
             // a file with another backend, or with a seed of its own, has only one schedule
-            if tried == count || result.seed != Some(seed) || result.has_failed_once() || self.skip_reason().is_some() {
+            if tried == count || result.seed != Some(seed) || ends_search(&result) || self.skip_reason().is_some() {
                 break result;
             }
         };
 
         if result.seed == Some(first.wrapping_add(tried - 1)) {
-            let passed = tried - u64::from(result.has_failed_once());
+            let passed = tried - u64::from(ends_search(&result));
             result
                 .notes
                 .push(format!("passed with {passed} of {tried} seeds from {first} on"));
@@ -244,6 +251,19 @@ impl<'a> Runner<'a> {
             observer.on_event(Event::TestEnded { file, result: test });
         }
         result
+    }
+
+    /// Runs a file as a run with this first seed would, so that `--seed` repeats it.
+    fn run_with_seed(&self, file: &TestFile, round: u32, seed: u64, observer: &dyn Observer) -> FileResult {
+        if seed == self.seed || !file.script.as_ref().is_ok_and(TestScript::depends_on_seed) {
+            return FileRun::new(self, file, round, seed, observer).run();
+        }
+
+        let file = TestFile {
+            script: TestScript::read(&file.path, self.hosts, self.settings, seed),
+            ..file.clone()
+        };
+        FileRun::new(self, &file, round, seed, observer).run()
     }
 
     /// Files with selected tests, and files that cannot be read.
@@ -262,6 +282,36 @@ impl<'a> Runner<'a> {
             .collect()
     }
 
+    /// Reason if a tag in the name of a file asks for another deployment.
+    fn unmet_tag(&self, path: &Path) -> Option<String> {
+        let features = || *self.features.get_or_init(|| self.ask_for_features(path));
+        let is_single = || {
+            if self.hosts.shares_servers() {
+                Some(features()?.is_single)
+            } else {
+                Some(self.hosts.launches_single())
+            }
+        };
+        file_tags::unmet_tag(path, is_single, features)
+    }
+
+    /// Asks the running servers, or else servers that are started for this purpose, as for a suite at `path`.
+    fn ask_for_features(&self, path: &Path) -> Option<Features> {
+        let request = ServerRequest {
+            requirements: &ClusterRequirements::by_default(self.hosts.default_cluster(path), true),
+            seed: self.seed,
+            needs_network: false,
+        };
+        let host = TestHost(self.hosts.create(path, Some(request)).ok()?.into());
+        let limit = self.settings.time_limit_from_now();
+        host.connect(limit.for_host(&host.context().deadline)).ok()?;
+
+        match host.deployment() {
+            Some(deployment) => Features::of(&deployment),
+            None => Some(Features::default()),
+        }
+    }
+
     /// Reads a file; `None` if it cannot have a selected test.
     fn read_file(&self, path: &Path, selection: &Selection) -> Option<TestFile> {
         let name = path.to_string_lossy();
@@ -269,7 +319,7 @@ impl<'a> Runner<'a> {
             return None;
         }
 
-        let script = TestScript::read(path, self.hosts, self.settings);
+        let script = TestScript::read(path, self.hosts, self.settings, self.seed);
         let mut tests = script.as_ref().map(|script| script.tests.clone()).unwrap_or_default();
         tests.retain(|test| selection.selects(&name, test));
         if tests.is_empty() && script.as_ref().is_ok_and(|script| !script.adds_suites) {
@@ -281,9 +331,14 @@ impl<'a> Runner<'a> {
             script,
             tests,
             selection: selection.clone(),
-            skip_reason: selection.skip_reason(path),
+            skip_reason: selection.skip_reason(path).or_else(|| self.unmet_tag(path)),
         })
     }
+}
+
+/// Returns whether a result must not be replaced by that of the next seed.
+fn ends_search(result: &FileResult) -> bool {
+    result.has_failed_once() || !result.succeeded()
 }
 
 /// Returns whether a file, or one of its tests, was skipped because of an earlier failure.

@@ -2,15 +2,17 @@
 
 use std::path::Path;
 
-use agencysh_natives::test::TEST_HOOKS;
+use agencysh_natives::test::{LoadPhase, TEST_HOOKS};
+use agencysh_runtime::random::seed_generator;
 use agencysh_runtime::script::sources::Sources;
+use agencysh_runtime::script::translation::is_javascript;
 use agencysh_runtime::script::{Location, ScriptError, stdlib};
 use agencysh_syntax::index::ScriptIndex;
 use rhai::{AST, FnAccess};
 
 use crate::host::{Code, HostFactory, HostResult, ScriptHost};
 use crate::test_host::TestHost;
-use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, is_ported_suite, isolation};
+use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, is_ported_suite, isolation, protocols};
 
 /// Returns the options of the required cluster.
 const CLUSTER_FUNCTION: &str = "cluster";
@@ -19,7 +21,11 @@ const CLUSTER_FUNCTION: &str = "cluster";
 const UNCHECKED_FUNCTION: &str = "unchecked";
 
 /// Calls that add suites while a file is loaded.
-const ADDING_CALLS: [[&str; 3]; 2] = [["test", "::", "add_suite"], ["jsunity", "::", "run"]];
+const ADDING_CALLS: [[&str; 3]; 3] = [
+    ["test", "::", "add_suite"],
+    ["test", "::", "await_suite"],
+    ["jsunity", "::", "run"],
+];
 
 /// A function of a test file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -89,20 +95,30 @@ pub(crate) struct TestScript {
     pub(crate) adds_suites: bool,
     /// True for a suite of jsunity or mocha, or its translation.
     pub(crate) is_ported: bool,
+    /// True if its test functions run where it calls `jsunity::run_tests`, and not after its statements.
+    pub(crate) runs_own_tests: bool,
+    /// The phases that it asks for with `test::in_phase`.
+    pub(crate) phases: Vec<LoadPhase>,
     functions: Vec<TestFunction>,
 }
 
 impl TestScript {
     /// Reads and compiles a file, and calls its functions `cluster` and `unchecked`. Nothing else of it runs.
+    /// `seed` is that of their random numbers.
     ///
     /// # Errors
     /// The file cannot be read or compiled, a test has parameters, or these functions fail.
-    pub(crate) fn read(path: &Path, hosts: &dyn HostFactory, settings: &TestSettings) -> HostResult<Self> {
-        let host = TestHost(hosts.create(path, None)?);
+    pub(crate) fn read(path: &Path, hosts: &dyn HostFactory, settings: &TestSettings, seed: u64) -> HostResult<Self> {
+        let is_ported = is_javascript(path) || is_ported_suite(path);
+        if is_ported {
+            protocols::check_path(path)?;
+        }
+
+        let host = TestHost(hosts.create(path, None)?.into());
+        seed_generator(host.context(), seed);
         let (text, functions) = compile(&*host, path)?;
         let call = |name: &str| host.call(name, Code::Function(name, Vec::new()), settings.time_limit_from_now());
 
-        let is_ported = is_ported_suite(path);
         // running servers were chosen for this run: a default is no reason to skip the file
         let mut requirements = if hosts.shares_servers() {
             ClusterRequirements::default()
@@ -132,6 +148,13 @@ impl TestScript {
         let index = ScriptIndex::new(text.clone());
         let adds_suites =
             tests.is_empty() || ADDING_CALLS.iter().any(|call| index.has_tokens(call)) || imports_own_module(&index);
+        let runs_own_tests = is_ported
+            && ["::", "."]
+                .iter()
+                .any(|link| index.has_tokens(&[link, "run_tests", "("]));
+        let mut phases = LoadPhase::ALL.to_vec();
+        phases.retain(|phase| index.has_tokens(&["test", "::", "in_phase", "(", &format!("\"{}\"", phase.name())]));
+
         Ok(Self {
             text,
             tests,
@@ -139,8 +162,15 @@ impl TestScript {
             skipped_checks,
             adds_suites,
             is_ported,
+            runs_own_tests,
+            phases,
             functions,
         })
+    }
+
+    /// Returns whether [`Self::read`] may have another result with another seed.
+    pub(crate) fn depends_on_seed(&self) -> bool {
+        self.function(CLUSTER_FUNCTION).is_some() || self.function(UNCHECKED_FUNCTION).is_some()
     }
 
     pub(crate) fn function(&self, name: &str) -> Option<&TestFunction> {

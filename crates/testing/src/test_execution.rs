@@ -1,5 +1,6 @@
 //! Calls the functions of a test file: tests with their retries, and hooks.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use agencysh_natives::test::sequence::{self, Step};
@@ -13,20 +14,32 @@ use crate::host::Code;
 use crate::{Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers};
 
 impl FileHost<'_> {
-    /// Runs a test until it passes or there are no retries left.
-    pub(crate) fn run_test(&mut self, name: &str) -> TestResult {
+    /// Runs a test until it passes or there are no retries left. `inherited` is what the emulator has lacked in the
+    /// code that has prepared it.
+    pub(crate) fn run_test(&mut self, name: &str, inherited: &BTreeSet<String>) -> TestResult {
         let mut result = TestResult::new(name, Verdict::Passed);
         loop {
             let begin = LogPosition::now(&self.host);
+            let mut unsupported = inherited.clone();
+            // a failure point of an earlier test counts even if this one clears it
+            unsupported.extend(self.host.context().take_unsupported());
             let passed = self.attempt(name, &begin, &mut result);
+            unsupported.extend(self.host.context().take_unsupported());
+
+            // a skip stands unless the test itself has met a limit of the emulator
+            if result.skip_reason.is_none() || unsupported != *inherited {
+                result.unsupported = unsupported.into_iter().collect();
+            }
             result.attempts += 1;
             result.output += &self.host.take_output();
-            result.verdict = match (passed, result.attempts) {
-                (true, _) if result.skip_reason.is_some() => Verdict::Skipped,
-                (true, 1) => Verdict::Passed,
-                (true, _) => Verdict::Flaky,
-                (false, _) => Verdict::Failed,
-            };
+            result.verdict = verdict(&result, passed);
+            if result.verdict != Verdict::Skipped
+                && let Some(reason) = result.skip_reason.take()
+            {
+                result
+                    .notes
+                    .push(format!("attempt {} was skipped: {reason}", result.attempts));
+            }
 
             // a crash or an error of a sanitizer fails the test, without a retry
             let incidents = self.new_incidents();
@@ -41,7 +54,7 @@ impl FileHost<'_> {
 
             // after a timeout, parts of the test may still be running
             let is_last = passed || result.timed_out() || result.attempts > self.settings.retries;
-            if is_last || !self.heal(&mut result) {
+            if is_last || !result.unsupported.is_empty() || !self.heal(&mut result) {
                 return result;
             }
         }
@@ -207,10 +220,13 @@ impl FileHost<'_> {
         let limit = self.settings.time_limit_from_now();
 
         let closure = self.current_suite().and_then(|suite| closure_of(suite, function));
-        let declared = self.script.function(function).filter(|_| closure.is_none());
-        let code = match closure {
-            Some(closure) => Code::Closure(closure, arguments),
-            None => Code::Function(function, arguments),
+        let caller = self.current_suite().and_then(|suite| suite.caller.as_ref());
+        let is_declared = closure.is_none() || self.script.runs_own_tests;
+        let declared = self.script.function(function).filter(|_| is_declared);
+        let code = match (closure, caller) {
+            (Some(closure), Some(caller)) => Code::Awaited(closure, arguments, caller),
+            (Some(closure), None) => Code::Closure(closure, arguments),
+            (None, _) => Code::Function(function, arguments),
         };
 
         let error = match self.host.call(function, code, limit) {
@@ -227,6 +243,26 @@ impl FileHost<'_> {
             self.host.failure(phase, error, self.settings)
         });
         (failure, duration)
+    }
+}
+
+/// The verdict after an attempt; `passed` if that had no failure.
+fn verdict(result: &TestResult, passed: bool) -> Verdict {
+    let of_attempt = if !result.unsupported.is_empty() {
+        Verdict::Unsupported
+    } else if result.skip_reason.is_some() {
+        Verdict::Skipped
+    } else if passed {
+        Verdict::Passed
+    } else {
+        Verdict::Failed
+    };
+
+    // a retry follows a failure, which only a pass makes up for
+    match (result.attempts, of_attempt) {
+        (1, verdict) => verdict,
+        (_, Verdict::Passed) => Verdict::Flaky,
+        _ => Verdict::Failed,
     }
 }
 

@@ -2,14 +2,15 @@
 
 use std::any::Any;
 use std::ops::Deref;
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
+use std::rc::Rc;
 use std::sync::Arc;
 
 use agencysh_client::Stop;
 use agencysh_cluster::{Cluster, IncidentMonitor, Role};
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::test::{TestFailure, TestRegistry, TestSuite};
+use agencysh_natives::test::{LoadPhase, SuiteCounts, TestFailure, TestRegistry, TestSuite};
 use agencysh_runtime::Permission;
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use agencysh_runtime::script::{ScriptError, TimeoutTrace};
@@ -24,7 +25,8 @@ use crate::{Failure, KeptCluster, Phase, TestSettings, crash_analysis};
 const TIMEOUT_KIND: &str = "test.timeout";
 
 /// A host with a test file.
-pub(crate) struct TestHost(pub(crate) Box<dyn ScriptHost>);
+#[derive(Clone)]
+pub(crate) struct TestHost(pub(crate) Rc<dyn ScriptHost>);
 
 impl Deref for TestHost {
     type Target = dyn ScriptHost;
@@ -35,12 +37,54 @@ impl Deref for TestHost {
 }
 
 impl TestHost {
-    /// Runs the statements of the file outside of functions. Returns the suites that they add.
-    pub(crate) fn load(&self, path: &Path, script: &TestScript, limit: TimeLimit) -> HostResult<Vec<TestSuite>> {
-        self.test_registry().begin_suite_registration();
-        let result = self.call("the file", Code::File(path, &script.text), limit);
-        let suites = self.test_registry().take_suites(&script.tests);
-        result.map(|_| suites)
+    /// Runs the statements of the file outside of functions. Returns their value, and the suites that they add.
+    ///
+    /// `run_suite` gets each suite for which they wait. If it returns `None`, they end there, without an error.
+    pub(crate) fn load(
+        &self,
+        phase: Option<LoadPhase>,
+        path: &Path,
+        script: &TestScript,
+        settings: &TestSettings,
+        mut run_suite: impl FnMut(TestSuite) -> Option<SuiteCounts>,
+    ) -> HostResult<(Dynamic, Vec<TestSuite>)> {
+        let registry = self.test_registry();
+        let (mut is_ended, mut panic) = (false, None);
+        let mut on_pause = || {
+            registry.serve_awaited_suite(|suite| {
+                // a panic must not unwind past the script that waits
+                let counts = catch_unwind(AssertUnwindSafe(|| run_suite(suite))).unwrap_or_else(|payload| {
+                    panic = Some(payload);
+                    None
+                });
+                is_ended = counts.is_none();
+                counts
+            });
+            self.context().extension::<TimeoutTrace>().begin_run();
+            settings.time_limit_from_now().for_host(&self.context().deadline)
+        };
+
+        registry.begin_loading(phase);
+        let name = phase.map_or("the file", LoadPhase::name);
+        let code = Code::File(path, &script.text, &mut on_pause);
+        let result = self.call(name, code, settings.time_limit_from_now());
+        let suites = registry.end_loading();
+
+        if let Some(panic) = panic {
+            resume_unwind(panic);
+        }
+        Ok((if is_ended { Dynamic::UNIT } else { result? }, suites))
+    }
+
+    /// Returns the result of the file in a phase. No test runs: the file ends at its first suite.
+    pub(crate) fn run_phase(
+        &self,
+        phase: LoadPhase,
+        path: &Path,
+        script: &TestScript,
+        settings: &TestSettings,
+    ) -> HostResult<Dynamic> {
+        Ok(self.load(Some(phase), path, script, settings, |_| None)?.0)
     }
 
     /// Runs code that must return normally; errors call it `name`.
@@ -107,9 +151,10 @@ impl TestHost {
         failure
     }
 
-    /// Cluster of the target.
-    pub(crate) fn cluster(&self) -> Option<Cluster> {
-        self.context().extension::<Clusters>().current().ok().cloned()
+    /// Returns whether the cluster of the target is simulated or embedded.
+    pub(crate) fn has_servers_in_process(&self) -> bool {
+        self.cluster()
+            .is_some_and(|cluster| cluster.backend().kind().is_in_process())
     }
 
     /// A handle that keeps the servers running after the end of this host.

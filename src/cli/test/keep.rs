@@ -26,6 +26,12 @@ pub(super) fn wait(run: &TestRun, ends_at: Option<Instant>) {
 }
 
 fn instructions(file: &str, kept: &KeptCluster) -> String {
+    if kept.agents.is_empty()
+        && let Ok(single) = kept.cluster.frontend()
+    {
+        return format!("\nthe server of {file} keeps running at {}\n", single.endpoint);
+    }
+
     let mut lines = vec![
         format!("\nthe cluster of {file} keeps running; in another terminal:"),
         format!("    export AGENCYSH_ENDPOINT={}", kept.agents.join(",")),

@@ -29,6 +29,9 @@ pub(in crate::cli) struct TestArgs {
     /// Where the servers run: simulated, embedded or processes [default: as in the file, or simulated]
     #[arg(long, value_enum, value_name = "BACKEND", hide_possible_values = true)]
     backend: Option<BackendChoice>,
+    /// Start the program of --arangod as a single server
+    #[arg(long)]
+    single: bool,
     /// Option of arangod for all server processes; repeatable
     #[arg(long, value_name = "NAME=VALUE")]
     server_option: Vec<ServerOption>,
@@ -149,6 +152,13 @@ impl TestArgs {
     /// The servers for the tests: existing ones, or new ones for each file.
     pub(super) fn servers(&self, options: &GlobalOptions) -> CommandResult<TestTarget> {
         let connection = &options.connection;
+        if self.single && connection.arangod.is_none() {
+            return Err(UsageError::Needs("--single", "--arangod"));
+        }
+        if self.single && connection.cluster_size().is_some() {
+            return Err(UsageError::Conflict("--single", "numbers of servers"));
+        }
+
         if !connection.is_explicit() {
             // tests write and remove keys, so only the command line selects running servers
             if connection.has_arangosh_options && self.backend.is_none() {
@@ -194,6 +204,7 @@ impl TestArgs {
         let overrides = LaunchOverrides {
             backend,
             arangod,
+            single: self.single,
             server_options: self.server_option.clone(),
             idle_clusters,
             program: None,

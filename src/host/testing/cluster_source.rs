@@ -47,6 +47,15 @@ impl TestTarget {
         }
     }
 
+    /// Returns whether each file gets a single server.
+    pub(super) fn launches_single(&self) -> bool {
+        match self {
+            #[cfg(feature = "emulator")]
+            Self::Launched(overrides) => overrides.single,
+            Self::Existing(_) => false,
+        }
+    }
+
     /// Returns whether clusters stay up after their files.
     pub(super) fn keeps_clusters(&self) -> bool {
         match self {

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::test::SKIPPED_KIND;
+use agencysh_natives::cluster::Clusters;
+use agencysh_natives::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError};
 use agencysh_os::lock;
 use agencysh_runtime::script::translation::is_javascript;
@@ -16,7 +17,7 @@ use serde_json::{Map, Value};
 
 use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
-use crate::host::{AgencyProbe, Host, HostBuilder, HostError, ScriptError, Target};
+use crate::host::{AgencyProbe, Host, HostBuilder, HostError, ScriptError, Target, script_stack};
 
 /// The tests of a file in their order, each with its first line, counted from 1. Nothing of the file runs.
 ///
@@ -46,7 +47,21 @@ impl HostFactory for TestRunner {
     }
 
     fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>> {
-        self.file_settings.get(file)?.cluster.clone()
+        let mut cluster = self.file_settings.get(file).and_then(|own| own.cluster.clone());
+        if self.launches_single() {
+            // The single server was chosen for this run, so a default size is no reason to skip the file.
+            let options = cluster.get_or_insert_default();
+            options.retain(|key, _| !["agents", "dbservers", "coordinators"].contains(&key.as_str()));
+        }
+        cluster
+    }
+
+    fn launches_single(&self) -> bool {
+        self.target.launches_single()
+    }
+
+    fn allows_unsupported(&self, file: &Path) -> bool {
+        self.file_settings.get(file).is_some_and(|own| own.allow_unsupported)
     }
 
     fn shares_servers(&self) -> bool {
@@ -78,8 +93,11 @@ impl RecordingHost {
         let builder = builder
             .output(move |text| lock(&printed).push_str(text))
             .log_sink(move |record| lock(&logged).push_str(&format!("{}\n", record.line())));
+
+        let host = builder.build().map_err(to_script_error)?;
+        host.context.extension::<TestRegistry>().set_pause(script_stack::pause);
         Ok(Self {
-            host: builder.build().map_err(to_script_error)?,
+            host,
             output,
             origin: None,
         })
@@ -101,7 +119,7 @@ impl ScriptHost for RecordingHost {
         let host = &self.host;
         let timeout = Some(timeout);
         let result = match code {
-            Code::File(path, text) => {
+            Code::File(path, text, on_pause) => {
                 // the host needs the modules and the lines that belong to a translation
                 let text = if is_javascript(path) {
                     host.script_text(path)
@@ -109,7 +127,12 @@ impl ScriptHost for RecordingHost {
                     Ok(text.to_owned())
                 };
                 let name = path.to_string_lossy();
-                text.and_then(|text| host.run_with_timeout(&name, &text, Some(path), Vec::new(), timeout))
+                let on_pause = || host.reset_limits(Some(on_pause()));
+                text.and_then(|text| host.run_with_timeout(&name, &text, Some(path), Vec::new(), timeout, on_pause))
+            }
+            Code::Text(text) => host.run_with_timeout("<eval>", text, None, Vec::new(), timeout, || ()),
+            Code::Awaited(function, arguments, state) => {
+                host.call_during_pause(function, arguments, state.clone(), timeout)
             }
             Code::Function(name, arguments) => host.call_with_timeout(name, arguments, timeout),
             Code::Closure(closure, arguments) => host.call_closure_with_timeout(closure, arguments, timeout),
@@ -124,13 +147,14 @@ impl ScriptHost for RecordingHost {
     fn agency(&self, timeout: Duration) -> HostResult<Option<AgencyClient>> {
         self.host.start_run(None, Some(timeout));
         let context = &self.host.context;
-        context
-            .extension::<AgencyTarget>()
-            .client(&context.deadline)
-            .map_err(|error| {
-                let error = error.into_engine_error(Position::NONE);
-                self.adapt_hint(self.host.linter().explain_run(&error, "").into())
-            })
+        let client = match context.extension::<Clusters>().current() {
+            Ok(cluster) if cluster.backend().is_single() => cluster.servers().map(|_| None).map_err(NativeError::from),
+            _ => context.extension::<AgencyTarget>().client(&context.deadline),
+        };
+        client.map_err(|error| {
+            let error = error.into_engine_error(Position::NONE);
+            self.adapt_hint(self.host.linter().explain_run(&error, "").into())
+        })
     }
 
     fn probe_agency(&self, timeout: Duration) -> Option<AgencyClient> {

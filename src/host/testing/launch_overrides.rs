@@ -22,6 +22,8 @@ pub struct LaunchOverrides {
     pub backend: Option<BackendKind>,
     /// Program to start instead of the emulator, such as a real arangod.
     pub arangod: Option<PathBuf>,
+    /// True if `arangod` is started as a single server. Files that require servers of a cluster are skipped then.
+    pub single: bool,
     /// Options for the command line of all servers, which must be processes then.
     pub server_options: Vec<ServerOption>,
     /// Program `agencysh` that runs the emulator, if this process is another program.
@@ -42,6 +44,7 @@ impl LaunchOverrides {
             Target::Launched(options) => Some(Self {
                 backend: Some(options.backend),
                 arangod: options.arangod.clone(),
+                single: options.single,
                 program: options.program.clone(),
                 ..Self::default()
             }),
@@ -96,6 +99,12 @@ impl LaunchOverrides {
 
     /// The choices of the file are subject to the restrictions of `run`, the overrides are not.
     fn options(&self, requirements: &ClusterRequirements, run: &NativeContext) -> NativeResult<LaunchOptions> {
+        if self.single
+            && let Some(reason) = requirements.unmet_by([0, 0, 0])
+        {
+            return Err(NativeError::internal(SKIPPED_KIND, reason));
+        }
+
         let mut chosen = requirements.options()?;
         chosen.arangod.take_if(|_| self.arangod.is_some());
         chosen.program.take_if(|_| self.program.is_some());
@@ -114,6 +123,7 @@ impl LaunchOverrides {
             backend: self.backend.unwrap_or(backend),
             arangod: self.arangod.clone().or(chosen.arangod.clone()),
             program: self.program.clone().or(chosen.program.clone()),
+            single: self.single,
             ..chosen.clone()
         };
         options.add_server_options(&self.server_options);

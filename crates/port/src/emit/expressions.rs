@@ -10,6 +10,7 @@ use crate::operator::UnaryOp;
 use crate::paths::Path;
 use crate::rhai::{self, Items, Link, js};
 use crate::scopes::{BindingId, BindingKind, Parent, Source};
+use crate::suites::PHASE_NAMES;
 use crate::syntax::{Expr, ExprKind, Pattern, Span};
 use crate::types::Kinds;
 
@@ -23,6 +24,19 @@ const RHAI_PROPERTIES: &str = "bits bytes ceiling chars floor fraction int is_an
 
 /// Maximum number of characters of the source in a report.
 const MAX_EXCERPT_CHARS: usize = 60;
+
+/// Globals of JavaScript, arangosh and mocha that look like a script's own variables.
+const LOWER_CASE_GLOBALS: &str = "after afterEach aqlQuery before beforeEach clear clearInterval clearTimeout describe \
+    escape eval help it more setInterval setTimeout testOptions tutorial unescape";
+
+/// Returns whether arangosh may have a global of this name. If only we lack it, no `catch` may hide that.
+fn may_be_predefined(name: &str) -> bool {
+    !name.starts_with(char::is_lowercase)
+        || ["assert", "print", "start_", "stop_"]
+            .iter()
+            .any(|start| name.starts_with(start))
+        || is_listed(LOWER_CASE_GLOBALS, name)
+}
 
 /// What to do about a name that has neither a declaration nor a translation.
 fn advice_for_undeclared(name: &str) -> &'static str {
@@ -184,9 +198,11 @@ impl<'a> Emitter<'a> {
             "__dirname" => js("script_dir", []),
             "__filename" => js("script_file", []),
             "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
-            // with these, ArangoDB's runner asks a file for something else than its tests
-            "getOptions" | "runSetup" => rhai::Expr::Bool(false),
+            _ if PHASE_NAMES.contains(&name) && !self.assigned_globals.contains(name) => {
+                rhai::Expr::call("test::in_phase", [rhai::Expr::string(name)])
+            }
             _ if is_asked_for || self.assigned_globals.contains(name) => js("globals", []).member(name),
+            _ if self.at.is_in_try && !may_be_predefined(name) => js("global_variable", [rhai::Expr::string(name)]),
             _ => self.unsupported(expr.span, &format!("the name {name}"), advice_for_undeclared(name)),
         }
     }
@@ -328,7 +344,7 @@ impl<'a> Emitter<'a> {
         let is_rhai_property = expr.member().is_some_and(|(_, name)| is_listed(RHAI_PROPERTIES, name));
         let may_differ =
             optional || self.may_be_primitive(object) || is_rhai_property && !self.types.expr(object).is(Kinds::OBJECT);
-        let needs_js = has_odd_key || may_differ && !is_length;
+        let needs_js = has_odd_key || may_differ && !is_length || self.types.expects_any_value(expr, object);
 
         let (holder, key) = (self.value(object), self.key(expr));
         if needs_js {

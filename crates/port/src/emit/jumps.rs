@@ -6,6 +6,7 @@
 use super::Emitter;
 use crate::rhai::{self, Block, StmtKind};
 use crate::scopes::BindingId;
+use crate::suites::PHASE_NAMES;
 use crate::syntax::{self, Expr, Span, Stmt};
 
 /// A jump; the numbers are positions among the frames.
@@ -170,9 +171,10 @@ impl<'a> Emitter<'a> {
         }
 
         let value = value.map(|value| self.value(value));
+        let has_phases = PHASE_NAMES.iter().any(|name| self.scopes.globals.contains_key(*name));
         match (tail, value) {
             (Tail::File, None) => {}
-            (Tail::File, Some(value)) => self.push_effect(value),
+            (Tail::File, Some(value)) if !has_phases => self.push_effect(value),
             (Tail::Function, value) => self.push(StmtKind::Value(value.unwrap_or(rhai::Expr::Unit))),
             (_, value) => self.leave_function(value),
         }

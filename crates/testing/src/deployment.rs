@@ -1,0 +1,127 @@
+//! The kind of servers that tests run on: a cluster or a single server, with or without a usable agency.
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use agencysh_client::AgencyClient;
+use agencysh_cluster::{Cluster, ClusterError};
+use agencysh_natives::NativeError;
+use agencysh_natives::cluster::Clusters;
+use agencysh_runtime::script::ScriptError;
+use serde_json::Value;
+
+use crate::cluster_checks::PROBE_TIMEOUT;
+use crate::host::HostResult;
+use crate::test_host::TestHost;
+
+/// What the runner has found behind the endpoint of a host that has no cluster of its own.
+#[derive(Default)]
+struct Discovery(OnceLock<Discovered>);
+
+struct Discovered {
+    cluster: Cluster,
+    /// `None` for a single server, and if the agents behind a coordinator are out of reach or reject the credentials.
+    agency: Option<AgencyClient>,
+    is_at_agent: bool,
+}
+
+impl TestHost {
+    /// Starts the servers, or finds out what runs at the endpoint.
+    pub(crate) fn connect(&self, timeout: Duration) -> HostResult<()> {
+        self.agency(timeout)?;
+        if self.own_cluster().is_none()
+            && let Some(client) = self.0.probe_agency(PROBE_TIMEOUT)
+        {
+            let cluster = Cluster::discover(client.clone()).map_err(script_error)?;
+            let discovered = Discovered {
+                agency: cluster.agency().ok().filter(|agency| agency.config(None).is_ok()),
+                is_at_agent: client.config(None).is_ok(),
+                cluster,
+            };
+            self.context().extension::<Discovery>().0.get_or_init(|| discovered);
+        }
+        Ok(())
+    }
+
+    /// The servers of the target, of which only the frontend may be within reach.
+    pub(crate) fn deployment(&self) -> Option<Cluster> {
+        match self.context().extension::<Discovery>().0.get() {
+            Some(discovered) => Some(discovered.cluster.clone()),
+            None => self.own_cluster(),
+        }
+    }
+
+    /// The servers of the target, if the runner can expect to reach each of them.
+    pub(crate) fn cluster(&self) -> Option<Cluster> {
+        let discovery = self.context().extension::<Discovery>();
+        let Some(discovered) = discovery.0.get() else {
+            return self.own_cluster();
+        };
+
+        // The endpoint of an agent says nothing about the others: it may be a forwarded port, or serve a dump.
+        let reaches_others = discovered.agency.is_some() && !discovered.is_at_agent;
+        (reaches_others || discovered.cluster.backend().is_single()).then(|| discovered.cluster.clone())
+    }
+
+    /// A client for reads with this timeout; `None` unless there are agents that the runner can use.
+    pub(crate) fn probe_agency(&self, timeout: Duration) -> Option<AgencyClient> {
+        if let Some(discovered) = self.context().extension::<Discovery>().0.get() {
+            return Some(discovered.agency.as_ref()?.probe(timeout));
+        }
+        if self.own_cluster().is_some_and(|cluster| cluster.backend().is_single()) {
+            return None;
+        }
+        self.0.probe_agency(timeout)
+    }
+
+    fn own_cluster(&self) -> Option<Cluster> {
+        self.context().extension::<Clusters>().current().ok().cloned()
+    }
+}
+
+pub(crate) fn script_error(error: impl Into<ClusterError>) -> Box<ScriptError> {
+    Box::new(NativeError::from(error.into()).into())
+}
+
+/// The properties of a deployment that tags in file names ask for.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Features {
+    pub(crate) is_single: bool,
+    pub(crate) has_failure_points: bool,
+    /// True if databases have replication version 2 by default.
+    pub(crate) has_replication2: bool,
+    pub(crate) has_javascript: bool,
+}
+
+impl Features {
+    /// Asks the frontend; `None` if it does not tell.
+    pub(crate) fn of(deployment: &Cluster) -> Option<Self> {
+        let version = get_json(deployment, "/_api/version?details=true")?;
+        let v8_version = version["details"]["v8-version"].as_str().unwrap_or_default();
+        let database = get_json(deployment, "/_api/database/current")?;
+
+        // The emulator keeps `_system` at version 1, so only its command line tells.
+        let arguments = deployment.frontend().ok()?.arguments.join("=");
+        let has_option = arguments.contains("--database.default-replication-version=2");
+        Some(Self {
+            is_single: deployment.backend().is_single(),
+            has_failure_points: get_json(deployment, "/_admin/debug/failat")? == true,
+            has_replication2: has_option || database["result"]["replicationVersion"] == "2",
+            has_javascript: v8_version.starts_with(|first: char| first.is_ascii_digit()),
+        })
+    }
+}
+
+/// The frontend's response to a GET request: null if it has no such resource, and `None` after any other error.
+pub(crate) fn get_json(deployment: &Cluster, path: &str) -> Option<Value> {
+    let deployment = deployment.with_deadline(deployment.deadline().independent_after(PROBE_TIMEOUT));
+    let frontend = deployment.frontend().ok()?;
+    let response = deployment
+        .request(&frontend.name, "GET", path, None, PROBE_TIMEOUT)
+        .ok()?;
+    match response.status {
+        200 => serde_json::from_slice(&response.body).ok(),
+        404 | 501 => Some(Value::Null),
+        _ => None,
+    }
+}

@@ -1,0 +1,284 @@
+//! What ArangoDB's runners do around a suite: `getOptions`, `runSetup`, and the protocols that we do not have.
+
+use std::path::Path;
+
+use agencysh_cluster::{Action, Cluster, ClusterError, Role};
+use agencysh_natives::test::LoadPhase;
+use agencysh_natives::{to_json, with_causes};
+use agencysh_runtime::script::ScriptError;
+use agencysh_syntax::index::ScriptIndex;
+use rhai::Dynamic;
+use serde_json::{Map, Value};
+
+use crate::host::{Code, HostResult};
+use crate::script::TestScript;
+use crate::test_host::TestHost;
+use crate::{ClusterRequirements, TestSettings, cluster_checks, healing};
+
+/// The beginning of the name of a file that exports its suite, which ArangoDB's runner calls for each configuration.
+pub(crate) const TEST_MODULE_PREFIX: &str = "test-module-";
+
+const SERVER_SCRIPT: &str = "arangod itself calls main(argv), before and after a restart";
+
+/// Facts from ArangoDB's tree: folders whose files look like any suite, with the name and the steps of their runner.
+const FOLDER_PROTOCOLS: [(&str, &str, &str); 7] = [
+    ("js/client/agency-restart", "agency-restart", SERVER_SCRIPT),
+    (
+        "js/client/backup",
+        "backup",
+        "its data comes from arangodump and arangorestore",
+    ),
+    (
+        "js/client/dump",
+        "dump",
+        "its data comes from arangodump and arangorestore",
+    ),
+    ("js/client/import", "importing", "its data comes from arangoimport"),
+    (
+        "js/client/permissions",
+        "permissions",
+        "its getOptions configures arangosh, not the servers",
+    ),
+    ("js/client/replication", "replication", "it needs two single servers"),
+    ("js/server/recovery", "recovery_server", SERVER_SCRIPT),
+];
+
+/// The members of `opts` in the result of `getOptions`, and the options of `cluster::launch` that they stand for.
+const SERVER_COUNTS: [(&str, &str); 3] = [
+    ("agencySize", "agents"),
+    ("coordinators", "coordinators"),
+    ("dbServers", "dbservers"),
+];
+
+const AUTHENTICATION: &str = "server.authentication";
+
+/// Options that the servers have during `runSetup` already, as a restart of one after the other cannot change them.
+const INITIAL_OPTIONS: [&str; 2] = [AUTHENTICATION, "database.password"];
+
+/// The secret for a file that turns authentication on without one. It protects nothing: `root` has no password.
+const DEFAULT_SECRET: &str = "agencysh-test";
+
+/// Fails if the path of a suite shows that it needs a protocol that we do not have.
+pub(crate) fn check_path(path: &Path) -> HostResult<()> {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    if name.starts_with(TEST_MODULE_PREFIX) {
+        let steps = "the runner calls its exports getConfigs and run";
+        return Err(refusal("test-module", steps));
+    }
+
+    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let protocol = FOLDER_PROTOCOLS
+        .iter()
+        .find(|(folder, ..)| path.ancestors().any(|ancestor| ancestor.ends_with(folder)));
+    protocol.map_or(Ok(()), |(_, name, steps)| Err(refusal(name, steps)))
+}
+
+/// Fails if a file that has run no suite leaves that to a function `main`, which it never calls.
+pub(crate) fn check_entry_point(script: &TestScript) -> HostResult<()> {
+    let index = ScriptIndex::new(script.text.clone());
+    let is_declared = index.has_tokens(&["fn", "main"]) || index.has_tokens(&["main", "="]);
+    let mentions = (0..index.code.len()).filter(|at| index.token(*at) == "main").count();
+    if is_declared && mentions == 1 {
+        return Err(refusal("--javascript.script", SERVER_SCRIPT));
+    }
+    Ok(())
+}
+
+fn refusal(protocol: &str, steps: &str) -> Box<ScriptError> {
+    let message = format!("agencysh does not have the protocol '{protocol}' of this file: {steps}");
+    Box::new(ScriptError::new("test.protocol", message).with_hint("run this file with ArangoDB's scripts/unittest"))
+}
+
+/// What a file returns when `getOptions` is true.
+#[derive(Debug, Default)]
+pub(crate) struct FileOptions {
+    /// Options of `cluster::launch`.
+    launch: Map<String, Value>,
+    /// Names and values for the command line of all servers. A name may be repeated.
+    arguments: Vec<(String, String)>,
+    /// The names as the file has them.
+    pub(crate) names: Vec<String>,
+}
+
+impl FileOptions {
+    /// Converts the result of a file; `()` means that it has no options.
+    pub(crate) fn read(value: &Dynamic) -> HostResult<Self> {
+        let mut given = match to_json(value).map_err(|error| invalid_options(error.message()))? {
+            Value::Object(given) => given,
+            Value::Null => Map::new(),
+            other => return Err(invalid_options(&format!("expected an object, not {other}"))),
+        };
+        // the file has this phase if it asks for it
+        given.remove(LoadPhase::RunSetup.name());
+
+        let mut options = Self::default();
+        for (name, value) in given {
+            options.add(&name, value)?;
+            options.names.push(name);
+        }
+        options.complete_authentication();
+        Ok(options)
+    }
+
+    fn add(&mut self, name: &str, value: Value) -> HostResult<()> {
+        match (name, value) {
+            ("opts", Value::Object(counts)) => {
+                for (name, count) in counts {
+                    let Some((_, option)) = SERVER_COUNTS.iter().find(|(known, _)| *known == name) else {
+                        let known = SERVER_COUNTS.map(|(known, _)| known).join(", ");
+                        return Err(invalid_options(&format!("'opts' can have {known}, but not '{name}'")));
+                    };
+                    self.launch.insert((*option).to_owned(), count);
+                }
+            }
+            // the runner needs the secret for its own requests
+            ("server.jwt-secret", secret) => drop(self.launch.insert("jwt_secret".to_owned(), secret)),
+            ("server.jwt-secret-keyfile", file) => drop(self.launch.insert("jwt_secret_file".to_owned(), file)),
+            (_, Value::Array(values)) => values.into_iter().try_for_each(|value| self.add(name, value))?,
+            (_, Value::Null | Value::Object(_)) => {
+                return Err(invalid_options(&format!(
+                    "'{name}' must be a string, a number or a boolean"
+                )));
+            }
+            (_, Value::String(text)) => self.arguments.push((name.to_owned(), text)),
+            (_, value) => self.arguments.push((name.to_owned(), value.to_string())),
+        }
+        Ok(())
+    }
+
+    /// For `cluster::launch` a secret means authentication. For ArangoDB's runner, each comes without the other.
+    fn complete_authentication(&mut self) {
+        let has_secret = self.launch.contains_key("jwt_secret") || self.launch.contains_key("jwt_secret_file");
+        match self.arguments.iter().find(|(name, _)| name == AUTHENTICATION) {
+            None if has_secret => self.arguments.push((AUTHENTICATION.to_owned(), "false".to_owned())),
+            Some((_, value)) if !has_secret && value != "false" => {
+                self.launch.insert("jwt_secret".to_owned(), DEFAULT_SECRET.into());
+            }
+            _ => {}
+        }
+    }
+
+    /// The servers of a file at their first start. With `runSetup`, they get most options only at the restart.
+    pub(crate) fn requirements(&self, script: &TestScript) -> ClusterRequirements {
+        let mut initial = self.arguments.clone();
+        if script.phases.contains(&LoadPhase::RunSetup) {
+            initial.retain(|(name, _)| INITIAL_OPTIONS.contains(&name.as_str()));
+        }
+
+        let mut launch = self.launch.clone();
+        if !self.arguments.is_empty() {
+            launch.insert("backend".to_owned(), "processes".into());
+        }
+        script.requirements.clone().with_options(launch, initial)
+    }
+
+    /// Returns whether the servers need a command line, which only processes have.
+    pub(crate) fn needs_processes(&self) -> bool {
+        !self.arguments.is_empty()
+    }
+}
+
+fn invalid_options(problem: &str) -> Box<ScriptError> {
+    let message = format!("invalid result for getOptions: {problem}");
+    Box::new(ScriptError::new("test.bad_options", message))
+}
+
+/// Runs the phase `runSetup` of a file, and restarts the servers.
+pub(crate) fn run_setup(
+    host: &TestHost,
+    path: &Path,
+    script: &TestScript,
+    options: &FileOptions,
+    settings: &TestSettings,
+) -> HostResult<()> {
+    // A test of recovery returns an exit code, and its servers crash. One of options returns whether it has succeeded.
+    let is_recovery = !script.phases.contains(&LoadPhase::GetOptions);
+    let result = host.run_phase(LoadPhase::RunSetup, path, script, settings)?;
+    if result.as_bool() == Ok(false) || is_recovery && result.as_int().is_ok_and(|code| code != 0) {
+        return Err(setup_error(format!("the file returned {result} for runSetup")));
+    }
+
+    let failed_restart = |cause| setup_error(format!("the servers did not restart after runSetup: {cause}"));
+    let cluster = host
+        .cluster()
+        .ok_or_else(|| failed_restart("there are none".to_owned()))?;
+    // this begins a run, so that the restart has a time limit of its own
+    host.connect(settings.time_limit_from_now().for_host(&host.context().deadline))?;
+    restart(&cluster, options, is_recovery).map_err(|error| failed_restart(with_causes(&error)))?;
+
+    // this only waits for the health of the servers: failure points from their options stay
+    let faults = cluster_checks::take_snapshot(host).unwrap_or_default().faults;
+    healing::heal(host, &faults).map_err(|error| failed_restart(with_causes(&error)))?;
+
+    if script.is_ported && cluster.frontend().is_ok_and(|server| server.role.is_frontend()) {
+        let reset = r#"import "arangosh/db" as db; db::_useDatabase("_system");"#;
+        drop(host.call("runSetup", Code::Text(reset), settings.time_limit_from_now())?);
+    }
+    Ok(())
+}
+
+fn setup_error(message: String) -> Box<ScriptError> {
+    Box::new(ScriptError::new("test.setup_failed", message))
+}
+
+/// Ends all servers but the agents, and starts them again. Agents restart one after the other, if they have to.
+fn restart(cluster: &Cluster, options: &FileOptions, is_crash: bool) -> Result<(), ClusterError> {
+    let servers = cluster.servers()?.into_iter();
+    let (agents, mut members): (Vec<_>, Vec<_>) = servers.partition(|server| server.role == Role::Agent);
+    members.sort_by_key(|server| server.role == Role::Coordinator);
+
+    let end = if is_crash { Action::KILL } else { Action::Stop };
+    for server in members.iter().rev().filter(|server| server.state.is_alive()) {
+        cluster.act(&server.name, &end)?;
+    }
+
+    let arguments = options.arguments.iter();
+    let start = Action::Restart(
+        arguments
+            .flat_map(|(name, value)| [format!("--{name}"), value.clone()])
+            .collect(),
+    );
+    let includes_agents = members.is_empty() || options.needs_processes();
+    let agents = agents.iter().filter(|agent| includes_agents || !agent.state.is_alive());
+    agents
+        .chain(&members)
+        .try_for_each(|server| cluster.act(&server.name, &start))
+}
+
+#[cfg(test)]
+mod tests {
+    use agencysh_natives::from_json;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn options_become_arguments_a_secret_and_numbers_of_servers() {
+        let given = json!({
+            "log.level": ["info", 5], "server.jwt-secret": "s", "opts": {"coordinators": 2}, "runSetup": true,
+        });
+        let options = FileOptions::read(&from_json(given)).unwrap();
+
+        assert_eq!(json!(options.launch), json!({"coordinators": 2, "jwt_secret": "s"}));
+        let expected = json!([["log.level", "info"], ["log.level", "5"], [AUTHENTICATION, "false"]]);
+        assert_eq!(json!(options.arguments), expected);
+
+        for invalid in [json!(1), json!({"a": {}}), json!({"opts": {"cluster": true}})] {
+            assert_eq!(
+                FileOptions::read(&from_json(invalid)).unwrap_err().kind,
+                "test.bad_options"
+            );
+        }
+    }
+
+    #[test]
+    fn other_protocols_are_refused_by_their_names() {
+        for (path, name) in [
+            ("tests/js/client/dump/a.js", "'dump'"),
+            ("test-module-a.js", "'test-module'"),
+        ] {
+            assert!(check_path(Path::new(path)).unwrap_err().message.contains(name));
+        }
+        assert!(check_path(Path::new("tests/js/client/replication2/dump/a.js")).is_ok());
+    }
+}
