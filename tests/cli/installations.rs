@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use nix::unistd::Pid;
 
-use crate::support::{Folder, ProgramOutput, agencysh_in, is_running, output_of, program};
+use crate::support::{Folder, ProgramOutput, agencysh_in, assert_contains, is_running, output_of, program};
 use crate::wait::wait_until;
 
 const ARANGOD_STUB: &str = include_str!("../support/arangod_stub.sh");
@@ -153,6 +153,39 @@ fn a_package_of_4_starts() {
         ..PACKAGE
     };
     assert_starts(&stub.install(), PACKAGE.arangod);
+}
+
+#[test]
+fn a_single_server_is_started_without_the_options_of_a_cluster() {
+    let folder = Folder::new();
+    // The emulator has no single server, so an agent responds in its place.
+    let script = format!(
+        r#"[ "$1" = --version ] && exec echo "server-version: 3.12.5"
+        case "$*" in *--agency.* | *--cluster.*) exit 3 ;; esac
+        exec '{AGENCYSH}' arangod --agency.activate true --agency.size 1 --agency.my-address "$2" "$@""#
+    );
+    let arangod = executable(&folder, "arangod", &script);
+    let test = r#"fn test_restart() {
+        assert::equal(cluster::current().servers().map(|server| server.role), ["single"]);
+        cluster::current().find("single1").restart();
+        assert::throws(|| agency::current(), "cluster.unsupported");
+        print("all checked");
+    }"#;
+    folder.file("a-noncluster_test.rhai", test);
+    folder.file("b_test.rhai", "fn cluster() { #{ agents: 1 } }\nfn test_b() {}");
+
+    // The agent does not support the runner's request for the databases.
+    let args = [
+        "--arangod",
+        &arangod,
+        "--single",
+        "--allow-unsupported",
+        "--show-output",
+    ];
+    let result = crate::support::test(&folder, &args);
+    assert_succeeds(&result);
+    assert_contains(&result.stdout, "all checked");
+    assert_contains(&result.stdout, "1 skipped");
 }
 
 #[test]

@@ -18,6 +18,8 @@ mod cluster;
 mod cluster_members;
 #[cfg(feature = "emulator")]
 mod commands_page;
+#[cfg(feature = "emulator")]
+mod deployments;
 mod doc;
 mod dump;
 mod errors;

@@ -1,0 +1,115 @@
+//! `agencysh test` on running servers: through a topology file, at a coordinator, and at a single server.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use agencysh::{Cluster, LaunchOptions};
+
+use crate::running_cluster::RunningCluster;
+use crate::server::{MockServer, closed_port, json};
+use crate::support::{Folder, assert_contains, test};
+
+/// A jsunity suite with one test.
+fn suite(body: &str) -> String {
+    format!(
+        r#"const jsunity = require("jsunity"), IM = global.instanceManager;
+        jsunity.run(function Suite() {{ return {{ testIt: function () {{ {body} }} }}; }});
+        return jsunity.done();"#
+    )
+}
+
+/// A single server, or a coordinator whose agent is out of reach. It has a collection once `/create` was requested.
+fn frontend(role: &'static str) -> MockServer {
+    let has_collection = AtomicBool::new(false);
+    let health = serde_json::json!({"Health": {
+        "AGNT-1": {"Role": "Agent", "Endpoint": "unknown"},
+        "CRDN-1": {"Role": "Coordinator", "Endpoint": closed_port()},
+    }});
+
+    MockServer::start(move |request| {
+        let path = request.target.trim_start_matches("/_db/_system");
+        match path.split('?').next().unwrap() {
+            "/_admin/server/role" => json(200, &format!(r#"{{"role": "{role}"}}"#)),
+            "/_admin/server/id" => json(200, r#"{"id": "CRDN-1"}"#),
+            "/_admin/cluster/health" => json(200, &health.to_string()),
+            "/_api/version" => json(200, r#"{"server": "arango", "version": "3.12.5", "details": {}}"#),
+            "/_admin/debug/failat" | "/_admin/debug/failat/p" => json(200, "true"),
+            "/_admin/metrics" => crate::server::respond(200, &[("content-type", "text/plain")], "writes 7\n"),
+            "/_api/database/user" => json(200, r#"{"result": ["shop"]}"#),
+            "/_db/shop/_api/collection" if has_collection.load(Ordering::SeqCst) => {
+                json(200, r#"{"result": [{"name": "orders"}]}"#)
+            }
+            "/create" => {
+                has_collection.store(true, Ordering::SeqCst);
+                json(200, "{}")
+            }
+            _ => json(404, r#"{"error": true, "errorNum": 404}"#),
+        }
+    })
+}
+
+#[test]
+fn suites_run_at_a_single_server() {
+    let (folder, server) = (Folder::new(), frontend("SINGLE"));
+    let body = r#"
+        assertFalse(IM.options.cluster);
+        assertTrue(IM.options.skipServerJS);
+        IM.debugSetFailAt("p", "single");
+        assertEqual(7, require("@arangodb/test-helper").getCompleteMetricsValues("writes"));"#;
+    let files = ["a-noncluster-fp.js", "b-cluster.js", "c-sjs.js"];
+    for file in files {
+        folder.file(file, suite(body));
+    }
+
+    let result = test(&folder, &[&["--endpoint", &server.url], &files[..]].concat());
+    assert_eq!(result.code, Some(0), "{result:?}");
+    for part in ["1 passed", "-cluster: it is for a cluster", "-sjs: the servers do not"] {
+        assert_contains(&result.stdout, part);
+    }
+    assert!(
+        server
+            .requests()
+            .iter()
+            .any(|request| request.target.ends_with("/failat/p"))
+    );
+}
+
+#[test]
+fn leftovers_are_found_without_an_agency() {
+    let folder = Folder::new();
+    folder.file("a.js", suite(r#"arango.GET("/create");"#));
+
+    for role in ["SINGLE", "COORDINATOR"] {
+        let result = test(&folder, &["--endpoint", &frontend(role).url, "a.js"]);
+        assert_contains(&result.stdout, "left behind: the collection shop/orders");
+    }
+}
+
+#[test]
+fn suites_at_a_coordinator_can_use_its_agency() {
+    let folder = Folder::new();
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
+    let body = r#"assertEqual(3, IM.arangods.length); IM.agencyMgr.set("seen", 1);"#;
+    folder.file("a-cluster.js", suite(body));
+
+    let result = test(
+        &folder,
+        &["--endpoint", &cluster.frontend().unwrap().url, "a-cluster.js"],
+    );
+    assert_eq!(result.code, Some(0), "{result:?}");
+    assert_eq!(cluster.agency().unwrap().get("seen").unwrap(), Some(1.into()));
+}
+
+#[test]
+fn a_server_of_a_topology_restarts_with_arguments() {
+    let (folder, cluster) = (Folder::new(), RunningCluster::start(&["--agents", "1"]));
+    let body = r#"
+        IM.arangods[0].shutdownArangod(false);
+        IM.arangods[0].pid = null;
+        IM.arangods[0].restartOneInstance({"log.level": "agency=debug"});
+        assertTrue(IM.arangods[0].pid > 0);
+        assertEqual("DEBUG", arango.GET("/_admin/log/level").agency);"#;
+    folder.file("a.js", suite(body));
+
+    let result = test(&folder, &["--topology", cluster.file(), "a.js"]);
+    assert_eq!(result.code, Some(0), "{result:?}");
+}
