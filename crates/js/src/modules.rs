@@ -340,6 +340,26 @@ pub mod natives {
         Ok(globals.0.get_or_init(|| JsObject::new(Kind::Plain)).clone().into())
     }
 
+    /// Returns a member of `js::globals()` that has to exist.
+    ///
+    /// `js::global_variable(name: string) -> any`
+    ///
+    /// Errors: `ReferenceError` if there is none of this name.
+    /// arangosh equivalent: a name that the file does not declare.
+    ///
+    /// ```rhai
+    /// js::set_member(js::globals(), "retries", 3);
+    /// assert::equal(js::global_variable("retries"), 3);
+    /// ```
+    fn global_variable(ctx: &Call, name: Dynamic) -> Result {
+        let name = to_string(ctx, &name)?;
+        let globals = run_of(ctx)?.extension::<Globals>();
+        match globals.0.get().filter(|globals| has_own(globals, &name)) {
+            Some(globals) => get_property(ctx, globals, &name),
+            None => Err(error::thrown(ctx, "ReferenceError", &format!("{name} is not defined"))),
+        }
+    }
+
     /// Returns the absolute path of the file in which the call is written.
     ///
     /// `js::script_file() -> string`

@@ -147,6 +147,8 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
         ),
         ("print(Math.noSuchFunction(1));", "Math.noSuchFunction"),
         ("print(undeclared);", "the name undeclared"),
+        ("try { print(SYS_UNKNOWN); } catch (e) {}", "the name SYS_UNKNOWN"),
+        ("require('chai').should(); [].should.be.empty;", "chai's should"),
     ] {
         let translation = translation(&format!("\n{source}"));
         let findings: Vec<_> = translation
@@ -163,6 +165,18 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
         );
         assert!(translation.text.contains("js::unsupported("), "{}", translation.text);
     }
+}
+
+#[test]
+fn a_slice_of_a_log_is_no_log() {
+    assert_eq!(translation("print(db._replicatedLog(1).slice().length);").findings, []);
+}
+
+#[test]
+fn a_generator_ends_the_run_only_when_it_is_called() {
+    let translation = translation("const ids = function* () {};");
+    assert_eq!(translation.findings.len(), 1);
+    assert!(translation.text.contains("ids = ||"), "{}", translation.text);
 }
 
 #[test]

@@ -12,7 +12,10 @@ impl<'a> Emitter<'a> {
     /// A function as a value: a closure.
     pub(super) fn function_value(&mut self, function: &'a Function) -> rhai::Expr {
         if let Some(construct) = function.unsupported {
-            return self.unsupported(function.span, construct, "rewrite it as a plain function");
+            // only its call ends the run, so that the other tests of a file can run
+            let body =
+                self.block(|this| this.push_unsupported(function.span, construct, "rewrite it as a plain function"));
+            return rhai::Expr::closure(Vec::new(), body);
         }
 
         // a function expression that calls itself by a name of its own

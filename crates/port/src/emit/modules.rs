@@ -264,11 +264,12 @@ impl<'a> Emitter<'a> {
             _ if spreads => self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args),
             _ if path == "print" && self.prints_plainly(args) => rhai::Expr::call(path, self.operands(call, args)),
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
-            // JavaScript ignores what an assertion does not need; for all others, we may lack a parameter
+            // JavaScript ignores what an assertion or `Math` does not need; for all others, we may lack a parameter
             Some(Builtin::Function { arguments, .. })
                 if args.len() > *arguments.end()
                     && *arguments.end() < MAX_ARGUMENTS
-                    && !path.starts_with("assertions.") =>
+                    && !path.starts_with("assertions.")
+                    && !path.starts_with("Math.") =>
             {
                 let construct = format!("argument {} of {path}", arguments.end() + 1);
                 self.unsupported(

@@ -34,7 +34,7 @@ impl<'a> Emitter<'a> {
                 let list = self.holder(pattern, "list", from, self.is_constant_name(value));
                 return self.destructure_list(items, rest.as_deref(), &list, mode);
             }
-            Pattern::Object { .. } if self.may_be_primitive(value) => {
+            Pattern::Object { .. } if self.may_be_primitive(value) || self.types.is_mixed_data(value) => {
                 self.holder(pattern, "parts", js("to_object", [from]), false)
             }
             Pattern::Object { .. } => {

@@ -1,0 +1,33 @@
+// Strings and numbers have no members, but can be asked for them.
+
+const plan = js::parse(
+    "{\"Version\": 7, \"Lock\": \"\", \"Up\": true, \"shop\": {\"isBuilding\": true, \"name\": \"s\"}}"
+);
+print(js::keys(plan).filter(|key| js::property(plan[key], "isBuilding")).join());
+print(
+    js::values(plan)
+        .map(
+            |value| `${js::text(js::property(value, "name"))} ${js::text(js::property(value, 0))} ${js::text(js::property(value, "length"))}`
+        ).join()
+);
+for key in js::keys(plan) {
+    let value = plan[key];
+    let name = js::to_object(value).name;
+    js::print_line(key, name, js::property(value, "isBuilding"));
+}
+
+fn isShop(node) {
+    js::property(node, "name") == "s"
+}
+
+for key in js::keys_in(plan) {
+    print(isShop(plan[key]));
+}
+print(js::property(plan.Version, "major") == (), js::property(plan.Lock, 0) != "_");
+
+try {
+    js::print_line(js::global_variable("nope"));
+} catch (error) {
+    let error = js::caught(error);
+    print(js::text(error));
+}
