@@ -87,6 +87,8 @@ mod terminal;
 #[cfg(feature = "emulator")]
 mod test_options;
 #[cfg(feature = "emulator")]
+mod test_outcomes;
+#[cfg(feature = "emulator")]
 mod testing;
 #[cfg(feature = "emulator")]
 mod tls;

@@ -1,0 +1,141 @@
+//! `test`: unsupported tests, and other runs that must not look like a success.
+
+use crate::support::{AGENT, Folder, assert_contains, assert_in_order, test};
+
+/// Sets a failure point that the emulator does not have, and clears it.
+const INERT: &str = r#"fn inert(name) {
+    cluster::current().leader().request("PUT", `/_admin/debug/failat/${name}`);
+    cluster::current().leader().request("DELETE", "/_admin/debug/failat");
+}"#;
+
+fn folder_with(script: &str) -> Folder {
+    let folder = Folder::new();
+    folder.file("a_test.rhai", format!("{AGENT}{INERT}\n{script}"));
+    folder
+}
+
+fn read(folder: &Folder, name: &str) -> String {
+    std::fs::read_to_string(folder.path().join(name)).unwrap()
+}
+
+#[test]
+fn an_unsupported_test_is_no_success_in_any_report_unless_it_is_allowed() {
+    let folder = folder_with(
+        r#"fn test_a() { inert("x"); }
+        fn test_b() { cluster::current().leader().request("PUT", "/_admin/debug/failat/y"); throw "a consequence"; }
+        fn test_c() {}"#,
+    );
+    let args = "--no-dump --fail-fast --retries=1 --legacy-reports=. \
+                --report=junit=junit --report=tap=tap --report=jsonl=jsonl --report=github=github";
+    let args: Vec<&str> = args.split(' ').collect();
+    let reports = [
+        (
+            "junit",
+            "<error message=\"unsupported: ",
+            "<skipped message=\"unsupported: ",
+        ),
+        ("tap", "not ok 1", "test_a # SKIP unsupported: "),
+        ("jsonl", "\"success\":false", "\"verdict\":\"unsupported\""),
+        ("github", "::error ", "test_a::unsupported: "),
+        ("UNITTEST_RESULT.json", "\"unsupported\": [", "\"skipped\": true"),
+        ("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json", "false", "true"),
+    ];
+
+    let result = test(&folder, &args);
+    assert_eq!(result.code, Some(8), "{result:?}");
+    assert_in_order(
+        &result.stdout,
+        &[
+            "UNSUPPORTED a_test.rhai::test_a",
+            "\"x\"",
+            "--arangod",
+            "a consequence",
+            "3 tests: 1 passed, 2 unsupported",
+        ],
+    );
+    for (name, rejected, _) in reports {
+        assert_contains(&read(&folder, name), rejected);
+    }
+
+    folder.file("agencysh.toml", "allow-unsupported = true");
+    assert_eq!(test(&folder, &args).code, Some(0));
+    for (name, _, allowed) in reports {
+        assert_contains(&read(&folder, name), allowed);
+    }
+}
+
+#[test]
+fn what_is_unsupported_outside_of_tests_counts_for_those_that_depend_on_it() {
+    let tests = r#"fn test_a() {} fn test_b() {} test::add_suite("other", [["test_c", || ()]], #{});"#;
+    for (script, totals) in [
+        (format!("inert(1); {tests}"), "0 passed, 3 unsupported in"),
+        (
+            format!("fn set_up_all() {{ inert(1); }} {tests}"),
+            "1 passed, 2 unsupported in",
+        ),
+        (
+            format!("fn set_up_all() {{ inert(1); throw 1; }} {tests}"),
+            "1 passed, 2 unsupported in",
+        ),
+        (
+            format!("fn tear_down_all() {{ inert(1); throw 1; }} {tests}"),
+            "3 passed, 1 unsupported outside of tests in",
+        ),
+        (
+            "inert(1); throw 1;".to_owned(),
+            "0 passed, 1 unsupported outside of tests in",
+        ),
+    ] {
+        let result = test(&folder_with(&script), &["--no-dump", "--allow-unsupported"]);
+        assert!(
+            result.code == Some(0) && result.stdout.contains(totals),
+            "{script}: {result:?}"
+        );
+    }
+}
+
+#[test]
+fn a_retry_without_a_verdict_leaves_the_test_failed() {
+    let folder = folder_with(
+        r#"fn set_up(name) {
+            if !agency::current().exists(name) { agency::current().set(name, 1); throw "once"; }
+        }
+        fn test_a() { test::skip("done already"); }
+        fn test_b() { inert(1); }"#,
+    );
+
+    let result = test(&folder, &["--no-dump", "--retries=1", "--allow-unsupported"]);
+    assert_eq!(result.code, Some(1));
+    assert_in_order(&result.stdout, &["once", "done already", "0 passed, 2 failed"]);
+}
+
+#[test]
+fn reports_say_success_only_with_exit_code_0() {
+    let folder = folder_with("fn test_a() {}");
+    let verdict = "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json";
+    for selection in [["--filter", "nothing"], ["a_test.rhai::test_a", "a_test.rhai::test_b"]] {
+        let result = test(&folder, &[selection, ["--legacy-reports=.", "--report=jsonl"]].concat());
+        assert_eq!((result.code, read(&folder, verdict).trim()), (Some(7), "false"));
+        assert_contains(result.stdout.lines().last().unwrap(), "\"success\":false");
+    }
+
+    assert_eq!(test(&folder, &["--legacy-reports=.", "missing"]).code, Some(2));
+    assert!(!folder.path().join(verdict).exists());
+}
+
+#[test]
+fn the_seed_of_a_round_also_decides_its_cluster() {
+    let folder = Folder::new();
+    folder.file(
+        "a_test.rhai",
+        "fn period() { random::range(10, 100000) }
+        fn cluster() { #{ agents: 1, supervision_grace_period: period() } }
+        const FIRST = period();
+        fn test_a() {
+            assert::equal(agency::current().config().configuration[\"supervision grace period\"], global::FIRST);
+        }",
+    );
+
+    let result = test(&folder, &["--no-dump", "--repeat=2"]);
+    assert_eq!(result.code, Some(0), "{result:?}");
+}
