@@ -29,7 +29,7 @@ from typing import TYPE_CHECKING, Any, Optional
 
 import pytest
 
-from agencysh._pytest import options
+from agencysh._pytest import options, unsupported
 
 if TYPE_CHECKING:
     from agencysh import Agency, Cluster, Shell
@@ -151,12 +151,13 @@ def agency_cluster(_agencysh_cluster: TestCluster, request: pytest.FixtureReques
 
 
 @pytest.fixture
-def agency_shell(_agencysh_agency: TestAgency) -> Iterator[Shell]:
+def agency_shell(_agencysh_agency: TestAgency, request: pytest.FixtureRequest) -> Iterator[Shell]:
     """An agencysh.Shell whose scripts use the agency of the fixture ``agency``, without its path prefix.
 
     Embedded and simulated servers are started for this test alone, as scripts may do anything with them.
     """
-    with _agencysh_agency.shell() as shell:
+    # servers of which only the endpoints are known tell nobody but this shell what they lack
+    with unsupported.watched(request.config, _agencysh_agency.shell()) as shell:
         yield shell
 
 
@@ -168,6 +169,8 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
     from agencysh._pytest import clusters
 
     crashes = clusters.crashes_of(item)
+    if crashes:
+        unsupported.keep_failure(item.config)
     if crashes and outcome.excinfo is None:
         outcome.force_exception(pytest.fail.Exception(clusters.crash_message(crashes), pytrace=False))
     elif crashes:
@@ -177,6 +180,8 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     outcome = yield
+    unsupported.apply_to(item, outcome.get_result())
+
     if item.path.suffix == ".rhai":
         from agencysh._pytest import scripts
 
@@ -189,6 +194,21 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     report: pytest.TestReport = outcome.get_result()
     if dumps is not None and report.failed:
         dumps.attach_to(item, report)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+    yield
+    unsupported.record_fixture(request)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_report_teststatus(report: pytest.TestReport) -> Optional[tuple[str, str, str]]:
+    return unsupported.status_of(report)
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    unsupported.write_summary(terminalreporter)
 
 
 @pytest.hookimpl(trylast=True)

@@ -345,6 +345,13 @@ impl Shell {
         Ok(run.into())
     }
 
+    /// For the pytest plugin: what emulated servers have lacked since the last call; nothing if the shell is closed.
+    #[pyo3(name = "_take_unsupported")]
+    fn take_unsupported(&self, py: Python<'_>) -> PyResult<Vec<String>> {
+        let Ok(open) = self.open(py) else { return Ok(Vec::new()) };
+        Ok(open.with_host(py, Host::take_unsupported)?.unwrap_or_default())
+    }
+
     /// Interrupts running scripts, tests and operations of `agency`, which raise `Interrupted`.
     ///
     /// May be called from any thread::

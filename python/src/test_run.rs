@@ -17,20 +17,22 @@ use crate::values::from_json;
 
 /// Results of a test run.
 ///
-/// ``passed``, ``flaky`` (passed after a retry), ``failed``, ``skipped``: numbers of tests. ``failures``: number of
-/// failed tests and of failures outside of tests. ``success``: whether nothing failed. ``duration``: in seconds.
+/// ``passed``, ``flaky`` (passed after a retry), ``failed``, ``unsupported`` (by the emulator), ``skipped``: numbers
+/// of tests. ``failures``: number of failed tests and of failures outside of tests. ``success``: whether nothing failed
+/// or is unsupported. ``duration``: in seconds.
 /// ``stopped``: ``"interrupted"`` or ``"deadline"`` if that stopped the run, otherwise None.
 ///
 /// ``files`` is a list of dicts:
 ///
 /// * A file has ``file``, ``round``, ``success``, ``duration``, ``failures`` (those outside of tests), ``skip_reason``,
-///   ``output``, ``notes`` and ``tests``, a list of dicts.
+///   ``output``, ``notes`` and ``tests``, a list of dicts. ``unsupported_phases`` has such dicts for what is
+///   unsupported outside of tests.
 /// * A test has ``test`` (the name of the function), ``verdict`` (``"passed"``, ``"flaky"``, ``"failed"``,
-///   ``"skipped"``), ``attempts``, ``duration``, ``set_up``, ``tear_down``, ``failures``, ``skip_reason``, ``output``,
-///   ``notes``.
+///   ``"unsupported"``, ``"skipped"``), ``attempts``, ``duration``, ``set_up``, ``tear_down``, ``failures``,
+///   ``skip_reason``, ``output``, ``notes``, ``unsupported`` (a list of what the emulator lacks).
 /// * A failure has ``phase`` and the attributes of an `AgencyshError`.
 ///
-/// The object is true if nothing failed::
+/// The object is true for a success::
 ///
 ///     run = shell.test("tests/")
 ///     assert run, [file["failures"] for file in run.files]
@@ -57,6 +59,12 @@ impl TestRun {
         self.0.count(Verdict::Failed)
     }
 
+    /// Number of tests, and of parts outside of tests, that need what the emulator does not support.
+    #[getter]
+    fn unsupported(&self) -> usize {
+        self.0.unsupported()
+    }
+
     /// Number of skipped tests.
     #[getter]
     fn skipped(&self) -> usize {
@@ -69,7 +77,7 @@ impl TestRun {
         self.0.failures()
     }
 
-    /// Returns whether nothing failed and the deadline did not stop the run.
+    /// Returns whether nothing failed or is unsupported, and the deadline did not stop the run.
     #[getter]
     fn success(&self) -> bool {
         self.0.succeeded()
@@ -104,8 +112,10 @@ impl TestRun {
 
     fn __repr__(&self) -> String {
         let (passed, flaky) = (self.passed(), self.flaky());
-        let (failed, skipped) = (self.failed(), self.skipped());
-        format!("<TestRun: {passed} passed, {flaky} flaky, {failed} failed, {skipped} skipped>")
+        let (failed, unsupported, skipped) = (self.failed(), self.unsupported(), self.skipped());
+        format!(
+            "<TestRun: {passed} passed, {flaky} flaky, {failed} failed, {unsupported} unsupported, {skipped} skipped>"
+        )
     }
 }
 

@@ -43,7 +43,7 @@ def test_results_are_data(shell: agencysh.Shell, folder: Path) -> None:
     assert (failure["kind"], failure["phase"]) == ("assert.equal", "test")
     assert failure["context"] == {"actual": 1, "expected": 2, "func": "assert::equal"}
     assert run.to_dict()["failed"] == 1
-    assert repr(run) == "<TestRun: 3 passed, 0 flaky, 1 failed, 0 skipped>"
+    assert repr(run) == "<TestRun: 3 passed, 0 flaky, 1 failed, 0 unsupported, 0 skipped>"
 
 
 def test_tests_are_filtered(shell: agencysh.Shell, folder: Path) -> None:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Optional
 
 import pytest
 
-from . import clusters, dumps
+from . import clusters, dumps, unsupported
 from .servers import Servers, StartedServers
 from .session import TESTS, Session, session_of
 
@@ -68,6 +68,8 @@ def provide_agency(item: pytest.Item, fixtures: list[str], cluster: Optional[Sta
             stack.callback(_remove, servers, path)
             agency = limited(session, servers.agency.prefix(path))
 
+        if cluster is None:
+            stack.enter_context(unsupported.watched(item.config, servers.shell()))
         with dumps.registered(item, TestAgency(session, servers, agency)) as test_agency:
             yield test_agency
 

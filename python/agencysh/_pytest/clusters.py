@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from . import dumps
+from . import dumps, unsupported
 from .servers import StartedServers, processes
 from .session import session_of
 
@@ -71,13 +71,18 @@ def provide_cluster(item: pytest.Item) -> Iterator[TestCluster]:
         raise
 
     started = TestCluster(cluster)
-    with contextlib.closing(started), dumps.registered(item, started):
+    with (
+        contextlib.closing(started),
+        dumps.registered(item, started),
+        unsupported.watched(item.config, started.shell()),
+    ):
         item.stash[_CLUSTER] = started
         yield started
         crashes = started.crashes()
 
     # outside of the block, so that the cluster is stopped first
     if crashes:
+        unsupported.keep_failure(item.config)
         pytest.fail(crash_message(crashes), pytrace=False)
 
 
@@ -92,7 +97,8 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
 
     with contextlib.closing(started), dumps.registered(request.node, started, request.fixturename):
         try:
-            yield started.cluster
+            with unsupported.watched(request.config, started.shell(), request.fixturename):
+                yield started.cluster
         except (Exception, pytest.fail.Exception):
             # the cluster is stopped before there is a report; a failed dump must not hide the failure
             with contextlib.suppress(Exception):

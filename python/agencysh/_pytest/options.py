@@ -47,6 +47,7 @@ _OPTIONS = [
         "SECONDS",
         "timeout for scripts and agency operations of one test (default: none; 900 for tests in scripts)",
     ),
+    Option("allow-unsupported", None, "succeed even if tests need what the emulator does not support"),
     Option("dumps", "FOLDER", "folder for dumps of failed tests (default: agencysh-dumps in pytest's basetemp)"),
 ]
 _BY_NAME = {option.name: option for option in _OPTIONS}
@@ -277,6 +278,10 @@ class PluginOptions:
         """The folder for dumps, or None."""
         dumps = self._first("dumps")
         return None if dumps is None else dumps.source.folder / dumps.value
+
+    def allows_unsupported(self) -> bool:
+        """Whether the run succeeds even with unsupported tests."""
+        return self._first("allow-unsupported") is not None
 
     def _first(self, name: str) -> Optional[_Given]:
         """The option in the source with the highest precedence that sets it."""

@@ -12,7 +12,7 @@ from typing import Any, Optional
 
 import pytest
 
-from . import dumps, failures
+from . import dumps, failures, unsupported
 from .file_runs import FileRun
 from .session import Session, session_of
 
@@ -133,6 +133,11 @@ class ScriptFile(pytest.File):
 
         # output of `set_up_all` and `tear_down_all`, which pytest captures
         sys.stdout.write("".join([result["output"], *(f"note: {note}\n" for note in result["notes"])]))
+        for phase in result["unsupported_phases"]:
+            unsupported.record(self.config, phase["unsupported"])
+            print(failures.rendered_all(phase["failures"]))
+        if result["failures"]:
+            unsupported.keep_failure(self.config)
         return list(result["failures"])
 
     def teardown(self) -> None:
@@ -163,6 +168,11 @@ class ScriptTest(pytest.Item):
             else:
                 self.add_report_section("call", "notes", note)
         self.stash[_ARCHIVES] = archives
+
+        if result.get("verdict") == "unsupported":
+            unsupported.record(self.config, result["unsupported"])
+        elif result.get("verdict") == "failed":
+            unsupported.keep_failure(self.config)
 
         failed = [*result["failures"], *outside] if result.get("verdict") != "flaky" else outside
         if failed:
