@@ -59,8 +59,8 @@ fn a_user_logs_in_once_for_a_token() {
 
 #[test]
 fn a_server_without_tokens_gets_user_and_password() {
-    for status in [404, 501] {
-        let server = login_server(status, "{}".to_owned());
+    for (status, body) in [(404, "{}"), (501, "{}"), (200, r#"{"jwt":"invalid"}"#)] {
+        let server = login_server(status, body.to_owned());
         let engine = connected_engine(&server);
         engine.exec("arango::get(`/x`)");
         assert_eq!(authorizations(&server), ["Basic cm9vdDo="; 2], "{status}");

@@ -41,6 +41,8 @@ impl Credentials {
             // the server has no login
             404 | 501 => user.clone(),
             200..300 => match response.member("jwt").and_then(serde_json::Value::as_str) {
+                // A server without authentication has no tokens. It still notes the user, for example in its queries.
+                Some("invalid") => user.clone(),
                 Some(token) => Auth::Bearer(token.to_owned()),
                 None => {
                     let reason = format!("{LOGIN_PATH} returned no token");

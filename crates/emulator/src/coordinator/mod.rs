@@ -98,8 +98,8 @@ pub(crate) struct Coordinator {
     system_replication_factor: Option<usize>,
     /// See [`MemberConfig::failed_write_concern_status`].
     failed_write_concern_status: u16,
-    /// Signs the session tokens of users.
-    session_secret: JwtSecret,
+    /// Signs the session tokens of users; `None` without authentication.
+    session_secret: Option<JwtSecret>,
     reserved_ids: ReservedIds,
     commit_index: CommitIndexReader,
     cursors: Cursors,
@@ -117,7 +117,7 @@ impl Coordinator {
         id: ServerId,
         backend: Arc<dyn CoordinatorBackend>,
         config: &MemberConfig,
-        session_secret: JwtSecret,
+        session_secret: Option<JwtSecret>,
     ) -> Arc<Self> {
         Arc::new(Self {
             id,

@@ -5,9 +5,11 @@
 use std::collections::BTreeMap;
 
 use agencysh_agency::ErrorCode;
+use agencysh_client::JwtSecret;
 use agencysh_client::auth::sign_session;
 use agencysh_model::{Transaction, Tree, paths};
 use axum::http::{Method, StatusCode};
+use axum::response::Response;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
@@ -206,6 +208,16 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .any("/_open/auth/renew", async |this, request| this.renew_session(&request))
 }
 
+fn start_session(secret: &JwtSecret, name: &str) -> ApiResult {
+    let token = sign_session(secret, name).map_err(|error| ApiError::internal(error.to_string()))?;
+    Ok(response::ok(&json!({ "jwt": token })))
+}
+
+/// Without authentication ArangoDB accepts every login, and responds with this text in place of a token.
+fn without_session() -> Response {
+    response::ok(&json!({ "jwt": "invalid" }))
+}
+
 /// The database in the path, and the collection if there is one.
 fn access_target(request: &ApiRequest) -> (&str, Option<&str>) {
     let collection = Some(request.path_parameter("collection")).filter(|name| !name.is_empty());
@@ -215,13 +227,17 @@ fn access_target(request: &ApiRequest) -> (&str, Option<&str>) {
 impl Coordinator {
     /// `POST /_open/auth`: a session token for a user with a password.
     async fn log_in(&self, request: &ApiRequest) -> ApiResult {
+        let Some(secret) = &self.session_secret else {
+            return Ok(without_session());
+        };
+
         let body = JsonBody::read(request).await?;
         let name = body.required_string("username")?;
         let password = body.required_string("password")?;
         if !AgencyUsers(self.view().clone()).has_password(name, password) {
             return Err(ApiError::new(ErrorCode::HttpUnauthorized, "Wrong credentials"));
         }
-        self.start_session(name)
+        start_session(secret, name)
     }
 
     /// `POST /_api/user/<user>`: whether the user could log in with the password `passwd`.
@@ -236,16 +252,14 @@ impl Coordinator {
 
     /// `POST /_open/auth/renew`: a new session token for the user of the current one.
     fn renew_session(&self, request: &ApiRequest) -> ApiResult {
+        let Some(secret) = &self.session_secret else {
+            return Ok(without_session());
+        };
+
         match &request.user {
-            Some(name) => self.start_session(name),
+            Some(name) => start_session(secret, name),
             None => Err(ApiError::Unauthorized { silent: false }),
         }
-    }
-
-    fn start_session(&self, name: &str) -> ApiResult {
-        let token = sign_session(&self.session_secret, name);
-        let token = token.map_err(|error| ApiError::internal(error.to_string()))?;
-        Ok(response::ok(&json!({ "jwt": token })))
     }
 
     /// Checks whether the user of a request may send it.

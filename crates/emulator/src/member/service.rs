@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use agencysh_client::JwtSecret;
-
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
 use crate::agent::Storage;
 use crate::coordinator::Coordinator;
@@ -28,7 +26,6 @@ impl MemberService {
             }
             MemberRole::Coordinator => {
                 let secret = config.authentication.as_ref().map(JwtSecrets::secret).cloned();
-                let secret = secret.unwrap_or_else(JwtSecret::random);
                 let coordinator = Coordinator::new(member.id.clone(), member.clone(), config, secret);
                 Ok(Self::Coordinator(coordinator))
             }

@@ -24,7 +24,7 @@ async fn cluster(environment: &Environment) -> (InProcessServer, AsyncAgencyClie
     let (agent, client) = test_agency(environment).await;
     let member = Arc::new(Member::for_test(MemberRole::Coordinator, client.clone()));
     let config = MemberConfig::new(MemberRole::Coordinator, "", Vec::new());
-    let coordinator = Coordinator::new(member.id.clone(), member, &config, JwtSecret::random());
+    let coordinator = Coordinator::new(member.id.clone(), member, &config, Some(JwtSecret::random()));
     (agent, client, coordinator)
 }
 

@@ -124,7 +124,7 @@ impl TestCluster {
             creation,
             ..defaults
         };
-        Coordinator::new(id.into(), Arc::new(self.clone()), &config, JwtSecret::random())
+        Coordinator::new(id.into(), Arc::new(self.clone()), &config, Some(JwtSecret::random()))
     }
 
     fn publish(&self, agency: &Agency) {
