@@ -46,8 +46,9 @@ fn own_methods(class: &str) -> &'static str {
         "Set" => "add clear delete entries forEach has keys values",
         "String" => {
             "at charAt charCodeAt codePointAt concat endsWith includes indexOf lastIndexOf localeCompare match \
-             matchAll normalize padEnd padStart repeat replace replaceAll search slice split startsWith substr substring \
-             toLocaleLowerCase toLocaleUpperCase toLowerCase toUpperCase trim trimEnd trimLeft trimRight trimStart"
+             matchAll normalize padEnd padStart repeat replace replaceAll search slice split startsWith substr \
+             substring toLocaleLowerCase toLocaleUpperCase toLowerCase toUpperCase trim trimEnd trimLeft trimRight \
+             trimStart"
         }
         _ => "",
     }
