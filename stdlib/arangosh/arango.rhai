@@ -1,7 +1,7 @@
 //! arangosh's `arango`: the connection to the current server.
 //!
 //! The functions named after HTTP methods return what the server responds, also if that is an error. They throw an
-//! ArangoError only if there is no response. A body that is not a string is sent as JSON.
+//! ArangoError only if there is no response. A body that is neither a string nor a buffer is sent as JSON.
 //!
 //! ```rhai
 //! import "arangosh/arango" as connection;
@@ -136,10 +136,10 @@ fn reconnect(endpoint, database, user, password, warn, secret) {
 /// `arango::isConnected() -> boolean`
 fn isConnected() { arango::is_connected() }
 
-/// Returns the name of the user; empty without one.
+/// Returns the name of the user: `root` without credentials, and empty with a token or a secret.
 ///
 /// `arango::connectedUser() -> string`
-fn connectedUser() { arango::user() }
+fn connectedUser() { if arango::has_credentials() { arango::user() } else { "root" } }
 
 /// Returns the endpoint of the server, with the scheme `tcp` or `ssl` as servers and `instanceManager` have it.
 ///
@@ -199,7 +199,7 @@ fn disconnectHandle(handle) { arango::drop_handle(handle) }
 fn timeout() { timeout(()) }
 fn timeout(seconds) { if seconds == () { js::value(arango::timeout()) } else { arango::set_timeout(seconds) } }
 
-/// Sets whether connections use JSON instead of VelocyPack; the requests of this module always do.
+/// Sets whether connections use JSON instead of VelocyPack.
 ///
 /// `arango::forceJson(on: boolean) -> ()`
 fn forceJson(on) { arango::set_force_json(js::truthy(on)); }

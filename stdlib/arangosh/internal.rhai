@@ -86,7 +86,11 @@ fn exit(code) { process::exit(js::bit_or(code, 0)); }
 /// Returns the options with which the program was started, without secrets.
 ///
 /// `internal::options() -> Object`
-fn options() { js::value(env::options()) }
+fn options() {
+    let options = env::options();
+    options["server.force-json"] = options.remove("force-json") ?? false;
+    js::value(options)
+}
 
 /// Writes values without a separator and without a newline.
 ///

@@ -52,7 +52,7 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ("IS_EXECUTE_STRING", NotProvided(MODULE_LOADER)),
     ("IS_UNIT_TESTS", NotProvided(MODULE_LOADER)),
     ("MODULES_PATH", NotProvided(MODULE_LOADER)),
-    ("NORMALIZE_STRING", NotProvided(TEXT_RULES)),
+    ("NORMALIZE_STRING", Alternative("the module `arangosh/globals`")),
     ("PATH_SEPARATOR", Alternative("the constant `fs::SEPARATOR`")),
     ("STARTUP_PATH", NotProvided(MODULE_LOADER)),
     ("SYS_ARANGO", Alternative(CONNECTION)),
@@ -77,7 +77,10 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
         "SYS_IS_STOPPING",
         NotProvided("runs are terminated directly, also inside `try`"),
     ),
-    ("SYS_IS_V8_BUILD", NotProvided("there is no V8")),
+    (
+        "SYS_IS_V8_BUILD",
+        Alternative("`v8-version` in the details of `/_api/version`"),
+    ),
     (
         "SYS_LOAD",
         Alternative("`import \"file\" as name;`; in the REPL `:load FILE`"),

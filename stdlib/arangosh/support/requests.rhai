@@ -7,16 +7,23 @@
 
 import "arangosh/support/values" as values;
 
+// arangosh's default is the user `root` with an empty password. Even a server without authentication notes the name.
+const DEFAULT_AUTHORIZATION = "Basic " + crypto::base64_encode("root:");
+
 /// Sends a request and returns `code`, `error`, `headers`, `body` and `parsedBody`, whatever the status.
 ///
 /// `requests::raw(method: string, path: string, body: any, headers: any) -> Object`
 ///
-/// A body that is not a string is sent as JSON. A status of 400 or more adds `errorNum` and `errorMessage`.
+/// A body that is neither a string nor a buffer is sent as JSON, unless `content-type` says VelocyPack. The response is
+/// VelocyPack unless JSON is forced. A status of 400 or more adds `errorNum` and `errorMessage`.
 /// Errors: `arango.unreachable`, `arango.timeout` and other transport errors.
 fn raw(method, path, body, headers) {
-    // only JSON text has the members of objects in the server's order
-    let headers = #{ accept: "application/json" } + values::headers(headers);
-    let body = if type_of(body) in ["()", "string", "blob"] { body } else { js::stringify(body) };
+    // arangosh sends any value as its text, even null
+    let headers = values::headers(js::map_values(values::given_or(headers, #{}), |value| js::text(value)));
+    if !arango::has_credentials() {
+        headers.authorization = headers.authorization ?? global::DEFAULT_AUTHORIZATION;
+    }
+    let body = encoded_body(body, headers["content-type"]);
 
     let response = switch method {
         "GET" => arango::get_raw(path, headers),
@@ -32,6 +39,7 @@ fn raw(method, path, body, headers) {
         arango::check(response);
     }
 
+    response.headers["http/1.1"] = `${response.code} ${response.message}`;
     let result = js::object(#{ code: response.code, error: response.error, headers: response.headers });
     if response.error {
         result.errorNum = response.error_num;
@@ -41,8 +49,9 @@ fn raw(method, path, body, headers) {
         result.body = response.body;
     }
     if "parsed_body" in response {
+        // `parsed_body` has lost the order of the members of objects
         let is_json = type_of(response.body) == "string";
-        result.parsedBody = if is_json { js::parse(response.body) } else { values::or_null(response.parsed_body) };
+        result.parsedBody = if is_json { js::parse(response.body) } else { js::parse_vpack(response.body) };
     }
     result
 }
@@ -111,6 +120,18 @@ fn on_server(endpoint, action) {
         arango::use_handle(handle);
         arango::set_database(database);
     })
+}
+
+private fn encoded_body(body, media_type) {
+    if type_of(body) in ["()", "string", "blob"] {
+        body
+    } else if js::instance_of(body, "Buffer") {
+        js::plain(body)
+    } else if media_type == "application/x-velocypack" {
+        vpack::encode(values::data(body))
+    } else {
+        js::stringify(body)
+    }
 }
 
 private fn successful_body(response) {

@@ -125,6 +125,20 @@ pub mod natives {
         Ok(target(run).current(&run.deadline)?.user().to_owned())
     }
 
+    /// Returns whether the current connection has a user, a token or a secret.
+    ///
+    /// `arango::has_credentials() -> boolean`
+    ///
+    /// Errors: `arango.no_connection` (2001).
+    ///
+    /// ```rhai
+    /// arango::reconnect(arango::endpoint(), #{ username: "root" });
+    /// assert(arango::has_credentials());
+    /// ```
+    fn has_credentials(run: &Run) -> Result<bool> {
+        Ok(!matches!(target(run).current(&run.deadline)?.auth(), ClientAuth::None))
+    }
+
     /// Checks whether the current server responds within 5 seconds and accepts the credentials.
     ///
     /// `arango::is_connected() -> boolean`

@@ -16,6 +16,7 @@ fn body_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: 
     }
 
     response.remove("headers");
+    response.remove("message");
     // without a response the code is 0, which these functions report as 500
     if response["code"].as_int() == Ok(0) {
         response.insert("code".into(), Dynamic::from_int(500));
@@ -67,6 +68,7 @@ fn request_body(value: &Dynamic) -> Result<RequestBody> {
 /// Converts a response with status, headers and body.
 fn to_map(response: ServerResponse) -> Map {
     let mut map = status(&response);
+    map.insert("message".into(), response.reason.into());
     map.insert("headers".into(), headers_map(response.headers));
     if let Some(parsed) = response.parsed {
         map.insert("parsed_body".into(), from_json(parsed));
@@ -226,8 +228,8 @@ pub mod natives {
     /// `arango::get_raw(path: string, headers?: map) -> map`
     ///
     /// Arguments are those of `arango::get`. Returns `code` (0 without a response), `error` (true from 400 on),
-    /// `headers` in lower case, `parsed_body` for JSON and VelocyPack, `body` as it was sent, and for errors
-    /// `error_num` and `error_message`, from the body or else from the status line.
+    /// `message` (the reason phrase), `headers` in lower case, `parsed_body` for JSON and VelocyPack, `body` as it was
+    /// sent, and for errors `error_num` and `error_message`, from the body or else from the status line.
     /// Errors: as for `arango::get`.
     /// arangosh equivalent: `arango.GET_RAW`.
     ///
