@@ -64,7 +64,7 @@ fn create(name) { create(name, #{}, #{}) }
 fn create(name, properties) { create(name, properties, #{}) }
 fn create(name, properties, options) {
     let options = adapter::options(options, ["enforce_replication_factor", "wait_for_sync_replication"]);
-    collections::of(handle("db", "_create", [name, properties, (), options]))
+    collections::of(handle("db", "_create", [name, properties, properties?.type, options]))
 }
 
 /// Returns the collection with a name or an id.

@@ -24,8 +24,13 @@ fn aql(strings, rest) {
 
 /// Returns a value that `aql` inserts as text.
 ///
-/// `aql::literal(text: any) -> Object`
+/// `aql::literal(text?: any) -> Object`
+fn literal() { literal(()) }
 fn literal(text) {
+    if js::is_object(text) && js::is_function(text.toAQL) {
+        return text;
+    }
+
     let text = if text == () { "" } else { js::text(text) };
     js::object(#{ toAQL: || text })
 }
@@ -60,7 +65,7 @@ private fn append_value(built, names, value) {
         if !names.has(value) {
             let name = `${if is_source { "@" } else { "" }}value${names.size}`;
             names.set(value, name);
-            built.bindVars[name] = if is_source { value._name } else { value };
+            built.bindVars[name] = if is_source { js::apply_method(value, "name", []) } else { value };
         }
         built.query += "@" + names.get(value);
     }

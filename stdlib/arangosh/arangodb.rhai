@@ -34,6 +34,11 @@ fn get_ArangoStatement() { js::require("arangosh/arango_statement").ArangoStatem
 /// `arangodb::query(strings: List, rest: List) -> cursor`
 fn query(strings, rest) { global::db._query(js::apply(global::aql, (), js::chain([strings], rest))) }
 
+/// Returns the version of the current server without a suffix such as `-devel`.
+///
+/// `arangodb::plainServerVersion() -> string`
+fn plainServerVersion() { arango::version().split("-")[0] }
+
 /// Returns the current time in Unix seconds.
 ///
 /// `arangodb::time() -> number`

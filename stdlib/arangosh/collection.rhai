@@ -27,6 +27,8 @@ const EDGE_TYPE = 3;
 
 const STATUS_DELETED = 5;
 
+const BATCH_TTL_SECONDS = 3600;
+
 const CHANGEABLE_PROPERTIES = [
     "cacheEnabled", "computedValues", "minReplicationFactor", "replicationFactor", "schema", "waitForSync",
     "writeConcern",
@@ -194,6 +196,18 @@ fn save(first, second, third, fourth) { this.insert(first, second, third, fourth
 /// `collection.document(selector: any, options?: Object) -> any`
 fn document(selector, options) { documents::read(this, selector, options, []) }
 
+/// Returns `NAME/KEY`, without a request.
+///
+/// `collection.documentId(key: any) -> string`
+///
+/// Errors: 1221 for an invalid key.
+fn documentId(key) {
+    if !js::truthy(key) || !documents::KEY.test(js::text(key)) {
+        throw api::error(errors::ARANGO_DOCUMENT_KEY_BAD);
+    }
+    `${this._name}/${js::text(key)}`
+}
+
 /// Returns `_id`, `_key` and `_rev` of a document; false if there is none.
 ///
 /// `collection.exists(selector: any, options?: Object) -> Object | boolean`
@@ -264,26 +278,65 @@ fn any() { first_row(this, #{}, "SORT RAND() LIMIT 1 RETURN doc") }
 /// Removes the documents that match an example, and returns their number; options: `limit`, `waitForSync`.
 ///
 /// `collection.removeByExample(example: Object, options?: Object) -> integer`
-fn removeByExample(example, options) { write_matching(this, example, "REMOVE doc", #{}, options) }
+///
+/// In place of `options`, the older arguments `waitForSync, limit` are accepted.
+fn removeByExample(example, options, limit) {
+    write_matching(this, example, "REMOVE doc", #{}, options_or(options, #{ waitForSync: options, limit: limit }))
+}
 
 /// Replaces the documents that match an example, and returns their number; options as for `removeByExample`.
 ///
 /// `collection.replaceByExample(example: Object, data: Object, options?: Object) -> integer`
-fn replaceByExample(example, data, options) {
+fn replaceByExample(example, data, options, limit) {
+    let options = options_or(options, #{ waitForSync: options, limit: limit });
     write_matching(this, example, "REPLACE doc WITH @data", #{ data: data }, options)
 }
 
 /// Updates the documents that match an example, and returns their number; also has `keepNull` and `mergeObjects`.
 ///
 /// `collection.updateByExample(example: Object, patch: Object, options?: Object) -> integer`
-fn updateByExample(example, patch, options) {
+///
+/// In place of `options`, the older arguments `keepNull, waitForSync, limit` are accepted.
+fn updateByExample(example, patch, options, waitForSync, limit) {
+    let options = options_or(options, #{ keepNull: options, waitForSync: waitForSync, limit: limit });
     write_matching(this, example, "UPDATE doc WITH @data", #{ data: patch }, options)
 }
+
+/// Lists the edges from and to a vertex, or a list of vertices; each is an id or an object with `_id`.
+///
+/// `collection.edges(vertices: any) -> List`
+fn edges(vertices) { edges_of(this, vertices, ()) }
+
+/// Lists the edges to vertices, which are given as for `edges`.
+///
+/// `collection.inEdges(vertices: any) -> List`
+fn inEdges(vertices) { edges_of(this, vertices, "in") }
+
+/// Lists the edges from vertices, which are given as for `edges`.
+///
+/// `collection.outEdges(vertices: any) -> List`
+fn outEdges(vertices) { edges_of(this, vertices, "out") }
 
 /// Creates an index unless it exists, and returns its description with `isNewlyCreated`.
 ///
 /// `collection.ensureIndex(description: Object) -> Object`
 fn ensureIndex(description) { api::send(this, "POST /_api/index?collection={_name}", #{ body: description }) }
+
+/// Like `ensureIndex`, for an index on `_from` or `_to` and further fields.
+///
+/// `collection.ensureVertexCentricIndex(rest: List) -> Object`
+///
+/// The arguments are the fields, and then options with `direction`: "outbound" or "inbound".
+/// Errors: 10 without fields or direction.
+fn ensureVertexCentricIndex(rest) {
+    let options = js::assign(js::object(#{ type: "hash" }), options_or(js::last(rest), #{}));
+    let fields = if rest.len > 1 { js::take(rest, rest.len - 1) } else { options.fields };
+    let vertex = #{ outbound: "_from", inbound: "_to" }[js::text(options.direction).to_lower()];
+    if vertex == () || !js::is_list(fields) || fields.len == 0 {
+        throw api::error(errors::BAD_PARAMETER, "the index needs fields, and the direction 'outbound' or 'inbound'");
+    }
+    this.ensureIndex(js::assign(options, #{ fields: js::concat([vertex], fields) }))
+}
 
 /// Lists the indexes.
 ///
@@ -311,6 +364,48 @@ fn dropIndex(index) {
     true
 }
 
+/// Returns the stored revision tree, one that is computed from the documents, and whether they are `equal`.
+///
+/// `collection._revisionTreeVerification() -> Object`
+///
+/// Unlike in arangosh, the trees come without their empty nodes, of which there can be a quarter of a million.
+fn _revisionTreeVerification() {
+    let collection = this;
+    let batch = api::send(this, "POST /_api/replication/batch", #{ fields: #{ ttl: global::BATCH_TTL_SECONDS } });
+    js::finally(
+        || revision_tree(collection, "GET", #{ verification: true, onlyPopulated: true, batchId: batch.id }),
+        || api::send(#{ _dbName: collection._dbName, id: batch.id }, "DELETE /_api/replication/batch/{id}"),
+    )
+}
+
+/// Returns the numbers of `inserts`, `removes` and `truncates` that the revision tree does not have yet.
+///
+/// `collection._revisionTreePendingUpdates() -> Object`
+fn _revisionTreePendingUpdates() { api::send(this, "GET /_api/replication/revisions/treepending?collection={_name}") }
+
+/// Computes the revision tree anew.
+///
+/// `collection._revisionTreeRebuild() -> Object`
+fn _revisionTreeRebuild() {
+    revision_tree(this, "POST", #{});
+    js::object(#{ result: true })
+}
+
+/// Overwrites count and hash of the revision tree; this needs a server with failure points.
+///
+/// `collection._CollectionRevisionTreeCorrupt(count: integer, hash: integer) -> any`
+fn _CollectionRevisionTreeCorrupt(count, hash) { revision_tree(this, "PUT", #{ count: count, hash: hash }) }
+
+private fn revision_tree(collection, method, query) {
+    query.collection = collection._name;
+    api::send(collection, method + " /_api/replication/revisions/tree", #{ query: query, verbatim: true })
+}
+
+private fn edges_of(collection, vertices, direction) {
+    let ids = js::map(js::flatten([vertices]), |vertex| vertex_id(vertex) ?? vertex);
+    api::send(collection, "POST /_api/edges/{_name}", #{ query: #{ direction: direction }, body: ids }).edges
+}
+
 private fn send(collection, method, path, parts) {
     api::send(collection, method + " /_api/collection/{_name}" + path, parts)
 }
@@ -333,10 +428,6 @@ private fn first_row(collection, example, ending) {
 }
 
 private fn write_matching(collection, example, operation, bind_vars, options) {
-    if !js::is_nil(options) && !js::is_object(options) {
-        throw api::error(errors::BAD_PARAMETER, "the options of a write by example must be an object");
-    }
-
     let options = values::options(options, ["keepNull", "limit", "mergeObjects", "waitForSync"]);
     let limit = if js::truthy(options.limit) { `LIMIT ${js::number(options.limit)} ` } else { "" };
     let ending = `${limit}${operation} IN @@collection OPTIONS ${js::stringify(js::omit(options, ["limit"]))}`;

@@ -8,14 +8,20 @@
 
 import "arangosh/support/api" as api;
 
+// Each handle has its own. `data` is the response with the latest batch.
+export const data = ();
+export const planCacheKey = ();
+export const _cached = ();
+export const _stream = ();
+
 /// Returns the rows that have not been read yet.
 ///
 /// `cursor.toArray() -> List`
 fn toArray() {
     let batches = [];
     while this.hasNext() {
-        batches.push(js::drop(this._response.result, this._position));
-        this._position = this._response.result.len;
+        batches.push(js::drop(this.data.result, this._position));
+        this._position = this.data.result.len;
     }
     js::flatten(batches)
 }
@@ -25,24 +31,24 @@ fn toArray() {
 /// `cursor.hasNext() -> boolean`
 fn hasNext() {
     // a batch of a streaming query may be empty
-    while this._position >= this._response.result.len && this._response.hasMore == true {
-        this._response = api::send(this, "POST /_api/cursor/{_id}");
+    while this._position >= this.data.result.len && this.data.hasMore == true {
+        this.data = api::send(this, "POST /_api/cursor/{_id}");
         this._position = 0;
     }
-    this._position < this._response.result.len
+    this._position < this.data.result.len
 }
 
 /// Returns the next row.
 ///
 /// `cursor.next() -> any`
 ///
-/// Errors: an Error if there is none.
+/// Errors: a string if there is none, as in arangosh.
 fn next() {
     if !this.hasNext() {
-        throw js::error("the cursor has no more results");
+        throw "No more results";
     }
     this._position += 1;
-    this._response.result[this._position - 1]
+    this.data.result[this._position - 1]
 }
 
 /// Returns the number of all rows; undefined without the option `count`.
@@ -53,14 +59,35 @@ fn count() { this._count }
 /// Returns the statistics and warnings of the latest batch.
 ///
 /// `cursor.getExtra() -> Object`
-fn getExtra() { this._response.extra ?? js::object(#{}) }
+fn getExtra() { this.data.extra ?? js::object(#{}) }
 
-/// Deletes the cursor in the server, if that has further batches.
+/// Returns whether the result is from the server's cache of query results.
+///
+/// `cursor.cached() -> boolean`
+fn cached() { this._cached }
+
+/// Returns whether the query has the option `stream`.
+///
+/// `cursor.stream() -> boolean`
+fn stream() { this._stream }
+
+/// Returns whether the query has the option `allowRetry`.
+///
+/// `cursor.retriable() -> boolean`
+fn retriable() { this._retriable }
+
+/// Whether the server has further batches.
+///
+/// `cursor.get__hasMore() -> boolean`
+fn get__hasMore() { this.data.hasMore == true }
+
+/// Deletes the cursor in the server, if that has further batches or keeps the last one for a retry.
 ///
 /// `cursor.dispose() -> ()`
 fn dispose() {
-    if this._response.hasMore == true {
+    if this._id != () && this._disposed != true && (this.data.hasMore == true || this._retriable) {
         api::send(this, "DELETE /_api/cursor/{_id}");
-        this._response.hasMore = false;
+        this.data.hasMore = false;
+        this._disposed = true;
     }
 }

@@ -20,6 +20,8 @@ export const _connection = js::require("arangosh/arango");
 const DOCUMENT_TYPE = 2;
 const EDGE_TYPE = 3;
 
+const CREATE_OPTIONS = ["waitForSyncReplication", "enforceReplicationFactor"];
+
 const MAY_BE_MISSING = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
 
 /// Returns the name of the current database.
@@ -98,6 +100,11 @@ fn _engine() { api::send(#{}, "GET /_api/engine") }
 /// `db::_engineStats() -> Object`
 fn _engineStats() { api::send(#{}, "GET /_api/engine/stats") }
 
+/// Lists the endpoints on which the server listens.
+///
+/// `db::_endpoints() -> List`
+fn _endpoints() { api::send(#{}, "GET /_api/endpoint") }
+
 /// Describes the licence of the server.
 ///
 /// `db::_getLicense() -> Object`
@@ -124,15 +131,15 @@ fn _create(name, properties) { _create(name, properties, (), ()) }
 fn _create(name, properties, type) { _create(name, properties, type, ()) }
 fn _create(name, properties, type, options) {
     if !js::is_nil(type) && js::typeof(type) == "object" {
-        return _create(name, properties, (), type);
+        return _create(name, properties, (), js::pick(type, global::CREATE_OPTIONS));
     }
 
-    let body = js::assign(js::object(#{ name: name }), properties, #{ name: name });
-    if !js::is_nil(type) {
-        body.type = type_number(type);
-    }
+    // The server decides what is valid, so it also gets properties that are not an object.
+    let identity = #{ name: js::text(name), type: type_number(type) };
+    let is_valid = js::is_nil(properties) || js::is_object(properties) && !js::is_list(properties);
+    let body = if is_valid { js::assign(js::object(), properties, identity) } else { js::stringify(properties) };
 
-    let flags = values::options(options, ["waitForSyncReplication", "enforceReplicationFactor"]);
+    let flags = values::options(options, global::CREATE_OPTIONS);
     for flag in flags.keys() {
         flags[flag] = if js::truthy(flags[flag]) { 1 } else { 0 };
     }
@@ -239,13 +246,64 @@ fn _query(query, bindVars, cursorOptions, options) {
 
 /// Returns a statement for the text of a query, or for an object with `query`; it sends no request.
 ///
-/// `db::_createStatement(query: any) -> statement`
-fn _createStatement(query) { api::handle("statement", #{ _body: queries::body_of(query, (), (), ()) }) }
+/// `db::_createStatement(query: any, bindVars?: any, options?: any) -> statement`
+///
+/// As in arangosh, further arguments are ignored: bind parameters and options have to be members of the object.
+/// Errors: a string, as in arangosh, if there is no query.
+fn _createStatement(query, bindVars, options) { _createStatement(query) }
+fn _createStatement(query, bindVars) { _createStatement(query) }
+fn _createStatement(query) {
+    let body = queries::body_of(query, (), (), ());
+    if js::is_nil(body.query) || body.query == "" {
+        throw "a statement needs the text of a query, or an object with 'query'";
+    }
+
+    let statement = api::handle("statement", #{
+        _query: body.query,
+        _bindVars: if js::is_object(body.bindVars) { body.bindVars } else { #{} },
+        _batchSize: js::NULL,
+        _doCount: js::truthy(body.count),
+        _stream: body.stream ?? false,
+    });
+    js::apply_method(statement, "setBatchSize", [body.batchSize]);
+    statement._cache = if js::is_undefined(body.cache) { () } else { js::truthy(body.cache) };
+    statement._options = if js::is_object(body.options) { body.options } else { () };
+    statement._ttl = body.ttl;
+    statement
+}
+
+/// Has the server plan a query, and throws its error. The text that arangosh prints for a plan is not provided.
+///
+/// `db::_explain(query: any, bindVars?: Object, options?: Object) -> ()`
+///
+/// Errors: `port.unsupported` if the server has returned a plan.
+fn _explain(query) { _explain(query, (), ()) }
+fn _explain(query, bindVars) { _explain(query, bindVars, ()) }
+fn _explain(query, bindVars, options) {
+    _createStatement(queries::body_of(query, bindVars, options, ())).explain();
+    js::unsupported("the text of db._explain is not provided; db._createStatement(query).explain() returns the plan");
+}
+
+/// Runs a query with profiling, and throws its error. The text that arangosh prints for a profile is not provided.
+///
+/// `db::_profileQuery(query: any, bindVars?: Object, options?: Object) -> ()`
+///
+/// Errors: `port.unsupported` if the query has succeeded.
+fn _profileQuery(query) { _profileQuery(query, (), ()) }
+fn _profileQuery(query, bindVars) { _profileQuery(query, bindVars, ()) }
+fn _profileQuery(query, bindVars, options) {
+    let body = queries::body_of(query, bindVars, options, ());
+    body.options = js::assign(js::object(), body.options, #{ profile: 2 });
+    queries::execute(#{}, body).dispose();
+    js::unsupported("the text of db._profileQuery is not provided; use db._query with {profile: 2}, and getExtra()");
+}
 
 /// Checks the syntax of a query, and returns `bindVars`, `collections` and `ast`.
 ///
 /// `db::_parse(query: any) -> Object`
-fn _parse(query) { api::send(#{}, "POST /_api/query", #{ fields: #{ query: _createStatement(query).getQuery() } }) }
+fn _parse(query) {
+    api::send(#{}, "POST /_api/query", #{ body: js::pick(queries::body_of(query, (), (), ()), ["query"]) })
+}
 
 /// Begins a stream transaction on `spec.collections`; for an id, returns a handle without a request.
 ///
@@ -309,10 +367,12 @@ fn _replicatedLog(id) {
 fn _createReplicatedLog(spec) { log_handle(api::send(#{}, "POST /_api/log", #{ body: spec }).result.id) }
 
 private fn type_number(type) {
-    switch js::text(type) {
-        "2" | "document" => global::DOCUMENT_TYPE,
-        "3" | "edge" => global::EDGE_TYPE,
-        _ => throw errors::make(errors::ARANGO_COLLECTION_TYPE_INVALID, `invalid collection type '${js::text(type)}'`),
+    if type == "edge" {
+        global::EDGE_TYPE
+    } else if js::is_nil(type) || js::is_nan(js::number(type)) {
+        global::DOCUMENT_TYPE
+    } else {
+        type
     }
 }
 

@@ -43,6 +43,11 @@ fn _drop(name, dropCollections) {
 /// `general_graph::_relation(name: string, from: any, to: any) -> Object`
 fn _relation(name, from, to) { js::object(#{ collection: name, from: js::flatten([from]), to: js::flatten([to]) }) }
 
+/// Returns its arguments, which are edge definitions, as a list.
+///
+/// `general_graph::_edgeDefinitions(rest: List) -> List`
+fn _edgeDefinitions(rest) { rest }
+
 /// Lists the names of all graphs.
 ///
 /// `general_graph::_list() -> List`

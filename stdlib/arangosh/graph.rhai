@@ -9,10 +9,13 @@
 //! ```
 
 import "arangosh/support/api" as api;
+import "arangosh/support/values" as values;
 
 /// Returns an edge or vertex collection of the graph; undefined if it has none of this name.
 ///
-/// `graph.member(name: string) -> graph_collection`
+/// `graph.member(name: string) -> collection`
+///
+/// The methods of `arangosh/graph_collection` replace those of the same name.
 fn member(name) {
     let description = this._description;
     let kind = if js::includes(edge_names(description), name) {
@@ -23,12 +26,15 @@ fn member(name) {
         return;
     };
 
-    api::handle("graph_collection", #{ _dbName: this._dbName, _graph: this._name, _kind: kind, _name: name })
+    let collection = api::handle("collection", #{ _dbName: this._dbName, _kind: kind, _name: name });
+    let overridden = if kind == "edge" { ["insert", "save", "remove"] } else { ["remove"] };
+    js::define_property(collection, "_graph", #{ value: this });
+    js::assign(collection, js::pick(js::require("arangosh/graph_collection"), overridden))
 }
 
 /// Lists the edge collections.
 ///
-/// `graph._edgeCollections() -> [graph_collection]`
+/// `graph._edgeCollections() -> [collection]`
 fn _edgeCollections() { collections_of(this, edge_names(this._description)) }
 
 /// Lists the vertex collections; with `excludeOrphans`, returns those of the edge definitions by name.
@@ -48,12 +54,51 @@ fn _vertexCollections(excludeOrphans) {
 /// `graph._orphanCollections() -> List`
 fn _orphanCollections() { this._description.orphanCollections }
 
+/// The result of `_orphanCollections`, which arangosh also has as a property.
+///
+/// `graph.get___orphanCollections() -> List`
+fn get___orphanCollections() { this._description.orphanCollections }
+
 /// Adds an edge definition.
 ///
 /// `graph._extendEdgeDefinitions(definition: Object, options?: Object) -> ()`
 fn _extendEdgeDefinitions(definition, options) {
     let fields = js::assign(js::object(), definition, #{ options: options });
-    this._description = api::send(this, "POST /_api/gharial/{_name}/edge", #{ fields: fields }).graph;
+    change(this, "POST", "edge", #{ fields: fields });
+}
+
+/// Replaces the definition of an edge collection, in all graphs that have it.
+///
+/// `graph._editEdgeDefinitions(definition: Object, options?: Object) -> ()`
+fn _editEdgeDefinitions(definition, options) {
+    let fields = js::assign(js::object(), definition, #{ options: options });
+    change(this, "PUT", "edge/" + values::encoded(definition.collection), #{ fields: fields });
+}
+
+/// Removes the definition of an edge collection, and drops that if asked to.
+///
+/// `graph._deleteEdgeDefinition(name: string, dropCollection?: boolean) -> ()`
+fn _deleteEdgeDefinition(name, dropCollection) {
+    change(this, "DELETE", "edge/" + values::encoded(name), #{ query: #{ dropCollections: dropCollection == true } });
+}
+
+/// Adds a vertex collection, which by default is created if it does not exist.
+///
+/// `graph._addVertexCollection(name: string, createCollection?: boolean, options?: Object) -> ()`
+fn _addVertexCollection(name, createCollection, options) {
+    let query = #{ createCollection: createCollection != false };
+    change(this, "POST", "vertex", #{ query: query, fields: #{ collection: name, options: options } });
+}
+
+/// Removes a vertex collection that is in no edge definition, and drops it if asked to.
+///
+/// `graph._removeVertexCollection(name: string, dropCollection?: boolean) -> ()`
+fn _removeVertexCollection(name, dropCollection) {
+    change(this, "DELETE", "vertex/" + values::encoded(name), #{ query: #{ dropCollection: dropCollection == true } });
+}
+
+private fn change(graph, method, path, parts) {
+    graph._description = api::send(graph, method + " /_api/gharial/{_name}/" + path, parts).graph;
 }
 
 private fn edge_names(description) { js::map(description.edgeDefinitions, "collection") }

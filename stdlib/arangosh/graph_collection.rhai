@@ -1,4 +1,4 @@
-//! The methods of a collection as a member of a graph: the server checks the edges against the graph's definitions.
+//! The methods in which a collection that is a member of a graph differs from other collections.
 //!
 //! ```rhai
 //! import "arangosh/support/graphs" as graphs;
@@ -7,25 +7,37 @@
 //! ```
 
 import "arangosh/support/api" as api;
+import "arangosh/support/documents" as documents;
 
-/// Returns the name.
+/// Inserts an edge, also given as `insert(from, to, data)`, and returns its `_id`, `_key` and `_rev`.
 ///
-/// `graph_collection.name() -> string`
-fn name() { this._name }
+/// `graph_collection.insert(edge: any, options?: Object) -> Object`
+///
+/// Its vertices need not exist.
+/// Errors: an ArangoError; 1906 if the edge definition does not have the collections of the vertices.
+fn insert(first, second, third) {
+    let is_whole = js::is_object(first);
+    let edge = if is_whole { first } else { js::assign(js::object(), third, #{ _from: first, _to: second }) };
 
-/// Inserts a vertex, or an edge with `_from` and `_to`, and returns its `_id`, `_key` and `_rev`.
-///
-/// `graph_collection.insert(document: Object, options?: Object) -> Object`
-///
-/// Errors: an ArangoError.
-fn insert(document, options) {
-    if !js::is_plain_object(document) {
-        js::unsupported("a collection of a graph takes one document; give an edge its _from and _to as members");
+    let definition = js::find(this._graph._description.edgeDefinitions, #{ collection: this._name });
+    let from = documents::collection_name(edge._from);
+    let to = documents::collection_name(edge._to);
+    if !js::includes(definition.from, from) || !js::includes(definition.to, to) {
+        throw api::error(errors::GRAPH_INVALID_EDGE, `the graph has no edges from ${from} to ${to} in ${this._name}`);
     }
-    api::send(this, "POST /_api/gharial/{_graph}/{_kind}/{_name}", #{ body: document, query: options })[this._kind]
+
+    documents::insert(this, edge, if is_whole { second } else { () })
 }
 
 /// Same as `insert`.
 ///
-/// `graph_collection.save(document: Object, options?: Object) -> Object`
-fn save(document, options) { this.insert(document, options) }
+/// `graph_collection.save(edge: any, options?: Object) -> Object`
+fn save(first, second, third) { this.insert(first, second, third) }
+
+/// Removes a vertex or an edge, given by key or id, and the edges from and to it.
+///
+/// `graph_collection.remove(id: string, options?: Object) -> boolean`
+fn remove(id, options) {
+    let target = js::assign(documents::target_of(this, id), #{ graph: this._graph._name });
+    api::send(target, "DELETE /_api/gharial/{graph}/{_kind}/{_name}/{key}", #{ query: options }).removed
+}

@@ -136,6 +136,29 @@ fn isCluster() { requests::send("GET", "/_admin/server/role").role == "COORDINAT
 /// `internal::isEnterprise() -> boolean`
 fn isEnterprise() { arango::is_connected() && requests::send("GET", "/_api/version").license == "enterprise" }
 
+/// Returns the statistics of the current server, such as `uptime` and `transactions`.
+///
+/// `internal::serverStatistics() -> Object`
+fn serverStatistics() { requests::send("GET", "/_admin/statistics").server }
+
+/// Returns the statistics of the removal of expired documents.
+///
+/// `internal::ttlStatistics() -> Object`
+fn ttlStatistics() { requests::send("GET", "/_api/ttl/statistics").result }
+
+/// Returns the settings of the removal of expired documents, after changing some of them.
+///
+/// `internal::ttlProperties(changes?: Object) -> Object`
+fn ttlProperties() { ttlProperties(()) }
+fn ttlProperties(changes) {
+    requests::send(if js::is_undefined(changes) { "GET" } else { "PUT" }, "/_api/ttl/properties", changes).result
+}
+
+/// Returns false: scripts never run in a server.
+///
+/// `internal::isArangod() -> boolean`
+fn isArangod() { false }
+
 /// Sends an HTTP request and returns `code`, `message`, `headers` and `body`; with `file` the body is written there.
 ///
 /// `internal::download(url: string, body?: string, options?: Object, file?: string) -> Object`

@@ -10,57 +10,117 @@
 import "arangosh/support/api" as api;
 import "arangosh/support/queries" as queries;
 
+// Each handle has its own.
+export const _batchSize = ();
+export const _bindVars = ();
+export const _cache = ();
+export const _doCount = ();
+export const _options = ();
+export const _query = ();
+export const _stream = ();
+export const _ttl = ();
+
 /// Sets one bind parameter, or replaces all of them by the members of an object.
 ///
 /// `statement.bind(name: any, value?: any) -> ()`
+///
+/// Errors: a string, as in arangosh, unless the name is a string, an integer, or an object without a value.
 fn bind(name, value) {
-    this._body.bindVars = if js::is_object(name) {
-        name
+    if js::is_object(name) && js::is_undefined(value) {
+        this._bindVars = name;
+    } else if js::is_string(name) || js::is_integer(name) {
+        this._bindVars[js::text(name)] = value;
     } else {
-        js::assign(js::object(#{}), this._body.bindVars, js::from_entries([[name, value]]))
-    };
+        throw "bind needs the name of a parameter and its value, or one object with all parameters";
+    }
 }
 
 /// Runs the query in the current database.
 ///
 /// `statement.execute() -> cursor`
-fn execute() { queries::execute(#{}, this._body) }
+fn execute() {
+    queries::execute(#{}, js::object(#{
+        query: this._query,
+        bindVars: this._bindVars,
+        batchSize: js::defined(this._batchSize),
+        cache: this._cache,
+        count: this._doCount,
+        options: js::defined(this._options),
+        stream: this._stream,
+        ttl: this._ttl,
+    }))
+}
 
 /// Returns `plan` or `plans`, `warnings`, `stats` and `cacheable`; `options` are added to those of the statement.
 ///
 /// `statement.explain(options?: Object) -> Object`
 fn explain(options) {
-    let options = js::assign(js::object(#{}), this._body.options, options);
-    let fields = #{ query: this._body.query, bindVars: this._body.bindVars, options: options };
+    let options = js::assign(js::object(#{}), this._options, options);
+    let fields = #{ query: this._query, bindVars: this._bindVars, options: options };
     js::omit(api::send(#{}, "POST /_api/explain", #{ fields: fields }), ["code"])
 }
 
 /// Returns `bindVars`, `collections` and `ast` of the query.
 ///
 /// `statement.parse() -> Object`
-fn parse() { js::pick(js::require("arangosh/db")._parse(this._body.query), ["bindVars", "collections", "ast"]) }
+fn parse() { js::pick(js::require("arangosh/db")._parse(this._query), ["bindVars", "collections", "ast"]) }
 
 /// Returns the text of the query.
 ///
 /// `statement.getQuery() -> string`
-fn getQuery() { this._body.query }
+fn getQuery() { this._query }
+
+/// Replaces the text of the query.
+///
+/// `statement.setQuery(query: any) -> ()`
+fn setQuery(query) { this._query = queries::text_of(query); }
 
 /// Returns the bind parameters.
 ///
 /// `statement.getBindVariables() -> Object`
-fn getBindVariables() { this._body.bindVars ?? js::object(#{}) }
+fn getBindVariables() { this._bindVars }
 
-/// Sets the maximum number of rows in a batch.
+/// Returns the maximum number of rows in a batch; null if the server decides.
+///
+/// `statement.getBatchSize() -> any`
+fn getBatchSize() { this._batchSize }
+
+/// Sets the maximum number of rows in a batch; as in arangosh, anything but a positive number is ignored.
 ///
 /// `statement.setBatchSize(rows: integer) -> ()`
-fn setBatchSize(rows) { this._body.batchSize = rows; }
+fn setBatchSize(rows) {
+    let rows = js::parse_int(rows);
+    if rows > 0 {
+        this._batchSize = rows;
+    }
+}
+
+/// Returns whether the cache of query results is used; undefined if the server decides.
+///
+/// `statement.getCache() -> boolean | ()`
+fn getCache() { this._cache }
+
+/// Sets whether the cache of query results is used.
+///
+/// `statement.setCache(on: boolean) -> ()`
+fn setCache(on) { this._cache = js::truthy(on); }
+
+/// Returns whether the server counts the rows.
+///
+/// `statement.getCount() -> boolean`
+fn getCount() { this._doCount }
 
 /// Sets whether the server counts the rows.
 ///
 /// `statement.setCount(on: boolean) -> ()`
-fn setCount(on) { this._body.count = js::truthy(on); }
+fn setCount(on) { this._doCount = js::truthy(on); }
+
+/// Returns the options of the query; undefined if it has none.
+///
+/// `statement.getOptions() -> any`
+fn getOptions() { this._options }
 
 /// Replaces the options of the query.
 ///
 /// `statement.setOptions(options: Object) -> ()`
-fn setOptions(options) { this._body.options = options; }
+fn setOptions(options) { this._options = options; }

@@ -39,7 +39,12 @@ fn has_next() { adapter::value(this._handle, "hasNext", []) }
 /// Returns the next row; it is an error if there is none.
 ///
 /// `cursor.next() -> any`
-fn next() { adapter::value(this._handle, "next", []) }
+fn next() {
+    if !this.has_next() {
+        throw errors::make(errors::FAILED, "the cursor has no more results");
+    }
+    adapter::value(this._handle, "next", [])
+}
 
 /// Returns the rows that have not been read yet.
 ///

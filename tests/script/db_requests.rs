@@ -18,6 +18,7 @@ const PRELUDE: &str = r#"
     let analyzers = js::require("arangosh/analyzers");
     let queries = js::require("arangosh/aql/queries");
     let tasks = js::require("arangosh/tasks");
+    fn social() { js::require("arangosh/general_graph")._graph("social") }
     fn error_num(action) { try { action.call(); } catch (error) { return js::caught(error).errorNum; } }
 "#;
 
@@ -264,6 +265,9 @@ fn collections_and_indexes() {
     });
 
     check(&response, &[
+        (r#"db._create("a", #{}, 3.5);"#, "POST /_api/collection", value!({"name": "a", "type": 3.5}), NONE),
+        (r#"db._create("a", []);"#, "POST /_api/collection", value!([]), NONE),
+        (r#"plain::create("a", #{ type: 3 });"#, "POST /_api/collection", value!({"name": "a", "type": 3}), NONE),
         ("db.orders.figures(true)", "GET /_api/collection/orders/figures?details=true", NONE, value!({"size": 1})),
         (r#"plain::collection("orders").figures()"#, "GET /_api/collection/orders/figures", NONE, value!({"size": 1})),
         ("db.orders.checksum(false, true)",
@@ -348,7 +352,7 @@ fn a_name_that_is_no_collection_may_be_a_view() {
 fn named_graphs() {
     let knows = value!({"collection": "knows", "from": ["people"], "to": ["people", "pets"]});
     let graph = value!({"_key": "social", "edgeDefinitions": [knows], "orphanCollections": ["towns"]});
-    let response = value!({"graph": graph, "graphs": [graph], "vertex": {"_key": "v"}, "edge": {"_key": "e"}});
+    let response = value!({"graph": graph, "graphs": [graph], "removed": true});
 
     check(&response, &[
         (r#"let graphs = js::require("arangosh/general_graph");
@@ -369,13 +373,58 @@ fn named_graphs() {
         (r#"let graph = js::require("arangosh/general_graph")._graph("social");
             [js::keys(graph._vertexCollections(true)), graph._edgeCollections()[0].name(), graph.other == ()]"#,
             "GET /_api/gharial/social", NONE, value!([["people", "pets"], "knows", true])),
-        (r#"js::require("arangosh/general_graph")._graph("social")._extendEdgeDefinitions(#{ collection: "owns" })"#,
+        (r#"social()._extendEdgeDefinitions(#{ collection: "owns" })"#,
             "POST /_api/gharial/social/edge", value!({"collection": "owns"}), NONE),
-        (r#"js::require("arangosh/general_graph")._graph("social").towns.insert(#{ n: 1 })"#,
-            "POST /_api/gharial/social/vertex/towns", value!({"n": 1}), value!({"_key": "v"})),
-        (r#"js::require("arangosh/general_graph")._graph("social").knows.save(#{ n: 1 }, #{ waitForSync: true })"#,
-            "POST /_api/gharial/social/edge/knows?waitForSync=true", value!({"n": 1}), value!({"_key": "e"})),
+        (r#"social().towns.insert(#{ n: 1 })"#,
+            "POST /_api/document/towns", value!({"n": 1}), response.clone()),
+        (r#"let knows = social().knows;
+            knows.save("people/a", "pets/b", #{ n: 1 });
+            [error_num(|| knows.save(#{ _from: "pets/b", _to: "pets/b" })), error_num(|| knows.save(#{}))]"#,
+            "POST /_api/document/knows", value!({"n": 1, "_from": "people/a", "_to": "pets/b"}), value!([1906, 1205])),
+        (r#"social().towns.remove("towns/a")"#, "DELETE /_api/gharial/social/vertex/towns/a", NONE, value!(true)),
+        (r#"social()._editEdgeDefinitions(#{ collection: "knows" })"#,
+            "PUT /_api/gharial/social/edge/knows", value!({"collection": "knows"}), NONE),
+        (r#"social()._deleteEdgeDefinition("knows")"#,
+            "DELETE /_api/gharial/social/edge/knows?dropCollections=false", NONE, NONE),
+        (r#"social()._addVertexCollection("v")"#,
+            "POST /_api/gharial/social/vertex?createCollection=true", value!({"collection": "v"}), NONE),
+        (r#"social()._removeVertexCollection("v", true)"#,
+            "DELETE /_api/gharial/social/vertex/v?dropCollection=true", NONE, NONE),
     ]);
+}
+
+/// `graphs/edges/`
+#[test]
+#[rustfmt::skip]
+fn edges() {
+    check(&value!({"name": "e", "edges": []}), &[
+        (r#"db.e.outEdges("v/1")"#, "POST /_api/edges/e?direction=out", value!(["v/1"]), value!([])),
+        (r#"db.e.edges([#{ _id: "v/1" }, "v/2"])"#, "POST /_api/edges/e", value!(["v/1", "v/2"]), value!([])),
+        (r#"db.e.ensureVertexCentricIndex("a", #{ direction: "inbound" });"#, "POST /_api/index?collection=e",
+            value!({"type": "hash", "fields": ["_to", "a"], "direction": "inbound"}), NONE),
+    ]);
+}
+
+/// `monitoring/statistics/` and `replication/replication-dump/`
+#[test]
+#[rustfmt::skip]
+fn statistics_and_revision_trees() {
+    check(&value!({"name": "c", "id": "7", "equal": true, "server": {"uptime": 1}, "result": 2}), &[
+        (r#"js::require("arangosh/internal").serverStatistics().uptime"#, "GET /_admin/statistics", NONE, value!(1)),
+        (r#"js::require("arangosh/internal").ttlProperties(#{ active: true })"#,
+            "PUT /_api/ttl/properties", value!({"active": true}), value!(2)),
+        ("db.c._revisionTreeVerification().equal", "DELETE /_api/replication/batch/7", NONE, value!(true)),
+        ("db.c._revisionTreeRebuild();", "POST /_api/replication/revisions/tree?collection=c", NONE, NONE),
+    ]);
+}
+
+/// `queries/aql-queries/`
+#[test]
+fn explain_and_profile_throw_the_error_of_the_server() {
+    let network = MockNetwork::new();
+    let server = serve(&network, |_| json(400, r#"{"error": true, "errorNum": 1501}"#));
+    let script = r#"[error_num(|| db._explain("x")), error_num(|| db._profileQuery("x"))]"#;
+    assert_eq!(run(&network, &server, script), value!([1501, 1501]));
 }
 
 /// The routes of `cluster-info` that the tests on the emulator leave out, and the helpers on top of `db`.

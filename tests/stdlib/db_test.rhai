@@ -131,6 +131,8 @@ fn test_examples() {
     assert(orders.any().n in [1, 2, 3]);
 
     assert::equal(orders.updateByExample(#{ n: 1 }, #{ paid: true }), 2);
+    assert::equal(orders.updateByExample(#{ n: 1 }, #{ n: js::NULL }, false, false, 1), 1);
+    assert::equal(orders.firstExample("n", js::NULL).n, ());
     assert::equal(orders.replaceByExample(#{ n: 2 }, #{ paid: true }), 1);
     assert::equal(orders.removeByExample(#{ paid: true }, #{ limit: 2 }), 2);
     assert::equal(orders.count(), 2);
@@ -158,7 +160,44 @@ fn test_the_tag_aql() {
     orders.insert(#{ n: 8 });
     same(shell::_query(built).toArray(), [7]);
     same(arangodb::query(["RETURN ", ""], [js::NULL]).toArray(), [()]);
+    same(aql::aql(["", ""], [js::object(#{ isArangoCollection: true, name: || "c" })]).bindVars, #{ "@value0": "c" });
+    assert::equal(aql::literal(aql::literal("x")).toAQL(), "x");
     assert::equal(aql::join([]).query, "");
+}
+
+fn test_statements_and_cursors_show_their_state() {
+    let statement = shell::_createStatement(#{ query: "RETURN 1", batchSize: 7 });
+    statement.setBatchSize(-1);
+    statement.setQuery("RETURN 2");
+    assert::equal([statement.getBatchSize(), statement.getCount(), statement.getCache()], [7, false, ()]);
+
+    let cursor = statement.execute();
+    assert::equal([cursor.data.extra.warnings.len, cursor.cached(), cursor.next()], [0, false, 2]);
+    let thrown = ();
+    try { cursor.next(); } catch (error) { thrown = error; }
+    assert::equal(thrown, "No more results");
+}
+
+fn test_responses_are_velocypack_unless_json_is_forced() {
+    let connection = arangodb::arango;
+    let globals = js::require("arangosh/globals");
+    let response = connection.GET_RAW("/_api/version");
+    assert::equal(response.headers["content-type"], "application/x-velocypack");
+    assert::equal(response.headers["http/1.1"], "200 OK");
+    assert::equal([globals.VPACK_TO_V8(response.body).server, globals.SYS_IS_V8_BUILD], ["arango", false]);
+
+    connection.forceJson(true);
+    let text = connection.GET_RAW("/_api/version").body;
+    connection.forceJson(false);
+    assert::equal(js::parse(text), response.parsedBody);
+}
+
+fn test_without_authentication_the_user_is_root_and_every_login_succeeds() {
+    let connection = arangodb::arango;
+    let handle = connection.getConnectionHandle();
+    assert::equal(connection.connectedUser(), "root");
+    assert(connection.reconnect(connection.getEndpoint(), "_system", "nobody", "wrong"));
+    connection.connectHandle(handle);
 }
 
 fn test_classes() {

@@ -10,7 +10,7 @@
 import "arangosh/support/api" as api;
 import "arangosh/support/values" as values;
 
-const KEY = js::regex(`^[a-zA-Z0-9_:.@()+,=;$!*'%-]{1,254}$`);
+export const KEY = js::regex(`^[a-zA-Z0-9_:.@()+,=;$!*'%-]{1,254}$`);
 
 const WRITE_OPTIONS = [
     "keepNull", "mergeObjects", "refillIndexCaches", "returnNew", "returnOld", "silent", "skipDocumentValidation",
@@ -118,8 +118,10 @@ fn example_query(collection, example, ending, bind_vars) {
 
 private fn id_of(selector) { if js::is_object(selector) { selector._id ?? selector._key } else { selector } }
 
-/// The collection and the key of a selector, for `api::send`.
-private fn target_of(collection, selector) {
+/// Returns the collection with the `key` of a selector, for `api::send`.
+///
+/// `documents::target_of(collection: Object, selector: any) -> Object`
+fn target_of(collection, selector) {
     let id = id_of(selector);
     let segments = if js::is_string(id) { id.split("/") } else { [] };
     if segments.len() !in [1, 2] || !global::KEY.test(segments[-1]) {

@@ -31,14 +31,26 @@ fn execute(owner, body) {
     let parts = #{ body: body, headers: #{ "x-arango-allow-dirty-read": allows_dirty_reads } };
     let response = api::send(owner, "POST /_api/cursor", parts);
 
-    let members = #{ _id: response.id, _count: response.count, _response: response, _position: 0 };
-    api::handle("cursor", members + #{ _dbName: owner._dbName ?? arango::database() })
+    let cursor = api::handle("cursor", #{
+        data: response,
+        _id: response.id,
+        _dbName: owner._dbName ?? arango::database(),
+        _count: response.count,
+        _position: 0,
+        _cached: response.cached == true,
+        _stream: js::truthy(body.stream) || js::truthy(js::get(body, "options.stream")),
+        _retriable: js::truthy(js::get(body, "options.allowRetry")),
+    });
+    js::assign(cursor, js::pick(response, ["planCacheKey"]))
 }
 
+/// Returns the text of an object with the method `toAQL`, and any other query as it is.
+///
+/// `queries::text_of(query: any) -> any`
+fn text_of(query) { if js::is_object(query) && js::is_function(query.toAQL) { query.toAQL() } else { query } }
+
 private fn with_options(body, cursor_options, options) {
-    if js::is_object(body.query) && js::is_function(body.query.toAQL) {
-        body.query = body.query.toAQL();
-    }
+    body.query = text_of(body.query);
     if !js::is_nil(cursor_options) {
         js::assign(body, js::pick(cursor_options, global::CURSOR_OPTIONS));
     }
