@@ -45,11 +45,12 @@ const port = 8529;
 }
 print("outer", port);
 
+fn inner(n) {
+    n * global::port
+}
+
 fn outer() {
-    let inner = |n| {
-        n * global::port
-    };
-    inner.call(2) + inner.call(3)
+    inner(2) + inner(3)
 }
 
 print(outer());

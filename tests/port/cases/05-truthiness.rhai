@@ -16,12 +16,12 @@ let plan = js::object(#{
     leader: "",
     term: 0,
     participants: [],
-});
+}, ["collections", "leader", "term"]);
 
-if js::truthy(plan.collections.orders) {
+if js::truthy(js::property(plan.collections, "orders")) {
     print("orders are planned");
 }
-if !js::truthy(plan.collections.invoices) {
+if !js::truthy(js::property(plan.collections, "invoices")) {
     print("invoices are not");
 }
 if !js::truthy(plan.leader) {
@@ -38,15 +38,15 @@ while js::truthy(plan.term) {
 
 // || and && give one of their values
 let leader = js::or(plan.leader, "none");
-let shards = if js::truthy(plan.collections.orders) {
-    plan.collections.orders.shards
+let shards = if js::truthy(js::property(plan.collections, "orders")) {
+    js::property(plan.collections.orders, "shards")
 } else {
-    plan.collections.orders
+    js::property(plan.collections, "orders")
 };
-let missing = if js::truthy(plan.collections.invoices) {
-    plan.collections.invoices.shards
+let missing = if js::truthy(js::property(plan.collections, "invoices")) {
+    js::property(plan.collections.invoices, "shards")
 } else {
-    plan.collections.invoices
+    js::property(plan.collections, "invoices")
 };
 js::print_line(leader, shards, missing == ());
 js::print_line(

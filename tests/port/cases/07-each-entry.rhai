@@ -8,16 +8,16 @@ const health = js::object(#{
 // for in, with the guard that goes with it
 for id in js::keys_in(health) {
     if health.hasOwnProperty(id) {
-        print(`${id} ${js::text(health[id].Status)}`);
+        print(`${id} ${js::text(js::property(health[id], "Status"))}`);
     }
 }
 
 // for of over a list, over names, over pairs
 for server in js::values(health) {
-    if server.Role == "Agent" {
+    if js::property(server, "Role") == "Agent" {
         continue;
     }
-    js::print_line(server.Role);
+    js::print_line(js::property(server, "Role"));
 }
 for id in js::keys(health) {
     let Status = health[id].Status;
@@ -53,7 +53,7 @@ for _element in js::values_of(()) {
 
 fn firstBad() {
     for id in js::keys(global::health) {
-        if global::health[id].Status != "GOOD" {
+        if js::property(global::health[id], "Status") != "GOOD" {
             return id; // this one ends the function
         }
     }

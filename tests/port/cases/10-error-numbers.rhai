@@ -14,7 +14,7 @@ fn conflict(key) {
     let e = js::arango_error(js::object(#{
         errorNum: errors::ARANGO_CONFLICT,
         errorMessage: `write-write conflict: ${key}`,
-    }));
+    }, ["errorNum"]));
     e
 }
 
@@ -55,8 +55,7 @@ fn describe(action) {
             let value = ex.errorNum;
             if js::identical(value, errors::ARANGO_CONFLICT) {
                 return `conflict (${js::text(ex.errorMessage)})`;
-            } else if value
-                == () {
+            } else if value == () {
                 return `another error (${js::text(ex.message)})`;
             } else {
                 return `number ${js::text(ex.errorNum)}`;
@@ -71,6 +70,6 @@ js::print_line(describe(|| {
     throw js::error("no number");
 }));
 js::print_line(describe(|| {
-    throw js::arango_error(js::object(#{ errorNum: errors::FORBIDDEN, errorMessage: "no" }));
+    throw js::arango_error(js::object(#{ errorNum: errors::FORBIDDEN, errorMessage: "no" }, ["errorNum"]));
 }));
 print(js::text(conflict("x")));

@@ -1,9 +1,13 @@
 // Lists are filtered, mapped and summed up.
 
 const collections = js::list([
-    #{ name: "orders", system: false, shards: #{ s1: ["A", "B"], s2: ["B", "C"] } },
-    #{ name: "_graphs", system: true, shards: #{ s3: ["A", "C"] } },
-    #{ name: "users", system: false, shards: #{ s4: ["C", "A"], s5: ["A", "B"], s6: ["A", "C"] } },
+    js::object(#{ name: "orders", system: false, shards: #{ s1: ["A", "B"], s2: ["B", "C"] } }, ["name", "system"]),
+    js::object(#{ name: "_graphs", system: true, shards: #{ s3: ["A", "C"] } }, ["name", "system"]),
+    js::object(#{
+        name: "users",
+        system: false,
+        shards: #{ s4: ["C", "A"], s5: ["A", "B"], s6: ["A", "C"] },
+    }, ["name", "system"]),
 ]);
 
 let names = collections.filter(|c| !js::truthy(c.system)).map(|c| c.name);

@@ -20,7 +20,9 @@ js::print_line(js::sort_by(shards, |s| js::negate(s.size))[0].leader, shards[0].
 const byLeader = js::group_by(shards, "leader");
 for leader in js::sort_by(js::keys_of(byLeader)) {
     let own = byLeader[leader];
-    print(leader + ": " + own.length + " shards, " + js::text(js::sum_by(own, "size")) + " MB");
+    print(
+        leader + ": " + js::text(js::property(own, "length")) + " shards, " + js::text(js::sum_by(own, "size")) + " MB"
+    );
 }
 js::print_line(js::count_by(shards, "collection"));
 

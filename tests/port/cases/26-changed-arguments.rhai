@@ -1,7 +1,7 @@
 // What a function does to the object it was given, the caller sees.
 
 fn addServer(info, server) {
-    if !js::truthy(info.servers[server.role]) {
+    if !js::truthy(js::property(info.servers, server.role)) {
         info.servers[server.role] = [];
     }
     info.servers[server.role].push(server.id);
@@ -52,14 +52,18 @@ fn collect(tree, result, depth) {
     for name in js::keys(tree).sort() {
         result.names.push("  ".repeat(depth) + name);
         result.deepest = js::max(result.deepest, depth);
-        if js::typeof(tree[name]) == "object" {
-            collect(tree[name], result, depth + 1);
+        if js::typeof(js::property(tree, name)) == "object" {
+            collect(js::property(tree, name), result, depth + 1);
         }
     }
 }
 
 let result = js::object(#{ deepest: 0, names: [] });
-collect(js::object(#{ Plan: #{ Collections: #{ shop: 1 }, Version: 2 }, Current: #{ Version: 1 } }), result, 0);
+collect(
+    js::object(#{ Plan: #{ Collections: #{ shop: 1 }, Version: 2 }, Current: #{ Version: 1 } }, ["Plan"]),
+    result,
+    0
+);
 print(result.names.join("\n"));
 js::print_line(result.deepest);
 

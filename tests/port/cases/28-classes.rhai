@@ -3,7 +3,7 @@
 let nextPort = 8529;
 const State = js::object(#{ RUNNING: "running", STOPPED: "stopped", SUSPENDED: "suspended" });
 
-const Server = js::class("Server", #{
+const Server = js::class("Server", js::object(#{
     constructor: |name, role, options| {
         let options = options ?? js::object();
         this.name = name;
@@ -36,9 +36,9 @@ const Server = js::class("Server", #{
     },
 
     stop: || { this.change(State.STOPPED); () },
-});
+}, ["constructor", "get endpoint", "isRole"]));
 
-let Manager = js::class("Manager", #{
+let Manager = js::class("Manager", js::object(#{
     constructor: |counts| {
         this.servers = [];
         for role in js::keys(counts).sort() {
@@ -82,7 +82,7 @@ let Manager = js::class("Manager", #{
         }
         counts
     },
-});
+}, ["constructor", "startAll"]));
 
 const cluster = js::construct(Manager, #{ agent: 1, dbserver: 2 });
 js::print_line(global::cluster.summary());

@@ -1,4 +1,4 @@
-let Check = js::class("Check", #{
+let Check = js::class("Check", js::object(#{
     constructor: |name| {
         this.name = name;
         this.problems = [];
@@ -23,7 +23,7 @@ let Check = js::class("Check", #{
     toString: || {
         `${js::text(this.name)}: ${(if js::truthy(this.good) { "good" } else { this.problems.join(", ") })}`
     },
-});
+}, ["constructor", "static count"]));
 
 let VersionCheck = js::class("VersionCheck", Check, #{
     constructor: |least| {

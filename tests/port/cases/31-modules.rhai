@@ -31,7 +31,7 @@ exports.name = "modules";
 js::set_member(exports, "run", || {
     `${js::text(exports.name)}!`
 });
-js::print_line(global::exports.run(), js::typeof(js::current_module().exports.run));
+js::print_line(global::exports.run(), js::typeof(js::property(js::current_module().exports, "run")));
 const name = "only in here";
 print(name.length);
 print(js::typeof(js::require("arangosh/internal").wait), js::typeof(js::builtin("lodash.each")));

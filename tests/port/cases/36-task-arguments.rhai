@@ -23,14 +23,16 @@ define(js::object(#{
         print(
             "copy " + js::text(value.call("from")) + " " + js::text(js::or(value.call("count"), 1)) + " times"
                 + (if js::truthy(value.call("quiet")) { " quietly" } else { "" })
-                + (if js::truthy(options.force) { " by force" } else { "" })
+                + (if js::truthy(js::property(options, "force")) { " by force" } else { "" })
         );
     },
-}));
-define(js::object(#{ name: "help", args: [], run: || print(js::keys(tasks).sort().join(", ")) }));
+}, ["name"]));
+define(js::object(#{ name: "help", args: [], run: || print(js::keys(tasks).sort().join(", ")) }, ["name"]));
 
 fn usage(task) {
-    task.args.map(|a| if js::truthy(a.optional) { `[<${js::text(a.name)}>]` } else { `<${js::text(a.name)}>` })
+    task.args.map(
+        |a| if js::truthy(js::property(a, "optional")) { `[<${js::text(a.name)}>]` } else { `<${js::text(a.name)}>` }
+    )
         .reduce(|x, y| `${js::text(x)} ${y}`, task.name)
 }
 

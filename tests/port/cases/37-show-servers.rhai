@@ -1,14 +1,14 @@
 let exports = js::current_module().exports;
 exports.name = "show-servers";
 exports.group = "standalone tasks";
-exports.args = js::list([
-    #{
+exports.args = [
+    js::object(#{
         name: "agency-dump",
         optional: true,
         type: "jsonfile",
         description: "what an agency has, as a file",
-    },
-]);
+    }, ["name", "optional", "type"]),
+];
 exports.description = "Lists the servers of a cluster.";
 exports.selfTests = ["arango", "db"];
 exports.info = `
@@ -44,16 +44,22 @@ exports.run = |extra, args| {
     table.setHeading("ID", "Short Name", "Status", "Leads", "Follows");
     for id in js::sort_by(js::keys_of(info.servers)) {
         let server = info.servers[id];
-        let status = server.status;
+        let status = js::property(server, "status");
         if js::has(dump.arango.Target.FailedServers, id) {
             status = "FAILED";
         } else if js::includes(dump.arango.Target.CleanedServers, id) {
             status = "CLEANED";
         }
-        if !js::truthy(info.primaries[id]) {
-            table.addRow(id, server.shortName, status);
+        if !js::truthy(js::property(info.primaries, id)) {
+            table.addRow(id, js::property(server, "shortName"), status);
         } else {
-            table.addRow([id, server.shortName, status, js::or(leads[id], 0), js::or(follows[id], 0)]);
+            table.addRow([
+                id,
+                js::property(server, "shortName"),
+                status,
+                js::or(leads[id], 0),
+                js::or(follows[id], 0),
+            ]);
         }
     }
 

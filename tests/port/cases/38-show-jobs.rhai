@@ -29,7 +29,7 @@ fn extractJobs(info, dump) {
             if !perDatabase.hasOwnProperty(job.database) {
                 perDatabase[job.database] = #{};
             }
-            if !js::truthy(perDatabase[job.database][state]) {
+            if !js::truthy(js::property(perDatabase[job.database], state)) {
                 perDatabase[job.database][state] = [];
             }
             js::apply_method(perDatabase[job.database][state], "push", [job]);
@@ -63,7 +63,7 @@ if js::keys(info.perDatabase).length > 0 {
         let states = info.perDatabase[name];
         table.addRow(name);
         for state in js::sort_by(js::keys_of(states)) {
-            table.addRow("", state, states[state].length);
+            table.addRow("", state, js::property(states[state], "length"));
         }
     }
     js::print_line(table.toString());
@@ -79,8 +79,8 @@ js::each(info.reasons, |count, reason| print(`${js::text(count)} failed: ${reaso
 
 let total = 0;
 for state in js::keys_in(info.jobs) {
-    total += info.jobs[state].length;
+    total = js::add(total, js::property(info.jobs[state], "length"));
 }
 let oldest = js::flatten(js::values_of(info.jobs))
     .sort(|a, b| if js::less(a.timeCreated, b.timeCreated) { -1 } else { 1 })[0];
-print(`${total}` + " jobs, the oldest is " + js::text(oldest.jobId) + " for " + js::text(oldest.shard));
+print(js::text(total) + " jobs, the oldest is " + js::text(oldest.jobId) + " for " + js::text(oldest.shard));

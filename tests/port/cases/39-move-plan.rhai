@@ -9,7 +9,7 @@ let dump = helper::readDump();
 helper::extractServers(info, dump);
 helper::extractCollections(info, dump);
 
-const servers = js::keys(info.primaries).filter(|id| info.primaries[id].status == "GOOD").sort();
+const servers = js::keys(info.primaries).filter(|id| js::property(info.primaries[id], "status") == "GOOD").sort();
 const load = js::object();
 for id in servers {
     load[id] = #{ followers: 0, leaders: 0 };

@@ -18,7 +18,7 @@ fn httpWrapper(method, url, body) {
         let operations = list[0];
         let preconditions = list[1];
         for path in js::keys_in(preconditions) {
-            if !js::is_equal(lookUp(path), preconditions[path].old) {
+            if !js::is_equal(lookUp(path), js::property(preconditions[path], "old")) {
                 return 0;
             }
         }

@@ -20,8 +20,8 @@ fn compare(name, shard, planned, real) {
     if real == () {
         return addProblem(name, shard, "is not there", js::list());
     }
-    if !js::identical(real[0], planned[0]) {
-        addProblem(name, shard, "has another leader", js::list([planned[0], real[0]]));
+    if !js::identical(real[0], js::property(planned, 0)) {
+        addProblem(name, shard, "has another leader", js::list([js::property(planned, 0), real[0]]));
     }
     let missing = js::difference(planned, real);
     let extra = js::difference(real, planned);
@@ -43,7 +43,7 @@ fn compareAll() {
         for shard in js::keys(shards) {
             let planned = shards[shard];
             let entry = js::or(js::or(global::current[database], #{})[cid], #{})[shard];
-            compare(name, shard, planned, if js::truthy(entry) { entry.servers } else { entry });
+            compare(name, shard, planned, if js::truthy(entry) { js::property(entry, "servers") } else { entry });
         }
     }
     global::state.problems.length
@@ -81,13 +81,13 @@ const byName = state.problems.reduce(|groups, problem| {
 }, #{});
 for name in js::keys(byName).sort() {
     let shards = js::chain(js::set(byName[name]));
-    print(name + " " + shards.length + "/" + js::keys(info.collections[name].shards).length);
+    print(name + " " + shards.length + "/" + js::keys(js::property(info.collections[name], "shards")).length);
 }
 
 let weak = js::keys(info.collections).filter(|name| {
-    let collection = info.collections[name];
-    let shards = collection.shards;
-    let writeConcern = collection.writeConcern;
-    js::values(shards).some(|servers| js::at_most(servers.length, writeConcern))
+    let parts = js::to_object(info.collections[name]);
+    let shards = parts.shards;
+    let writeConcern = parts.writeConcern;
+    js::values(shards).some(|servers| js::at_most(js::property(servers, "length"), writeConcern))
 });
 print(`no room for a failure: ${js::or(weak.join(), "none")}`);

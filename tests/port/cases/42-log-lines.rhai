@@ -82,7 +82,7 @@ for r in requests {
     p.longest = js::max(p.longest, r.seconds);
 }
 for key in js::keys(perPath).sort(|a, b| js::sub(perPath[b].sum, perPath[a].sum)) {
-    let parts = perPath[key];
+    let parts = js::to_object(perPath[key]);
     let count = parts.count;
     let longest = parts.longest;
     let sum = parts.sum;

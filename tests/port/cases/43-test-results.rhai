@@ -7,7 +7,7 @@ fn isOwnMember(object, name) {
 }
 
 let results = js::object(#{
-    agency: #{
+    agency: js::object(#{
         duration: 65000,
         status: false,
         "agency-read.js": #{
@@ -20,12 +20,12 @@ let results = js::object(#{
             testConflict: #{ duration: 1500, message: "expected 412\n  at line 7", status: false },
             testSet: #{ duration: 12, status: true },
         },
-    },
-    shell: #{
+    }, ["duration", "status"]),
+    shell: js::object(#{
         duration: 3725000,
         status: true,
         "shell-print.js": #{ status: true, testPrint: #{ duration: 1, status: true } },
-    },
+    }, ["duration", "status"]),
 });
 
 fn timeText(seconds) {
@@ -51,13 +51,13 @@ fn iterate(results, state, handlers) {
             if isOwnMember(run, suiteName) {
                 continue;
             }
-            let suite = run[suiteName];
+            let suite = js::property(run, suiteName);
             for testName in js::keys_in(suite) {
                 if isOwnMember(suite, testName) {
                     continue;
                 }
                 if handlers.hasOwnProperty("test") {
-                    handlers.test(suite[testName], testName, suiteName, state);
+                    handlers.test(js::property(suite, testName), testName, suiteName, state);
                 }
             }
         }
@@ -68,13 +68,13 @@ let state = js::object(#{ failed: #{}, slowest: #{ duration: 0, name: "" }, test
 iterate(results, state, js::object(#{
     run: |run, name| {
         print(
-            js::text(name) + " " + (if js::truthy(run.status) { "passed" } else { "FAILED" }) + " in "
+            js::text(name) + " " + (if js::truthy(js::property(run, "status")) { "passed" } else { "FAILED" }) + " in "
                 + timeText(js::div(run.duration, 1000))
         );
     },
     test: |test, name, suite, state| {
         state.tests = js::increment(state.tests);
-        if !js::truthy(test.status) {
+        if !js::truthy(js::property(test, "status")) {
             state.failed[`${js::text(suite)}/${js::text(name)}`] = test.message;
         }
         if js::greater(test.duration, state.slowest.duration) {
@@ -95,7 +95,7 @@ for name in js::keys(state.failed) {
 }
 
 let allGood = js::values(results).reduce(|all, run| {
-    if js::truthy(all) { run.status } else { all }
+    if js::truthy(all) { js::property(run, "status") } else { all }
 }, true);
-let failedRuns = js::values(results).reduce(|sum, run| js::add(sum, !js::truthy(run.status)), 0);
+let failedRuns = js::values(results).reduce(|sum, run| js::add(sum, !js::truthy(js::property(run, "status"))), 0);
 js::print_line(allGood, failedRuns);

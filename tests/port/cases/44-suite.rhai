@@ -29,7 +29,7 @@ fn test_append() {
 }
 
 fn test_compare() {
-    js::assert_equal(#{ a: [1, #{ b: 2 }], c: js::NULL }, js::object(#{ c: js::NULL, a: [1, #{ b: 2 }] }));
+    js::assert_equal(#{ a: [1, #{ b: 2 }], c: js::NULL }, #{ c: js::NULL, a: [1, #{ b: 2 }] });
     js::assert_not_equal([1, 2], [2, 1]);
     js::assert_not_equal("1", 2);
     js::assert_true(global::state.list.length == 2, `the list is ${js::text(js::stringify(global::state.list))}`);

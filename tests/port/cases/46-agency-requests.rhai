@@ -8,7 +8,8 @@ import "arangosh/request" as request;
 const state = js::object(#{ leader: () });
 
 let instanceInfo = js::parse(internal::get_env().INSTANCEINFO);
-let agents = instanceInfo.arangods.filter(|s| s.instanceRole == "agent").map(|s| s.url);
+let agents = instanceInfo.arangods.filter(|s| js::property(s, "instanceRole") == "agent")
+    .map(|s| js::property(s, "url"));
 state.leader = agents[agents.length - 1];
 
 // asks the leader, and finds it by the redirects of the others
@@ -23,8 +24,8 @@ fn accessAgency(api, list, timeout) {
             body: js::stringify(list),
             headers: #{ "Content-Type": "application/json" },
             timeout: timeout, // seconds
-        }));
-        if js::identical(res.statusCode, 307) {
+        }, ["url", "method", "followRedirect"]));
+        if res.statusCode == 307 {
             global::state.leader = res.headers.location;
             let l = 0;
             for i in 0..3 {
@@ -32,7 +33,7 @@ fn accessAgency(api, list, timeout) {
             }
             global::state.leader = global::state.leader.substring(0, l);
             continue;
-        } else if js::identical(res.statusCode, 503) {
+        } else if res.statusCode == 503 {
             internal::wait(0.1);
             continue;
         }
@@ -68,7 +69,10 @@ fn tear_down() {
 
 fn test_arrays() {
     writeAndCheck(js::list([[#{ "/case/a": [1, 2] }]]));
-    writeAndCheck(js::list([[#{ "/case/a": #{ op: "push", "new": "three" } }], [#{ "/case/a": #{ op: "shift" } }]]));
+    writeAndCheck(js::list([
+        [#{ "/case/a": js::object(#{ op: "push", "new": "three" }, ["op"]) }],
+        [#{ "/case/a": #{ op: "shift" } }],
+    ]));
     js::assert_equal([#{ "case": #{ a: [2, "three"] } }], readAndCheck(js::list([["/case/a"]])));
 }
 

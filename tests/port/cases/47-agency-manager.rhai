@@ -5,7 +5,7 @@ import "arangosh/internal" as internal;
 
 let env = internal::get_env();
 
-let AgencyManager = js::class("AgencyManager", #{
+let AgencyManager = js::class("AgencyManager", js::object(#{
     constructor: |info| {
         this.agents = info.arangods.filter(|one| one.instanceRole == "agent");
         this.redirects = 0;
@@ -53,7 +53,7 @@ let AgencyManager = js::class("AgencyManager", #{
             if node == () {
                 return ();
             }
-            node = node[part];
+            node = js::property(node, part);
         }
         node
     },
@@ -88,7 +88,7 @@ let AgencyManager = js::class("AgencyManager", #{
             }
         }
     },
-});
+}, ["constructor", "askAgent", "post", "getAt", "set", "remove"]));
 
 const manager = js::construct(AgencyManager, js::parse(env.INSTANCEINFO));
 js::finally(|| {

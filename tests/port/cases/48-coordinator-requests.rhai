@@ -25,7 +25,7 @@ fn test_on() {
     js::assert_true(js::is_list(match_));
     js::assert_true(
         js::at_least(js::sub(js::parse_date(match_[0]), now), 3600 * 1000 - 1000),
-        js::object(#{ now: now, "match": match_ })
+        js::object(#{ now: now, "match": match_ }, ["now"])
     );
 
     result = arango::GET(global::url);
@@ -59,20 +59,20 @@ let health = arango::GET("/_admin/cluster/health").Health;
 let roles = js::object();
 for id in js::keys_in(health) {
     let server = health[id];
-    if server.Status != "GOOD" {
+    if js::property(server, "Status") != "GOOD" {
         print(`not good: ${id}`);
     }
-    roles[server.Role] = js::add(js::or(roles[server.Role], 0), 1);
+    roles[js::property(server, "Role")] = js::add(js::or(roles[js::property(server, "Role")], 0), 1);
 }
 print(js::identical(js::rem(roles.Agent, 2), 1), js::greater(roles.DBServer, 0), js::greater(roles.Coordinator, 0));
 
 let endpoint = arango::getEndpoint();
 js::assert_match(js::regex(#"^(http\+)?tcp:"#), endpoint);
-let agent = js::values(health).find(|server| server.Role == "Agent");
+let agent = js::values(health).find(|server| js::property(server, "Role") == "Agent");
 js::finally(|| {
     arango::reconnect(agent.Endpoint, "_system");
     let reply = arango::POST_RAW("/_api/agency/read", js::list([["/arango/Plan/Version"]]));
-    print(js::identical(reply.code, 200) || js::identical(reply.code, 307));
+    print(reply.code == 200 || reply.code == 307);
 }, || {
     arango::reconnect(endpoint, "_system");
 });

@@ -8,7 +8,7 @@ const dbName = "CaseDatabase";
 const cn = "CaseOrders";
 
 fn names() {
-    db::_collections().map(|c| c.name()).filter(|name| name[0] != "_").sort()
+    db::_collections().map(|c| c.name()).filter(|name| js::property(name, 0) != "_").sort()
 }
 
 fn set_up_all() {

@@ -45,15 +45,7 @@ fn test_only_agents_have_a_tree() {
 
 fn test_roles() {
     js::assert_true(internal::isCluster());
-    js::assert_false(
-        IM::get_arangods()
-            .some(
-                |arangod| {
-                    let value = arangod.isAgent();
-                    if js::truthy(value) { arangod.isFrontend() } else { value }
-                }
-            )
-    );
+    js::assert_false(IM::get_arangods().some(|arangod| arangod.isAgent() && arangod.isFrontend()));
     js::assert_equal(IM::get_url(), withRole("coordinator")[0].url);
     js::assert_equal(1, withRole("agent").length % 2);
 }

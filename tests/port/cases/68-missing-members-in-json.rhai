@@ -1,4 +1,8 @@
 // A member that is copied from a missing one is undefined: JSON.stringify omits it.
 
 let guests = js::parse("[{\"name\":\"Ada\",\"table\":4},{\"name\":\"Bo\"}]");
-print(js::stringify(guests.map(|guest| js::object(#{ name: guest.name, table: guest.table }))));
+print(
+    js::stringify(
+        guests.map(|guest| js::object(#{ name: js::property(guest, "name"), table: js::property(guest, "table") }))
+    )
+);

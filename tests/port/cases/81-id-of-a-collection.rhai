@@ -5,7 +5,10 @@ import "arangosh/db" as db;
 
 let shelf = db::_create("CaseShelf");
 js::finally(|| {
-    print(js::typeof(shelf._id), js::identical(shelf._id, arango::GET("/_api/collection/CaseShelf").id));
+    print(
+        js::typeof(js::property(shelf, "_id")),
+        js::identical(shelf._id, arango::GET("/_api/collection/CaseShelf").id)
+    );
 }, || {
     db::_drop("CaseShelf");
 });

@@ -102,7 +102,7 @@ const tree = js::object(#{
     name: "t",
     describe: || { global::tree.name },
     "get label": || { `${js::text(global::tree.name)}!` },
-});
+}, ["items", "name"]);
 js::print_line(
     global::tree.describe(),
     global::tree.label,
@@ -110,16 +110,16 @@ js::print_line(
 );
 js::print_line(js::keys(tree).filter(|key| js::typeof(global::tree[key]) == "string").sort());
 
-let Grid = js::class("Grid", #{
+let Grid = js::class("Grid", js::object(#{
     constructor: || { this.rows = [1, 2]; this.scale = 10; },
     cells: || {
         let self = this;
         this.rows.map(|row| js::handle(self).rows.map(|column| js::add(js::mul(row, self.scale), column)))
     },
-});
+}, ["constructor"]));
 js::print_line(js::construct(Grid).cells());
 js::print_line(
-    js::list([#{ parts: [1], factor: 2 }])
+    js::list([js::object(#{ parts: [1], factor: 2 }, ["parts"])])
         .map(
             |options| {
                 let parts = options.parts;

@@ -4,8 +4,7 @@
 const state_ = js::object(#{ state: 1, mode: "a" });
 
 fn name(value) {
-    if value
-        == "a" {
+    if value == "a" {
         return "letter";
     } else if js::identical(value, 1) {
         return "one";

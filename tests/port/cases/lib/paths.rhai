@@ -1,4 +1,4 @@
-export const Path = js::class("Path", #{
+export const Path = js::class("Path", js::object(#{
     constructor: js::variadic(0, |parts| {
         this.parts = parts;
     }),
@@ -10,7 +10,7 @@ export const Path = js::class("Path", #{
     toString: || {
         `/${this.parts.join("/")}`
     },
-});
+}, ["constructor"]));
 
 fn parse(text) {
     js::construct_with(global::Path, js::chain(js::split(text, "/").filter(|part| part != "")))
