@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::Deadline;
+use agencysh_natives::ChildShell;
 use agencysh_natives::env::HostOptions;
 use agencysh_natives::fs::TempDirectory;
 use agencysh_natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
@@ -362,6 +363,10 @@ impl HostBuilder {
                 Arc::new(LogSink(self.log)),
                 Arc::new(self.log_levels),
                 Arc::new(HostOptions(self.options)),
+                Arc::new(ChildShell {
+                    program: self.target_settings.server_program.clone(),
+                    module_folders: self.module_folders.clone(),
+                }),
                 Arc::new(MessageAdapter(adapt_message)),
                 Arc::new(exit.clone()),
             ],

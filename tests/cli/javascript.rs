@@ -56,6 +56,29 @@ fn a_file_gets_a_coordinator_unless_servers_are_selected() {
 }
 
 #[test]
+fn shells_in_the_background_share_the_connection_and_report_their_errors() {
+    let folder = Folder::new();
+    folder.file("lib/note.js", "exports.text = 'from a shell';\n");
+    folder.file(
+        "main.js",
+        "const shells = require('@arangodb/testutils/client-tools').run;
+db._createDatabase('shop');
+db._useDatabase('shop');
+db._create('notes');
+const code = `db.notes.insert({ _key: 'stop', text: require('note').text })`;
+shells.joinBGShells({}, [shells.launchSnippetInBG({}, code, 'writer', 'notes')], 600);
+print(db.notes.document('stop').text, db.notes.document('writer').iterations);
+shells.joinBGShells({}, [{ client: shells.launchPlainSnippetInBG('throw new Error(6 * 7 + `!`)', 'bad') }], 600);
+",
+    );
+
+    let result = agencysh_in(&folder, &["--embedded=1,1,1", "--module-path=lib", "main.js"]);
+    assert_eq!(result.stdout, "from a shell 1\n", "{}", result.stderr);
+    assert_eq!(result.code, Some(1));
+    assert!(result.stderr.contains("42!"), "{}", result.stderr);
+}
+
+#[test]
 fn errors_show_the_lines_of_the_javascript() {
     let folder = Folder::new();
     folder.file(

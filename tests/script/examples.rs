@@ -126,6 +126,7 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
     let host = Host::builder()
         .permissions(Permissions::all())
         .target(target)
+        .server_program(env!("CARGO_BIN_EXE_agencysh"))
         .temp_dir(directory.path())
         .seed(1)
         .build()

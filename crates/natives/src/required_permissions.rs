@@ -114,7 +114,7 @@ const NATIVE_PERMISSIONS: &[Row] = &[
         "set_priority signal_name statistics status suspend unmonitor",
     ),
     ("process", &[Processes], &[], "write_pipe"),
-    ("process", &[Processes], &[Files], "run start"),
+    ("process", &[Processes], &[Files], "run start start_script"),
     ("term", &[Files], &[], "poll_input read_line read_password"),
     ("writer", &[AgencyWrites], &[], "start"),
 ];

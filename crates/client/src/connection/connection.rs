@@ -73,6 +73,11 @@ impl Connection {
         &self.options.endpoint
     }
 
+    /// The certificates that the connection trusts and presents.
+    pub fn tls(&self) -> &TlsOptions {
+        &self.options.tls
+    }
+
     /// The credentials as given.
     pub fn auth(&self) -> &ClientAuth {
         &self.options.auth

@@ -1,6 +1,7 @@
 //! `process`: child processes, signals and command-line arguments.
 //!
 //! * `start`, `spawn`: starting a program
+//! * `script`: the command line of another agencysh
 //! * `children`: the children of a run, and the thread that waits for them
 //! * `status`, `pipes`: waiting for children and exchanging data with them
 //! * `signals`: signals, also to processes that are not children
@@ -11,6 +12,7 @@
 pub(super) mod argv;
 mod children;
 pub(super) mod pipes;
+mod script;
 pub(super) mod signals;
 mod spawn;
 pub(super) mod start;
@@ -32,6 +34,7 @@ use serde::Serialize;
 use agencysh_runtime::prelude::*;
 
 pub use children::kill_children;
+pub use script::ChildShell;
 
 /// Error for a process that is not a child of this run.
 fn unknown_process(pid: INT) -> NativeError {

@@ -1,4 +1,4 @@
-//! Bodies of `process::start` and `process::run`.
+//! Bodies of `process::start`, `process::start_script` and `process::run`.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -12,7 +12,7 @@ use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 
 use super::spawn::SpawnRequest;
-use super::{Child, Children, Communication, OutputPipe, status_map, with_pid};
+use super::{Child, Children, Communication, OutputPipe, script, status_map, with_pid};
 use crate::env::inherited_environment;
 use crate::fs::resolve;
 use crate::io_error;
@@ -41,18 +41,11 @@ fn store_pipes(children: &Children, pid: INT, pipes: StdioPipes) {
 }
 
 /// Starts a program; returns its pid and our ends of its pipes.
-fn spawn(
-    run: &Run,
-    program: &str,
-    arguments: &Dynamic,
-    options: &CallOptions,
-    stdio: &[StdioTarget; 3],
-    separate_stderr: bool,
-) -> Result<(INT, StdioPipes)> {
+fn spawn_request(run: &Run, program: &str, arguments: Vec<String>, options: &CallOptions) -> Result<SpawnRequest> {
     ensure!(!program.is_empty(), "the program must not be empty");
-    let mut request = SpawnRequest {
+    Ok(SpawnRequest {
         program: program.to_owned(),
-        arguments: argument_strings(arguments)?,
+        arguments,
         environment: environment(run, options)?,
         directory: options
             .string("cwd")?
@@ -61,8 +54,28 @@ fn spawn(
             .map(Into::into),
         stdio: [None, None, None],
         new_group: options.bool("new_group", false)?,
-    };
+    })
+}
 
+/// Starts a child without waiting for it, and returns its status.
+fn start_in_background(run: &Run, request: SpawnRequest, options: &CallOptions) -> Result<Map> {
+    let stdio = [
+        StdioTarget::read(options, "stdin", StdioTarget::Null)?,
+        StdioTarget::read(options, "stdout", StdioTarget::Inherit)?,
+        StdioTarget::read(options, "stderr", StdioTarget::Inherit)?,
+    ];
+
+    let (pid, pipes) = spawn(run, request, &stdio, false)?;
+    store_pipes(&run.extension::<Children>(), pid, pipes);
+    Ok(status_map(pid, "RUNNING", None))
+}
+
+fn spawn(
+    run: &Run,
+    mut request: SpawnRequest,
+    stdio: &[StdioTarget; 3],
+    separate_stderr: bool,
+) -> Result<(INT, StdioPipes)> {
     let children = run.extension::<Children>();
     // first, so that no child is left that nobody waits for
     children.start_watcher()?;
@@ -275,15 +288,33 @@ pub(crate) mod natives {
     fn start(run: &Run, program: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         run.deadline.check()?;
-        let stdio = [
-            StdioTarget::read(&options, "stdin", StdioTarget::Null)?,
-            StdioTarget::read(&options, "stdout", StdioTarget::Inherit)?,
-            StdioTarget::read(&options, "stderr", StdioTarget::Inherit)?,
-        ];
+        let request = spawn_request(run, program, argument_strings(&args)?, &options)?;
+        start_in_background(run, request, &options)
+    }
 
-        let (pid, pipes) = spawn(run, program, &args, &options, &stdio, false)?;
-        store_pipes(&run.extension::<Children>(), pid, pipes);
-        Ok(status_map(pid, "RUNNING", None))
+    /// Runs a script in another agencysh, as a second client of the current server, and returns at once.
+    ///
+    /// `process::start_script(file: string, options?: map) -> map`
+    ///
+    /// `file` is Rhai or JavaScript. The child gets the server, the database and the credentials of the `arango`
+    /// functions, and the module path. Like any other child, it is not bound by the restrictions of this run. Options
+    /// and result are those of `process::start`. A program that embeds agencysh names the binary in `AGENCYSH_PROGRAM`.
+    /// Errors: `process.simulated` (9) for simulated servers; `arango.no_connection`; those of `process::start`.
+    /// arangosh equivalent: `launchInShellBG` of `@arangodb/testutils/client-tools`.
+    ///
+    /// ```rhai
+    /// let file = fs::temp_file();
+    /// fs::write(file, `agency::current().set("Shop/open", true);`);
+    /// process::status(process::start_script(file).pid, #{ wait: true });
+    /// assert::equal(agency::current().get("Shop/open"), true);
+    /// ```
+    #[options(START_OPTIONS)]
+    fn start_script(run: &Run, file: &str, options: CallOptions) -> Result<Map> {
+        run.require(Permission::Processes)?;
+        run.deadline.check()?;
+        let mut request = spawn_request(run, &script::program(run)?, Vec::new(), &options)?;
+        script::configure(run, &mut request, file)?;
+        start_in_background(run, request, &options)
     }
 
     /// Runs a program and waits until it exits.
@@ -337,7 +368,8 @@ pub(crate) mod natives {
             StdioTarget::read(&options, "stderr", output)?,
         ];
 
-        let (pid, pipes) = spawn(run, program, &args, &options, &stdio, capture)?;
+        let request = spawn_request(run, program, argument_strings(&args)?, &options)?;
+        let (pid, pipes) = spawn(run, request, &stdio, capture)?;
         let mut communication = Communication::new(pipes, input, capture);
         let status = communication.wait_for_end(run, pid, timeout);
         let Communication { pipes, captured, .. } = communication;
