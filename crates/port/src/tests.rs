@@ -148,6 +148,7 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
         ("print(Math.noSuchFunction(1));", "Math.noSuchFunction"),
         ("print(undeclared);", "the name undeclared"),
         ("try { print(SYS_UNKNOWN); } catch (e) {}", "the name SYS_UNKNOWN"),
+        ("try { print(fm); } catch (e) {}", "the name fm"),
         ("require('chai').should(); [].should.be.empty;", "chai's should"),
     ] {
         let translation = translation(&format!("\n{source}"));

@@ -27,7 +27,7 @@ const MAX_EXCERPT_CHARS: usize = 60;
 
 /// Globals of JavaScript, arangosh and mocha that look like a script's own variables.
 const LOWER_CASE_GLOBALS: &str = "after afterEach aqlQuery before beforeEach clear clearInterval clearTimeout describe \
-    escape eval help it more setInterval setTimeout testOptions tutorial unescape";
+    escape eval exit fm help it more quit setInterval setTimeout testOptions tutorial unescape";
 
 /// Returns whether arangosh may have a global of this name. If only we lack it, no `catch` may hide that.
 fn may_be_predefined(name: &str) -> bool {
