@@ -56,7 +56,7 @@ fn get_endpoints() { js::get(global::OVERRIDES, "endpoints") ?? js::map(get_agen
 ///
 /// `agency_mgr::getStructure() -> Object`
 fn getStructure() {
-    let config = servers::current().snapshot().agencyConfig;
+    let config = cluster::current().snapshot().agencyConfig;
     config.supervision = js::text(config.supervision);
     js::assign(js::omit(js::value(config), ["agentNames"]), global::OVERRIDES)
 }
@@ -85,8 +85,8 @@ fn moreIsAlreadyRunning() { count_running(servers::with_role()) > get_agencySize
 fn detectAgencyAlive() { detectAgencyAlive(()) }
 fn detectAgencyAlive(auth) {
     if shouldBeCompleted() && !moreIsAlreadyRunning() {
-        agents::wait_until_ready(#{ cluster: servers::current() });
-        warn_on_error("cannot reset the log level", || servers::current().set_log_level("agent", "agency", "info"));
+        agents::wait_until_ready(#{ cluster: cluster::current() });
+        warn_on_error("cannot reset the log level", || cluster::current().set_log_level("agent", "agency", "info"));
     }
 }
 
@@ -198,7 +198,7 @@ fn dumpAgent(agent, path, method, name, directory) {
 /// `agency_mgr::dumpAgency() -> string`
 ///
 /// Errors: those of `dump::agency`.
-fn dumpAgency() { dump::agency(servers::current()).archive }
+fn dumpAgency() { dump::agency(cluster::current()).archive }
 
 /// Takes one dump before a forced shutdown, unless a timeout has caused it. A failure is only logged.
 ///
@@ -206,7 +206,7 @@ fn dumpAgency() { dump::agency(servers::current()).archive }
 fn dumpAgencyIfNotYet(forceTerminate) { dumpAgencyIfNotYet(forceTerminate, ()) }
 fn dumpAgencyIfNotYet(forceTerminate, timeoutReached) {
     if js::truthy(forceTerminate) && !js::truthy(timeoutReached) {
-        warn_on_error("cannot dump the agency", || dump::if_not_yet(servers::current(), "forced"));
+        warn_on_error("cannot dump the agency", || dump::if_not_yet(cluster::current(), "forced"));
     }
 }
 
@@ -214,7 +214,7 @@ fn dumpAgencyIfNotYet(forceTerminate, timeoutReached) {
 ///
 /// `agency_mgr::delaySupervisionFailoverActions(seconds: integer) -> ()`
 fn delaySupervisionFailoverActions(seconds) {
-    servers::current().configure_agents(#{ delayAddFollower: seconds, delayFailedFollower: seconds });
+    cluster::current().configure_agents(#{ delayAddFollower: seconds, delayFailedFollower: seconds });
 }
 
 /// Lists the ids of the DB-servers.
@@ -232,7 +232,7 @@ fn getServerRebootId(id) { getAt(`Current/ServersKnown/${id}/rebootId`) }
 /// `agency_mgr::bumpServerRebootId(id: string) -> integer`
 ///
 /// Errors: `cluster.unknown_server`.
-fn bumpServerRebootId(id) { procedures::bump_reboot_id(servers::current().find(id)) }
+fn bumpServerRebootId(id) { procedures::bump_reboot_id(cluster::current().find(id)) }
 
 /// Returns the entry of a server in `Current/DBServers`; undefined if there is none.
 ///
@@ -261,7 +261,7 @@ fn serverFailed(id) { checkServerHealth(id, "FAILED") }
 /// Errors: those of `servers::remove`.
 fn removeServerFromAgency(id) {
     try {
-        procedures::remove(servers::current().find(id));
+        procedures::remove(cluster::current().find(id));
     } catch (error) {
         let is_unknown = errors::normalize(error).kind == "cluster.unknown_server";
         if !is_unknown || servers::agency().exists(`Supervision/Health/${id}`) { throw; }
@@ -333,7 +333,7 @@ fn getCollectionShardsAndLogs(db, collection) {
 ///
 /// Errors: those of `recovery::recover`.
 fn bumpTermOfLogsAndWaitForConfirmation(database, collection) {
-    let location = #{ cluster: servers::current(), database: database };
+    let location = #{ cluster: cluster::current(), database: database };
     recovery::recover(collection._name, location + #{ wait: false });
     for log in recovery::logs_of(collection._name, location) {
         logs::wait_for_leader(log, || logs::not_established(log, (), []));
@@ -549,7 +549,7 @@ fn createTermSpecification(term, participants, leader) {
     if leader !in js::plain(participants) {
         throw errors::of_kind("log.bad_spec", `leader ${leader} is not a participant`);
     }
-    js::object(specs::term(servers::current(), term, leader))
+    js::object(specs::term(cluster::current(), term, leader))
 }
 
 private fn change(key, operation) {

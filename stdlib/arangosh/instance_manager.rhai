@@ -120,7 +120,7 @@ fn stopServerWaitFailed(server) {
 fn continueServerWaitOk() { continueServerWaitOk(()) }
 fn continueServerWaitOk(server) {
     let suspended = if js::is_nil(server) {
-        servers::current().servers().filter(|server| server.state == "suspended")
+        cluster::current().servers().filter(|server| server.state == "suspended")
     } else {
         [servers::instance_of(server)].filter(|server| server.state != "running")
     };
@@ -150,14 +150,14 @@ fn checkInstanceAlive() { js::every(servers::with_role(), |server| server.isRunn
 ///
 /// Errors: `cluster.crashed`; `wait.timeout`.
 fn checkClusterAlive() {
-    wait::poll(|| check_statuses(servers::current()), #{ label: "all servers to be GOOD", timeout: 60 });
+    wait::poll(|| check_statuses(cluster::current()), #{ label: "all servers to be GOOD", timeout: 60 });
     true
 }
 
 /// Stops all servers, and returns whether none has crashed or had to be killed.
 ///
 /// `instance_manager::shutdownInstance() -> boolean`
-fn shutdownInstance() { servers::current().shutdown(#{ dump: false }).clean }
+fn shutdownInstance() { cluster::current().shutdown(#{ dump: false }).clean }
 
 /// Returns `status` true: servers without JavaScript have no garbage to collect.
 ///

@@ -22,11 +22,11 @@ fn at(database, id) {
     if type_of(database) != "string" || database == "" || "/" in database {
         throw errors::of_kind("argument.invalid", `${term::compact(database)} is not the name of a database`);
     }
-    store::address(servers::current(), database, number)
+    store::address(cluster::current(), database, number)
 }
 
 /// Returns the ids of so many random DB-servers, 3 for `()`.
-fn pick(count) { readiness::random_servers(servers::current(), count ?? 3) }
+fn pick(count) { readiness::random_servers(cluster::current(), count ?? 3) }
 
 /// Creates a log in Target, and waits for its leader and for a report of each server in `awaited`.
 fn create(database, config, participants, state_type, awaited) {
@@ -102,7 +102,7 @@ fn request_leader(log, method, suffix) {
 
 /// Returns the `shards` of the collection with a name or an id, and the ids of their logs as `shardsToLogs`.
 fn of_collection(database, collection) {
-    let shards = store::plan_model(servers::current(), database).shards();
+    let shards = store::plan_model(cluster::current(), database).shards();
     shards.retain(|shard| collection in [shard.collection, shard.collection_id]);
     if shards.is_empty() && !servers::agency().exists(`Plan/Collections/${database}/${collection}`) {
         throw errors::of_kind("recovery.collection_not_found", `database ${database} has no collection ${collection}`);

@@ -11,17 +11,10 @@ const HANDLES = js::object();
 // The `details` of the servers' version, which are requested once.
 const BUILD = js::object();
 
-/// Returns the cluster of the run; for a run with only an endpoint, the deployment behind that.
-///
-/// `servers::current() -> Cluster`
-///
-/// Errors: `cluster.start`; those of the server at the endpoint.
-fn current() { cluster::current() }
-
-/// Returns the agency of that cluster.
+/// Returns the agency of the run's cluster.
 ///
 /// `servers::agency() -> Agency`
-fn agency() { cluster::agency(current()) }
+fn agency() { cluster::agency(cluster::current()) }
 
 /// Lists the servers with a role, or all: agents, DB-servers, coordinators.
 ///
@@ -37,14 +30,14 @@ fn with_role(role) {
 /// `servers::instance_of(server: any) -> Server`
 ///
 /// Errors: `cluster.unknown_server`.
-fn instance_of(server) { current().find(if type_of(server) == "string" { server } else { server.name }) }
+fn instance_of(server) { cluster::current().find(if type_of(server) == "string" { server } else { server.name }) }
 
 /// Finds the instance that `arango` is connected to.
 ///
 /// `servers::current_instance() -> Server`
 ///
 /// Errors: `cluster.unknown_server`.
-fn current_instance() { current().find(http::endpoint_to_url(arango::endpoint())) }
+fn current_instance() { cluster::current().find(http::endpoint_to_url(arango::endpoint())) }
 
 /// Lists the instances that match a role and a server, both optional.
 ///
@@ -143,6 +136,6 @@ private fn build_details() {
 
 /// Lists all servers. Unlike `cluster.servers`, arangosh keeps those that have been removed from the agency.
 private fn all_instances() {
-    let cluster = current();
+    let cluster = cluster::current();
     cluster::snapshot(cluster).arangods.map(|server| cluster::find(cluster, server.name))
 }
