@@ -11,8 +11,7 @@ use agencysh_client::{ClientAuth, Deadline, JwtSecret};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::backend::agent_urls;
-use crate::backend::unsupported_below;
+use crate::backend::{agent_urls, unsupported_below};
 use crate::processes::{ControlRequest, ServerStatus, log_tail, send_request};
 use crate::{
     Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess, Topology,

@@ -191,6 +191,13 @@ pub(crate) fn agent_urls(servers: &[Server]) -> Vec<String> {
         .collect()
 }
 
+/// Value of the environment variable `AGENCYSH_PROGRAM`, the program of servers without the option `program`.
+pub fn program_from_environment() -> Option<PathBuf> {
+    std::env::var_os("AGENCYSH_PROGRAM")
+        .filter(|program| !program.is_empty())
+        .map(PathBuf::from)
+}
+
 /// Reads the records of the servers that have their folders in `root`.
 pub(crate) fn unsupported_below(root: &Path) -> Vec<UnsupportedRecord> {
     let folders = std::fs::read_dir(root).into_iter().flatten().flatten();

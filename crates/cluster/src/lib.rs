@@ -37,14 +37,14 @@ mod topology;
 
 #[cfg(feature = "emulator")]
 pub use attached::Attachment;
-pub use backend::{Backend, BackendKind, Capabilities, ServerAccess};
+pub use backend::{Backend, BackendKind, Capabilities, ServerAccess, program_from_environment};
 pub use cluster::Cluster;
 pub use crash_analysis::{Incident, IncidentKind, IncidentMonitor};
 pub use error::ClusterError;
 #[cfg(feature = "emulator")]
 pub use in_process::EmulatorSettings;
 #[cfg(feature = "emulator")]
-pub use options::{LaunchError, LaunchOptions, OnCrash, ServerOption, program_from_environment};
+pub use options::{LaunchError, LaunchOptions, OnCrash, ServerOption};
 pub use server::{Action, Crash, Exit, Fault, Role, Server, State};
 pub use tool::{ToolCall, ToolError, ToolProcess};
 pub use topology::{Topology, TopologyEndpoint, TopologyServer};

@@ -12,9 +12,9 @@ use agencysh_os::atomic_file;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::BackendKind;
 use crate::processes::import::has_files;
 use crate::processes::{ClusterOptions, ProcessClusterError, file_error, replace_options};
+use crate::{BackendKind, program_from_environment};
 
 /// Reaction of a script to a crashed server.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,13 +25,6 @@ pub enum OnCrash {
     Report,
     /// The script ends as if its deadline had passed, with an error that names the server.
     Deadline,
-}
-
-/// Value of the environment variable `AGENCYSH_PROGRAM`, the program of servers without the option `program`.
-pub fn program_from_environment() -> Option<PathBuf> {
-    std::env::var_os("AGENCYSH_PROGRAM")
-        .filter(|program| !program.is_empty())
-        .map(PathBuf::from)
 }
 
 /// An option for the command line of all servers, parsed from `NAME=VALUE`.

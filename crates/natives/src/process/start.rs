@@ -40,7 +40,6 @@ fn store_pipes(children: &Children, pid: INT, pipes: StdioPipes) {
     });
 }
 
-/// Starts a program; returns its pid and our ends of its pipes.
 fn spawn_request(run: &Run, program: &str, arguments: Vec<String>, options: &CallOptions) -> Result<SpawnRequest> {
     ensure!(!program.is_empty(), "the program must not be empty");
     Ok(SpawnRequest {
@@ -70,6 +69,7 @@ fn start_in_background(run: &Run, request: SpawnRequest, options: &CallOptions) 
     Ok(status_map(pid, "RUNNING", None))
 }
 
+/// Starts a program; returns its pid and our ends of its pipes.
 fn spawn(
     run: &Run,
     mut request: SpawnRequest,
