@@ -210,7 +210,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     }
 
     stop_with_parent();
-    let unsupported = unsupported_recorder(ignored);
+    let unsupported = unsupported_recorder(options);
     match role {
         ArangodRole::Agent => agent(options, setup, unsupported).run()?,
         ArangodRole::Member(role) => member_process(options, role, setup, unsupported).run()?,
@@ -219,15 +219,12 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
 }
 
 /// Begins the record with the ignored options. A cluster of processes reads it in the folder that it gives the server.
-fn unsupported_recorder(ignored: &[String]) -> UnsupportedRecorder {
+fn unsupported_recorder(options: &ArangodOptions) -> UnsupportedRecorder {
     let recorder = match std::env::var_os("ARANGODB_SERVER_DIR") {
         Some(folder) => UnsupportedRecorder::in_folder(folder.into()),
         None => UnsupportedRecorder::default(),
     };
-    for name in ignored
-        .iter()
-        .filter(|name| !options::ROUTINE_OPTIONS.contains(&name.as_str()))
-    {
+    for name in &options.unsupported {
         recorder.activate(&format!("the server option --{name}"));
     }
     recorder

@@ -16,21 +16,25 @@ use crate::cli::seconds::parse_seconds;
 const KNOWN_OPTIONS: &str = include_str!("known_options.txt");
 
 /// Ignored options that do not count as unsupported, because a cluster of processes gives them to every server.
-pub(super) const ROUTINE_OPTIONS: [&str; 9] = [
-    "foxx.force-update-on-startup",
-    "foxx.queues",
-    "http.trusted-origin",
-    "javascript.app-path",
-    "javascript.copy-installation",
-    "javascript.module-directory",
-    "javascript.startup-directory",
-    "server.telemetrics-api",
-    "temp.path",
+/// Where a value is listed, any other one does count.
+const ROUTINE_OPTIONS: [(&str, Option<&str>); 9] = [
+    ("foxx.force-update-on-startup", Some("true")),
+    ("foxx.queues", None),
+    ("http.trusted-origin", Some("all")),
+    ("javascript.app-path", None),
+    ("javascript.copy-installation", Some("false")),
+    ("javascript.module-directory", None),
+    ("javascript.startup-directory", None),
+    ("server.telemetrics-api", Some("false")),
+    ("temp.path", None),
 ];
 
 /// Supported options, with arangod's names.
 #[derive(Debug, Clone, Args)]
 pub(super) struct ArangodOptions {
+    /// The names of the ignored options that are not routine.
+    #[arg(skip)]
+    pub(super) unsupported: Vec<String>,
     /// Run an agent
     #[arg(long = "agency.activate")]
     pub(super) agency_activate: bool,
@@ -277,8 +281,22 @@ pub(super) fn parse(args: Vec<OsString>) -> StartResult<(ArangodOptions, Vec<Str
 
     let matches = command.try_get_matches_from(normalize_args(args, &names)?)?;
     ignored.retain(|name| matches.value_source(name) == Some(ValueSource::CommandLine));
-    let ignored = ignored.into_iter().map(str::to_owned).collect();
-    Ok((ArangodOptions::from_arg_matches(&matches)?, ignored))
+    let ignored: Vec<String> = ignored.into_iter().map(str::to_owned).collect();
+
+    let mut options = ArangodOptions::from_arg_matches(&matches)?;
+    for name in &ignored {
+        let mut values = matches.get_many::<String>(name).into_iter().flatten();
+        if !values.all(|value| is_routine(name, value)) {
+            options.unsupported.push(name.clone());
+        }
+    }
+    Ok((options, ignored))
+}
+
+fn is_routine(name: &str, value: &str) -> bool {
+    ROUTINE_OPTIONS
+        .into_iter()
+        .any(|(routine, usual)| routine == name && usual.is_none_or(|usual| usual == value))
 }
 
 #[cfg(test)]
@@ -312,6 +330,13 @@ mod tests {
         assert_eq!(options.election_timeout_min, Duration::from_millis(500));
         assert_eq!(options.log_output, ["-", "+;all=error"]);
         assert_eq!(ignored, ["foxx.queues", "temp.path"]);
+    }
+
+    #[test]
+    fn a_routine_option_with_another_value_is_unsupported() {
+        let line = "--http.trusted-origin x --query.tracking --server.telemetrics-api false --temp.path /t";
+        let (options, _) = parsed(line).unwrap();
+        assert_eq!(options.unsupported, ["http.trusted-origin", "query.tracking"]);
     }
 
     #[test]
