@@ -17,9 +17,9 @@ fn suite(body: &str) -> String {
     )
 }
 
-/// A single server, or a coordinator whose agent is out of reach. It has a collection once `/create` was requested.
+/// A single server, or a coordinator whose agent is out of reach. It has leftovers once `/create` was requested.
 fn frontend(role: &'static str) -> MockServer {
-    let has_collection = AtomicBool::new(false);
+    let has_leftovers = AtomicBool::new(false);
     let health = serde_json::json!({"Health": {
         "AGNT-1": {"Role": "Agent", "Endpoint": "unknown"},
         "CRDN-1": {"Role": "Coordinator", "Endpoint": closed_port()},
@@ -35,11 +35,12 @@ fn frontend(role: &'static str) -> MockServer {
             "/_admin/debug/failat" | "/_admin/debug/failat/p" => json(200, "true"),
             "/_admin/metrics" => crate::server::respond(200, &[("content-type", "text/plain")], "writes 7\n"),
             "/_api/database/user" => json(200, r#"{"result": ["shop"]}"#),
-            "/_db/shop/_api/collection" if has_collection.load(Ordering::SeqCst) => {
+            "/_db/shop/_api/collection" if has_leftovers.load(Ordering::SeqCst) => {
                 json(200, r#"{"result": [{"name": "orders"}]}"#)
             }
+            "/_admin/debug/failat/all" if has_leftovers.load(Ordering::SeqCst) => json(200, r#"["p"]"#),
             "/create" => {
-                has_collection.store(true, Ordering::SeqCst);
+                has_leftovers.store(true, Ordering::SeqCst);
                 json(200, "{}")
             }
             _ => json(404, r#"{"error": true, "errorNum": 404}"#),
@@ -74,6 +75,34 @@ fn suites_run_at_a_single_server() {
 }
 
 #[test]
+fn a_file_that_cannot_have_its_options_is_skipped_in_the_reports() {
+    let (folder, server) = (Folder::new(), frontend("SINGLE"));
+    folder.file(
+        "a.js",
+        "const jsunity = require('jsunity');
+        if (getOptions === true) return { 'query.tracking': false };
+        jsunity.run(() => ({ testIt() {} }));",
+    );
+
+    let result = test(
+        &folder,
+        &[
+            "--endpoint",
+            &server.url,
+            "--report=junit=junit",
+            "--report=tap=tap",
+            "a.js",
+        ],
+    );
+    assert_eq!(result.code, Some(7), "{result:?}");
+    assert_contains(&result.stdout, "no test has run: 1 file skipped");
+    for name in ["junit", "tap"] {
+        let report = std::fs::read_to_string(folder.path().join(name)).unwrap();
+        assert_contains(&report, "its getOptions sets query.tracking");
+    }
+}
+
+#[test]
 fn leftovers_are_found_without_an_agency() {
     let folder = Folder::new();
     folder.file("a.js", suite(r#"arango.GET("/create");"#));
@@ -81,6 +110,7 @@ fn leftovers_are_found_without_an_agency() {
     for role in ["SINGLE", "COORDINATOR"] {
         let result = test(&folder, &["--endpoint", &frontend(role).url, "a.js"]);
         assert_contains(&result.stdout, "left behind: the collection shop/orders");
+        assert_contains(&result.stdout, "left behind: the failure point p");
     }
 }
 

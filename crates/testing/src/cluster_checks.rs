@@ -80,12 +80,19 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
         (None, Some(deployment)) => StateSnapshot::of_frontend(&deployment)?,
         (None, None) => StateSnapshot::default(),
     };
-    let Some(cluster) = host.cluster() else {
+    let reaches_all = host.cluster().is_some();
+    let reaches_frontend = reaches_all || host.probe_agency(PROBE_TIMEOUT).is_none();
+    let Some(cluster) = host.deployment().filter(|_| reaches_frontend) else {
         return Some(snapshot);
     };
 
     let cluster = cluster.with_deadline(cluster.deadline().independent_after(PROBE_TIMEOUT));
-    for server in cluster.servers().unwrap_or_default() {
+    let servers = if reaches_all {
+        cluster.servers()
+    } else {
+        cluster.frontend().map(|frontend| vec![frontend])
+    };
+    for server in servers.unwrap_or_default() {
         if server.state == State::Suspended {
             snapshot.add("servers", format!("the server {}, which is suspended", server.name));
         }

@@ -575,6 +575,11 @@ impl<'a> FileRun<'a> {
         ];
         let is_failure = host.settings.strict || self.runner.hosts.shares_servers();
 
+        if is_failure && host.before.is_none() {
+            let note = "leftovers on the servers are not checked, because their state could not be read";
+            self.result.notes.push(note.to_owned());
+        }
+
         let before = host.before.clone().unwrap_or_default();
         // crashed servers leave objects behind, but have been reported already
         let can_compare =

@@ -305,6 +305,11 @@ impl FileResult {
         self.tests.iter().filter(|test| test.verdict == verdict).count()
     }
 
+    /// Reason if it was skipped before any of its tests was known, so that no result of a test shows the skip.
+    pub fn skip_reason_without_tests(&self) -> Option<&str> {
+        self.skip_reason.as_deref().filter(|_| self.tests.is_empty())
+    }
+
     /// Its tests, and then its unsupported phases.
     pub fn results(&self) -> impl Iterator<Item = &TestResult> {
         self.tests.iter().chain(&self.unsupported_phases)

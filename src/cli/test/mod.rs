@@ -50,7 +50,9 @@ impl Observer for LiveReports {
 }
 
 pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
-    if let Some(folder) = &args.legacy_reports {
+    if let Some(folder) = &args.legacy_reports
+        && !args.list
+    {
         report::remove_legacy_verdict(folder);
     }
 

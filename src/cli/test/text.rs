@@ -254,10 +254,20 @@ fn totals(run: &TestRun) -> String {
         parts.push(format!("{unsupported_phases} unsupported outside of tests"));
     }
 
-    let counts = if run.tests() + outside_tests + unsupported_phases == 0 {
+    let skipped_files = run
+        .files
+        .iter()
+        .filter_map(FileResult::skip_reason_without_tests)
+        .count();
+    if skipped_files > 0 {
+        parts.push(format!("{} skipped", plural(skipped_files, "file")));
+    }
+
+    let counts = if run.tests() + outside_tests + unsupported_phases + skipped_files == 0 {
         "no tests found".to_owned()
     } else if run.succeeded() && !run.has_run_tests() {
-        format!("no test has run: {} skipped", run.tests())
+        // The first part is "0 passed".
+        format!("no test has run: {}", parts[1..].join(", "))
     } else {
         format!("{}: {}", plural(run.tests(), "test"), parts.join(", "))
     };

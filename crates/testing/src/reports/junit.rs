@@ -22,6 +22,9 @@ fn suite(file: &FileResult, render: RenderError) -> TestSuite {
     let mut suite = TestSuite::new(name.as_str());
     suite.set_time(file.duration);
     suite.add_test_cases(file.results().map(|test| case(file, test, render)));
+    if let Some(reason) = file.skip_reason_without_tests() {
+        suite.add_test_case(case(file, &TestResult::skipped(Phase::Load.name(), reason), render));
+    }
 
     for failure in file.failures_outside_tests() {
         let status = failed_status(std::slice::from_ref(failure), failure_text(failure, render));

@@ -17,6 +17,9 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
 
     for file in &run.files {
         let name = file.display_name();
+        if let Some(reason) = file.skip_reason_without_tests() {
+            document.add_point(true, &name, &format!(" # SKIP {}", reason.replace('\n', " ")));
+        }
         for test in file.results() {
             let directive = match test.verdict {
                 Verdict::Skipped => {
