@@ -71,11 +71,10 @@ def provide_cluster(item: pytest.Item) -> Iterator[TestCluster]:
         raise
 
     started = TestCluster(cluster)
-    with (
-        contextlib.closing(started),
-        dumps.registered(item, started),
-        unsupported.watched(item.config, started.shell()),
-    ):
+    with contextlib.ExitStack() as stack:
+        stack.callback(started.close)
+        stack.enter_context(dumps.registered(item, started))
+        stack.enter_context(unsupported.watched(item.config, started.shell()))
         item.stash[_CLUSTER] = started
         yield started
         crashes = started.crashes()
