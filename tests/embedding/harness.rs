@@ -1,7 +1,8 @@
 //! Script tests as a test target of Cargo.
 
 use agencysh::Host;
-use agencysh::host::testing::Harness;
+use agencysh::host::Permissions;
+use agencysh::host::testing::{Harness, TestSettings};
 
 const SCRIPT: &str = "
     fn test_one() { print(\"hello\"); }
@@ -52,6 +53,32 @@ fn each_function_is_a_test_with_a_result() {
 
     assert!(!output.contains("hello"), "passed tests have no output: {output}");
     assert!(scripts.run(&["--nocapture"]).1.contains("    hello\n"));
+}
+
+#[test]
+fn an_unsupported_test_counts_as_failed_unless_it_is_allowed() {
+    let script = r#"fn cluster() { #{ agents: 1 } }
+        fn test_a() { cluster::current().leader().request("PUT", "/_admin/debug/failat/x"); }"#;
+    let scripts = Scripts::new(&[("a_test.rhai", script)]);
+
+    for (allow_unsupported, code, verdict, totals) in [
+        (false, 101, "... UNSUPPORTED", "0 passed; 1 failed; 0 ignored"),
+        (true, 0, "... ignored, unsupported", "0 passed; 0 failed; 1 ignored"),
+    ] {
+        let harness = Harness::new(scripts.0.path())
+            .host(Host::builder().permissions(Permissions::all()))
+            .settings(TestSettings {
+                allow_unsupported,
+                ..TestSettings::default()
+            });
+        let mut output = Vec::new();
+        assert_eq!(harness.run(Vec::new(), &mut output), code);
+
+        let output = String::from_utf8(output).unwrap();
+        for part in [verdict, totals, "the failure point \"x\""] {
+            assert!(output.contains(part), "{part}: {output}");
+        }
+    }
 }
 
 #[test]
