@@ -191,8 +191,11 @@ private fn enter_group(group) {
         } catch (error) {
             group.failure = js::caught(error);
         }
+        group.unsupported = test::unsupported([]);
     }
 
+    // what the emulator has lacked in `before` counts for each test of the group
+    test::unsupported(js::plain(group.unsupported) ?? []);
     if group.failure != () {
         throw group.failure;
     }

@@ -139,3 +139,19 @@ fn the_seed_of_a_round_also_decides_its_cluster() {
     let result = test(&folder, &["--no-dump", "--repeat=2"]);
     assert_eq!(result.code, Some(0), "{result:?}");
 }
+
+#[test]
+fn what_a_before_of_mocha_lacks_counts_for_its_whole_group_and_no_other() {
+    let folder = Folder::new();
+    folder.file(
+        "a-spec.js",
+        "describe('views', () => {
+  before(() => arango.POST('/_api/view', {}));
+  it('one', () => {});
+  it('two', () => {});
+});
+describe('others', () => it('three', () => {}));",
+    );
+    let result = test(&folder, &["--simulated=1,1,1"]);
+    assert_contains(&result.stdout, "3 tests: 1 passed, 2 unsupported");
+}

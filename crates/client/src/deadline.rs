@@ -248,7 +248,8 @@ impl Deadline {
         std::mem::take(&mut lock(&self.inner.unsupported))
     }
 
-    pub(crate) fn add_unsupported(&self, entry: String) {
+    /// Adds an entry to those of [`Self::take_unsupported`].
+    pub fn add_unsupported(&self, entry: String) {
         let mut entries = lock(&self.inner.unsupported);
         if entries.len() < unsupported::MAX_ENTRIES {
             entries.insert(entry);

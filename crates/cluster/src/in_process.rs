@@ -550,6 +550,7 @@ impl Backend for InProcess {
 
         let signal = match action {
             Action::Restart(arguments) if !arguments.is_empty() => {
+                deadline.add_unsupported("a restart with arguments without --backend processes".to_owned());
                 return Err(ClusterError::Unsupported(
                     "servers inside this process have no command line",
                 ));

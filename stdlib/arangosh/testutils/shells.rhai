@@ -1,7 +1,7 @@
 //! `run` of arangosh's `@arangodb/testutils/client-tools`: JavaScript that runs in the background, in other shells.
 //!
 //! Each shell is an agencysh with the current connection. A test keeps a list of `clients`, each with a shell as its
-//! member `client`. With simulated servers, which no other process can reach, the test is skipped.
+//! member `client`. With simulated servers, which no other process can reach, the test is unsupported.
 //!
 //! Unlike in arangosh, a shell that ends with an error fails the test that joins it. Otherwise, a test of concurrent
 //! clients would pass although none of them has run.
@@ -27,9 +27,6 @@ fn launchPlainSnippetInBG(code, name) {
         return js::object(#{ file: file, logFile: output.file, pid: child.pid });
     } catch (error) {
         fs::remove_file(file);
-        if error.kind == "process.simulated" {
-            test::skip("shells in the background need --backend embedded or --backend processes");
-        }
         throw error;
     }
 }

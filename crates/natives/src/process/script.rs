@@ -50,6 +50,8 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
     let target = run.extension::<ArangoTarget>();
     let connection = target.current(&run.deadline)?;
     if run.deadline.environment().simulation().is_some() {
+        run.deadline
+            .add_unsupported("a shell in the background without --backend embedded".to_owned());
         let message = "another process cannot reach simulated servers: use embedded servers or processes";
         return Err(NativeError::arango(
             "process.simulated",
