@@ -73,16 +73,5 @@ private fn get(segments) { send("GET", segments, ()) }
 /// Returns the body as it is: `error` in that of a shard is a fact about the shard.
 private fn send(method, segments, body) {
     let path = "/_api/cluster/cluster-info/" + segments.map(|segment| values::encoded(segment)).join("/");
-    let response = requests::raw(method, path, body, ());
-    if response.code != 403 {
-        return requests::checked(response).parsedBody;
-    }
-
-    let options = if body == () { #{} } else { #{ json: values::data(body) } };
-    let repeated = servers::current_instance().request(method, path, options);
-    if repeated.code != 200 {
-        // throws the refusal of the user's own request
-        requests::checked(response);
-    }
-    js::parse(repeated.body)
+    requests::checked(servers::privileged_request(method, path, body)).parsedBody
 }

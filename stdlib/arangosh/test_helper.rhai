@@ -181,7 +181,7 @@ fn logServer(message, level, id, topic) { common::logServer(message, level, id, 
 
 /// Same as `test_helper_common::waitForEstimatorSync`.
 ///
-/// `test_helper::waitForEstimatorSync() -> ()`
+/// `test_helper::waitForEstimatorSync() -> Object`
 fn waitForEstimatorSync() { common::waitForEstimatorSync() }
 
 /// Same as `test_helper_common::reconnectRetry`.

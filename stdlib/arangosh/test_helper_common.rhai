@@ -270,10 +270,10 @@ fn logServer(message, level, id, topic) {
     connection::POST("/_admin/log", [entry])
 }
 
-/// Waits until the current server has updated the estimates of its indexes; the response is not checked.
+/// Waits until the current server has updated the estimates of its indexes, and returns its response unchecked.
 ///
-/// `test_helper_common::waitForEstimatorSync() -> ()`
-fn waitForEstimatorSync() { connection::GET("/_admin/wal/wait_for_estimator_sync"); }
+/// `test_helper_common::waitForEstimatorSync() -> Object`
+fn waitForEstimatorSync() { servers::privileged_request("GET", "/_admin/wal/wait_for_estimator_sync", ()).parsedBody }
 
 /// Like `arango.reconnect`, with up to six tries.
 ///

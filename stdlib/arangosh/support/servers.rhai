@@ -5,6 +5,9 @@
 //! assert(servers::with_role("agent")[0].isAgent());
 //! ```
 
+import "arangosh/support/requests" as requests;
+import "arangosh/support/values" as values;
+
 // Scripts store members of their own in a handle, so there is only one for each server.
 const HANDLES = js::object();
 
@@ -138,4 +141,24 @@ private fn build_details() {
 private fn all_instances() {
     let cluster = cluster::current();
     cluster::snapshot(cluster).arangods.map(|server| cluster::find(cluster, server.name))
+}
+
+/// Like `requests::raw`, but repeats a refused request as the superuser, to whom arangod reserves some routes.
+///
+/// `servers::privileged_request(method: string, path: string, body: any) -> Object`
+fn privileged_request(method, path, body) {
+    let response = requests::raw(method, path, body, ());
+    if response.code != 403 {
+        return response;
+    }
+
+    let options = if body == () { #{} } else { #{ json: values::data(body) } };
+    let repeated = current_instance().request(method, path, options);
+    if repeated.code in [401, 403] {
+        return response;
+    }
+
+    let parsed = js::parse(repeated.body);
+    let result = #{ code: repeated.code, error: repeated.code >= 400, parsedBody: parsed };
+    js::assign(js::pick(parsed, ["errorNum", "errorMessage"]), result)
 }
