@@ -18,9 +18,11 @@ fn start_server() -> MockServer {
             target if target.starts_with("/_api/version") => {
                 value!({"server": "arango", "version": "3.12.0"})
             }
+            "/_admin/server/role" => value!({"role": "COORDINATOR"}),
+            "/_admin/server/id" => value!({"id": "CRDN-1"}),
             "/_admin/cluster/health" => {
-                let server = value!({"Endpoint": own_url.get()});
-                value!({"Health": {"AGNT-1": server, "CRDN-1": server}})
+                let server = |role| value!({"Endpoint": own_url.get(), "Role": role});
+                value!({"Health": {"AGNT-1": server("Agent"), "CRDN-1": server("Coordinator")}})
             }
             _ => return json(404, r#"{"error": true, "code": 404, "errorNum": 404}"#),
         };
