@@ -110,6 +110,16 @@ pub(crate) fn note(entry: &str) {
     let _ = CURRENT_REQUEST.try_with(|request| request.add(entry));
 }
 
+/// Records each of the `given` members or query parameters that is not `served`, as in `collection option 'schema'`.
+pub(crate) fn note_unserved(subject: &str, given: impl IntoIterator<Item = impl AsRef<str>>, served: &[&str]) {
+    for name in given {
+        let name = name.as_ref();
+        if !served.contains(&name) {
+            note(&format!("{subject} '{name}'"));
+        }
+    }
+}
+
 /// Passes the entries in the response of another server on to the client of the current request, if there is one.
 pub(super) fn pass_on(headers: &HeaderMap) {
     let _ = CURRENT_REQUEST.try_with(|request| lock(&request.entries).extend(from_headers(headers)));
