@@ -12,6 +12,9 @@ use super::eligibility::{choose_random, eligible_servers, prototype_shards};
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 use crate::supervision::{IdPool, Round, RoundResult};
 
+/// The replication factor of satellite collections.
+const SATELLITE: u64 = 0;
+
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct AddFollower {
@@ -44,6 +47,10 @@ pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> Ste
 pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     let parameters: ShardParameters = context.job.parameters()?;
     replan_shard(context, &parameters, |shard, replication_factor| {
+        if replication_factor == SATELLITE {
+            return Some(without_cleaned_followers(context.tree, shard));
+        }
+
         let current = shard.group().complete_copies();
         remaining(
             &shard.servers,
@@ -52,6 +59,12 @@ pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
             |server| current.contains(&server),
         )
     })
+}
+
+fn without_cleaned_followers<'a>(tree: &Tree, shard: &Shard<'a>) -> Vec<&'a str> {
+    let mut servers = shard.servers.clone();
+    servers.retain(|server| *server == shard.servers[0] || !tree.server(server).is_cleaned());
+    servers
 }
 
 /// Returns the servers that keep their replicas. Removes failed ones first, then those that are not in sync, then the
@@ -94,7 +107,7 @@ fn replan_shard<'a>(
     decide: impl FnOnce(&Shard<'a>, u64) -> Option<Vec<&'a str>>,
 ) -> StepResult {
     let shard = parameters.find(context.tree)?;
-    let (Some(replication_factor @ 1..), None) = (
+    let (Some(replication_factor), None) = (
         shard.collection.replication_factor(),
         shard.collection.distribute_shards_like(),
     ) else {
@@ -192,7 +205,11 @@ fn needed_jobs(tree: &Tree) -> Vec<(JobKind, Shard<'_>)> {
 /// The type of the job that brings a shard closer to its replication factor.
 fn needed_job(tree: &Tree, shard: &Shard<'_>) -> Option<JobKind> {
     let servers = &shard.servers;
-    let replication_factor = shard.collection.replication_factor().filter(|factor| *factor > 0)?;
+    let replication_factor = shard.collection.replication_factor()?;
+    if replication_factor == SATELLITE {
+        return (without_cleaned_followers(tree, shard) != *servers).then_some(JobKind::RemoveFollower);
+    }
+
     let alive = servers.iter().filter(|server| is_alive(tree, server)).count() as u64;
     // as after `failedLeader`, which keeps the former leader as a follower
     let has_failed_follower = servers.iter().skip(1).any(|server| !is_alive(tree, server));

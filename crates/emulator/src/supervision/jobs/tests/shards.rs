@@ -336,3 +336,10 @@ fn ds52_a_new_leader_that_fails_before_it_takes_over_is_replaced() {
 
     assert_eq!(leader(&cluster), if second == "PRMR-b" { "PRMR-c" } else { "PRMR-b" });
 }
+
+#[test]
+fn c7_4_a_satellite_collection_leaves_a_server_that_was_cleaned_out() {
+    let mut cluster = cluster(0, &["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"]);
+    cluster.agency.set("/arango/Target/CleanedServers", json!(["PRMR-b"]));
+    cluster.until(|cluster| planned(cluster, 7, "s8") == json!(["PRMR-a", "PRMR-c", "PRMR-d"]));
+}
