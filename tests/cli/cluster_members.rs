@@ -266,7 +266,7 @@ fn ds1_a_cluster_that_was_killed_during_its_bootstrap_finishes_it_before_it_is_r
         .values()
         .map(|entry| &entry["replicationFactor"]);
     assert_eq!(factors.collect::<Vec<_>>(), [2; 9]);
-    assert_eq!(reported.as_object().unwrap().len(), 9);
+    assert_eq!(reported.as_object().unwrap().len(), 12);
 
     // back to the moment after the collections were planned
     let kill = ["kill", "coordinator1", "coordinator2", "dbserver1", "dbserver2"];

@@ -88,15 +88,16 @@ fn assert_system_collections(tree: &Value, replication_factor: usize) {
     let planned = tree["Plan"]["Collections"]["_system"].as_object().unwrap();
     let mut names: Vec<_> = planned.values().map(|entry| entry["name"].as_str().unwrap()).collect();
     names.sort_unstable();
-    let expected = "_analyzers _appbundles _apps _aqlfunctions _frontend _graphs _jobs _queues _users";
+    let expected = "_analyzers _appbundles _apps _aqlfunctions _frontend _graphs _jobs _queues \
+                    _statistics _statistics15 _statisticsRaw _users";
     assert_eq!(names.join(" "), expected);
 
-    let graphs = planned.values().find(|entry| entry["name"] == "_graphs").unwrap();
-    let servers = graphs["shards"].as_object().unwrap().values().next().unwrap();
+    let users = planned.values().find(|entry| entry["name"] == "_users").unwrap();
+    let servers = users["shards"].as_object().unwrap().values().next().unwrap();
     assert_eq!(servers.as_array().unwrap().len(), replication_factor);
 
     for (id, entry) in planned {
-        let prototype = if entry == graphs { &Value::Null } else { &graphs["id"] };
+        let prototype = if entry == users { &Value::Null } else { &users["id"] };
         assert_eq!(entry["distributeShardsLike"], *prototype, "{entry}");
         assert_eq!(entry["replicationFactor"], replication_factor, "{entry}");
 

@@ -136,7 +136,12 @@ impl Coordinator {
     /// Handles an authorized request.
     pub(crate) async fn respond(self: &Arc<Self>, request: ApiRequest) -> ApiResult {
         self.prepare(&request).await?;
-        ROUTES.respond(Arc::clone(self), Segments::Decoded, request).await
+        let location = collections::location(&request);
+        let mut response = ROUTES.respond(Arc::clone(self), Segments::Decoded, request).await?;
+        if let Some(location) = location.filter(|_| response.status().is_success()) {
+            response.headers_mut().insert(axum::http::header::LOCATION, location);
+        }
+        Ok(response)
     }
 
     /// Updates the local tree, and checks whether the database permits the request.

@@ -190,7 +190,6 @@ fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::HttpCorruptedJson
         | ErrorCode::ArangoCollectionParameterMissing
         | ErrorCode::ArangoIllegalName
-        | ErrorCode::ArangoDatabaseNameInvalid
         | ErrorCode::ClusterTooManyShards
         | ErrorCode::ClusterNotAllShardingAttributesGiven
         | ErrorCode::ClusterUnknownDistributeshardslike
@@ -200,8 +199,7 @@ fn status_of(code: ErrorCode) -> StatusCode {
         ErrorCode::Forbidden
         | ErrorCode::HttpForbidden
         | ErrorCode::ArangoReadOnly
-        | ErrorCode::ArangoUseSystemDatabase
-        | ErrorCode::ClusterMustNotDropCollOtherDistributeshardslike => StatusCode::FORBIDDEN,
+        | ErrorCode::ArangoUseSystemDatabase => StatusCode::FORBIDDEN,
         ErrorCode::HttpNotFound
         | ErrorCode::ArangoDataSourceNotFound
         | ErrorCode::ArangoIndexNotFound

@@ -17,12 +17,17 @@ use axum::response::Response;
 use axum::routing::{MethodFilter, any, on};
 use hyper::service::Service;
 use hyper_util::service::TowerToHyperService;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
 
 use super::{ApiError, ApiRequest, ApiResult, BoxFuture, RequestPath};
 
 /// Characters that are percent-encoded in a path segment; the paths of routes must not contain them.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-');
+
+/// Percent-encodes one segment of a path.
+pub(crate) fn encode_segment(segment: &str) -> PercentEncode<'_> {
+    utf8_percent_encode(segment, ENCODED)
+}
 
 /// The routes of a server of type `S`, in axum's path syntax.
 ///
@@ -138,7 +143,7 @@ fn router_path(path: &RequestPath, segments: Segments) -> String {
     let mut uri = String::with_capacity(path.text.len());
     for segment in &segments {
         uri.push('/');
-        uri.extend(utf8_percent_encode(segment, ENCODED));
+        uri.extend(encode_segment(segment));
     }
     if uri.is_empty() {
         uri.push('/');

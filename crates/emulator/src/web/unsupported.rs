@@ -186,7 +186,10 @@ fn is_missing_route(path: &RequestPath) -> bool {
         // These belong to another role, so arangod refuses them, too. Clients find out the role in this way.
         ["_api", "agency" | "agency_priv", ..]
         | ["_open", "auth", ..]
+        | ["_api", "cluster", "endpoints"]
         | ["_api", "log", _, "local-status" | "global-status"] => false,
+        // No cluster can do this.
+        ["_api", "collection", _, "rename"] => false,
         // The status is that of a stored result, whose request has been recorded.
         ["_api", "job", ..] => false,
         _ => true,

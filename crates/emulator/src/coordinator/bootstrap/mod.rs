@@ -8,15 +8,14 @@
 
 use std::time::Duration;
 
-use agencysh_model::collection::system_collection_names;
 use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, STATUS_SERVING, ServerId, Transaction, Tree, paths};
 use rand::seq::SliceRandom;
 use tokio::time::Instant;
 
 use super::Coordinator;
 use super::collections::{
-    Creation, FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, creation_state, find_collection,
-    is_name_taken,
+    Creation, GRAPHS_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, creation_state, find_collection,
+    is_name_taken, system_database_collections,
 };
 use super::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::environment;
@@ -37,7 +36,7 @@ pub fn is_bootstrapped(tree: &Tree) -> bool {
 
 /// The DB-server that has to report the system collections of `_system`, once they are planned.
 pub fn system_collections_leader(tree: &Tree) -> Option<ServerId> {
-    let first = find_collection(tree, SYSTEM_DATABASE, FIRST_SYSTEM_COLLECTION).ok()?;
+    let first = find_collection(tree, SYSTEM_DATABASE, GRAPHS_COLLECTION).ok()?;
     first.shards().first()?.servers.first().cloned()
 }
 
@@ -73,7 +72,7 @@ impl Coordinator {
     async fn advance_bootstrap(&self, tree: &Tree, placement: &mut Placement, version: &str) -> ApiResult<()> {
         let transaction = if !can_create_collections(tree) {
             finish(tree, &self.id, version)
-        } else if !is_name_taken(tree, SYSTEM_DATABASE, FIRST_SYSTEM_COLLECTION) {
+        } else if !is_name_taken(tree, SYSTEM_DATABASE, GRAPHS_COLLECTION) {
             let serving = self.serving_db_servers(tree).await?;
             let Some(servers) = placement.choose(serving, Instant::now()) else {
                 return Ok(());
@@ -141,7 +140,7 @@ fn can_create_collections(tree: &Tree) -> bool {
 /// Returns whether Current has all shards of the planned system collections, in sync and without an error.
 fn are_reported(tree: &Tree) -> bool {
     let mut collections = all_collections(tree, SYSTEM_DATABASE);
-    collections.retain(|collection| system_collection_names(SYSTEM_DATABASE).any(|name| name == collection.name));
+    collections.retain(|collection| system_database_collections().any(|name| name == collection.name));
 
     let ids: Vec<&str> = collections.iter().map(|collection| &*collection.id).collect();
     // a `_graphs` that a client is still creating is not among them

@@ -46,7 +46,7 @@ async fn ds1_of_two_coordinators_one_plans_the_collections() {
     step(&cluster, "CRDN-1", &tree).await;
     step(&cluster, "CRDN-2", &tree).await;
 
-    assert_eq!(all_collections(&cluster.tree(), SYSTEM_DATABASE).len(), 9);
+    assert_eq!(all_collections(&cluster.tree(), SYSTEM_DATABASE).len(), 12);
     assert_eq!(cluster.json(BOOTSTRAP), "CRDN-1");
 }
 

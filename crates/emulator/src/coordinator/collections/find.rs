@@ -184,7 +184,7 @@ fn is_in_sync(tree: &Tree, shard: &Shard<'_>) -> bool {
 const STATUS_LOADED: u64 = 3;
 
 /// Properties that are copied from the Plan.
-const PLAN_PROPERTIES: [&str; 14] = [
+const PLAN_PROPERTIES: [&str; 16] = [
     "cacheEnabled",
     "computedValues",
     "isDisjoint",
@@ -199,6 +199,8 @@ const PLAN_PROPERTIES: [&str; 14] = [
     "smartJoinAttribute",
     "syncByRevision",
     "internalValidatorType",
+    "usesRevisionsAsDocumentIds",
+    "groupId",
 ];
 
 impl Coordinator {
@@ -276,6 +278,12 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
     let number_of_shards = own("numberOfShards").or_else(|| attributes("immutable")?.get("numberOfShards"));
     insert("numberOfShards", number_of_shards);
 
+    properties.entry("schema").or_insert(Json::Null);
+    if let Some(Json::Object(options)) = properties.get_mut("keyOptions")
+        && options.get("type").is_some_and(|generator| generator == "traditional")
+    {
+        options.shift_remove("lastValue");
+    }
     if properties.get("replicationFactor") == Some(&json!(0)) {
         properties.insert("replicationFactor".to_owned(), json!("satellite"));
     }
@@ -413,7 +421,7 @@ mod show_tests {
             shown
         };
 
-        let properties = json!({"statusString": "loaded", "schema": null, "shardKeys": ["x"],
+        let properties = json!({"statusString": "loaded", "groupId": 5, "schema": null, "shardKeys": ["x"],
             "writeConcern": 2, "minReplicationFactor": 2, "replicationFactor": 3, "waitForSync": true,
             "numberOfShards": 2});
         let mut details = properties.clone();
@@ -447,11 +455,9 @@ mod show_tests {
             ("GET /_db/d/_api/collection/x", 404, 1203),
             ("GET /_db/d/_api/collection/x/properties", 404, 1203),
             ("GET /_db/d/_api/collection/x/shards", 404, 1203),
-            ("PUT /_db/d/_api/collection", 405, 405),
-            ("PUT /_db/d/_api/collection/c", 405, 405),
             ("DELETE /_db/d/_api/collection/c/properties", 405, 405),
             ("POST /_db/d/_api/explain", 501, 9),
-            ("GET /_db/d/_api/foxx", 403, 403),
+            ("POST /_db/d/_api/foxx", 501, 9),
         ] {
             let (code, body) = coordinator.send(request, None).await;
             assert_eq!((code, &body["errorNum"]), (status, &json!(number)), "{request}");

@@ -16,15 +16,55 @@ mod replication1;
 mod replication2;
 mod update;
 
-pub(super) use create::system::{FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR};
-pub(super) use create_request::{EDGE_COLLECTION, ReplicationFactor};
+pub(super) use create::system::{GRAPHS_COLLECTION, SYSTEM_REPLICATION_FACTOR, system_database_collections};
+pub(super) use create_request::{DatabaseDefaults, EDGE_COLLECTION, ReplicationFactor, invalid_definition};
 pub(super) use find::{
     Creation, PlannedCollection, all_collections, creation_state, find_collection, is_name_taken, properties,
     server_ids,
 };
 
+use agencysh_agency::ErrorCode;
+use axum::http::{HeaderValue, StatusCode};
+
 use super::{Coordinator, documents_not_supported};
-use crate::web::Routes;
+use crate::web::routes::encode_segment;
+use crate::web::{ApiError, ApiRequest, Routes};
+
+/// The header `Location` of a successful response, if the request is for `/_api/collection/<name>/<operation>`.
+pub(super) fn location(request: &ApiRequest) -> Option<HeaderValue> {
+    let ["_api", "collection", name, operation] = request.path.segments()[..] else {
+        return None;
+    };
+    let database = encode_segment(&request.database);
+    HeaderValue::try_from(format!("/_db/{database}/_api/collection/{name}/{operation}")).ok()
+}
+
+fn incomplete_path() -> ApiError {
+    ApiError::invalid_request("expected DELETE /_api/collection/<name> or PUT /_api/collection/<name>/<operation>")
+}
+
+/// The error for an operation on a collection that has no route.
+fn missing_operation(request: &ApiRequest) -> ApiError {
+    match request.path_parameter("rest") {
+        "rename" => {
+            let message = "collections cannot be renamed in a cluster";
+            ApiError::numbered(
+                StatusCode::NOT_IMPLEMENTED,
+                ErrorCode::ClusterUnsupported.number(),
+                message,
+            )
+        }
+        "checksum"
+        | "compact"
+        | "figures"
+        | "load"
+        | "loadIndexesIntoMemory"
+        | "recalculateCount"
+        | "revision"
+        | "unload" => documents_not_supported(&request.path.text),
+        _ => ApiError::NotFound,
+    }
+}
 
 /// The endpoints below `/_api/collection` and `/_api/index`.
 pub(super) fn routes() -> Routes<Coordinator> {
@@ -35,6 +75,13 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .post("/_api/collection", async |this, request| {
             this.create_collection(&request).await
         })
+        // ArangoDB ignores the name in the path
+        .post("/_api/collection/{name}", async |this, request| {
+            this.create_collection(&request).await
+        })
+        .delete("/_api/collection", async |_, _| Err(incomplete_path()))
+        .put("/_api/collection", async |_, _| Err(incomplete_path()))
+        .put("/_api/collection/{name}", async |_, _| Err(incomplete_path()))
         .get("/_api/collection/{name}", async |this, request| {
             this.show_collection(&request, request.path_parameter("name"))
         })
@@ -53,6 +100,6 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .any("/_api/collection/{name}/{*rest}", async |this, request| {
             // an unknown collection is reported first
             find_collection(&this.view().tree(), &request.database, request.path_parameter("name"))?;
-            Err(documents_not_supported(&request.path.text))
+            Err(missing_operation(&request))
         })
 }

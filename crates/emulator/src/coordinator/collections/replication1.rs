@@ -52,12 +52,7 @@ pub(super) fn plan_entries(
             "writeConcern": request.write_concern,
             "minReplicationFactor": request.write_concern,
             "waitForSync": request.wait_for_sync,
-            "syncByRevision": true,
-            "usesRevisionsAsDocumentIds": true,
-            "internalValidatorType": 0,
-            "deleted": false,
-            "status": 3,
-            "statusString": "loaded",
+            "shardsR2": shards.keys().collect::<Vec<_>>(),
             "shards": shards,
         })));
         if let Some(like) = like.filter(|like| *like != collection.id) {

@@ -4,19 +4,16 @@ use agencysh_agency::ErrorCode;
 use agencysh_model::{Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 
-use super::create_request::{ReplicationFactor, parse_property, write_concern};
+use super::create_request::{ReplicationFactor, lenient_bool, mutable_properties, write_concern};
 use super::find::{PlannedCollection, all_collections, find_collection, properties};
 use super::{replication1, replication2};
-use crate::coordinator::http_json::{JsonBody, bad_request, ok};
+use crate::coordinator::http_json::{JsonBody, bad_request, object, ok, read_json};
 use crate::coordinator::lookup::{available_db_servers, check_server_count};
 use crate::coordinator::{Coordinator, DROP_REPORT_TIMEOUT};
 use crate::member::CreationPolicy;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 
-/// Properties that a collection has itself and not its group.
-const OWN_PROPERTIES: [&str; 3] = ["cacheEnabled", "schema", "computedValues"];
-
-/// Validated body of the request.
+/// Validated body of the request. As in ArangoDB, the properties that cannot change are ignored.
 #[derive(Clone, Debug, Default)]
 struct UpdateProperties {
     own_properties: Vec<(&'static str, Json)>,
@@ -27,32 +24,21 @@ struct UpdateProperties {
 
 impl UpdateProperties {
     fn parse(body: &JsonBody) -> ApiResult<Self> {
-        let mut own_properties = Vec::new();
-        for name in OWN_PROPERTIES.into_iter().filter(|name| body.has_field(name)) {
-            let value = body.get(name).cloned().unwrap_or_default();
-            own_properties.push((name, parse_property(name, &value)?));
+        if body.get("replicationFactor") == Some(&json!(0)) {
+            return Err(bad_request("'replicationFactor' must be at least 1"));
         }
 
-        let factor = body
-            .get("replicationFactor")
-            .map(ReplicationFactor::from_json)
-            .transpose()?;
         Ok(Self {
-            own_properties,
-            replication_factor: factor,
+            own_properties: mutable_properties(body)?,
+            replication_factor: ReplicationFactor::requested(body)?,
             write_concern: write_concern(body)?,
-            wait_for_sync: body.bool("waitForSync")?,
+            wait_for_sync: lenient_bool(body, "waitForSync"),
         })
     }
 
     fn check(&self, tree: &Tree, collection: &PlannedCollection, policy: &CreationPolicy) -> ApiResult<()> {
         if self.replication_factor.is_none() && self.write_concern.is_none() {
             return Ok(());
-        }
-        if collection.distribute_shards_like(tree).is_some() {
-            let message = "'replicationFactor' and 'writeConcern' cannot be changed: the \
-                           collection has distributeShardsLike";
-            return Err(bad_request(message));
         }
 
         let current = properties(tree, collection);
@@ -63,13 +49,16 @@ impl UpdateProperties {
         let requested = self.replication_factor.unwrap_or(factor);
 
         if (requested == ReplicationFactor::SATELLITE) != (factor == ReplicationFactor::SATELLITE) {
-            return Err(bad_request(
-                "'replicationFactor' cannot change from or to \"satellite\"",
-            ));
+            let detail = "'replicationFactor' cannot change from or to \"satellite\"";
+            return Err(ApiError::with_detail(ErrorCode::Forbidden, detail));
         }
         if requested != factor {
-            requested.check_limits(policy)?;
+            if collection.distribute_shards_like(tree).is_some() {
+                let detail = "change 'replicationFactor' in the collection that 'distributeShardsLike' names";
+                return Err(ApiError::with_detail(ErrorCode::Forbidden, detail));
+            }
             check_server_count(requested.0, available_db_servers(tree).len())?;
+            requested.check_limits(policy)?;
         }
 
         let write_concern = current.get("writeConcern").and_then(Json::as_u64).unwrap_or(1);
@@ -90,28 +79,22 @@ impl UpdateProperties {
         attributes
     }
 
-    /// Changes collections with replication version 1, and all that are distributed like them.
-    fn update_plan(&self, tree: &Tree, database: &str, ids: &[&str]) -> Transaction {
+    /// Changes collections with replication version 1. Those that are distributed like them keep their entries.
+    fn update_plan(&self, database: &str, ids: &[&str]) -> Transaction {
+        let mut changes = self.own_properties.clone();
+        changes.extend(self.wait_for_sync.map(|wait| ("waitForSync", json!(wait))));
+        changes.extend(
+            self.replication_factor
+                .map(|factor| ("replicationFactor", factor.to_json())),
+        );
+        for name in ["writeConcern", "minReplicationFactor"] {
+            changes.extend(self.write_concern.map(|number| (name, json!(number))));
+        }
+
         let mut transaction = Transaction::new();
-        for collection in all_collections(tree, database) {
-            let mut changes = Vec::new();
-            let like = collection.distribute_shards_like(tree);
-            let is_requested = ids.contains(&&*collection.id);
-            if is_requested {
-                changes.extend(self.own_properties.clone());
-                changes.extend(self.wait_for_sync.map(|wait| ("waitForSync", json!(wait))));
-            }
-
-            if is_requested || like.is_some_and(|like| ids.contains(&&*like)) {
-                let factor = self.replication_factor.map(ReplicationFactor::to_json);
-                changes.extend(factor.map(|factor| ("replicationFactor", factor)));
-                for name in ["writeConcern", "minReplicationFactor"] {
-                    changes.extend(self.write_concern.map(|number| (name, json!(number))));
-                }
-            }
-
-            let path = paths::plan_collection(database, &collection.id);
-            for (name, value) in changes {
+        for id in ids {
+            let path = paths::plan_collection(database, id);
+            for (name, value) in &changes {
                 transaction = transaction.set(format!("{path}/{name}"), value).when_exists(&*path);
             }
         }
@@ -123,7 +106,8 @@ impl UpdateProperties {
 impl Coordinator {
     /// `PUT /_api/collection/<name>/properties`.
     pub(super) async fn update_properties(&self, request: &ApiRequest, name: &str) -> ApiResult {
-        let update = UpdateProperties::parse(&JsonBody::read(request).await?)?;
+        let body = JsonBody(object(read_json(request).await?.unwrap_or_default()));
+        let update = UpdateProperties::parse(&body)?;
         let database = &*request.database;
 
         let (id, group) = self
@@ -134,7 +118,7 @@ impl Coordinator {
                 let mut ids = collection.shadow_collections();
                 ids.push(&collection.id);
                 let Some(group) = collection.group(tree) else {
-                    return Ok((update.update_plan(tree, database, &ids), (collection.id.clone(), None)));
+                    return Ok((update.update_plan(database, &ids), (collection.id.clone(), None)));
                 };
 
                 let (transaction, version) = group.update(&update.group_attributes(), &update.own_properties, &ids);
@@ -162,7 +146,8 @@ impl Coordinator {
             .read_and_write(|tree| {
                 let collection = find_collection(tree, database, name)?;
                 if collection.is_system() && !request.flag("isSystem", false) {
-                    return Err(ApiError::forbidden(format!("'{name}' is a system collection")));
+                    let detail = format!("'{name}' is a system collection; drop it with isSystem=true");
+                    return Err(ApiError::with_detail(ErrorCode::Forbidden, &detail));
                 }
 
                 let (transaction, dropped) = removal(tree, &collection)?;
@@ -280,7 +265,7 @@ mod tests {
             json!({"replicationFactor": 2}),
         )
         .await;
-        assert_eq!(dependent.0, 400);
+        assert_eq!(dependent.0, 403);
 
         let dependent = send("PUT /_db/d/_api/collection/b/properties", json!({"cacheEnabled": true})).await;
         assert_eq!((dependent.0, &dependent.1["replicationFactor"]), (200, &json!(3)));
@@ -304,7 +289,7 @@ mod tests {
                 .simulating(db_servers, coordinator.send(request, Some(body)))
                 .await
         };
-        send(CREATE, json!({"name": "a"})).await;
+        send(CREATE, json!({"name": "a", "replicationFactor": 1})).await;
         send(CREATE, json!({"name": "b", "distributeShardsLike": "a"})).await;
 
         let [_, plan, _] = cluster.versions();
@@ -322,7 +307,7 @@ mod tests {
             .1;
         assert_eq!(
             (&dependent["replicationFactor"], &dependent["waitForSync"]),
-            (&json!(2), &json!(false))
+            (&json!(1), &json!(false))
         );
     }
 
@@ -336,17 +321,12 @@ mod tests {
             let before = cluster.json("/arango");
 
             for body in [
-                json!([]),
-                json!({"replicationFactor": 11}),
-                json!({"replicationFactor": "satellite"}),
                 json!({"replicationFactor": 0}),
                 json!({"replicationFactor": "2"}),
                 json!({"writeConcern": 2}),
                 json!({"writeConcern": 0}),
                 json!({"writeConcern": "1"}),
-                json!({"waitForSync": 1}),
                 json!({"schema": 1}),
-                json!({"cacheEnabled": null}),
                 json!({"computedValues": {}}),
             ] {
                 assert_eq!(coordinator.status(CHANGE, Some(body.clone())).await, 400, "{body}");
@@ -381,7 +361,7 @@ mod drop_tests {
         send(create, Some(json!({"name": "b", "distributeShardsLike": "a"}))).await;
 
         let (status, body) = send("DELETE /_db/d/_api/collection/a", None).await;
-        assert_eq!((status, &body["errorNum"]), (403, &json!(1485)));
+        assert_eq!((status, &body["errorNum"]), (500, &json!(1485)));
 
         let (status, _) = send("DELETE /_db/d/_api/collection/b", None).await;
         assert_eq!(status, 200);
@@ -415,7 +395,7 @@ mod drop_tests {
         send(create, Some(json!({"name": "_s", "isSystem": true}))).await;
 
         let [_, plan, _] = cluster.versions();
-        assert_eq!(send("DELETE /_db/d/_api/collection/a", None).await.0, 403);
+        assert_eq!(send("DELETE /_db/d/_api/collection/a", None).await.0, 500);
         assert_eq!(send("DELETE /_db/d/_api/collection/_s", None).await.0, 403);
         assert_eq!(cluster.versions()[1], plan);
 

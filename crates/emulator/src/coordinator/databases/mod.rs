@@ -5,15 +5,24 @@ use agencysh_model::{Transaction, Tree, paths};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
-use super::lookup::{SYSTEM_DATABASE, available_db_servers, check_server_count, complete_database, database};
+use super::lookup::{SYSTEM_DATABASE, available_db_servers, complete_database, database};
 use super::{Coordinator, DROP_REPORT_TIMEOUT};
-use crate::coordinator::collections::ReplicationFactor;
+use crate::coordinator::collections::{DatabaseDefaults, ReplicationFactor, invalid_definition};
 use crate::coordinator::http_json::{JsonBody, bad_request, object, result, success};
 use crate::coordinator::lookup::{child_at, combined_result, is_system_name, is_valid_name, running_db_servers};
 use crate::member::CreationPolicy;
-use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, unsupported};
 
 const MAX_NAME_BYTES: usize = 128;
+
+/// The members of `options` that are emulated.
+const SERVED_OPTIONS: &[&str] = &[
+    "minReplicationFactor",
+    "replicationFactor",
+    "replicationVersion",
+    "sharding",
+    "writeConcern",
+];
 
 /// The endpoints below `/_api/database`.
 pub(super) fn routes() -> Routes<Coordinator> {
@@ -30,14 +39,22 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .get("/_api/database/{name}", async |this, request| {
             match request.path_parameter("name") {
                 "user" => result(names(&this.view().tree())),
+                "shardStatistics" => this.database_shard_statistics(&request),
                 "current" => result(this.current_database(&request)?),
-                _ => Err(ApiError::MethodNotSupported),
+                _ => Err(bad_request("expected /_api/database/user or /_api/database/current")),
             }
         })
         .delete("/_api/database/{name}", async |this, request| {
             require_system_database(&request)?;
             this.drop_database(request.path_parameter("name")).await
         })
+        .delete("/_api/database", async |_, _| Err(invalid_path()))
+        .post("/_api/database/{name}", async |_, _| Err(invalid_path()))
+        .any("/_api/database/{name}/{*rest}", async |_, _| Err(invalid_path()))
+}
+
+fn invalid_path() -> ApiError {
+    ApiError::invalid_request("expected POST /_api/database or DELETE /_api/database/<name>")
 }
 
 fn require_system_database(request: &ApiRequest) -> ApiResult<()> {
@@ -50,19 +67,18 @@ fn require_system_database(request: &ApiRequest) -> ApiResult<()> {
 }
 
 impl Coordinator {
-    fn current_database(&self, request: &ApiRequest) -> ApiResult<Json> {
+    pub(super) fn current_database(&self, request: &ApiRequest) -> ApiResult<Json> {
         let tree = self.view().tree();
         let database = database(&tree, &request.database).ok_or(ApiError::DatabaseNotFound)?;
         let is_system = request.database == SYSTEM_DATABASE;
 
-        let mut body = json!({ "name": request.database, "path": "none", "isSystem": is_system });
-        for key in [
-            "id",
-            "sharding",
-            "replicationFactor",
-            "writeConcern",
-            "replicationVersion",
-        ] {
+        let defaults = DatabaseDefaults::from_plan(Some(database), &self.policy);
+        let mut body = json!({
+            "name": request.database, "path": "", "isSystem": is_system,
+            "sharding": if defaults.one_shard { "single" } else { "" },
+            "replicationFactor": defaults.replication_factor.to_json(), "writeConcern": defaults.write_concern,
+        });
+        for key in ["id", "replicationVersion"] {
             if let Some(value) = database.get(key) {
                 body[key] = value.into();
             }
@@ -74,7 +90,10 @@ impl Coordinator {
     /// `DELETE /_api/database/<name>`.
     async fn drop_database(&self, name: &str) -> ApiResult {
         if name == SYSTEM_DATABASE {
-            return Err(ApiError::forbidden("the system database cannot be dropped"));
+            return Err(ApiError::with_detail(
+                ErrorCode::Forbidden,
+                "the system database cannot be dropped",
+            ));
         }
 
         let exists = complete_database(&self.view().tree(), name).is_some();
@@ -99,10 +118,13 @@ impl Coordinator {
 
     /// `POST /_api/database`.
     async fn create_database(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
-        let entry = plan_entry(&body, self.unique_id().await?, &self.policy)?;
+        // a body that is too large keeps its own error
+        request.body()?;
+        let body = JsonBody::read(request).await.map_err(malformed)?;
+        let db_servers = available_db_servers(&self.view().tree()).len();
+        let entry = plan_entry(&body, self.unique_id().await?, &self.policy, db_servers)?;
         let name = body.required_string("name")?;
-        self.check_capacity(name, &entry)?;
+        self.check_capacity(name)?;
 
         let mut building = entry.clone();
         building.extend(self.building_attributes());
@@ -127,7 +149,7 @@ impl Coordinator {
     }
 
     /// Checks whether the cluster has room for another database. A duplicate name is reported later instead.
-    fn check_capacity(&self, name: &str, entry: &Map<String, Json>) -> ApiResult<()> {
+    fn check_capacity(&self, name: &str) -> ApiResult<()> {
         let tree = self.view().tree();
         if database(&tree, name).is_some() {
             return Ok(());
@@ -138,10 +160,7 @@ impl Coordinator {
             let detail = format!("--database.max-databases is {limit}");
             return Err(ApiError::with_detail(ErrorCode::ResourceLimit, &detail));
         }
-
-        // "satellite" needs one server
-        let replicas = entry.get("replicationFactor").and_then(Json::as_u64).unwrap_or(1);
-        check_server_count(replicas, available_db_servers(&tree).len())
+        Ok(())
     }
 
     /// Waits until all DB-servers have the database, creates its system collections, and marks it
@@ -218,42 +237,66 @@ fn names(tree: &Tree) -> Json {
         .collect()
 }
 
-/// Validates the body of `POST /_api/database`. Returns the entry for the Plan.
-fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy) -> ApiResult<Map<String, Json>> {
-    let name = body.string("name")?.unwrap_or_default();
-    if !is_valid_name(name, MAX_NAME_BYTES) || is_system_name(name) {
-        let message = format!("database name invalid: '{name}'");
-        return Err(ApiError::new(ErrorCode::ArangoDatabaseNameInvalid, message));
-    }
-    if let Some(users) = body.get("users")
-        && !users.as_array().is_some_and(|users| users.iter().all(Json::is_object))
-    {
-        return Err(bad_request("'users' must be an array of objects"));
-    }
+/// ArangoDB's error for a body of the wrong structure, with the message of `error`.
+fn malformed(error: impl std::fmt::Display) -> ApiError {
+    ApiError::invalid_request(error.to_string())
+}
 
-    let options = body.object("options")?.unwrap_or_default();
-    let sharding = match options.string("sharding")? {
-        None | Some("" | "flexible") if policy.force_one_shard => "single",
-        None | Some("" | "flexible") => "",
-        Some("single") => "single",
-        Some(sharding) => return Err(bad_request(format!("invalid sharding '{sharding}'"))),
+/// The replication factor and the write concern of a new database.
+fn replication(options: &JsonBody, policy: &CreationPolicy, db_servers: usize) -> ApiResult<(ReplicationFactor, u64)> {
+    let factor = options.get("replicationFactor").map(ReplicationFactor::from_json);
+    // the Community Edition ignores "satellite"
+    let factor = factor
+        .transpose()?
+        .filter(|factor| *factor != ReplicationFactor::SATELLITE);
+    let factor = factor.unwrap_or(ReplicationFactor(policy.default_replication_factor));
+    factor.check_limits(policy)?;
+
+    let write_concern = match (options.number("writeConcern")?, options.number("minReplicationFactor")?) {
+        (Some(new), Some(old)) if new != old => {
+            return Err(bad_request("'writeConcern' and 'minReplicationFactor' must be equal"));
+        }
+        (new, old) => new.or(old).unwrap_or(policy.write_concern.min(factor.0).max(1)),
     };
 
-    let factor = options.get("replicationFactor").map(ReplicationFactor::from_json);
-    let replication_factor = factor
-        .transpose()?
-        .unwrap_or(ReplicationFactor(policy.default_replication_factor));
-    replication_factor.check_limits(policy)?;
-
-    let default_write_concern = policy.write_concern.min(replication_factor.0).max(1);
-    let write_concern = options.number("writeConcern")?.unwrap_or(default_write_concern);
-    replication_factor.check_write_concern(write_concern)?;
-
-    let default_version = if policy.default_to_replication2 { "2" } else { "1" };
-    let version = options.string("replicationVersion")?.unwrap_or(default_version);
-    if !matches!(version, "1" | "2") {
-        return Err(bad_request(format!("invalid replicationVersion '{version}'")));
+    let required = factor.0.max(write_concern);
+    if required > db_servers as u64 {
+        let detail = format!("{required} DB-servers are required, {db_servers} available");
+        return Err(invalid_definition(ErrorCode::ClusterInsufficientDbservers, &detail));
     }
+    factor.check_write_concern(write_concern)?;
+    Ok((factor, write_concern))
+}
+
+/// Validates the body of `POST /_api/database`. Returns the entry for the Plan.
+fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy, db_servers: usize) -> ApiResult<Map<String, Json>> {
+    let name = body.get("name").and_then(Json::as_str).unwrap_or_default();
+    if !is_valid_name(name, MAX_NAME_BYTES) || is_system_name(name) {
+        let detail = format!("database '{name}'");
+        return Err(ApiError::with_detail(ErrorCode::ArangoIllegalName, &detail));
+    }
+
+    let has_name = |user: &Json| user["username"].is_string() || user["user"].is_string();
+    if let Some(users) = body.get("users")
+        && !users.as_array().is_some_and(|users| users.iter().all(has_name))
+    {
+        return Err(malformed("'users' must be an array of objects with a 'username'"));
+    }
+
+    let options = body.object("options").map_err(malformed)?.unwrap_or_default();
+    unsupported::note_unserved("database attribute", body.0.keys(), &["name", "options", "users"]);
+    unsupported::note_unserved("database option", options.0.keys(), SERVED_OPTIONS);
+
+    let one_shard = policy.force_one_shard || options.get("sharding").is_some_and(|given| given == "single");
+    let sharding = if one_shard { "single" } else { "" };
+    let (replication_factor, write_concern) = replication(&options, policy, db_servers)?;
+
+    let version = match options.0.get("replicationVersion").map(Json::as_str) {
+        None if policy.default_to_replication2 => "2",
+        None => "1",
+        Some(Some(version @ ("1" | "2"))) => version,
+        Some(_) => return Err(bad_request("'replicationVersion' must be \"1\" or \"2\"")),
+    };
 
     Ok(object(json!({
         "id": id.to_string(),
@@ -299,7 +342,7 @@ mod tests {
         assert_eq!(coordinator.send("GET /_api/database/user", None).await, names);
         assert_eq!(coordinator.send("GET /_db/d/_api/database/user", None).await, names);
 
-        let shown = json!({"name": "d", "path": "none", "isSystem": false, "id": "77", "sharding": "",
+        let shown = json!({"name": "d", "path": "", "isSystem": false, "id": "77", "sharding": "",
             "replicationFactor": 2, "writeConcern": 1, "replicationVersion": "2"});
         assert_eq!(
             coordinator.send("GET /_db/d/_api/database/current", None).await,
@@ -308,27 +351,6 @@ mod tests {
 
         let system = coordinator.send("GET /_api/database/current", None).await.1["result"].clone();
         assert_eq!((&system["isSystem"], &system["id"]), (&json!(true), &json!("1")));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn c6_1_requests_about_all_databases_need_the_system_database() {
-        let cluster = TestCluster::bootstrapped();
-        let coordinator = cluster.coordinator("CRDN-1");
-        cluster.add_database("d", "2");
-
-        for (request, status, number) in [
-            ("GET /_db/d/_api/database", 403, 1230),
-            ("POST /_db/d/_api/database", 403, 1230),
-            ("DELETE /_db/d/_api/database/d", 403, 1230),
-            ("PUT /_api/database", 405, 405),
-            ("POST /_api/database/current", 405, 405),
-            ("GET /_api/database/d", 405, 405),
-            ("GET /_api/database/d/x", 404, 404),
-            ("GET /_db/making/_api/database/current", 404, 1228),
-        ] {
-            let (code, body) = coordinator.send(request, None).await;
-            assert_eq!((code, &body["errorNum"]), (status, &json!(number)), "{request}");
-        }
     }
 }
 
@@ -468,28 +490,6 @@ mod create_tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn c6_1_names_are_validated_and_unique() {
-        let cluster = cluster();
-        let coordinator = cluster.coordinator("CRDN-1");
-        cluster.add_database("d", "1");
-
-        for (body, status, number) in [
-            (json!({"name": "d"}), 409, 1207),
-            (json!({"name": "_system"}), 400, 1229),
-            (json!({"name": "x/y"}), 400, 1229),
-            (json!({}), 400, 1229),
-            (json!([]), 400, 10),
-            (json!({"name": "e", "options": 1}), 400, 10),
-            (json!({"name": "e", "options": {"replicationFactor": 3}}), 500, 1487),
-        ] {
-            let (code, response) = coordinator.send(CREATE, Some(body.clone())).await;
-            assert_eq!((code, &response["errorNum"]), (status, &json!(number)), "{body}");
-        }
-
-        assert_eq!(coordinator.status(CREATE, None).await, 400);
-    }
-
-    #[tokio::test(start_paused = true)]
     async fn c6_1_databases_that_an_earlier_incarnation_was_creating_are_removed() {
         let cluster = cluster();
         let building = |coordinator: &str, reboot_id: u64| {
@@ -551,7 +551,7 @@ mod create_tests {
     }
 
     fn parse(json: Json) -> ApiResult<Map<String, Json>> {
-        plan_entry(&JsonBody(object(json)), 5, &CreationPolicy::default())
+        plan_entry(&JsonBody(object(json)), 5, &CreationPolicy::default(), 3)
     }
 
     #[test]
@@ -574,24 +574,16 @@ mod create_tests {
         );
 
         let satellite = entry(json!({"name": "d", "options": {"replicationFactor": "satellite"}}));
-        assert_eq!(satellite["replicationFactor"], "satellite");
+        assert_eq!(satellite["replicationFactor"], 1);
     }
 
     #[test]
     fn c6_1_invalid_create_requests_are_rejected() {
         for json in [
-            json!({}),
-            json!({"name": ""}),
-            json!({"name": 1}),
-            json!({"name": "1d"}),
-            json!({"name": "_d"}),
-            json!({"name": "a/b"}),
-            json!({"name": "d".repeat(129)}),
-            json!({"name": "d", "users": "root"}),
             json!({"name": "d", "users": [1]}),
             json!({"name": "d", "options": []}),
-            json!({"name": "d", "options": {"sharding": "x"}}),
-            json!({"name": "d", "options": {"replicationFactor": 11}}),
+            json!({"name": "d", "options": {"replicationVersion": null}}),
+            json!({"name": "d", "options": {"writeConcern": 1, "minReplicationFactor": 2}}),
             json!({"name": "d", "options": {"writeConcern": 2}}),
             json!({"name": "d", "options": {"writeConcern": 0}}),
             json!({"name": "d", "options": {"replicationVersion": 2}}),

@@ -8,12 +8,14 @@ use agencysh_agency::ErrorCode;
 use agencysh_model::{ServerId, Tree, paths};
 use rand::seq::SliceRandom;
 
-use self::system::FIRST_SYSTEM_COLLECTION;
-use super::create_request::{CreateCollection, DatabaseDefaults, NewCollection, ReplicationFactor};
+use self::system::GRAPHS_COLLECTION;
+use super::create_request::{
+    CreateCollection, DatabaseDefaults, NewCollection, ReplicationFactor, inherit, invalid_definition,
+};
 use super::find::{Creation, PlannedCollection, creation_state, find_collection, is_name_taken, properties};
 use super::{replication1, replication2};
 use crate::coordinator::Coordinator;
-use crate::coordinator::http_json::{JsonBody, ok};
+use crate::coordinator::http_json::{JsonBody, object, ok, read_json};
 use crate::coordinator::lookup::{available_db_servers, check_server_count, database};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
@@ -24,22 +26,26 @@ const MIN_RESERVED_SHARD_IDS: u64 = 1000;
 impl Coordinator {
     /// `POST /_api/collection`.
     pub(super) async fn create_collection(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+        let mut body = JsonBody(object(read_json(request).await?.unwrap_or_default()));
         let tree = self.view().tree();
         let defaults = DatabaseDefaults::from_plan(database(&tree, &request.database), &self.policy);
+
+        // in a one-shard database, all collections are on the servers of the system collections
+        if defaults.one_shard
+            && ReplicationFactor::requested(&body)? != Some(ReplicationFactor::SATELLITE)
+            && let Ok(graphs) = find_collection(&tree, &request.database, GRAPHS_COLLECTION)
+        {
+            let like = graphs.distribute_shards_like(&tree).unwrap_or(graphs.id);
+            body.0.insert("distributeShardsLike".to_owned(), like.into());
+        }
+        if let Some(like) = prototype(&tree, &request.database, body.string("distributeShardsLike")?)? {
+            inherit(&mut body, &JsonBody(properties(&tree, &like)), defaults.one_shard)?;
+        }
+
         let mut create = CreateCollection::parse(&body, defaults, &self.policy)?;
         create.enforce_replication_factor = request.flag("enforceReplicationFactor", true);
         create.wait_for_sync_replication = request.flag("waitForSyncReplication", create.wait_for_sync_replication);
 
-        // in a one-shard database, all collections are on the servers of the first system collection
-        if defaults.one_shard
-            && create.replication_factor != ReplicationFactor::SATELLITE
-            && find_collection(&tree, &request.database, FIRST_SYSTEM_COLLECTION).is_ok()
-        {
-            create
-                .distribute_shards_like
-                .get_or_insert_with(|| FIRST_SYSTEM_COLLECTION.to_owned());
-        }
         if create.enforce_replication_factor && create.distribute_shards_like.is_none() {
             create.replication_factor.check_limits(&self.policy)?;
         }
@@ -78,7 +84,7 @@ impl Coordinator {
         let (group, version) = self
             .read_and_write(|tree| {
                 check_names(tree, database, collections)?;
-                let Some(like) = prototype(tree, database, create)? else {
+                let Some(like) = prototype(tree, database, create.distribute_shards_like.as_deref())? else {
                     check_servers(tree, create)?;
                     let transaction = replication2::create_group(database, new_group, create, collections);
                     return Ok((transaction, (new_group, 1)));
@@ -129,7 +135,7 @@ impl Coordinator {
         collections: &[NewCollection],
     ) -> ApiResult<()> {
         // the ids are reserved beforehand, because the transaction is built without waiting, and possibly several times
-        let like = prototype(&self.view().tree(), database, create)?;
+        let like = prototype(&self.view().tree(), database, create.distribute_shards_like.as_deref())?;
         let shards = like.map_or(create.number_of_shards, |like| like.shards().len() as u64);
         let shard_ids = shards.max(MIN_RESERVED_SHARD_IDS);
         let first_shard = self.unique_ids(shard_ids * collections.len() as u64).await?;
@@ -137,20 +143,14 @@ impl Coordinator {
         let building = self.building_attributes();
         let prepare = |tree: &Tree| {
             check_names(tree, database, collections)?;
-            let like = prototype(tree, database, create)?;
+            let like = prototype(tree, database, create.distribute_shards_like.as_deref())?;
 
-            let mut create = create.clone();
             let shard_servers = match &like {
                 None => {
-                    let servers = check_servers(tree, &create)?;
+                    let servers = check_servers(tree, create)?;
                     replication1::distribute_shards(create.number_of_shards, create.replication_factor, &servers)
                 }
-                Some(like) => {
-                    let inherited = DatabaseDefaults::from_plan(Some(&like.entry), &self.policy);
-                    create.replication_factor = inherited.replication_factor;
-                    create.write_concern = inherited.write_concern;
-                    like.shards().into_iter().map(|shard| shard.servers).collect()
-                }
+                Some(like) => like.shards().into_iter().map(|shard| shard.servers).collect(),
             };
 
             if shard_servers.len() as u64 > shard_ids {
@@ -160,7 +160,7 @@ impl Coordinator {
             }
 
             let like = like.as_ref().map(|like| &*like.id);
-            let entries = replication1::plan_entries(&create, collections, like, &shard_servers, first_shard);
+            let entries = replication1::plan_entries(create, collections, like, &shard_servers, first_shard);
             let version = tree.get(paths::PLAN_VERSION).ok_or(ApiError::LeadershipLost)?;
             let transaction = replication1::begin_creation(database, &entries, &building, version);
             Ok((transaction, entries))
@@ -211,17 +211,28 @@ fn invalid_prototype(name: &str) -> ApiError {
 }
 
 /// Resolves `distributeShardsLike` to the collection that determines the distribution of shards.
-fn prototype(tree: &Tree, database: &str, create: &CreateCollection) -> ApiResult<Option<PlannedCollection>> {
-    let Some(name) = &create.distribute_shards_like else {
+fn prototype(tree: &Tree, database: &str, name: Option<&str>) -> ApiResult<Option<PlannedCollection>> {
+    let Some(name) = name.filter(|name| !name.is_empty()) else {
         return Ok(None);
     };
 
     let find = |name: &str| find_collection(tree, database, name).map_err(|_| invalid_prototype(name));
     let like = find(name)?;
 
-    // the named collection may itself follow another one, or have its shards in hidden collections
+    if let Some(id) = like.distribute_shards_like(tree) {
+        let detail = format!(
+            "'{name}' is itself distributed like '{}'; name that one",
+            find(&id)?.name
+        );
+        return Err(invalid_definition(
+            ErrorCode::ClusterChainOfDistributeshardslike,
+            &detail,
+        ));
+    }
+
+    // the named collection may have its shards in hidden collections
     let shadow = like.shadow_collections().first().map(|&id| id.to_owned());
-    match like.distribute_shards_like(tree).or(shadow) {
+    match shadow {
         Some(id) => find(&id).map(Some),
         None => Ok(Some(like)),
     }

@@ -12,25 +12,29 @@ use crate::coordinator::collections::replication1;
 use crate::coordinator::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::web::ApiResult;
 
-/// All others are distributed like this one; in databases with `sharding: "single"`, so are the
-/// collections of users.
-pub(crate) const FIRST_SYSTEM_COLLECTION: &str = "_graphs";
+/// Every database has it, on the servers of all its system collections.
+pub(crate) const GRAPHS_COLLECTION: &str = "_graphs";
+/// The first collections of `_system`. All others are distributed like the first of them.
+const SYSTEM_DATABASE_COLLECTIONS: [&str; 4] = ["_users", "_statistics", "_statistics15", "_statisticsRaw"];
 /// Used if there are enough DB-servers.
 pub(crate) const SYSTEM_REPLICATION_FACTOR: usize = 2;
+
+/// The names of the system collections of `_system`, in the order of their creation.
+pub(crate) fn system_database_collections() -> impl Iterator<Item = &'static str> {
+    let others = system_collection_names(SYSTEM_DATABASE).filter(|name| !SYSTEM_DATABASE_COLLECTIONS.contains(name));
+    SYSTEM_DATABASE_COLLECTIONS.into_iter().chain(others)
+}
 
 impl Coordinator {
     /// Creates the system collections of a new database.
     pub(crate) async fn create_system_collections(&self, name: &str) -> ApiResult<()> {
         let tree = self.view().tree();
         let mut defaults = DatabaseDefaults::from_plan(database(&tree, name), &self.policy);
-        if !defaults.one_shard {
-            let requested = self.system_replication_factor.unwrap_or(SYSTEM_REPLICATION_FACTOR);
-            let replicas = available_db_servers(&tree).len().min(requested).max(1);
-            defaults.replication_factor = ReplicationFactor(replicas as u64);
-            defaults.write_concern = 1;
-        }
+        let requested = self.system_replication_factor.unwrap_or(SYSTEM_REPLICATION_FACTOR);
+        let minimum = available_db_servers(&tree).len().min(requested).max(1);
+        defaults.replication_factor = ReplicationFactor(defaults.replication_factor.0.max(minimum as u64));
 
-        let mut create = CreateCollection::system(FIRST_SYSTEM_COLLECTION, defaults)?;
+        let mut create = CreateCollection::system(GRAPHS_COLLECTION, defaults)?;
         create.wait_for_sync_replication = self.policy.wait_for_sync_replication;
 
         let names = system_collection_names(name).collect();
@@ -47,10 +51,9 @@ impl Coordinator {
             write_concern: 1,
             one_shard: false,
         };
-        let create = CreateCollection::system(FIRST_SYSTEM_COLLECTION, defaults)?;
+        let create = CreateCollection::system(GRAPHS_COLLECTION, defaults)?;
 
-        let missing =
-            system_collection_names(SYSTEM_DATABASE).filter(|name| !is_name_taken(tree, SYSTEM_DATABASE, name));
+        let missing = system_database_collections().filter(|name| !is_name_taken(tree, SYSTEM_DATABASE, name));
         let collections = self.new_collections(missing.collect(), defaults).await?;
         let first_shard = self.unique_ids(collections.len() as u64).await?;
         let entries = replication1::plan_entries(&create, &collections, None, &[servers], first_shard);
