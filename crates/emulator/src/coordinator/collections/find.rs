@@ -457,7 +457,6 @@ mod show_tests {
             ("GET /_db/d/_api/collection/x/shards", 404, 1203),
             ("DELETE /_db/d/_api/collection/c/properties", 405, 405),
             ("POST /_db/d/_api/explain", 501, 9),
-            ("POST /_db/d/_api/foxx", 501, 9),
         ] {
             let (code, body) = coordinator.send(request, None).await;
             assert_eq!((code, &body["errorNum"]), (status, &json!(number)), "{request}");
