@@ -163,7 +163,7 @@ fn e9_availability_and_other_general_endpoints_are_supported() {
         200,
         json!({ "error": false, "code": 200, "role": "AGENT", "mode": "default" }),
     );
-    get("/_admin/server/id").assert_error(500, 4);
+    get("/_admin/server/id").assert_error(500, 500);
 
     let version = json!({ "server": "arango", "license": "community", "version": "3.12.7" });
     get("/_api/version").assert_json(200, version.clone());

@@ -1,6 +1,7 @@
-//! Lists of what the emulator cannot create: graphs, views, analyzers, user functions, tasks and transactions.
+//! Lists of what the emulator cannot create: graphs, views, analyzers, services, functions, tasks and transactions.
 //!
-//! Drivers read them when they open a database. They are empty, except for the views of a loaded dump.
+//! Drivers read them when they open a database. They are empty, except for the built-in analyzers and the views of a
+//! loaded dump.
 
 use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::paths;
@@ -12,12 +13,15 @@ use crate::web::{ApiRequest, ApiResult, Routes, response};
 
 type List = fn(&Coordinator, &ApiRequest) -> ApiResult;
 
-const LISTS: [(&str, List); 6] = [
-    ("/_api/analyzer", |_, _| http_json::result(json!([]))),
+const LISTS: [(&str, List); 7] = [
+    ("/_api/analyzer", |_, _| http_json::result(built_in_analyzers())),
     ("/_api/aqlfunction", |_, _| http_json::result(json!([]))),
+    ("/_api/foxx", |_, _| Ok(response::ok(&json!([])))),
     ("/_api/gharial", |_, _| ok(json!({ "graphs": [] }))),
     ("/_api/tasks", |_, _| Ok(response::ok(&json!([])))),
-    ("/_api/transaction", |_, _| ok(json!({ "transactions": [] }))),
+    ("/_api/transaction", |_, _| {
+        Ok(response::ok(&json!({ "transactions": [] })))
+    }),
     ("/_api/view", views),
 ];
 
@@ -33,6 +37,24 @@ pub(super) fn routes() -> Routes<Coordinator> {
             }
         })
     })
+}
+
+fn built_in_analyzers() -> Vec<Json> {
+    let identity = json!({
+        "name": "identity", "type": "identity", "properties": {}, "features": ["frequency", "norm"],
+    });
+    let locales = ["de", "en", "es", "fi", "fr", "it", "nl", "no", "pt", "ru", "sv", "zh"];
+    let texts = locales.map(|locale| {
+        json!({
+            "name": format!("text_{locale}"),
+            "type": "text",
+            "properties": {
+                "locale": locale, "case": "lower", "stopwords": [], "accent": false, "stemming": locale != "zh",
+            },
+            "features": ["frequency", "position", "norm"],
+        })
+    });
+    [identity].into_iter().chain(texts).collect()
 }
 
 fn views(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {

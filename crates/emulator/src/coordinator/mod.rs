@@ -44,7 +44,7 @@ use std::time::Duration;
 use agencysh_agency::ErrorCode;
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{ServerId, Transaction, Tree};
-use axum::http::Method;
+use axum::http::{Method, StatusCode};
 use serde_json::{Map, Value as Json, json};
 use tokio::task::JoinSet;
 
@@ -164,10 +164,6 @@ impl Coordinator {
             ["_api", "collection", _, "truncate" | "responsibleShard"] => Ok(()),
             ["_api", "collection" | "database" | "index", ..] if !request.is_read() && tree.is_read_only() => {
                 Err(ErrorCode::Forbidden.into())
-            }
-            ["_api", "log", ..] if !tree.uses_replication2(&request.database) => {
-                let message = "only databases of replication version 2 have replicated logs";
-                Err(ApiError::forbidden(message))
             }
             _ => Ok(()),
         }
@@ -313,8 +309,15 @@ fn fallback_error(request: &ApiRequest) -> ApiError {
     let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
 
     match segments[..] {
-        ["_admin", "cluster", ..] | ["_api", "cluster" | "database" | "index" | "user", ..] => unknown_path(path),
-        ["_api", "foxx", ..] => ApiError::forbidden("service API disabled"),
+        ["_admin", "cluster", "rebalanceShards" | "vpackSortMigration", ..]
+        | ["_api", "cluster", "agency-cache" | "cluster-info"] => ApiError::NotImplemented { path: path.clone() },
+        ["_admin", "cluster"] => ApiError::numbered(
+            StatusCode::BAD_REQUEST,
+            ErrorCode::HttpSuperfluousSuffices.number(),
+            "expecting /_admin/cluster/<command>",
+        ),
+        ["_admin", "cluster", ..] => ApiError::invalid_request(format!("unknown command '{path}'")),
+        ["_api", "cluster" | "database" | "index" | "user", ..] => unknown_path(path),
         [
             "_api",
             "aqlfunction" | "batch" | "control_pseudo" | "cursor" | "edges" | "explain" | "export" | "gharial"

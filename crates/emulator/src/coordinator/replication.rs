@@ -26,10 +26,9 @@ impl Coordinator {
 
         let views = child_at(&tree, paths::PLAN_VIEWS, &request.database);
         let views = views.and_then(Value::as_object).into_iter().flat_map(Object::iter);
-        let database = child_at(&tree, paths::PLAN_DATABASES, &request.database).map(Json::from);
 
         Ok(response::ok(&json!({
-            "properties": database,
+            "properties": self.current_database(request)?,
             "collections": collections,
             "views": views.map(|(_, view)| view.into()).collect::<Vec<Json>>(),
             "tick": self.view().index().to_string(),
@@ -47,6 +46,7 @@ fn describe(tree: &Tree, collection: &PlannedCollection) -> Json {
     }
 
     parameters.extend(properties(tree, collection));
+    parameters.retain(|name, _| !matches!(name.as_str(), "statusString" | "shardsR2"));
     parameters.insert("planId".to_owned(), json!(collection.id));
     parameters.entry("shards").or_insert_with(|| json!({}));
     parameters.insert("deleted".to_owned(), json!(false));

@@ -26,8 +26,10 @@ use self::shards::Shards;
 use crate::lock;
 use crate::member::{Member, MemberTiming};
 use crate::web::routes::Segments;
+use crate::web::statistics::Metric;
 use crate::web::{ApiRequest, ApiResult};
 
+pub(crate) use api::log_name;
 pub(crate) use store::{LogDisk, LogStore, ShardDisk, ShardStore, StoreError};
 
 pub(crate) struct DbServer {

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use agencysh_agency::ErrorCode;
+
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
 use crate::agent::Storage;
 use crate::coordinator::Coordinator;
@@ -52,6 +54,10 @@ impl MemberService {
     /// Handles an authorized request for an endpoint of this role.
     pub(super) async fn handle(&self, request: ApiRequest) -> ApiResult {
         match self {
+            Self::DbServer(_) if request.path.segments()[..] == ["_api", "cluster", "endpoints"] => Err(ApiError::new(
+                ErrorCode::NotImplemented,
+                "only coordinators list the endpoints",
+            )),
             Self::DbServer(_) if request.is_for_coordinators() => Err(ApiError::only_on_coordinators()),
             Self::DbServer(server) => server.respond(request).await,
             Self::Coordinator(coordinator) => coordinator.respond(request).await,

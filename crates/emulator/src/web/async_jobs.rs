@@ -329,7 +329,7 @@ pub(crate) fn respond(jobs: &AsyncJobs, request: &ApiRequest, path: &[&str]) -> 
 
     match (request.method.as_str(), path) {
         ("GET", [list @ ("done" | "pending")]) => Ok(list_ids(&table, list, request)),
-        ("GET", [id]) => match table.jobs.get(&parse_id(id)?) {
+        ("GET", [id]) => match table.jobs.get(&id.parse().map_err(|_| ApiError::BadParameter)?) {
             Some(AsyncJob::Running(_)) => Ok(response::empty(StatusCode::NO_CONTENT)),
             Some(AsyncJob::Done { .. }) => Ok(response::empty(StatusCode::OK)),
             None => Err(ApiError::NotFound),

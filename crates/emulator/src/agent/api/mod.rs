@@ -11,6 +11,7 @@ mod write;
 
 use std::sync::{Arc, LazyLock};
 
+use agencysh_agency::ErrorCode;
 use axum::body::Body;
 use axum::http::Request;
 use axum::response::Response;
@@ -84,7 +85,7 @@ fn server_routes() -> Routes<Agent> {
         .get_only("/_admin/server/mode", mode)
         // only cluster members have an id
         .get_only("/_admin/server/id", async |_, _| {
-            Err(ApiError::internal("internal error"))
+            Err(ApiError::new(ErrorCode::HttpServerError, "an agent has no server id"))
         })
 }
 

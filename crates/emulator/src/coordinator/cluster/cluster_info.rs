@@ -123,7 +123,12 @@ fn planned_collection(tree: &Tree, request: &ApiRequest) -> ApiResult {
         shard_short_names.insert(shard.name, json!(short_names(tree, &shard.servers)));
     }
 
-    body.extend(object(json!({ "shards": shards, "shardShorts": shard_short_names })));
+    body.extend(object(json!({
+        "deleted": false,
+        "indexes": collection.entry.get("indexes").map_or_else(|| json!([]), Json::from),
+        "shards": shards,
+        "shardShorts": shard_short_names,
+    })));
     plain(body.into())
 }
 
@@ -168,11 +173,14 @@ fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
 
 fn responsible_servers(tree: &Tree, body: &Json) -> ApiResult {
     let names = body.as_array().filter(|names| !names.is_empty());
-    let names = names.and_then(|names| names.iter().map(Json::as_str).collect::<Option<Vec<_>>>());
     let names = names.ok_or_else(|| bad_request("the body must be an array of one or more shards"))?;
 
     let mut leaders = Map::new();
     for name in names {
+        // ArangoDB's tests match this message
+        let name = name
+            .as_str()
+            .ok_or_else(|| bad_request("VPack error: Expecting type String"))?;
         let message = format!("no shard found with ID '{name}'");
         if !is_shard_name(name) {
             return Err(bad_request(message));

@@ -101,7 +101,6 @@ impl Coordinator {
     pub(super) async fn move_shard(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let database = body.string("database")?.unwrap_or(&request.database);
-        self.check_database(database)?;
         let name = body.required_string("collection")?;
         let shard = body.required_string("shard")?;
 
@@ -111,7 +110,10 @@ impl Coordinator {
         let remains_follower = body.bool("remainsFollower")?;
         let try_undo = body.bool("tryUndo")?;
 
-        let collection = find_collection(&tree, database, name)?;
+        let collection = self
+            .check_database(database)
+            .and_then(|()| find_collection(&tree, database, name));
+        let collection = collection.map_err(|error| not_found(error.to_string()))?;
         let shards = collection.entry.get("shards");
         let servers = shards.and_then(|shards| shards.get(shard)).and_then(Value::as_array);
         let Some(servers) = servers else {
@@ -121,6 +123,11 @@ impl Coordinator {
         if collection.distribute_shards_like(&tree).is_some() {
             let message = format!("'{name}' has distributeShardsLike: move the other collection");
             return Err(ApiError::forbidden(message));
+        }
+
+        let mut planned = servers.iter().filter_map(Value::as_str);
+        if !planned.any(|id| id.trim_start_matches('_') == &*from) {
+            return Err(not_found(format!("shard '{shard}' is not on the server '{from}'")));
         }
 
         let is_leader = servers.first().and_then(Value::as_str) == Some(&*from);

@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, JsonBody, as_unsigned, bad_request, ok, precondition_failed};
-use crate::coordinator::lookup::{child_at, db_server_id};
+use crate::coordinator::lookup::{child_at, db_server_id, server_id};
 use crate::environment;
 use crate::web::{ApiRequest, ApiResult};
 
@@ -69,7 +69,7 @@ impl Coordinator {
     /// `GET maintenance/<dbserver>`.
     pub(super) fn server_maintenance(&self, name: &str) -> ApiResult {
         let tree = self.view().tree();
-        let server = db_server_id(&tree, name)?;
+        let server = server_id(&tree, name);
         match current_maintenance(&tree, &server) {
             Some(entry) => http_json::result(Json::from(entry)),
             None => ok(json!({})),
@@ -90,7 +90,7 @@ impl Coordinator {
             return Err(bad_request("'timeout' must be a number of seconds"));
         }
 
-        let server = db_server_id(&self.view().tree(), name)?;
+        let server = db_server_id(&self.view().tree(), name).map_err(|error| precondition_failed(error.to_string()))?;
         let path = paths::target_server_maintenance(&server);
         let transaction = if begins {
             let entry = json!({ "Mode": "maintenance", "Until": timestamp_in(seconds) });
@@ -240,9 +240,9 @@ mod tests {
         }
 
         for server in ["PRMR-x", "CRDN-1", "x%2Fy"] {
-            for method in ["GET", "PUT"] {
+            for (method, status) in [("GET", 200), ("PUT", 412)] {
                 let request = format!("{method} /_admin/cluster/maintenance/{server}");
-                assert_eq!(coordinator.status(&request, body()).await, 404, "{request}");
+                assert_eq!(coordinator.status(&request, body()).await, status, "{request}");
             }
         }
 

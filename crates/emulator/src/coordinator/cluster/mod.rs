@@ -19,9 +19,9 @@ mod shards;
 use axum::http::Method;
 
 use super::Coordinator;
-use crate::coordinator::http_json::{bad_request, not_found, unavailable};
+use crate::coordinator::http_json::{not_found, unavailable};
 use crate::coordinator::lookup::server_id;
-use crate::web::{ApiRequest, ApiResult, Routes, response};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 
 const STATISTICS: &str = "/_admin/statistics";
 
@@ -106,7 +106,7 @@ impl Coordinator {
     /// Forwards a `GET` of `target` to the server that the query parameter `parameter` names.
     async fn forward_to_server(&self, request: &ApiRequest, parameter: &str, target: &str) -> ApiResult {
         let name = request.parameter(parameter);
-        let name = name.ok_or_else(|| bad_request(format!("'{parameter}' is missing")))?;
+        let name = name.ok_or_else(|| ApiError::invalid_request(format!("'{parameter}' is missing")))?;
 
         let tree = self.view().tree();
         let endpoint = tree.endpoint(&server_id(&tree, &name));
@@ -144,9 +144,12 @@ mod tests {
             ("GET /_admin/cluster/uniqId", 405),
             ("POST /_api/cluster/endpoints", 405),
             ("PUT /_api/cluster/agency-dump", 405),
-            ("GET /_admin/cluster", 404),
-            ("GET /_admin/cluster/nope", 404),
-            ("GET /_admin/cluster/health/x", 404),
+            ("GET /_admin/cluster", 400),
+            ("GET /_admin/cluster/nope", 400),
+            ("GET /_admin/cluster/health/x", 400),
+            ("POST /_admin/cluster/rebalanceShards", 501),
+            ("GET /_api/cluster/agency-cache", 501),
+            ("GET /_api/cluster/cluster-info", 501),
             ("GET /_api/cluster/nope", 404),
             ("GET /_db/nope/_admin/cluster/health", 404),
         ] {

@@ -55,19 +55,21 @@ impl Coordinator {
                 "agents": tree.children(AGENT_POOL).count(),
                 "coordinators": tree.children(paths::PLAN_COORDINATORS).count(),
                 "dbServers": tree.children(paths::PLAN_DB_SERVERS).count(),
-                "shards": shards::statistics(&tree, None),
+                "shards": shards::statistics(&tree, None, None),
             },
         })))
     }
 
     /// `PUT uniqId`.
     pub(super) async fn allocate_ids(&self, request: &ApiRequest) -> ApiResult {
-        let count = request.number("number")?.unwrap_or(1);
+        let minimum = request.number("minimum")?;
+        let count = request.number("number")?.or(minimum.map(|_| 1));
+        let count = count.ok_or_else(|| bad_request("'number' or 'minimum' is required"))?;
         if !(1..=ID_BLOCK_SIZE).contains(&count) {
             return Err(bad_request(format!("'number' must be from 1 to {ID_BLOCK_SIZE}")));
         }
 
-        let smallest = match request.number("minimum")? {
+        let smallest = match minimum {
             None => self.unique_ids(count).await?,
             Some(minimum) => self.unique_ids_at_least(count, minimum).await?,
         };
@@ -255,7 +257,7 @@ mod tests {
             (bound("smallest"), bound("largest"))
         };
 
-        let single = range("").await;
+        let single = range("?number=1").await;
         assert_eq!(single.0, single.1);
 
         let many = range("?number=1000000").await;
@@ -264,7 +266,7 @@ mod tests {
 
         let high = range("?minimum=5000000000&number=3").await;
         assert_eq!(high, (5_000_000_000, 5_000_000_002));
-        assert!(range("").await.0 > high.1);
+        assert!(range("?number=1").await.0 > high.1);
 
         for query in [
             "?number=0",

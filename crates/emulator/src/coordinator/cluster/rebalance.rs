@@ -369,11 +369,10 @@ impl Coordinator {
     /// `GET rebalance`.
     pub(super) fn show_imbalance(&self) -> ApiResult {
         let tree = self.view().tree();
-        http_json::ok(json!({
-            "result": Distribution::read(&tree).imbalance(),
-            "pendingMoveShards": count_move_jobs(&tree, JobState::Pending),
-            "todoMoveShards": count_move_jobs(&tree, JobState::ToDo),
-        }))
+        let mut result = Distribution::read(&tree).imbalance();
+        result["pendingMoveShards"] = json!(count_move_jobs(&tree, JobState::Pending));
+        result["todoMoveShards"] = json!(count_move_jobs(&tree, JobState::ToDo));
+        http_json::result(result)
     }
 
     /// `POST rebalance` computes moves, `PUT rebalance` also creates the jobs for them.

@@ -7,7 +7,7 @@ use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::collections::{PlannedCollection, all_collections, find_collection};
-use crate::coordinator::http_json::{self, JsonBody};
+use crate::coordinator::http_json::{self, JsonBody, bad_request};
 use crate::coordinator::lookup::{db_server_id, short_names};
 use crate::web::{ApiRequest, ApiResult};
 
@@ -44,30 +44,52 @@ impl Coordinator {
         http_json::ok(json!({ "results": { collection.name: distribution } }))
     }
 
-    /// `GET shardStatistics`: numbers of shards and leaders, for one server, for `all` of them, or in total.
+    /// `GET shardStatistics`: numbers of shards and leaders, for one server, for `all` of them, or in total. With
+    /// `details`, they are listed by database.
     pub(super) fn shard_statistics(&self, request: &ApiRequest) -> ApiResult {
         let tree = self.view().tree();
-        let result = match request.parameter("DBserver").as_deref() {
-            None | Some("") => statistics(&tree, None),
-            Some("all") => {
-                let ids = tree.children(paths::PLAN_DB_SERVERS).map(|(id, _)| id);
-                Json::Object(ids.map(|id| (id.to_owned(), statistics(&tree, Some(id)))).collect())
-            }
-            Some(server) => statistics(&tree, Some(&db_server_id(&tree, server)?)),
-        };
-        http_json::result(result)
+        let keys = |path| tree.children(path).map(|(key, _)| key);
+        if request.parameter("DBserver").as_deref() == Some("all") {
+            let by_server = keys(paths::PLAN_DB_SERVERS).map(|id| (id, statistics(&tree, None, Some(id))));
+            return http_json::result(by_server.collect::<Json>());
+        }
+
+        let server = requested_server(&tree, request)?;
+        let count = |database| statistics(&tree, database, server.as_deref());
+        http_json::result(if request.flag("details", false) {
+            keys(paths::PLAN_DATABASES)
+                .map(|name| (name, count(Some(name))))
+                .collect()
+        } else {
+            count(None)
+        })
+    }
+
+    /// `GET /_api/database/shardStatistics`: the same numbers for the database of the request.
+    pub(in crate::coordinator) fn database_shard_statistics(&self, request: &ApiRequest) -> ApiResult {
+        let tree = self.view().tree();
+        let server = requested_server(&tree, request)?;
+        http_json::result(statistics(&tree, Some(&request.database), server.as_deref()))
     }
 }
 
-/// Counts the shards of all databases, or those of one server.
-pub(super) fn statistics(tree: &Tree, server: Option<&str>) -> Json {
+/// The server that the query parameter `DBserver` names.
+fn requested_server(tree: &Tree, request: &ApiRequest) -> ApiResult<Option<ServerId>> {
+    let name = request.parameter("DBserver").filter(|name| !name.is_empty());
+    let server = name.map(|name| db_server_id(tree, &name)).transpose();
+    server.map_err(|error| bad_request(error.to_string()))
+}
+
+/// Counts the replicas of shards: all, or those of one database or server.
+pub(super) fn statistics(tree: &Tree, database: Option<&str>, server: Option<&str>) -> Json {
     let is_counted = |id: &ServerId| server.is_none_or(|server| *server == **id);
     let mut databases = BTreeSet::new();
     let mut collections = BTreeSet::new();
     let mut servers = BTreeSet::new();
-    let (mut shards, mut leaders, mut real_leaders, mut followers) = (0, 0, 0, 0);
+    let (mut leaders, mut real_leaders, mut followers) = (0, 0, 0);
 
-    for (database, _) in tree.children(paths::PLAN_DATABASES) {
+    let names = tree.children(paths::PLAN_DATABASES).map(|(name, _)| name);
+    for database in names.filter(|name| database.is_none_or(|database| database == *name)) {
         for collection in all_collections(tree, database) {
             let is_independent = collection.distribute_shards_like(tree).is_none();
             for shard in collection.shards() {
@@ -79,7 +101,6 @@ pub(super) fn statistics(tree: &Tree, server: Option<&str>) -> Json {
                 collections.insert(collection.id.clone());
                 servers.extend(shard.servers.iter().filter(|id| is_counted(id)).cloned());
 
-                shards += 1;
                 followers += shard.servers.iter().skip(1).filter(|id| is_counted(id)).count();
                 if shard.servers.first().is_some_and(is_counted) {
                     leaders += 1;
@@ -89,12 +110,39 @@ pub(super) fn statistics(tree: &Tree, server: Option<&str>) -> Json {
         }
     }
 
-    let mut statistics = json!({
-        "databases": databases.len(), "collections": collections.len(), "shards": shards,
-        "leaders": leaders, "realLeaders": real_leaders, "followers": followers,
-    });
-    if server.is_none() {
-        statistics["servers"] = json!(servers.len());
+    json!({
+        "databases": databases.len(), "collections": collections.len(), "shards": leaders + followers,
+        "leaders": leaders, "realLeaders": real_leaders, "followers": followers, "servers": servers.len(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::coordinator::tests::simulated_servers::cluster;
+
+    #[tokio::test(start_paused = true)]
+    async fn c8_2_shard_statistics_count_replicas() {
+        let cluster = cluster("1");
+        let shards = json!({"s8": ["PRMR-a", "PRMR-b"], "s9": ["PRMR-c", "PRMR-a"]});
+        cluster.set(
+            "/arango/Plan/Collections/d",
+            json!({"7": {"id": "7", "name": "c", "shards": shards}}),
+        );
+        let coordinator = cluster.coordinator("CRDN-1");
+
+        for (path, pointer, expected) in [
+            ("/_db/d/_api/database/shardStatistics", "/result/shards", 4),
+            (
+                "/_db/d/_api/database/shardStatistics?DBserver=PRMR-b",
+                "/result/shards",
+                1,
+            ),
+            ("/_admin/cluster/shardStatistics?details=true", "/result/d/leaders", 2),
+            ("/_admin/cluster/shardStatistics?DBserver=CRDN-1", "/code", 400),
+        ] {
+            let (_, body) = coordinator.send(&format!("GET {path}"), None).await;
+            assert_eq!(body.pointer(pointer), Some(&json!(expected)), "{path}");
+        }
     }
-    statistics
 }

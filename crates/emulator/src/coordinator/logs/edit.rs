@@ -1,23 +1,49 @@
 //! Creates, changes and deletes replicated logs, each time with one transaction on their Target.
 
-use agencysh_agency::{Value, from_value};
+use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_model::{
     LogImplementation, LogName, LogProperties, LogTarget, LogTargetConfig, ParticipantFlags, ServerId, Transaction,
     Tree, paths,
 };
+use axum::http::StatusCode;
 use rand::seq::SliceRandom;
 use serde_json::json;
 
 use super::server_key;
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, JsonBody, bad_request, ok, precondition_failed};
+use crate::coordinator::lookup::check_server_count;
 use crate::environment;
-use crate::web::{ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult};
+
+/// The members of a request to create a log.
+const LOG_MEMBERS: [&str; 7] = [
+    "id",
+    "config",
+    "leader",
+    "servers",
+    "numberOfServers",
+    "spec",
+    "waitForReady",
+];
 
 impl Coordinator {
     /// `POST /_api/log`.
     pub(super) async fn create_log(&self, request: &ApiRequest) -> ApiResult {
+        let server_error = |code: ErrorCode, message: &str| {
+            ApiError::numbered(StatusCode::INTERNAL_SERVER_ERROR, code.number(), message)
+        };
+        if !self.view().tree().uses_replication2(&request.database) {
+            let message = "only databases of replication version 2 have replicated logs";
+            return Err(server_error(ErrorCode::HttpForbidden, message));
+        }
+
         let body = JsonBody::read_or_empty(request).await?;
+        if let Some(name) = body.0.keys().find(|name| !LOG_MEMBERS.contains(&name.as_str())) {
+            let message = format!("unexpected attribute '{name}': a log has {}", LOG_MEMBERS.join(", "));
+            return Err(server_error(ErrorCode::Deserialize, &message));
+        }
+
         let (servers, leader) = read_servers(&body, &self.view().tree())?;
         let id = match body.number("id")? {
             Some(id) => id,
@@ -152,13 +178,9 @@ fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Optio
     let mut others: Vec<ServerId> = others.filter(|id| !servers.contains(id)).collect();
     others.shuffle(&mut environment::rng());
 
-    let available = (servers.len() + others.len()) as u64;
-    let number = requested.unwrap_or(DEFAULT_NUMBER_OF_SERVERS.min(available));
-    if number > available {
-        return Err(bad_request(format!(
-            "{number} servers requested, {available} available"
-        )));
-    }
+    let available = servers.len() + others.len();
+    let number = requested.unwrap_or(DEFAULT_NUMBER_OF_SERVERS.min(available as u64));
+    check_server_count(number, available)?;
 
     others.truncate((number as usize).saturating_sub(servers.len()));
     servers.extend(others);
@@ -176,7 +198,7 @@ fn log_target(body: &JsonBody, id: u64, servers: &[ServerId], leader: Option<Ser
     let soft_write_concern = config.number("softWriteConcern")?.unwrap_or(number);
 
     let spec = body.get("spec").cloned();
-    let spec = Value::from(spec.unwrap_or_else(|| json!({"type": LogImplementation::BLACK_HOLE, "parameters": {}})));
+    let spec = Value::from(spec.unwrap_or_else(|| json!({"type": LogImplementation::BLACK_HOLE})));
     let implementation: LogImplementation =
         from_value(&spec).map_err(|error| bad_request(format!("invalid 'spec': {error}")))?;
 
@@ -426,7 +448,7 @@ mod create_tests {
                 "id": id, "version": 1,
                 "participants": {"PRMR-a": flags, "PRMR-b": flags, "PRMR-c": flags},
                 "config": {"writeConcern": 2, "softWriteConcern": 3, "waitForSync": false},
-                "properties": {"implementation": {"type": "black-hole", "parameters": {}}},
+                "properties": {"implementation": {"type": "black-hole"}},
             })
         );
     }
@@ -536,7 +558,6 @@ mod create_tests {
             json!({"servers": [""]}),
             json!({"leader": 1}),
             json!({"leader": "x/y"}),
-            json!({"numberOfServers": 4}),
             json!({"numberOfServers": "3"}),
             json!({"numberOfServers": 0}),
             json!({"spec": "black-hole"}),

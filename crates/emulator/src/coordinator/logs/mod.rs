@@ -16,6 +16,7 @@ use self::status::PlanSource;
 use super::http_json::{self, bad_request};
 use super::lookup::server_id;
 use super::{Coordinator, unknown_path};
+use crate::dbserver::log_name;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
 
 /// Calls below `/_api/log/<id>` that are forwarded to the leader, besides `entry/<index>`.
@@ -72,6 +73,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
             let log = log_name(&request)?;
             match request.path_parameter("call") {
                 call if LEADER_CALLS.contains(&call) => this.forward(&request, &log, call).await,
+                "entry" => Err(ApiError::invalid_request("expecting /_api/log/<id>/entry/<index>")),
                 "local-status" => {
                     let message = "only DB-servers have a local status";
                     Err(ApiError::new(ErrorCode::NotImplemented, message))
@@ -81,19 +83,10 @@ pub(super) fn routes() -> Routes<Coordinator> {
         })
         .get("/_api/log", async |this, request| this.list_logs(&request))
         .post("/_api/log", async |this, request| this.create_log(&request).await)
+        .delete("/_api/log", async |_, request| Err(unknown_path(&request.path.text)))
         .get("/_api/log/collection-status/{name}", async |this, request| {
             this.collection_status(&request, request.path_parameter("name")).await
         })
-}
-
-/// The log that the path names.
-fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
-    let id = request.path_parameter("log");
-    let log = id.parse().map_err(|_| bad_request(format!("invalid log id '{id}'")))?;
-    Ok(LogName {
-        database: request.database.as_str().into(),
-        log,
-    })
 }
 
 impl Coordinator {
@@ -215,16 +208,13 @@ mod tests {
         cluster.set("/arango/Plan/Databases/making/isBuilding", json!(true));
 
         for (request, status, number) in [
-            ("GET /_api/log", 403, 403),
-            ("POST /_db/one/_api/log", 403, 403),
-            ("DELETE /_db/one/_api/log/4", 403, 403),
-            ("POST /_db/one/_api/log/4/leader/PRMR-a", 403, 403),
+            ("POST /_db/one/_api/log", 500, 403),
             ("GET /_db/nope/_api/log", 404, 1228),
             ("POST /_db/making/_api/log", 404, 1228),
             ("GET /_db/d%2Fx/_api/log", 404, 1228),
-            ("GET /_db/d/_api/log/x", 400, 10),
-            ("DELETE /_db/d/_api/log/-1", 400, 10),
-            ("POST /_db/d/_api/log/4x/leader/PRMR-a", 400, 10),
+            ("GET /_db/d/_api/log/x", 404, 1418),
+            ("DELETE /_db/d/_api/log/-1", 404, 1418),
+            ("POST /_db/d/_api/log/4x/leader/PRMR-a", 404, 1418),
             ("PUT /_db/d/_api/log", 405, 405),
             ("PUT /_db/d/_api/log/4", 405, 405),
             ("GET /_db/d/_api/log/4/leader/PRMR-a", 405, 405),

@@ -96,11 +96,14 @@ pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
 });
 
 /// The log that the path names.
-fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
+pub(crate) fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
     let id = request.path_parameter("log");
-    let log = id
-        .parse()
-        .map_err(|_| ApiError::invalid_request(format!("invalid log id '{id}'")))?;
+    let log = id.parse().map_err(|_| {
+        ApiError::new(
+            ErrorCode::ReplicationReplicatedLogNotFound,
+            format!("invalid log id '{id}'"),
+        )
+    })?;
     Ok(LogName {
         database: request.database.as_str().into(),
         log,
@@ -131,7 +134,11 @@ impl From<ReplicatedLogError> for ApiError {
         match error {
             ReplicatedLogError::NotFound => Self::new(ErrorCode::ReplicationReplicatedLogNotFound, message),
             ReplicatedLogError::NoLeader => Self::from(ErrorCode::ReplicationReplicatedLogLeaderResigned),
-            ReplicatedLogError::NotLeader | ReplicatedLogError::NotWritable => Self::forbidden(message),
+            ReplicatedLogError::NotLeader => {
+                let number = ErrorCode::ReplicationReplicatedLogNotTheLeader.number();
+                Self::numbered(StatusCode::FORBIDDEN, number, message)
+            }
+            ReplicatedLogError::NotWritable => Self::forbidden(message),
             ReplicatedLogError::ShuttingDown => Self::ShuttingDown,
         }
     }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use agencysh_agency::ErrorCode;
 use agencysh_model::LogName;
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
@@ -109,7 +110,7 @@ pub(super) async fn poll(server: &DbServer, request: &ApiRequest, log: LogName) 
 pub(super) async fn entry(server: &DbServer, log: LogName, index: &str) -> ApiResult {
     let index: u64 = index
         .parse()
-        .map_err(|_| ApiError::invalid_request(format!("invalid log index '{index}'")))?;
+        .map_err(|_| ApiError::new(ErrorCode::HttpNotFound, format!("invalid log index '{index}'")))?;
 
     let entry = server.engine.with_log(log, move |running| {
         Ok(running.participant.persisted.get(index).cloned())

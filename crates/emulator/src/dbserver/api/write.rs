@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh_agency::Value;
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::log::MAX_INSERT_BYTES;
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{LogName, ServerId};
@@ -16,7 +16,7 @@ use crate::dbserver::log::message::{EntryContent, MetaPayload};
 use crate::documents::{MAX_DEPTH, is_deeper};
 use crate::environment;
 use crate::web::peer_client::PeerError;
-use crate::web::{ApiError, ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
 const COMPACT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -44,7 +44,12 @@ pub(super) async fn insert(server: &DbServer, request: &ApiRequest, log: LogName
 pub(super) async fn multi_insert(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let payloads = match body(request).await? {
         Some(Value::Array(payloads)) if !payloads.is_empty() => payloads,
-        _ => return Err(ApiError::invalid_request("the body must be an array of entries")),
+        _ => {
+            return Err(ApiError::new(
+                ErrorCode::BadParameter,
+                "the body must be an array of entries",
+            ));
+        }
     };
 
     check_writable(server, &log).await?;
@@ -115,7 +120,10 @@ pub(super) async fn release(server: &DbServer, request: &ApiRequest, log: LogNam
         .engine
         .with_log(log, move |running| running.release(index))
         .await?;
-    result(StatusCode::ACCEPTED, json!({}))
+    Ok(response::json(
+        StatusCode::ACCEPTED,
+        &json!({ "error": false, "code": 202 }),
+    ))
 }
 
 /// Compacts the log on this server; on the leader, also on all followers.
