@@ -287,14 +287,18 @@ fn read_metric(cluster: &TestCluster, server: &str, name: &str) -> u64 {
 }
 
 #[test]
-fn a_db_server_has_metrics_of_shards_and_heartbeats() {
+fn servers_have_metrics_of_shards_writes_and_heartbeats() {
     let cluster = TestCluster::with_members(1, 1);
     let [agent, server, _] = one_of_each_role(&cluster);
     let metric = |name| read_metric(&cluster, &server, name);
 
+    let writes = read_metric(&cluster, &agent, "agency_write_ok_total");
     let before = metric("shards_leader_number");
     create(&cluster, "_system", json!({"numberOfShards": 3}));
     assert_eq!(metric("shards_leader_number"), before + 3);
+    assert_eq!(metric("dropped_followers_total"), 0);
+    assert!(read_metric(&cluster, &agent, "agency_write_ok_total") > writes);
+    assert!(read_metric(&cluster, &agent, "agency_log_size_bytes") > 0);
 
     assert_eq!(metric("heartbeat_failures_total"), 0);
     cluster.control.suspend(&agent).unwrap();

@@ -13,6 +13,7 @@ mod commit;
 mod config;
 mod election;
 mod gossip;
+mod metrics;
 mod pool;
 pub mod raft;
 mod rejoin;
@@ -117,6 +118,7 @@ pub(crate) struct Agent {
     polls: PendingPolls,
     async_jobs: Arc<AsyncJobs>,
     statistics: Arc<ServerStatistics>,
+    counters: metrics::AgentCounters,
     failure_points: FailurePoints,
     /// Set when a client requests a shutdown.
     shutdown_requested: watch::Sender<bool>,
@@ -303,6 +305,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
         polls: PendingPolls::new(config.limits.max_polls),
         async_jobs: AsyncJobs::new(&config.limits, config.authentication.as_ref(), &tasks),
         statistics: Arc::default(),
+        counters: metrics::AgentCounters::default(),
         failure_points: FailurePoints::default(),
         shutdown_requested: watch::Sender::new(false),
         tasks,

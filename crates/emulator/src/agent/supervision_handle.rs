@@ -88,6 +88,10 @@ impl AgencyAccess for Leadership {
         let outcome = transaction::apply(transient, &transaction.to_value());
         matches!(outcome, TransactionOutcome::Applied { .. })
     }
+
+    fn count_failed_server(&self) {
+        self.agent.counters.failed_servers.increment();
+    }
 }
 
 impl Leadership {

@@ -59,6 +59,14 @@ impl DbServer {
         tree.children(paths::PLAN_DATABASES).any(|(planned, _)| planned == name)
     }
 
+    pub(crate) fn dropped_followers_metric(&self) -> Metric {
+        Metric {
+            name: "arangodb_dropped_followers_total",
+            help: "Followers that were dropped during a write",
+            value: self.shards.dropped_followers() as f64,
+        }
+    }
+
     /// Runs the replicated logs and the shards until a store fails.
     pub(crate) async fn run(self: Arc<Self>) -> Result<(), StoreError> {
         let engine = lock(&self.idle_engine).take();

@@ -269,7 +269,12 @@ impl Server for RunningMember {
     }
 
     fn metrics(&self) -> Vec<Metric> {
-        let Some(RegisteredMember { member, heartbeats, .. }) = self.registered.get() else {
+        let Some(RegisteredMember {
+            member,
+            service,
+            heartbeats,
+        }) = self.registered.get()
+        else {
             return Vec::new();
         };
 
@@ -278,7 +283,8 @@ impl Server for RunningMember {
             help: "Failed heartbeats",
             value: heartbeats.failures() as f64,
         }];
-        if member.role == MemberRole::DbServer {
+        if let MemberService::DbServer(server) = service {
+            metrics.push(server.dropped_followers_metric());
             metrics.extend(shard_metrics(&member.view.tree(), &member.id));
         }
         metrics

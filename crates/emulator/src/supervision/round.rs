@@ -77,6 +77,9 @@ pub(crate) trait AgencyAccess {
 
     /// Runs a transaction on the transient tree; returns whether it was applied.
     fn write_transient(&mut self, transaction: &Transaction) -> bool;
+
+    /// Counts a failed DB-server in the metrics of the agent, if there is one.
+    fn count_failed_server(&self) {}
 }
 
 /// Minimum number of ids in a block.

@@ -74,6 +74,20 @@ pub(crate) struct Metric {
     pub(crate) value: f64,
 }
 
+/// A number of events, for a [`Metric`].
+#[derive(Debug, Default)]
+pub(crate) struct Counter(AtomicU64);
+
+impl Counter {
+    pub(crate) fn increment(&self) {
+        self.0.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub(crate) fn get(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
 /// Requests and connections of a running server.
 #[derive(Debug)]
 pub(crate) struct ServerStatistics {

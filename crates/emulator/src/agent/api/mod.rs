@@ -17,6 +17,7 @@ use axum::http::Request;
 use axum::response::Response;
 use serde_json::json;
 
+use super::metrics::agent_metrics;
 use super::raft::network::{APPEND_ROUTE, LAST_LOG_ROUTE, PRIVATE_PREFIX, SNAPSHOT_ROUTE, VOTE_ROUTE};
 use super::{Agent, RaftRole};
 use crate::ARANGODB_VERSION;
@@ -173,19 +174,7 @@ impl Server for Agent {
     }
 
     fn metrics(&self) -> Vec<Metric> {
-        let commit_index = self.machine.read(|state| state.commit_index()) as f64;
-        vec![
-            Metric {
-                name: "arangodb_agency_term",
-                help: "Term of the agent",
-                value: self.term() as f64,
-            },
-            Metric {
-                name: "arangodb_agency_local_commit_index",
-                help: "Commit index of the agent",
-                value: commit_index,
-            },
-        ]
+        agent_metrics(self)
     }
 }
 

@@ -60,7 +60,7 @@ pub(super) async fn parse_transactions(request: &mut ApiRequest) -> ApiResult<Ar
 pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let transactions = parse_transactions(&mut request).await?;
     let in_progress = agent.writes_in_progress.register(&transactions);
-    let term = serving_term(agent, &request).await?;
+    let term = agent.counters.writes.count(serving_term(agent, &request).await)?;
 
     let mut results = Vec::with_capacity(transactions.len());
     let mut depends_on_index = 0;
@@ -263,7 +263,7 @@ pub(super) async fn transient(agent: &Agent, mut request: ApiRequest) -> ApiResu
 pub(super) async fn read(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let body = request.parse_body().await?;
     let body = body.map_err(|error| ApiError::agency_bad_request(error.to_string()))?;
-    serving_term(agent, &request).await?;
+    agent.counters.reads.count(serving_term(agent, &request).await)?;
 
     let Some(Value::Array(queries)) = body else {
         return Err(ApiError::agency_bad_request(

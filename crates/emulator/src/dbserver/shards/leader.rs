@@ -219,6 +219,7 @@ impl Shard {
             if let (None, id) = confirmation.map_err(|_| Refusal::NotLeader)? {
                 tracing::warn!(shard = %self.name.shard, "dropping the follower {id}: it has not confirmed a write");
                 leadership.followers.remove(&id);
+                self.context.dropped_followers.increment();
                 self.wake();
             }
         }

@@ -27,6 +27,7 @@ use self::shard::{Context, Placement, Shard};
 use super::store::{ShardStore, StoreError};
 use crate::documents::ShardName;
 use crate::member::{Member, MemberTiming};
+use crate::web::statistics::Counter;
 use crate::{environment, lock};
 
 pub(super) use follower::{LeaderMessage, MESSAGE_PATH};
@@ -57,6 +58,7 @@ impl Shards {
             member,
             store,
             timing,
+            dropped_followers: Counter::default(),
             failures,
         });
 
@@ -65,6 +67,11 @@ impl Shards {
             failures: Mutex::new(Some(receiver)),
             known: Mutex::default(),
         }
+    }
+
+    /// How often this server has dropped a follower that did not confirm a write.
+    pub(super) fn dropped_followers(&self) -> u64 {
+        self.context.dropped_followers.get()
     }
 
     /// Follows the Plan until the store fails.

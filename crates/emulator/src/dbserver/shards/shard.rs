@@ -14,6 +14,7 @@ use crate::dbserver::store::{ReplicaChange, ShardRecord, ShardStore, StoreError}
 use crate::documents::{Refusal, Replica, ShardName};
 use crate::environment;
 use crate::member::{Member, MemberTiming};
+use crate::web::statistics::Counter;
 
 /// Delay after a follower has failed to catch up.
 const CATCH_UP_RETRY_DELAY: Duration = Duration::from_millis(500);
@@ -23,6 +24,8 @@ pub(super) struct Context {
     pub(super) member: Arc<Member>,
     pub(super) store: ShardStore,
     pub(super) timing: MemberTiming,
+    /// Followers that have not confirmed a write.
+    pub(super) dropped_followers: Counter,
     /// An error of the store ends the server.
     pub(super) failures: mpsc::UnboundedSender<StoreError>,
 }

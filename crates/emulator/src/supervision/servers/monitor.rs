@@ -222,6 +222,7 @@ fn persist(
         StatusEffect::CreateFailedServerJob => {
             let job = ids.next_id()?;
             tracing::info!(server = id, job, "the server has failed, created a job");
+            round.agency.count_failed_server();
             transaction = transaction
                 .create_job(JobState::ToDo, job, round.now, failed_server_job(round, id))
                 .set(paths::failed_server(id), json!([]))

@@ -1,0 +1,94 @@
+//! Metrics of an agent, under arangod's names.
+
+use std::sync::Arc;
+
+use agencysh_agency::json;
+
+use super::Agent;
+use crate::web::statistics::{Counter, Metric};
+
+/// Events since the start of an agent.
+#[derive(Debug, Default)]
+pub(super) struct AgentCounters {
+    pub(super) reads: RequestCounters,
+    pub(super) writes: RequestCounters,
+    pub(super) failed_servers: Counter,
+}
+
+/// Requests of one kind, by whether the agent was the leader.
+#[derive(Debug, Default)]
+pub(super) struct RequestCounters {
+    served: Counter,
+    refused: Counter,
+}
+
+impl RequestCounters {
+    /// Counts a request by the result of its check for leadership, and returns that result.
+    pub(super) fn count<T, E>(&self, leadership: Result<T, E>) -> Result<T, E> {
+        match leadership {
+            Ok(_) => self.served.increment(),
+            Err(_) => self.refused.increment(),
+        }
+        leadership
+    }
+}
+
+pub(super) fn agent_metrics(agent: &Agent) -> Vec<Metric> {
+    let AgentCounters {
+        reads,
+        writes,
+        failed_servers,
+    } = &agent.counters;
+    let commit_index = agent.machine.read(|state| state.commit_index());
+
+    let metrics = [
+        ("arangodb_agency_term", "Term of the agent", agent.term()),
+        (
+            "arangodb_agency_local_commit_index",
+            "Commit index of the agent",
+            commit_index,
+        ),
+        ("arangodb_agency_log_size_bytes", "Size of the log", log_bytes(agent)),
+        ("arangodb_agency_read_ok_total", "Reads served", reads.served.get()),
+        (
+            "arangodb_agency_read_no_leader_total",
+            "Reads while not leading",
+            reads.refused.get(),
+        ),
+        ("arangodb_agency_write_ok_total", "Writes served", writes.served.get()),
+        (
+            "arangodb_agency_write_no_leader_total",
+            "Writes while not leading",
+            writes.refused.get(),
+        ),
+        (
+            "arangodb_agency_supervision_failed_server_total",
+            "failedServer jobs created",
+            failed_servers.get(),
+        ),
+    ];
+    metrics
+        .map(|(name, help, value)| Metric {
+            name,
+            help,
+            value: value as f64,
+        })
+        .into()
+}
+
+/// The size of the transactions in the log, as JSON.
+fn log_bytes(agent: &Agent) -> u64 {
+    // measured outside of the lock, which commits need
+    let entries: Vec<_> = agent.machine.read(|state| {
+        let retained = state.entries_from(state.first_retained_index());
+        retained.map(|committed| Arc::clone(&committed.entry)).collect()
+    });
+
+    let mut text = Vec::new();
+    let sizes = entries.iter().map(|entry| {
+        text.clear();
+        json::write(&entry.request, &mut text);
+        text.len() as u64
+    });
+    sizes.sum()
+}
