@@ -1,7 +1,6 @@
 //! HTTP server of a member: endpoints of all servers here, those of its role in `service`.
 
 use std::sync::{Arc, LazyLock, OnceLock};
-use std::time::Duration;
 
 use agencysh_agency::ErrorCode;
 use agencysh_client::Outcome;
@@ -13,6 +12,8 @@ use serde_json::{Value as Json, json};
 use tokio::sync::watch;
 use url::form_urlencoded;
 
+use super::forwarding::{FORWARD_TIMEOUT, forward_to_owner};
+use super::headers::with_standard_headers;
 use super::heartbeat::Heartbeats;
 use super::metrics::shard_metrics;
 use super::service::MemberService;
@@ -25,8 +26,6 @@ use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::{Metric, ServerStatistics};
 use crate::web::{ApiError, ApiRequest, ApiResult, FailurePoints, Routes, cors, response, service};
 
-/// Timeout of requests that are forwarded to another server.
-const FORWARD_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_FORWARDED_BYTES: usize = 16 << 20;
 
 /// The endpoints of all members; other paths belong to the role.
@@ -103,7 +102,7 @@ impl RunningMember {
         }
     }
 
-    async fn handle(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+    async fn handle(self: Arc<Self>, mut request: ApiRequest) -> ApiResult {
         if let Some(registered) = self.registered.get() {
             registered.service.authorize(&request)?;
         }
@@ -121,6 +120,13 @@ impl RunningMember {
             && *server != *self.id
         {
             return self.forward(&request, &server).await;
+        }
+
+        if self.config.role == MemberRole::Coordinator
+            && let Some(registered) = self.registered.get()
+            && let Some(response) = forward_to_owner(&registered.member, &mut request).await
+        {
+            return response;
         }
 
         ROUTES.respond(self, Segments::Raw, request).await
@@ -293,6 +299,13 @@ impl Server for RunningMember {
 
 /// Handles a request to `member`.
 pub(super) async fn respond(member: Arc<RunningMember>, request: Request<Body>) -> Response {
+    match member.config.role {
+        MemberRole::Coordinator => with_standard_headers(request, |request| authenticate(member, request)).await,
+        MemberRole::DbServer => authenticate(member, request).await,
+    }
+}
+
+async fn authenticate(member: Arc<RunningMember>, request: Request<Body>) -> Response {
     let jobs = Arc::clone(&member.jobs);
     let unsupported = member.config.unsupported.clone();
     let next: Next = Box::new(|request| Box::pin(respond_authenticated(member, request)));

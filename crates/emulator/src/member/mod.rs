@@ -3,6 +3,7 @@
 //! * `config`: configuration and role of a member; `policy`: defaults and limits for databases and collections
 //! * `start`: startup and shutdown; `service`: the part that is specific to the role
 //! * `http`: HTTP API, and the interface to the part that is specific to the role
+//! * `forwarding`: cursors and jobs of other coordinators; `headers`: the standard headers of a coordinator
 //! * `join`: joining the cluster; `registration`: server id, and the transactions for it
 //! * `heartbeat`: heartbeats and other background tasks; `metrics`: counts the shards of a DB-server
 //! * `agency`: connection to the agency, reads and batched writes; `transport`: the requests of its client
@@ -11,6 +12,8 @@
 mod agency;
 mod config;
 mod error;
+pub(crate) mod forwarding;
+mod headers;
 mod heartbeat;
 mod http;
 mod join;

@@ -7,6 +7,7 @@ use agencysh_model::paths::CURRENT_VERSION;
 use agencysh_model::{STATUS_SERVING, STATUS_SHUTDOWN, Transaction};
 
 use super::agency::{RetryingAgency, connect};
+use super::forwarding::first_id;
 use super::heartbeat::{self, Heartbeats};
 use super::http::{self, RegisteredMember, RunningMember, ShutdownMode};
 use super::registration::Identity;
@@ -106,6 +107,7 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
     };
     if config.role == MemberRole::Coordinator {
         running.jobs.set_users(Arc::new(AgencyUsers(member.view.clone())));
+        running.jobs.skip_ids_to(first_id(&member.view.tree(), &member.id));
     }
     // set only here
     let _ = running.registered.set(registered);

@@ -175,6 +175,12 @@ impl AsyncJobs {
         }
     }
 
+    /// Gives further jobs ids above this one.
+    pub(crate) fn skip_ids_to(&self, id: u64) {
+        let mut table = lock(&self.table);
+        table.last_id = table.last_id.max(id);
+    }
+
     /// Allows users to authenticate.
     pub(crate) fn set_users(&self, users: Arc<dyn UserDirectory>) {
         // set once, when the server is registered
