@@ -24,10 +24,9 @@ NOT_IMPLEMENTED = {
 # Tests that end at a difference from arangod, and what their error has to mention.
 DIFFERENT = {
     "test_document_find": "in ['1', '2', '3', '4', '5', '6']",  # LIMIT without SORT, in the order of insertion
-    "test_cursor_from_execute_query": "'http_requests'",
+    "test_cursor_from_execute_query": "'nodes'",
     "test_cursor_write_query": "4 == 0",  # no rows are filtered if an index is used
     "test_cursor_manual_fetch_and_pop": "'profile'",
-    "test_cursor_retry_disabled": "'next_batch_id'",
 }
 
 # The suite's set-up creates a graph, which the tests of documents, collections and cursors do not use.

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use agencysh_agency::Value;
 use serde::{Deserialize, Serialize};
 
+use crate::error::QueryError;
+
 /// A query with the values of its bind parameters.
 #[derive(Debug, Default)]
 pub struct Query {
@@ -17,6 +19,9 @@ pub struct Query {
     /// The first name that is used as a value, but is no variable. Which error that is depends on whether such a
     /// collection exists, so it is reported only when the query is executed.
     pub(crate) collection_operand: Option<String>,
+    pub(crate) counts_collection: bool,
+    /// The warnings of the parser.
+    pub(crate) warnings: Vec<QueryError>,
 }
 
 impl Query {
@@ -28,6 +33,11 @@ impl Query {
     /// Names of the collections that the query writes to.
     pub fn written_collections(&self) -> &BTreeSet<String> {
         &self.written_collections
+    }
+
+    /// Returns whether the query uses collections only as the sources of loops.
+    pub fn only_scans(&self) -> bool {
+        self.written_collections.is_empty() && !self.counts_collection
     }
 }
 

@@ -32,7 +32,7 @@ pub enum QueryError {
         /// In characters, counted from 1.
         column: usize,
     },
-    /// The text has only whitespace and comments.
+    /// The text is empty.
     #[error("AQL: query is empty")]
     Empty,
     /// An offset or count is negative or not a number.
@@ -41,8 +41,8 @@ pub enum QueryError {
     /// A variable is bound twice.
     #[error("AQL: variable '{0}' is assigned multiple times")]
     VariableRedeclared(String),
-    /// A variable is not bound at this place.
-    #[error("AQL: unknown variable '{0}'")]
+    /// A variable is not bound at this place, so that ArangoDB takes its name for a collection.
+    #[error("AQL: collection or view not found: {0}; no variable of this name is bound here")]
     UnknownVariable(String),
     /// Expressions or values have more levels than this.
     #[error("AQL: too much nesting: more than {0} levels")]
@@ -50,6 +50,9 @@ pub enum QueryError {
     /// An option of a write has an invalid value.
     #[error("AQL: bad parameter: invalid value of the option '{0}'")]
     InvalidOption(String),
+    /// Only a warning: a write has no option of this name.
+    #[error("unknown OPTIONS attribute '{0}'")]
+    UnknownOption(String),
     /// A function is called with too few or too many arguments.
     #[error("AQL: invalid number of arguments for function '{0}()'")]
     ArgumentCount(String),
@@ -82,15 +85,16 @@ impl QueryError {
         match self {
             Self::Unsupported(_) => ErrorCode::NotImplemented,
             Self::InvalidOption(_) => ErrorCode::BadParameter,
+            Self::UnknownOption(_) => ErrorCode::QueryInvalidOptionsAttribute,
             Self::ResourceLimit(_) => ErrorCode::ResourceLimit,
             Self::IdAsKey(_) => ErrorCode::ArangoDocumentNotFound,
-            Self::KeyMissing => ErrorCode::ArangoDocumentKeyMissing,
+            Self::KeyMissing => ErrorCode::ArangoDocumentKeyBad,
             Self::DocumentType => ErrorCode::ArangoDocumentTypeInvalid,
             Self::Syntax { .. } => ErrorCode::QueryParse,
             Self::Empty => ErrorCode::QueryEmpty,
             Self::InvalidLimit => ErrorCode::QueryNumberOutOfRange,
             Self::VariableRedeclared(_) => ErrorCode::QueryVariableRedeclared,
-            Self::UnknownVariable(_) => ErrorCode::QueryVariableNameUnknown,
+            Self::UnknownVariable(_) => ErrorCode::ArangoDataSourceNotFound,
             Self::TooMuchNesting(_) => ErrorCode::QueryTooMuchNesting,
             Self::ArgumentCount(_) => ErrorCode::QueryFunctionArgumentNumberMismatch,
             Self::ParameterMissing(_) => ErrorCode::QueryBindParameterMissing,

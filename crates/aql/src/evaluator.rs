@@ -13,8 +13,8 @@ use crate::values::{
     to_integer,
 };
 
-/// Further warnings are dropped, as by arangod.
-const MAX_WARNINGS: usize = 10;
+/// A query keeps this many warnings, and drops further ones.
+pub const MAX_WARNINGS: usize = 1000;
 
 /// The documents of collections, by the names that a query uses. A collection without an entry is empty.
 pub type Collections = BTreeMap<String, Vec<Value>>;
@@ -132,7 +132,7 @@ impl Evaluator {
             Operator::And if !is_true(&left) => return Ok(left),
             Operator::In | Operator::NotIn => {
                 let is_element = self.is_element(&left, right, row)?;
-                return Ok(Value::Bool(is_element == (operator == Operator::In)));
+                return Ok(Value::Bool(is_element == Some(operator == Operator::In)));
             }
             _ => self.visit(right, row)?,
         };
@@ -158,20 +158,21 @@ impl Evaluator {
         })
     }
 
-    /// Evaluates `value IN array`; anything but an array has no elements.
-    fn is_element(&mut self, value: &Value, array: &Expression, row: &[Value]) -> Result<bool> {
+    /// Evaluates `value IN array`; `None` if that is no array, for which both `IN` and `NOT IN` are false.
+    fn is_element(&mut self, value: &Value, array: &Expression, row: &[Value]) -> Result<Option<bool>> {
         // a filter would otherwise build the range again for each row
         if let Some((from, to)) = array.as_range() {
             let from = bound(&self.evaluate(from, row)?);
             let to = bound(&self.evaluate(to, row)?);
             let range = i128::from(from.min(to))..=i128::from(from.max(to));
             let is_whole = as_double(value).is_some_and(|number| number.fract() == 0.0);
-            return Ok(is_whole && range.contains(&to_integer(value)));
+            return Ok(Some(is_whole && range.contains(&to_integer(value))));
         }
 
         let array = self.visit(array, row)?;
-        let elements = array.as_array().unwrap_or_default();
-        Ok(elements.iter().any(|element| compare(element, value).is_eq()))
+        Ok(array
+            .as_array()
+            .map(|elements| elements.iter().any(|element| compare(element, value).is_eq())))
     }
 
     /// The integers from `from` to `to`, both included, ascending or descending.
@@ -189,7 +190,7 @@ impl Evaluator {
         Ok(elements.into())
     }
 
-    fn warn(&mut self, warning: QueryError) {
+    pub(crate) fn warn(&mut self, warning: QueryError) {
         if self.warnings.len() < MAX_WARNINGS {
             self.warnings.push(warning);
         }

@@ -28,7 +28,7 @@ pub enum Progress {
 pub struct QueryResult {
     /// The values of RETURN.
     pub rows: Vec<Value>,
-    /// The first few warnings.
+    /// The first [`MAX_WARNINGS`](crate::MAX_WARNINGS) warnings.
     pub warnings: Vec<QueryError>,
     /// Statistics of the query.
     pub statistics: Statistics,
@@ -96,11 +96,16 @@ impl Query {
             return Err(QueryError::CollectionAsOperand(name.clone()));
         }
 
+        let mut evaluator = Evaluator::new(collections, random);
+        for warning in &self.warnings {
+            evaluator.warn(warning.clone());
+        }
+
         let execution = Execution {
             query: self,
             next_operation: 0,
             rows: vec![Row::new()],
-            evaluator: Evaluator::new(collections, random),
+            evaluator,
             statistics: Statistics::default(),
         };
         execution.run()

@@ -24,5 +24,5 @@ mod tests;
 
 pub use ast::{OverwriteMode, Query, WriteKind, WriteOptions};
 pub use error::QueryError;
-pub use evaluator::{Collections, Random};
+pub use evaluator::{Collections, MAX_WARNINGS, Random};
 pub use execution::{PendingWrite, Progress, QueryResult, Statistics};

@@ -51,6 +51,10 @@ fn text_of(query) { if js::is_object(query) && js::is_function(query.toAQL) { qu
 
 private fn with_options(body, cursor_options, options) {
     body.query = text_of(body.query);
+    // ArangoDB refuses null.
+    if js::is_nil(body.bindVars) {
+        body = js::omit(body, ["bindVars"]);
+    }
     if !js::is_nil(cursor_options) {
         js::assign(body, js::pick(cursor_options, global::CURSOR_OPTIONS));
     }

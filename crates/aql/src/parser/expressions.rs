@@ -143,7 +143,16 @@ impl<'a> Parser<'a> {
     }
 
     fn access(&mut self) -> Result<Expression> {
+        let is_scalar = matches!(
+            self.peek(0),
+            Token::Reserved("NULL" | "TRUE" | "FALSE") | Token::Number(_) | Token::String(_)
+        );
         let base = self.nested(Self::primary)?;
+        // AQL's grammar has no accessors after such a literal, unless it is in parentheses.
+        if is_scalar {
+            return Ok(base);
+        }
+
         let mut accessors = Vec::new();
         loop {
             if self.accept(".") {
@@ -229,6 +238,7 @@ impl<'a> Parser<'a> {
         if function == "LENGTH" && self.is_at_collection() && self.peek_reserved(1) == ")" {
             let collection = self.read_collection()?;
             self.advance();
+            self.query.counts_collection = true;
             return Ok(Expression::CollectionLength(collection));
         }
 

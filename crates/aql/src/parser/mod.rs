@@ -26,7 +26,7 @@ impl Query {
     /// The text is not AQL or outside the subset, or the parameters are not those that it uses.
     pub fn parse(text: &str, parameters: &Object) -> Result<Self> {
         let tokens = tokenize(text)?;
-        if tokens.is_empty() {
+        if text.is_empty() {
             return Err(QueryError::Empty);
         }
 

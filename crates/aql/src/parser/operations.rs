@@ -26,6 +26,9 @@ impl<'a> Parser<'a> {
             self.operation()?;
         }
 
+        if self.peek_reserved(0) == "DISTINCT" && !self.scope.is_in_loop() {
+            return Err(self.unexpected("an expression, as there is no FOR"));
+        }
         let is_distinct = self.accept("DISTINCT");
         self.query.projection = Some(Projection {
             value: self.expression()?,
@@ -148,20 +151,18 @@ impl<'a> Parser<'a> {
     }
 
     fn limit(&mut self) -> Result<Operation> {
-        let first = row_count(&self.expression()?)?;
+        let first = self.expression()?;
+        let (offset, count) = if self.accept(",") {
+            (row_count(&first)?, self.expression()?)
+        } else {
+            (0, first)
+        };
 
-        if !self.accept(",") {
-            return Ok(Operation::Limit {
-                offset: 0,
-                count: first,
-            });
-        }
-
-        let count = match self.expression()? {
+        let count = match count {
             Expression::Constant(Value::Null) => usize::MAX,
             count => row_count(&count)?,
         };
-        Ok(Operation::Limit { offset: first, count })
+        Ok(Operation::Limit { offset, count })
     }
 
     fn collect(&mut self) -> Result<Operation> {

@@ -22,6 +22,10 @@ impl<'a> Scope<'a> {
         self.is_in_loop = true;
     }
 
+    pub(super) fn is_in_loop(&self) -> bool {
+        self.is_in_loop
+    }
+
     pub(super) fn declare(&mut self, name: &'a str) -> Result<()> {
         if self.positions.insert(name, self.row_length).is_some() {
             return Err(QueryError::VariableRedeclared(name.to_owned()));

@@ -7,6 +7,19 @@ use crate::ast::{Expression, Operation, OverwriteMode, Write, WriteKind, WriteOp
 use crate::error::{QueryError, Result, unsupported};
 use crate::values::is_true;
 
+/// The options of a write; any other name causes a warning.
+const OPTIONS: &[&str] = &[
+    "exclusive",
+    "ignoreErrors",
+    "ignoreRevs",
+    "keepNull",
+    "mergeObjects",
+    "overwrite",
+    "overwriteMode",
+    "refillIndexCaches",
+    "waitForSync",
+];
+
 impl Parser<'_> {
     /// Parses what follows the keyword of a write.
     pub(super) fn write(&mut self, kind: WriteKind) -> Result<Operation> {
@@ -45,7 +58,12 @@ impl Parser<'_> {
         self.advance();
 
         match self.expression()? {
-            Expression::Constant(Value::Object(options)) => read_options(&options),
+            Expression::Constant(Value::Object(options)) => {
+                let unknown = options.keys().filter(|&name| !OPTIONS.contains(&&**name));
+                let warnings = unknown.map(|name| QueryError::UnknownOption(name.to_string()));
+                self.query.warnings.extend(warnings);
+                read_options(&options)
+            }
             Expression::Constant(_) => Err(QueryError::InvalidOption("OPTIONS".to_owned())),
             _ => unsupported("expressions in OPTIONS"),
         }

@@ -1,33 +1,33 @@
 //! `/_api/cursor`: starts queries, and hands out their results in batches.
 
 use std::collections::BTreeMap;
-use std::num::NonZeroUsize;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use agencysh_agency::{ErrorCode, Object, Value, from_value};
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_aql::QueryResult;
 use agencysh_os::lock;
 use axum::http::StatusCode;
 use axum::response::Response;
-use serde::Deserialize;
 use serde_json::json;
 use tokio::time::Instant;
 
 use super::Coordinator;
-use super::documents::{not_emulated, reject_transaction};
-use super::http_json::{bad_request, success};
-use crate::environment;
+use super::documents::reject_transaction;
+use super::http_json::success;
+use super::query_request::{QueryRequest, retry_not_emulated};
+use crate::member::forwarding;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
-
-const DEFAULT_BATCH_SIZE: usize = 1000;
-
-const DEFAULT_TTL: Duration = Duration::from_secs(30);
 
 pub(super) fn routes() -> Routes<Coordinator> {
     Routes::<Coordinator>::new()
         .post("/_api/cursor", async |this, request| this.create_cursor(&request).await)
         .post("/_api/cursor/{id}", async |this, request| {
+            this.cursors.next_batch(&request)
+        })
+        .put("/_api/cursor", async |_, _| Err(missing_id()))
+        .delete("/_api/cursor", async |_, _| Err(missing_id()))
+        .post("/_api/cursor/{id}/{batch}", async |this, request| {
             this.cursors.next_batch(&request)
         })
         .put("/_api/cursor/{id}", async |this, request| {
@@ -36,72 +36,35 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .delete("/_api/cursor/{id}", async |this, request| this.cursors.delete(&request))
 }
 
-/// Body of `POST /_api/cursor` without `bindVars`, which may be large and is not copied.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct CreateCursor {
-    query: Option<String>,
-    count: Option<bool>,
-    batch_size: Option<NonZeroUsize>,
-    /// Seconds.
-    ttl: Option<f64>,
-    options: Option<QueryOptions>,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct QueryOptions {
-    full_count: Option<bool>,
-    fail_on_warning: Option<bool>,
-    allow_retry: Option<bool>,
+fn missing_id() -> ApiError {
+    ApiError::invalid_request("the path needs the id of a cursor: /_api/cursor/ID")
 }
 
 impl Coordinator {
     async fn create_cursor(&self, request: &ApiRequest) -> ApiResult {
         reject_transaction(request)?;
-        let (body, parameters) = read_body(request).await?;
-        let options = body.options.unwrap_or_default();
-
-        // Not ignored like other options: a client that repeats a request would silently miss a batch.
-        if options.allow_retry == Some(true) {
-            return Err(not_emulated("retries of a cursor's batches (allowRetry)"));
-        }
+        let body = QueryRequest::parse(&request.value().await?.unwrap_or_default())?;
 
         let start = Instant::now();
-        let text = body.query.unwrap_or_default();
-        let fail_on_warning = options.fail_on_warning == Some(true);
-        let result = self.run_query(request, text, parameters, fail_on_warning).await?;
+        let mut result = self.run_query(request, &body).await?;
+        result.warnings.truncate(body.max_warnings);
 
-        let ttl = body.ttl.filter(|&seconds| seconds > 0.0);
-        let ttl = ttl.map(|seconds| Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX));
         let cursor = Cursor {
-            batch_size: body.batch_size.map_or(DEFAULT_BATCH_SIZE, NonZeroUsize::get),
-            count: (body.count == Some(true)).then_some(result.rows.len()),
-            extra: extra(&result, start.elapsed(), options.full_count == Some(true)),
+            batch_size: body.batch_size,
+            next_batch_id: 1,
+            count: (body.count && !body.stream).then_some(result.rows.len()),
+            extra: extra(&result, start.elapsed(), body.full_count),
+            is_stream: body.stream,
             remaining: result.rows.into_iter(),
-            ttl: ttl.unwrap_or(DEFAULT_TTL),
+            ttl: body.ttl,
             last_use: Instant::now(),
         };
 
         // Not one of the cluster's unique ids, so that reading needs no write to the agency.
-        let key = CursorKey::new(request, &(environment::random() >> 1).to_string());
+        let id = forwarding::random_id(&self.view().tree(), &self.id);
+        let key = CursorKey::new(request, &id.to_string());
         Ok(self.cursors.respond_with_batch(key, cursor, StatusCode::CREATED))
     }
-}
-
-/// Returns the body of a creation and its bind parameters.
-async fn read_body(request: &ApiRequest) -> ApiResult<(CreateCursor, Object)> {
-    let Some(body @ Value::Object(_)) = request.value().await? else {
-        return Err(bad_request("the body must be an object"));
-    };
-    let parameters = match body.get("bindVars") {
-        None | Some(Value::Null) => Object::new(),
-        Some(Value::Object(parameters)) => parameters.clone(),
-        Some(_) => return Err(ErrorCode::QueryBindParametersInvalid.into()),
-    };
-
-    let body = from_value(&body).map_err(|error| bad_request(error.to_string()))?;
-    Ok((body, parameters))
 }
 
 /// The member `extra` of each batch.
@@ -111,9 +74,19 @@ fn extra(result: &QueryResult, duration: Duration, has_full_count: bool) -> Valu
         "writesExecuted": statistics.writes_executed,
         "writesIgnored": statistics.writes_ignored,
         "scannedFull": statistics.scanned,
-        "scannedIndex": 0,
         "filtered": statistics.filtered,
         "executionTime": duration.as_secs_f64(),
+        // These describe indexes, caches and the engine, none of which a query uses here.
+        "scannedIndex": 0,
+        "cacheHits": 0,
+        "cacheMisses": 0,
+        "cursorsCreated": 0,
+        "cursorsRearmed": 0,
+        "documentLookups": 0,
+        "seeks": 0,
+        "httpRequests": 0,
+        "intermediateCommits": 0,
+        "peakMemoryUsage": 0,
     });
     if has_full_count {
         stats["fullCount"] = statistics.full_count.unwrap_or(result.rows.len()).into();
@@ -145,9 +118,12 @@ impl CursorKey {
 struct Cursor {
     remaining: std::vec::IntoIter<Value>,
     batch_size: usize,
+    next_batch_id: u64,
     /// The number of all rows, if the client has asked for it.
     count: Option<usize>,
     extra: Value,
+    /// A stream has `extra` only in its last batch.
+    is_stream: bool,
     ttl: Duration,
     last_use: Instant,
 }
@@ -159,6 +135,11 @@ pub(super) struct Cursors(Mutex<BTreeMap<CursorKey, Cursor>>);
 impl Cursors {
     fn next_batch(&self, request: &ApiRequest) -> ApiResult {
         let (key, cursor) = self.take(request)?;
+        let batch = request.path_parameter("batch");
+        if !batch.is_empty() && batch.parse() != Ok(cursor.next_batch_id) {
+            self.unexpired().insert(key, cursor);
+            return Err(retry_not_emulated());
+        }
         Ok(self.respond_with_batch(key, cursor, StatusCode::OK))
     }
 
@@ -186,8 +167,10 @@ impl Cursors {
             ("result", batch.into()),
             ("hasMore", Value::Bool(has_more)),
             ("cached", Value::Bool(false)),
-            ("extra", cursor.extra.clone()),
         ]);
+        if !(cursor.is_stream && has_more) {
+            body.ensure_object().insert("extra".into(), cursor.extra.clone());
+        }
         if let Some(count) = cursor.count {
             body.ensure_object().insert("count".into(), (count as u64).into());
         }
@@ -195,6 +178,9 @@ impl Cursors {
         let mut cursors = self.unexpired();
         if has_more {
             body.ensure_object().insert("id".into(), key.id.as_str().into());
+            cursor.next_batch_id += 1;
+            let next = cursor.next_batch_id.to_string();
+            body.ensure_object().insert("nextBatchId".into(), next.as_str().into());
             cursor.last_use = Instant::now();
             cursors.insert(key, cursor);
         }

@@ -16,6 +16,7 @@
 //! * `logs`: `/_api/log`: replicated logs
 //! * `lookup`: finds servers and databases in the tree
 //! * `queries`: runs AQL
+//! * `query_request`: the body of a request for a query
 //! * `replication`: `/_api/replication`: the inventory of a database
 //! * `users`: login, `/_api/user`, access levels
 
@@ -32,6 +33,7 @@ mod ids;
 mod logs;
 mod lookup;
 mod queries;
+mod query_request;
 mod replication;
 mod users;
 

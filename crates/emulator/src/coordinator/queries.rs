@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value};
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_aql::{Collections, PendingWrite, Progress, Query, QueryError, QueryResult};
 use axum::http::StatusCode;
 use rand::rngs::StdRng;
@@ -11,8 +11,10 @@ use rand::{RngExt, SeedableRng};
 
 use super::Coordinator;
 use super::collections::PlannedCollection;
-use super::documents::Access;
-use crate::documents::WriteOptions;
+use super::documents::{Access, not_emulated};
+use super::query_request::QueryRequest;
+use super::users::is_users_collection;
+use crate::documents::{DocumentError, WriteOptions};
 use crate::web::{ApiError, ApiRequest, ApiResult, unsupported};
 use crate::{environment, tasks};
 
@@ -35,19 +37,16 @@ enum Pass {
 
 impl Coordinator {
     /// Computes the whole result of a query.
-    pub(super) async fn run_query(
-        &self,
-        request: &ApiRequest,
-        text: String,
-        parameters: Object,
-        fail_on_warning: bool,
-    ) -> ApiResult<QueryResult> {
+    pub(super) async fn run_query(&self, request: &ApiRequest, body: &QueryRequest) -> ApiResult<QueryResult> {
+        let (text, parameters) = (body.text.clone(), body.parameters.clone());
         let query = compute(move || Query::parse(&text, &parameters)).await?;
-        let prepared = self.prepare_query(request, query).await?;
+        let prepared = self.prepare_query(request, query, &body.shards).await?;
 
         // There are no transactions to roll back, so errors have to show before the first write.
         let trial = self.execute_query(&prepared, Pass::Trial).await?;
-        if fail_on_warning && let Some(warning) = trial.warnings.first() {
+        if body.fail_on_warning
+            && let Some(warning) = trial.warnings.first()
+        {
             return Err(warning.clone().into());
         }
         if prepared.targets.is_empty() {
@@ -58,7 +57,13 @@ impl Coordinator {
         self.execute_query(&prepared, Pass::Real).await
     }
 
-    async fn prepare_query(&self, request: &ApiRequest, query: Query) -> ApiResult<PreparedQuery> {
+    async fn prepare_query(&self, request: &ApiRequest, query: Query, shards: &[String]) -> ApiResult<PreparedQuery> {
+        if !shards.is_empty() && !query.only_scans() {
+            return Err(not_emulated(
+                "shardIds in queries that write to a collection or take its length",
+            ));
+        }
+
         let mut targets = BTreeMap::new();
         for name in query.written_collections() {
             let collection = self.collection_for_documents(request, name, Access::Write).await?;
@@ -67,13 +72,17 @@ impl Coordinator {
 
         // All names are checked first: a read may wait long for a leader.
         let mut sources = Vec::new();
+        let mut documents = Collections::new();
         for name in query.read_collections() {
-            sources.push((name, self.collection_for_documents(request, name, Access::Read).await?));
+            if is_users_collection(&request.database, name) && shards.is_empty() {
+                documents.insert(name.clone(), self.user_documents(request).await?);
+            } else {
+                sources.push((name, self.collection_for_documents(request, name, Access::Read).await?));
+            }
         }
 
-        let mut documents = Collections::new();
         for (name, collection) in sources {
-            documents.insert(name.clone(), self.all_documents(&collection).await?);
+            documents.insert(name.clone(), self.scan(&collection, shards).await?);
         }
 
         Ok(PreparedQuery {
@@ -126,6 +135,8 @@ impl Coordinator {
         let results = outcomes.into_iter().map(|outcome| match outcome {
             Ok(result) => Ok(Some(result)),
             Err(_) if write.options.ignore_errors => Ok(None),
+            // Status 409, whereas the document API has 412.
+            Err(DocumentError::Conflict(_)) => Err(ErrorCode::ArangoConflict.into()),
             Err(error) => Err(error.into()),
         });
         results.collect()
@@ -146,7 +157,7 @@ impl From<QueryError> for ApiError {
                 StatusCode::NOT_IMPLEMENTED
             }
             QueryError::ResourceLimit(_) => StatusCode::INTERNAL_SERVER_ERROR,
-            QueryError::IdAsKey(_) => StatusCode::NOT_FOUND,
+            QueryError::IdAsKey(_) | QueryError::UnknownVariable(_) => StatusCode::NOT_FOUND,
             _ => StatusCode::BAD_REQUEST,
         };
         Self::numbered(status, error.code().number(), error.to_string())

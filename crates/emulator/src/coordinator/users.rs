@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use agencysh_agency::ErrorCode;
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_client::JwtSecret;
 use agencysh_client::auth::sign_session;
 use agencysh_model::{Transaction, Tree, paths};
@@ -15,15 +15,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
 
-use super::documents::Access;
+use super::Coordinator;
+use super::collections::{all_collections, find_collection};
+use super::documents::{Access, not_emulated};
 use super::http_json::{self, JsonBody, bad_request, object, success};
 use super::lookup::SYSTEM_DATABASE;
-use super::{Coordinator, unknown_path};
 use crate::environment;
 use crate::member::AgencyView;
-use crate::web::{ApiError, ApiRequest, ApiResult, Routes, UserDirectory, response};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, UserDirectory, response, unsupported};
 
 const USERS: &str = "/agencysh/Users";
+const USERS_COLLECTION: &str = "_users";
+/// The members of a user's definition.
+const MEMBERS: &[&str] = &["user", "username", "passwd", "active", "extra"];
 const ROOT_USER: &str = "root";
 /// Stands for all databases and collections without an access level of their own.
 const WILDCARD: &str = "*";
@@ -56,6 +60,47 @@ struct User {
     /// SHA-256 of salt and password.
     hash: String,
     databases: BTreeMap<String, DatabaseAccess>,
+}
+
+impl AccessLevel {
+    /// The form in a document of `_users`.
+    fn document(self) -> Json {
+        json!({ "permissions": { "read": self >= Self::Ro, "write": self == Self::Rw } })
+    }
+}
+
+impl DatabaseAccess {
+    /// The form in a document of `_users`.
+    fn document(&self) -> Json {
+        let collections = self
+            .collections
+            .iter()
+            .map(|(name, level)| (name.clone(), level.document()));
+        let mut document = self.level.map_or(json!({}), AccessLevel::document);
+        document["collections"] = Map::from_iter(collections).into();
+        document
+    }
+}
+
+/// Returns whether this is the collection in which ArangoDB stores its users.
+pub(super) fn is_users_collection(database: &str, collection: &str) -> bool {
+    database == SYSTEM_DATABASE && collection == USERS_COLLECTION
+}
+
+/// Merges objects recursively, and keeps null.
+fn merge(stored: &mut Json, patch: &Json) {
+    match (stored, patch) {
+        (Json::Object(stored), Json::Object(patch)) => {
+            for (name, value) in patch {
+                merge(stored.entry(name).or_insert(Json::Null), value);
+            }
+        }
+        (stored, _) => *stored = patch.clone(),
+    }
+}
+
+fn short_hash(text: &str) -> String {
+    hex::encode(&Sha256::digest(text)[..8])
 }
 
 fn password_hash(salt: &str, password: &str) -> String {
@@ -98,16 +143,18 @@ impl User {
         }
     }
 
-    /// Applies the fields `passwd`, `active` and `extra` of a request.
-    fn apply(mut self, body: &JsonBody) -> ApiResult<Self> {
-        if let Some(password) = body.string("passwd")? {
+    /// Applies the definition in a request. As in ArangoDB, a member of the wrong type counts as absent.
+    fn apply(mut self, body: &JsonBody) -> Self {
+        unsupported::note_unserved("user attribute", body.0.keys(), MEMBERS);
+
+        if let Some(Json::String(password)) = body.get("passwd") {
             self.hash = password_hash(&self.salt, password);
         }
-        self.active = body.bool("active")?.unwrap_or(self.active);
-        if let Some(extra) = body.object("extra")? {
-            self.extra = extra.0.into();
+        self.active = body.get("active").and_then(Json::as_bool).unwrap_or(self.active);
+        if let Some(extra @ Json::Object(_)) = body.get("extra") {
+            merge(&mut self.extra, extra);
         }
-        Ok(self)
+        self
     }
 
     fn level(&self, database: &str) -> AccessLevel {
@@ -116,9 +163,58 @@ impl User {
     }
 
     fn collection_level(&self, database: &str, collection: &str) -> AccessLevel {
+        // The levels of system collections cannot be granted.
+        match collection {
+            _ if is_users_collection(database, collection) => return AccessLevel::None,
+            "_queues" => return AccessLevel::Ro,
+            "_frontend" => return AccessLevel::Rw,
+            _ if collection.starts_with('_') => return self.level(database),
+            _ => {}
+        }
+
         let level = |database: &str, name| self.databases.get(database)?.collections.get(name).copied();
         let own = level(database, collection).or_else(|| level(database, WILDCARD));
         own.unwrap_or_else(|| self.level(database))
+    }
+
+    /// The levels that were granted for a database and each of its collections, without the inherited ones.
+    fn granted_levels(&self, tree: &Tree, database: &str) -> Json {
+        let access = self.databases.get(database).cloned().unwrap_or_default();
+        let describe = |level: Option<&AccessLevel>| level.map_or(json!("undefined"), |level| json!(level));
+
+        let names = all_collections(tree, database)
+            .into_iter()
+            .map(|collection| collection.name);
+        let collections = names.chain([WILDCARD.to_owned()]).map(|name| {
+            let level = describe(access.collections.get(&name));
+            (name, level)
+        });
+        json!({ "permission": describe(access.level.as_ref()), "collections": Map::from_iter(collections) })
+    }
+
+    /// The user as a document of `_users`.
+    fn document(&self) -> Value {
+        let databases = self
+            .databases
+            .iter()
+            .map(|(name, access)| (name.clone(), access.document()));
+        let key = short_hash(&self.user);
+        let mut document = json!({
+            "_id": format!("{USERS_COLLECTION}/{key}"),
+            "_key": key,
+            "_rev": short_hash(&json!(self).to_string()),
+            "user": self.user,
+            "source": "LOCAL",
+            "authData": {
+                "active": self.active,
+                "simple": { "hash": self.hash, "salt": self.salt, "method": "sha256" },
+            },
+            "databases": Map::from_iter(databases),
+        });
+        if self.extra != json!({}) {
+            document["userData"] = self.extra.clone();
+        }
+        document.into()
     }
 
     fn summary(&self) -> Json {
@@ -179,12 +275,9 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .get("/_api/user/{user}/database", async |this, request| {
             this.list_levels(&request)
         })
-        // an unknown user is reported first
-        .other_methods(async |this, request| this.named_user(&request).and(Err(ApiError::MethodNotSupported)))
-        .any(
-            "/_api/user/{user}/database/{database}/{collection}/{*rest}",
-            async |this, request| this.named_user(&request).and(Err(unknown_path(&request.path.text))),
-        )
+        .any("/_api/user/{user}/{*rest}", async |this, request| {
+            this.other_user_path(&request)
+        })
         .get("/_api/user", async |this, _| this.list_users())
         .post("/_api/user", async |this, request| this.create_user(&request).await)
         .get("/_api/user/{user}", async |this, request| {
@@ -202,10 +295,18 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .delete("/_api/user/{user}", async |this, request| {
             this.delete_user(&request).await
         })
+        .other_methods(async |_, request| Err(unknown_operation(&request)))
         // users are read from the agency for each request, so there is nothing to reload
         .post("/_admin/auth/reload", async |_, _| http_json::ok(json!({})))
         .post("/_open/auth", async |this, request| this.log_in(&request).await)
         .any("/_open/auth/renew", async |this, request| this.renew_session(&request))
+}
+
+fn unknown_operation(request: &ApiRequest) -> ApiError {
+    bad_request(format!(
+        "'{} {}' is no operation on users",
+        request.method, request.path.text
+    ))
 }
 
 fn start_session(secret: &JwtSecret, name: &str) -> ApiResult {
@@ -356,7 +457,7 @@ impl Coordinator {
                 .unwrap_or(ROOT_USER);
             let mut user = match find_user(&self.view().tree(), name) {
                 Ok(user) => user,
-                Err(_) => User::new(name).apply(&fields)?,
+                Err(_) => User::new(name).apply(&fields),
             };
             user.grant(database, AccessLevel::Rw);
             self.write_user(&user, |transaction, _| transaction).await?;
@@ -378,18 +479,35 @@ impl Coordinator {
         find_user(&self.view().tree(), request.path_parameter("user"))
     }
 
+    /// The documents of `_users` for a query.
+    pub(super) async fn user_documents(&self, request: &ApiRequest) -> ApiResult<Vec<Value>> {
+        self.authorize_documents(request, USERS_COLLECTION, Access::Read)?;
+        self.catch_up().await;
+        Ok(users(&self.view().tree()).iter().map(User::document).collect())
+    }
+
+    /// The paths below a user that do not concern access levels.
+    fn other_user_path(&self, request: &ApiRequest) -> ApiResult {
+        match request.path.segments()[..] {
+            [_, _, _, "config"] if request.is_read() => self.named_user(request).and(http_json::result(Json::Null)),
+            [_, _, _, "config", ..] => Err(not_emulated("settings of users for the web interface")),
+            _ => Err(unknown_operation(request)),
+        }
+    }
+
     fn list_users(&self) -> ApiResult {
         http_json::result(users(&self.view().tree()).iter().map(User::summary).collect::<Vec<_>>())
     }
 
     async fn create_user(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
-        let name = body.string("user")?.or(body.string("username")?).unwrap_or_default();
+        let name = body.get("user").or(body.get("username"));
+        let name = name.and_then(Json::as_str).unwrap_or_default();
         if name.is_empty() {
             return Err(ErrorCode::UserInvalidName.into());
         }
 
-        let user = User::new(name).apply(&body)?;
+        let user = User::new(name).apply(&body);
         if self.write_user(&user, Transaction::when_missing).await? {
             Ok(success(StatusCode::CREATED, user.summary()))
         } else {
@@ -404,7 +522,7 @@ impl Coordinator {
             user = User::new(request.path_parameter("user"));
         }
 
-        let user = user.apply(&JsonBody::read(request).await?)?;
+        let user = user.apply(&JsonBody::read(request).await?);
         self.change_user(&user).await?;
         http_json::ok(user.summary())
     }
@@ -417,21 +535,24 @@ impl Coordinator {
         Ok(success(StatusCode::ACCEPTED, json!({})))
     }
 
-    /// The access levels of a user for all databases.
+    /// The access levels of a user for the databases that it may use, or with `full` all that were granted.
     fn list_levels(&self, request: &ApiRequest) -> ApiResult {
         let user = self.named_user(request)?;
         let tree = self.view().tree();
+        let is_full = request.flag("full", false);
 
-        let databases = tree.children(paths::PLAN_DATABASES).map(|(name, _)| name);
-        let levels = databases.chain([WILDCARD]).map(|database| {
-            let mut level = json!(user.level(database));
-            if request.flag("full", false) {
-                let access = user.databases.get(database).cloned().unwrap_or_default();
-                level = json!({ "permission": level, "collections": access.collections });
+        let mut levels = Map::new();
+        for (database, _) in tree.children(paths::PLAN_DATABASES) {
+            if is_full {
+                levels.insert(database.to_owned(), user.granted_levels(&tree, database));
+            } else if user.level(database) > AccessLevel::None {
+                levels.insert(database.to_owned(), json!(user.level(database)));
             }
-            (database.to_owned(), level)
-        });
-        http_json::result(levels.collect::<Map<String, Json>>())
+        }
+        if is_full {
+            levels.insert(WILDCARD.to_owned(), json!({ "permission": user.level(WILDCARD) }));
+        }
+        http_json::result(levels)
     }
 
     fn show_level(&self, request: &ApiRequest) -> ApiResult {
@@ -449,6 +570,16 @@ impl Coordinator {
         let level: AccessLevel = level.map_err(|_| bad_request("'grant' must be \"rw\", \"ro\" or \"none\""))?;
 
         let (database, collection) = access_target(request);
+        if let Some(name) = collection.filter(|&name| name != WILDCARD) {
+            self.check_database(database)?;
+            find_collection(&self.view().tree(), database, name)?;
+            if name.starts_with('_') {
+                return Err(bad_request(format!(
+                    "the access level of the system collection '{name}' is fixed"
+                )));
+            }
+        }
+
         user.set_level(database, collection, Some(level));
         self.change_user(&user).await?;
 

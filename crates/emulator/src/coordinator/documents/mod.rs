@@ -10,8 +10,10 @@ mod sharding;
 
 use std::sync::Arc;
 
-use agencysh_agency::{ErrorCode, Value};
+use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_aql::WriteKind;
+use agencysh_model::collection::{indexes, is_true};
+use axum::http::StatusCode;
 
 use super::Coordinator;
 use super::collections::{EDGE_COLLECTION, PlannedCollection, find_collection, properties};
@@ -83,10 +85,19 @@ impl Coordinator {
         }
     }
 
-    /// All documents of a collection, in no defined order.
-    pub(super) async fn all_documents(&self, collection: &PlannedCollection) -> ApiResult<Vec<Value>> {
-        let shards = self.ask_all_shards(collection, || Operation::All).await?;
-        shards.into_iter().flatten().map(|document| Ok(document?)).collect()
+    /// The documents of the `selected` shards, or of all if there is no selection, in no defined order.
+    pub(super) async fn scan(&self, collection: &PlannedCollection, selected: &[String]) -> ApiResult<Vec<Value>> {
+        let mut shards = Sharding::of(collection)?.shards;
+        shards.retain(|name| selected.is_empty() || selected.iter().any(|id| **id == *name.shard));
+        if shards.is_empty() {
+            let message = format!("'shardIds' names no shard of the collection '{}'", collection.name);
+            let number = ErrorCode::QueryCollectionLockFailed.number();
+            return Err(ApiError::numbered(StatusCode::BAD_REQUEST, number, message));
+        }
+
+        let requests = shards.into_iter().map(|shard| (shard, Operation::All)).collect();
+        let outcomes = self.ask_shards(requests).await?;
+        outcomes.into_iter().flatten().map(|document| Ok(document?)).collect()
     }
 
     /// Reads documents; a selector is a key, an id, or an object with one. Returns an outcome for each.

@@ -1,0 +1,151 @@
+//! Validates and completes the body of `POST /_api/cursor`.
+
+use std::time::Duration;
+
+use agencysh_agency::{ErrorCode, Object, Value, from_value};
+use agencysh_aql::{MAX_WARNINGS, QueryError};
+use axum::http::StatusCode;
+
+use super::documents::not_emulated;
+use crate::web::{ApiError, ApiResult, unsupported};
+
+const DEFAULT_BATCH_SIZE: usize = 1000;
+const DEFAULT_MAX_WARNINGS: usize = 10;
+const DEFAULT_TTL: Duration = Duration::from_secs(30);
+
+/// Members of the body that are served, or do not change the result in a cluster.
+const MEMBERS: &[&str] = &[
+    "batchSize",
+    "bindVars",
+    "cache",
+    "count",
+    "options",
+    "query",
+    "stream",
+    "ttl",
+];
+
+/// The same for `options`, in which arangosh repeats some members of the body.
+const OPTIONS: &[&str] = &[
+    "batchSize",
+    "cache",
+    "count",
+    "failOnWarning",
+    "fillBlockCache",
+    "fullCount",
+    "maxNumberOfPlans",
+    "maxWarningCount",
+    "optimizer",
+    "shardIds",
+    "stream",
+    "ttl",
+];
+
+/// Validated body of `POST /_api/cursor`.
+pub(super) struct QueryRequest {
+    pub(super) text: String,
+    pub(super) parameters: Object,
+    pub(super) batch_size: usize,
+    pub(super) ttl: Duration,
+    pub(super) count: bool,
+    pub(super) full_count: bool,
+    pub(super) stream: bool,
+    pub(super) fail_on_warning: bool,
+    pub(super) max_warnings: usize,
+    /// The only shards to read; empty for all.
+    pub(super) shards: Vec<String>,
+}
+
+impl QueryRequest {
+    /// As in ArangoDB, most members of the wrong type count as absent.
+    pub(super) fn parse(body: &Value) -> ApiResult<Self> {
+        if body.as_object().is_some_and(Object::is_empty) {
+            return Err(ApiError::new(
+                ErrorCode::HttpCorruptedJson,
+                "the body needs the member 'query'",
+            ));
+        }
+        let text = body.get("query").and_then(Value::as_str).ok_or(QueryError::Empty)?;
+        let options = body.get("options").unwrap_or(&Value::Null);
+        check_support(body, options)?;
+
+        let ttl = number(body, "ttl").filter(|&seconds| seconds > 0.0);
+        let ttl = ttl.map(|seconds| Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX));
+        let shards = options.get("shardIds").and_then(Value::as_array).unwrap_or_default();
+        Ok(Self {
+            text: text.to_owned(),
+            parameters: parameters(body)?,
+            batch_size: batch_size(body)?,
+            ttl: ttl.unwrap_or(DEFAULT_TTL),
+            count: flag(body, "count"),
+            full_count: flag(options, "fullCount"),
+            stream: flag(options, "stream"),
+            fail_on_warning: flag(options, "failOnWarning"),
+            max_warnings: number(options, "maxWarningCount").map_or(DEFAULT_MAX_WARNINGS, |count| count as usize),
+            shards: shards.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
+        })
+    }
+}
+
+fn check_support(body: &Value, options: &Value) -> ApiResult<()> {
+    // A client that repeats a request would silently miss a batch.
+    if flag(options, "allowRetry") {
+        return Err(retry_not_emulated());
+    }
+    if enabled_members(body)
+        .chain(enabled_members(options))
+        .any(|name| name == "memoryLimit")
+    {
+        return Err(not_emulated("memory limits of queries (memoryLimit)"));
+    }
+
+    if number(options, "maxWarningCount") > Some(MAX_WARNINGS as f64) {
+        unsupported::note(&format!("a maxWarningCount above {MAX_WARNINGS}"));
+    }
+    unsupported::note_unserved("query option", enabled_members(body), MEMBERS);
+    unsupported::note_unserved("query option", enabled_members(options), OPTIONS);
+    Ok(())
+}
+
+pub(super) fn retry_not_emulated() -> ApiError {
+    not_emulated("retries of a cursor's batches (allowRetry)")
+}
+
+/// The names of the members other than null, false and 0, which drivers send for features that are switched off.
+fn enabled_members(value: &Value) -> impl Iterator<Item = &str> {
+    let members = value.as_object().into_iter().flat_map(|object| object.iter());
+    members
+        .filter(|(name, member)| {
+            !matches!(member, Value::Null | Value::Bool(false)) && number(value, name) != Some(0.0)
+        })
+        .map(|(name, _)| &**name)
+}
+
+fn parameters(body: &Value) -> ApiResult<Object> {
+    match body.get("bindVars") {
+        None => Ok(Object::new()),
+        Some(Value::Object(parameters)) => Ok(parameters.clone()),
+        Some(Value::Null) => Err(ErrorCode::QueryBindParametersInvalid.into()),
+        Some(_) => Err(type_error("'bindVars' must be an object")),
+    }
+}
+
+fn batch_size(body: &Value) -> ApiResult<usize> {
+    match number(body, "batchSize") {
+        None => Ok(DEFAULT_BATCH_SIZE),
+        Some(size) if size >= 1.0 => Ok(size as usize),
+        Some(_) => Err(type_error("'batchSize' must be at least 1")),
+    }
+}
+
+fn flag(object: &Value, name: &str) -> bool {
+    object.get(name) == Some(&Value::Bool(true))
+}
+
+fn number(object: &Value, name: &str) -> Option<f64> {
+    from_value(object.get(name)?).ok()
+}
+
+fn type_error(message: &str) -> ApiError {
+    ApiError::numbered(StatusCode::BAD_REQUEST, ErrorCode::TypeError.number(), message)
+}
