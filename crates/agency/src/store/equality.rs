@@ -37,12 +37,6 @@ fn equal_members<'a, K: AsRef<str> + 'a>(
     len == b.len() && a.all(|(key, a)| b.get(key.as_ref()).is_some_and(|b| equal(a, b)))
 }
 
-/// Returns whether a node is an object without visible children.
-pub(super) fn is_empty_node(node: &Value) -> bool {
-    node.as_object()
-        .is_some_and(|children| children.keys().all(|key| is_hidden(key)))
-}
-
 fn is_hidden(key: &str) -> bool {
     key.starts_with('.')
 }

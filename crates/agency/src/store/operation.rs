@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::equality::same_element;
-use super::precondition::can_read_lock;
+use super::precondition::{can_read_lock, is_unlocked};
 use super::{OperationError, Store};
 use crate::{Object, Value, segments};
 
@@ -88,6 +88,10 @@ impl Store {
             ("read-lock" | "read-unlock" | "write-lock" | "write-unlock", _) => {
                 let by = argument("by")?;
                 let holder = by.as_str().ok_or_else(failed)?;
+                let readers = node.and_then(Value::as_array).unwrap_or_default();
+                if &**op == "read-unlock" && readers.iter().any(|reader| reader.as_str().is_none()) {
+                    return Err(structural("Expecting type String"));
+                }
                 self.apply_lock(op, holder, path).ok_or_else(failed)?;
             }
             ("observe" | "unobserve", _) if protocol == ProtocolVersion::Legacy => {}
@@ -101,7 +105,7 @@ impl Store {
     fn apply_lock(&mut self, op: &str, holder: &str, path: &str) -> Option<()> {
         let node = self.get(path);
         let readers = node.and_then(Value::as_array);
-        let is_free = node.is_none_or(|node| node.as_object().is_some_and(Object::is_empty));
+        let is_free = node.is_none_or(is_unlocked);
         let is_holder = |element: &Value| element.as_str() == Some(holder);
 
         match op {
@@ -116,7 +120,11 @@ impl Store {
                 }
             }
             "write-lock" if is_free => self.put(path, holder.into()),
-            "write-unlock" if node.is_none_or(is_holder) => self.delete_path(path),
+            "write-unlock" if node.is_none_or(is_holder) => {
+                // unlike `delete`, this leaves the parents of a missing node behind
+                self.node_mut(segments(path));
+                self.delete_path(path);
+            }
             _ => return None,
         }
 

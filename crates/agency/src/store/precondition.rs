@@ -1,6 +1,6 @@
 //! Preconditions of transactions.
 
-use super::equality::{equal, equal_node, is_empty_node, same_element};
+use super::equality::{equal, equal_node, same_element};
 use crate::{Object, Value};
 
 /// The argument of `isArray` or `oldEmpty` is not a boolean.
@@ -46,10 +46,10 @@ fn operator_holds(operator: &str, argument: &Value, node: Option<&Value>) -> Res
         "is-read-locked" => argument
             .as_str()
             .is_some_and(|reader| elements.is_some_and(|readers| readers.iter().any(|r| r.as_str() == Some(reader)))),
-        "can-write-lock" => node.is_none_or(|node| argument.as_str().is_some() && is_empty_node(node)),
+        "can-write-lock" => node.is_none_or(|node| argument.as_str().is_some() && is_unlocked(node)),
         "can-read-lock" => node.is_none_or(|node| {
             argument.as_str().is_some_and(|reader| {
-                is_empty_node(node) || elements.is_some_and(|readers| can_read_lock(readers, reader))
+                is_unlocked(node) || elements.is_some_and(|readers| can_read_lock(readers, reader))
             })
         }),
         // an unknown operator is a failed precondition, not an error
@@ -67,6 +67,11 @@ fn is_old(node: Option<&Value>, argument: &Value) -> bool {
         Some(node) => equal_node(node, argument),
         None => argument.as_object().is_some_and(Object::is_empty),
     }
+}
+
+/// Returns whether a node is a lock without a holder. Hidden keys count here, unlike in comparisons.
+pub(super) fn is_unlocked(node: &Value) -> bool {
+    node.as_object().is_some_and(Object::is_empty)
 }
 
 /// Returns whether another reader can join the holders of a read lock.

@@ -243,6 +243,7 @@ fn locked(op: &str, by: &Json, node: Option<&Json>) -> Result<Change, Failure> {
             readers.push(by.clone());
             Ok(Change::Becomes(Json::Array(readers)))
         }
+        ("read-unlock", Some(Json::Array(readers))) if !readers.iter().all(Json::is_string) => Err(Failure::Structural),
         ("read-unlock", Some(Json::Array(readers))) if readers.contains(by) => {
             let rest: Vec<Json> = readers.iter().filter(|reader| *reader != by).cloned().collect();
             Ok(if rest.is_empty() {
@@ -252,7 +253,7 @@ fn locked(op: &str, by: &Json, node: Option<&Json>) -> Result<Change, Failure> {
             })
         }
         ("write-lock", _) if free => Ok(Change::Becomes(by.clone())),
-        ("write-unlock", None) => Ok(Change::Nothing),
+        ("write-unlock", None) => Ok(Change::Removed),
         ("write-unlock", Some(holder)) if holder == by => Ok(Change::Removed),
         _ => Err(Failure::Failed),
     }
@@ -316,10 +317,10 @@ fn holds(node: Option<&Json>, condition: &Json) -> bool {
             },
             "is-write-locked" => argument.is_string() && node == Some(argument),
             "is-read-locked" => argument.is_string() && elements.is_some_and(|all| all.contains(argument)),
-            "can-write-lock" => node.is_none() || argument.is_string() && compared == json!({}),
+            "can-write-lock" => node.is_none() || argument.is_string() && node == Some(&json!({})),
             "can-read-lock" => {
                 let joins = elements.is_some_and(|all| all.iter().all(|e| e.is_string() && e != argument));
-                node.is_none() || argument.is_string() && (compared == json!({}) || joins)
+                node.is_none() || argument.is_string() && (node == Some(&json!({})) || joins)
             }
             _ => false,
         }
