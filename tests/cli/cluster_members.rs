@@ -265,7 +265,7 @@ fn ds1_a_cluster_that_was_killed_during_its_bootstrap_finishes_it_before_it_is_r
         .unwrap()
         .values()
         .map(|entry| &entry["replicationFactor"]);
-    assert_eq!(factors.collect::<Vec<_>>(), [2; 9]);
+    assert_eq!(factors.collect::<Vec<_>>(), [2; 12]);
     assert_eq!(reported.as_object().unwrap().len(), 12);
 
     // back to the moment after the collections were planned
