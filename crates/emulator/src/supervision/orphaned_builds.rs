@@ -1,7 +1,7 @@
 //! Cleans up what coordinators were creating when they failed: databases, collections, indexes, revisions of analyzers.
 //!
-//! An entry under construction names the coordinator and its reboot id. Once these are gone, an index that all shards
-//! have is completed, and everything else is removed.
+//! An entry under construction names the coordinator and its reboot id. Once these are gone, it is removed. An index
+//! that all shards have is completed, whatever has become of its coordinator.
 
 use agencysh_agency::{Value, from_value};
 use agencysh_model::collection::{has_index, index_id, indexes, is_true};
@@ -51,16 +51,21 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree
         transactions.extend(repair_analyzers(&tree, database, plan));
     }
 
+    let mut awaits_index = false;
     // The supervision of groups would plan removed members again.
     for (database, id, plan) in tree
         .database_entries(paths::PLAN_COLLECTIONS)
         .filter(|(.., plan)| plan.get("groupId").is_none())
     {
         transactions.extend(clean_up_collection(&tree, database, id, plan));
+        awaits_index |= indexes(plan).iter().any(|index| is_true(index, "isBuilding"));
     }
 
     if transactions.is_empty() {
-        *checked = tree;
+        // Current, which changes often, matters only while an index is being built.
+        if !awaits_index {
+            *checked = tree;
+        }
         return Ok(());
     }
 
@@ -108,7 +113,7 @@ fn repair_analyzers(tree: &Tree, database: &str, plan: &Value) -> Option<Transac
     Some(transaction.increment(paths::PLAN_VERSION).when_equal(path, plan))
 }
 
-/// Removes an orphaned collection, or completes or removes its orphaned indexes.
+/// Removes an orphaned collection, or completes its built indexes and removes its orphaned ones.
 fn clean_up_collection(tree: &Tree, database: &str, id: &str, plan: &Value) -> Option<Transaction> {
     let path = paths::plan_collection(database, id);
     if let Some(coordinator) = lost_coordinator(tree, plan) {
@@ -117,20 +122,27 @@ fn clean_up_collection(tree: &Tree, database: &str, id: &str, plan: &Value) -> O
     }
 
     let old = indexes(plan);
-    if old.iter().all(|index| lost_coordinator(tree, index).is_none()) {
+    let is_built = |index: &Value| {
+        is_true(index, "isBuilding")
+            && index_id(index).is_some_and(|index| all_shards_have_index(tree, database, id, index))
+    };
+    if old
+        .iter()
+        .all(|index| !is_built(index) && lost_coordinator(tree, index).is_none())
+    {
         return None;
     }
 
     let mut new = Vec::new();
     for index in old {
-        if lost_coordinator(tree, index).is_none() {
-            new.push(index.clone());
-        } else if index_id(index).is_some_and(|index| all_shards_have_index(tree, database, id, index)) {
+        if is_built(index) {
             let mut completed = index.clone();
             for attribute in BUILDING_ATTRIBUTES {
                 completed.ensure_object().remove(attribute);
             }
             new.push(completed);
+        } else if lost_coordinator(tree, index).is_none() {
+            new.push(index.clone());
         }
     }
 
@@ -297,6 +309,21 @@ mod tests {
             }
             assert_eq!(agency.get(&format!("{path}/indexes")), Some(json!(expected)));
         }
+    }
+
+    #[test]
+    fn the_index_of_a_running_coordinator_is_completed_once_all_shards_have_it() {
+        let mut agency = agency();
+        let (path, index) = ("/arango/Plan/Collections/_system/9", json!({"id": "7"}));
+        agency.set(
+            path,
+            json!({"shards": {"s1": ["PRMR-a"]}, "indexes": [building(index.clone(), 3)]}),
+        );
+        let mut checked = supervised(&mut agency);
+
+        agency.set("/arango/Current/Collections/_system/9/s1/indexes", json!([index]));
+        run_stage(&mut agency, &mut checked);
+        assert_eq!(agency.get(&format!("{path}/indexes")), Some(json!([index])));
     }
 
     #[test]

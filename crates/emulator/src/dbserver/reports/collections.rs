@@ -1,6 +1,8 @@
 //! Reports to `Current/Collections`, by the leader of each log, and of dropped collections.
 
-use agencysh_agency::Value;
+use std::collections::BTreeSet;
+
+use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::paths::{self, CURRENT_VERSION};
 use agencysh_model::{LogName, Transaction, Tree, server_id};
 use serde::Serialize;
@@ -68,12 +70,25 @@ pub(in crate::dbserver) fn shard_entry(
     })
 }
 
-/// The planned indexes without `isBuilding`: the emulator builds them immediately.
+/// The planned indexes as built, which takes no time. One whose name is taken is reported with an error.
 fn built_indexes(planned: Option<&Value>) -> Json {
     let mut indexes = planned.map_or_else(|| json!([]), Json::from);
+    let mut names = BTreeSet::new();
     for index in indexes.as_array_mut().into_iter().flatten() {
-        if let Some(index) = index.as_object_mut() {
-            index.shift_remove("isBuilding");
+        let id = index["id"].as_str().unwrap_or_default().to_owned();
+        if index["type"] != "edge"
+            && index["name"]
+                .as_str()
+                .is_some_and(|name| !names.insert(name.to_owned()))
+        {
+            let code = ErrorCode::ArangoDuplicateIdentifier;
+            *index = json!({ "id": id, "error": true, "errorNum": code.number(), "errorMessage": code.message() });
+        } else if let Some(index) = index.as_object_mut() {
+            for name in ["isBuilding", "coordinator", "coordinatorRebootId", "inBackground"] {
+                index.shift_remove(name);
+            }
+            // the id in the storage engine, which is opaque and never 0
+            index.insert("objectId".to_owned(), json!(format!("1{id}")));
         }
     }
     indexes

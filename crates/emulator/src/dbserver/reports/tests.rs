@@ -130,10 +130,10 @@ fn c6_5_the_leader_of_a_log_writes_the_shards_that_are_on_it() {
         json!({
             "s1": {"error": false, "errorNum": 0, "errorMessage": "", "servers": ["a", "b"],
                 "failoverCandidates": ["a", "b"],
-                "indexes": [{"id": "0", "type": "primary"}, {"id": "5"}]},
+                "indexes": [{"id": "0", "type": "primary", "objectId": "10"}, {"id": "5", "objectId": "15"}]},
             "s2": {"error": false, "errorNum": 0, "errorMessage": "", "servers": ["b"],
                 "failoverCandidates": ["b"],
-                "indexes": [{"id": "0", "type": "primary"}, {"id": "5"}]},
+                "indexes": [{"id": "0", "type": "primary", "objectId": "10"}, {"id": "5", "objectId": "15"}]},
         })
     );
     assert_eq!(
