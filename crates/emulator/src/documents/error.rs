@@ -14,6 +14,12 @@ use crate::web::{ApiError, response};
 pub(crate) enum DocumentError {
     NotFound,
     KeyExists(Arc<str>),
+    /// The document with this key has the same values in the described index.
+    NotUnique {
+        index: String,
+        key: Arc<str>,
+    },
+    OutOfKeys,
     /// The document has another revision than the expected one. With its `_id`, `_key` and `_rev`.
     Conflict(Value),
     NotAnObject,
@@ -37,7 +43,10 @@ impl DocumentError {
     pub(crate) fn status_and_code(&self) -> (StatusCode, ErrorCode) {
         match self {
             Self::NotFound => (StatusCode::NOT_FOUND, ErrorCode::ArangoDocumentNotFound),
-            Self::KeyExists(_) => (StatusCode::CONFLICT, ErrorCode::ArangoUniqueConstraintViolated),
+            Self::OutOfKeys => (StatusCode::INTERNAL_SERVER_ERROR, ErrorCode::ArangoOutOfKeys),
+            Self::KeyExists(_) | Self::NotUnique { .. } => {
+                (StatusCode::CONFLICT, ErrorCode::ArangoUniqueConstraintViolated)
+            }
             Self::Conflict(_) => (StatusCode::PRECONDITION_FAILED, ErrorCode::ArangoConflict),
             Self::NotAnObject => (StatusCode::BAD_REQUEST, ErrorCode::ArangoDocumentTypeInvalid),
             Self::TooDeep => (StatusCode::BAD_REQUEST, ErrorCode::BadParameter),
@@ -55,12 +64,13 @@ impl DocumentError {
         }
     }
 
-    fn message(&self) -> String {
+    pub(crate) fn message(&self) -> String {
         let standard = self.status_and_code().1.message();
         match self {
             Self::KeyExists(key) => {
                 format!("{standard} - in index primary of type primary over '_key'; conflicting key: {key}")
             }
+            Self::NotUnique { index, key } => format!("{standard} - in index {index}; conflicting key: {key}"),
             Self::TooDeep => format!("a document is nested more than {MAX_DEPTH} levels deep"),
             _ => standard.to_owned(),
         }

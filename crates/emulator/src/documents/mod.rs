@@ -4,12 +4,16 @@
 //! leader evaluates an [`Operation`] on its [`Replica`], and the resulting [`Change`] is what gets replicated.
 //!
 //! * `error`: why an operation on one document fails
+//! * `keys`: key generators that run on the leader
 //! * `operation`: reads and writes, and their evaluation
 //! * `replica`: one server's copy of a shard
+//! * `unique`: unique indexes
 
 mod error;
+mod keys;
 mod operation;
 mod replica;
+mod unique;
 
 use std::sync::Arc;
 
@@ -18,8 +22,10 @@ use agencysh_model::{LogName, Tree, paths, server_id};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use error::DocumentError;
+pub(crate) use keys::{KeySequence, padded_key};
 pub(crate) use operation::{Item, Operation, Write, WriteOptions, shard_key};
 pub(crate) use replica::{Change, Replica};
+pub(crate) use unique::UniqueIndex;
 
 /// Where a DB-server takes a [`ShardRequest`]. The parameter `to` names the server, as another one may reuse its port;
 /// `index` is that of the coordinator's copy of the agency.

@@ -6,8 +6,8 @@ use agencysh_agency::{Object, Value};
 use agencysh_aql::{OverwriteMode, WriteKind};
 use serde::{Deserialize, Serialize};
 
-use super::replica::NewVersions;
-use super::{Change, DocumentError, Outcome, Replica, is_valid_key};
+use super::{Change, DocumentError, KeySequence, Outcome, Replica, UniqueIndex, is_valid_key};
+use crate::lock;
 
 /// The attributes that the server sets.
 const META: [&str; 3] = ["_id", "_key", "_rev"];
@@ -30,6 +30,7 @@ pub(crate) enum Operation {
 /// One document of a request.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) struct Item {
+    /// Empty for a new document that gets its key from [`Write::key_sequence`].
     pub(crate) key: Arc<str>,
     /// The revision that the stored document must have.
     pub(crate) revision: Option<Arc<str>>,
@@ -46,6 +47,9 @@ pub(crate) struct Write {
     pub(crate) collection: Arc<str>,
     pub(crate) has_edges: bool,
     pub(crate) shard_keys: Vec<Arc<str>>,
+    pub(crate) unique_indexes: Vec<UniqueIndex>,
+    /// Only for an insert.
+    pub(crate) key_sequence: Option<KeySequence>,
     pub(crate) kind: WriteKind,
     pub(crate) options: WriteOptions,
     pub(crate) items: Vec<Item>,
@@ -128,7 +132,12 @@ impl Operation {
     /// former outcomes.
     pub(crate) fn evaluate(&self, replica: &Replica) -> (Vec<Outcome>, Option<Change>) {
         let documents = &replica.documents;
-        let (outcomes, changed) = match self {
+        let mut change = Change {
+            write_id: self.write_id(),
+            documents: Vec::new(),
+            last_key: replica.last_key,
+        };
+        let outcomes = match self {
             Self::Count => return (vec![Ok((documents.len() as u64).into())], None),
             Self::All => {
                 return (documents.iter().map(|(_, stored)| Ok(stored.clone())).collect(), None);
@@ -136,19 +145,14 @@ impl Operation {
             Self::Read(items) => {
                 return (items.iter().map(|item| item.find(documents).cloned()).collect(), None);
             }
-            Self::Truncate { .. } => (
-                vec![Ok(Value::Null)],
-                documents.keys().map(|key| (key.clone(), None)).collect(),
-            ),
-            Self::Write(write) => write.evaluate(replica.documents_before(write.id)),
+            Self::Truncate { .. } => {
+                change.documents.extend(documents.keys().map(|key| (key.clone(), None)));
+                vec![Ok(Value::Null)]
+            }
+            Self::Write(write) => write.evaluate(replica.before(write.id).as_ref().unwrap_or(replica), &mut change),
         };
 
-        let write_id = self.write_id();
-        let is_new = !changed.is_empty() && !write_id.is_some_and(|id| replica.has_applied(id));
-        let change = Change {
-            write_id,
-            documents: changed,
-        };
+        let is_new = !change.documents.is_empty() && !change.write_id.is_some_and(|id| replica.has_applied(id));
         (outcomes, is_new.then_some(change))
     }
 }
@@ -173,36 +177,58 @@ struct Versions {
 }
 
 impl Write {
-    fn evaluate(&self, mut documents: Object) -> (Vec<Outcome>, NewVersions) {
+    /// Returns the outcomes, and puts the effect into `change`.
+    fn evaluate(&self, replica: &Replica, change: &mut Change) -> Vec<Outcome> {
         let ignores_existing = self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
-        let mut outcomes = Vec::new();
+        let (mut documents, mut last_key) = (replica.documents.clone(), replica.last_key);
+        let mut unique_entries = lock(&replica.unique_entries);
+        // also the keys that make an item fail: a repeated write must find them as the first attempt did
+        let mut keys = Vec::new();
         let mut has_effect = false;
-        for (position, item) in self.items.iter().enumerate() {
+
+        let outcomes = self.items.iter().enumerate().map(|(position, item)| {
+            let item = self.with_key(item.clone(), &mut last_key)?;
+            keys.push(item.key.clone());
             if ignores_existing && let Some(stored) = documents.get(&item.key) {
-                outcomes.push(Ok(meta(stored)));
-                continue;
+                return Ok(meta(stored));
             }
 
-            let versions = self.versions(item, position, &documents);
-            if let Ok(Versions { new, .. }) = &versions {
-                // a later item may have the same key
-                match new {
-                    Some(new) => documents.insert(item.key.clone(), new.clone()),
-                    None => documents.remove(&item.key),
-                };
-                has_effect = true;
+            let versions = self.versions(&item, position, &documents)?;
+            if let Some(new) = &versions.new {
+                let checked = unique_entries.check(&self.unique_indexes, &documents, &item.key, new);
+                if let Err(DocumentError::NotUnique { key, .. }) = &checked {
+                    keys.push(key.clone());
+                }
+                checked?;
+                documents.insert(item.key, new.clone());
+            } else {
+                documents.remove(&item.key);
             }
-            outcomes.push(versions.map(|versions| self.response(versions)));
-        }
+            has_effect = true;
+            Ok(self.response(versions))
+        });
+        let outcomes = outcomes.collect();
 
-        if self.options.dry_run || !has_effect {
-            return (outcomes, Vec::new());
+        if has_effect && !self.options.dry_run {
+            change.documents = keys
+                .iter()
+                .map(|key| (key.clone(), documents.get(key).cloned()))
+                .collect();
+            change.last_key = last_key;
         }
+        outcomes
+    }
 
-        // also the keys of the items that have failed: a repeated write must find them as the first attempt did
-        let keys = self.items.iter().map(|item| &item.key);
-        let changed = keys.map(|key| (key.clone(), documents.get(key).cloned())).collect();
-        (outcomes, changed)
+    /// Gives a new document without a key the next one of the sequence, which also continues after a given key.
+    fn with_key(&self, mut item: Item, last_key: &mut Option<u64>) -> Result<Item, DocumentError> {
+        if let Some(sequence) = self.key_sequence {
+            if item.key.is_empty() {
+                let next = sequence.after(last_key.unwrap_or(0));
+                item.key = next.ok_or(DocumentError::OutOfKeys)?.into();
+            }
+            *last_key = sequence.number(&item.key).max(*last_key);
+        }
+        Ok(item)
     }
 
     /// Evaluates the item at `position` of the request.
@@ -221,6 +247,12 @@ impl Write {
                 return Ok(Versions {
                     old: old.cloned(),
                     new: None,
+                });
+            }
+            (WriteKind::Update, _) if is_empty_patch(&item.body) => {
+                return Ok(Versions {
+                    old: old.cloned(),
+                    new: old.cloned(),
                 });
             }
             (WriteKind::Update, Some(old)) => self.merged(old, &item.body),
@@ -295,6 +327,13 @@ impl Write {
     }
 }
 
+/// Returns whether a patch does no more than name its document, which then keeps its revision.
+fn is_empty_patch(patch: &Value) -> bool {
+    patch
+        .as_object()
+        .is_some_and(|patch| patch.keys().all(|name| **name == *"_key"))
+}
+
 /// Returns whether the attribute `name` has the form `COLLECTION/KEY`.
 fn has_document_id(document: &Value, name: &str) -> bool {
     let parts = document
@@ -331,10 +370,44 @@ mod tests {
             collection: "c".into(),
             has_edges: false,
             shard_keys: Vec::new(),
+            unique_indexes: Vec::new(),
+            key_sequence: None,
             kind,
             options: WriteOptions::default(),
             items: keys.iter().map(item).collect(),
         })
+    }
+
+    #[test]
+    fn ds6_ds20_generated_keys_and_conflicts_survive_a_repetition_and_a_copy() {
+        let insert = |id| {
+            let mut operation = write(id, WriteKind::Insert, &["", ""]);
+            if let Operation::Write(write) = &mut operation {
+                let index = serde_json::json!({"fields": ["a"], "unique": true});
+                write.unique_indexes.extend(UniqueIndex::read(&index.into()));
+                write.key_sequence = Some(KeySequence::Autoincrement {
+                    offset: 10,
+                    increment: 5,
+                });
+                write.items[0].body.ensure_object().insert("a".into(), id.into());
+            }
+            operation
+        };
+        let mut replica = Replica::default();
+        replica.apply(&insert(1).evaluate(&replica).1.unwrap());
+        let (first, change) = insert(2).evaluate(&replica);
+        assert!(matches!(&first[..], [Ok(_), Err(DocumentError::NotUnique { key, .. })] if **key == *"15"));
+        replica.apply(&change.unwrap());
+
+        replica.apply(&write(3, WriteKind::Remove, &["15", "20"]).evaluate(&replica).1.unwrap());
+        assert_eq!(insert(2).evaluate(&replica), (first, None));
+
+        let mut copy = Replica::default();
+        copy.apply(&Change::between(&Object::new(), &replica));
+        for replica in [replica, copy] {
+            let (outcomes, _) = insert(4).evaluate(&replica);
+            assert_eq!(outcomes[1].as_ref().unwrap().get("_key"), Some(&"35".into()));
+        }
     }
 
     #[test]

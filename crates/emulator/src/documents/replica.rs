@@ -1,10 +1,12 @@
 //! One server's copy of a shard.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use agencysh_agency::{Object, Value};
 use serde::{Deserialize, Serialize};
+
+use super::unique::UniqueEntries;
 
 /// Number of writes that a replica recognizes when they are sent again.
 const REMEMBERED_WRITES: usize = 256;
@@ -19,20 +21,27 @@ pub(crate) struct Change {
     /// Id of the write that has caused it; `None` for a part of a copy.
     pub(crate) write_id: Option<u64>,
     pub(crate) documents: NewVersions,
+    /// The new [`Replica::last_key`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) last_key: Option<u64>,
 }
 
 impl Change {
-    /// The change from one set of documents to another; quick if one is a modified clone of the other.
-    pub(crate) fn between(before: &Object, after: &Object) -> Self {
-        let documents = before.diff(after).map(|(key, _, new)| (key.clone(), new.cloned()));
+    /// The change from a set of documents to a replica; quick if one is a modified clone of the other.
+    pub(crate) fn between(before: &Object, after: &Replica) -> Self {
+        let documents = before
+            .diff(&after.documents)
+            .map(|(key, _, new)| (key.clone(), new.cloned()));
         Self {
             write_id: None,
             documents: documents.collect(),
+            last_key: after.last_key,
         }
     }
 
     /// Applies this change and returns the one that undoes it.
-    fn apply_to(&self, documents: &mut Object) -> Self {
+    fn apply_to(&self, replica: &mut Replica) -> Self {
+        let documents = &mut replica.documents;
         let undo = self.documents.iter().map(|(key, document)| match document {
             Some(document) => (key.clone(), documents.insert(key.clone(), document.clone())),
             None => (key.clone(), documents.remove(key)),
@@ -43,15 +52,20 @@ impl Change {
         Self {
             write_id: self.write_id,
             documents: undo,
+            last_key: std::mem::replace(&mut replica.last_key, self.last_key),
         }
     }
 }
 
 /// The documents of a shard on one server.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Replica {
     /// By key.
     pub(crate) documents: Object,
+    /// The highest number among the keys so far, if the collection has a [`super::KeySequence`].
+    pub(super) last_key: Option<u64>,
+    /// A cache, which clones share.
+    pub(super) unique_entries: Arc<Mutex<UniqueEntries>>,
     /// The changes that undo the latest writes. A coordinator that got no response sends a write again, perhaps to
     /// another leader; from these, it gets the same result without a second effect.
     recent: VecDeque<Arc<Change>>,
@@ -59,7 +73,7 @@ pub(crate) struct Replica {
 
 impl Replica {
     pub(crate) fn apply(&mut self, change: &Change) {
-        let undo = change.apply_to(&mut self.documents);
+        let undo = change.apply_to(self);
         if change.write_id.is_some() {
             self.recent.push_front(Arc::new(undo));
             self.recent.truncate(REMEMBERED_WRITES);
@@ -75,12 +89,11 @@ impl Replica {
         self.undo_of(write_id).is_some()
     }
 
-    /// The documents as a write finds them, or as it found them if it has been applied.
-    pub(super) fn documents_before(&self, write_id: u64) -> Object {
-        let mut documents = self.documents.clone();
-        if let Some(undo) = self.undo_of(write_id) {
-            undo.apply_to(&mut documents);
-        }
-        documents
+    /// The part of the replica that an applied write depended on, as the write found it.
+    pub(super) fn before(&self, write_id: u64) -> Option<Self> {
+        let undo = self.undo_of(write_id)?;
+        let mut before = Self::default();
+        undo.apply_to(&mut before);
+        Some(before)
     }
 }

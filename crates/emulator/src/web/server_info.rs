@@ -15,7 +15,7 @@ use super::{ApiRequest, ApiResult, LogControl, Routes, UnsupportedRecorder, log,
 use crate::environment;
 
 /// Types of indexes that a collection may have.
-pub(crate) const INDEX_TYPES: [&str; 11] = [
+const INDEX_TYPES: [&str; 11] = [
     "primary",
     "edge",
     "persistent",

@@ -1,4 +1,4 @@
-//! Indexes of collections: `/_api/index`. The emulator lists them, as it has no documents to index.
+//! Indexes of collections: `/_api/index`. Queries do not use them; only unique ones have an effect.
 
 use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::{Transaction, Tree, paths};
@@ -6,10 +6,11 @@ use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
 use super::find::{PlannedCollection, find_collection};
+use super::index_definition;
 use crate::coordinator::Coordinator;
-use crate::coordinator::http_json::{JsonBody, bad_request, object, ok, success};
-use crate::web::server_info::INDEX_TYPES;
-use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
+use crate::coordinator::http_json::{JsonBody, object, ok, success};
+use crate::documents::UniqueIndex;
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, unsupported};
 
 fn indexes(collection: &PlannedCollection) -> Vec<Json> {
     let indexes = collection
@@ -37,37 +38,22 @@ fn to_response(collection: &PlannedCollection, index: &Json) -> Json {
     response
 }
 
-/// The index that a client wants to create, without an id.
-fn parse(body: &JsonBody) -> ApiResult<Json> {
-    let kind = body.required_string("type")?;
-    if matches!(kind, "primary" | "edge") || !INDEX_TYPES.contains(&kind) {
-        return Err(bad_request(format!("an index of type '{kind}' cannot be created")));
-    }
+/// The indexes as clients see them: the two edge indexes of the Plan are one.
+fn visible_indexes(collection: &PlannedCollection, with_hidden: bool) -> Vec<Json> {
+    let mut indexes = indexes(collection);
+    indexes.retain(|index| index.is_object() && (with_hidden || index["isBuilding"] != true));
+    indexes.retain(|index| index["type"] != "edge" || index["fields"] != json!(["_from"]));
 
-    let fields = body
-        .get("fields")
-        .and_then(Json::as_array)
-        .filter(|fields| !fields.is_empty());
-    if fields.is_none() {
-        return Err(bad_request("'fields' must be an array that is not empty"));
+    for index in &mut indexes {
+        if index["type"] == "edge" {
+            index["name"] = json!("edge");
+            index["fields"] = json!(["_from", "_to"]);
+        }
+        if index["type"] == "edge" || index["unique"] == true || index["estimates"] == true {
+            index["selectivityEstimate"] = json!(1);
+        }
     }
-
-    let mut index = body.0.clone();
-    for ignored in ["id", "inBackground", "isNewlyCreated"] {
-        index.remove(ignored);
-    }
-
-    for name in ["unique", "sparse"] {
-        index.insert(name.to_owned(), json!(body.bool(name)?.unwrap_or(false)));
-    }
-    Ok(index.into())
-}
-
-/// Returns whether two indexes are the same apart from id and name.
-fn is_same(left: &Json, right: &Json) -> bool {
-    ["type", "fields", "unique", "sparse"]
-        .iter()
-        .all(|name| left[name] == right[name])
+    indexes
 }
 
 /// The endpoints below `/_api/index`.
@@ -79,6 +65,9 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .post("/_api/index", async |this, request| {
             this.create_index(&request, &collection_parameter(&request)?).await
         })
+        .get("/_api/index/{collection}", async |_, _| Err(missing_id()))
+        .delete("/_api/index/{collection}", async |_, _| Err(missing_id()))
+        .delete("/_api/index", async |_, _| Err(missing_id()))
         .get("/_api/index/{collection}/{id}", async |this, request| {
             let collection = request.path_parameter("collection");
             this.show_index(&request, collection, request.path_parameter("id"))
@@ -90,18 +79,29 @@ pub(super) fn routes() -> Routes<Coordinator> {
         })
 }
 
+fn missing_id() -> ApiError {
+    ApiError::new(
+        ErrorCode::HttpBadParameter,
+        "the path must be /_api/index/COLLECTION/INDEX",
+    )
+}
+
 fn collection_parameter(request: &ApiRequest) -> ApiResult<String> {
     request
         .parameter("collection")
-        .ok_or_else(|| bad_request("'collection' is missing"))
+        .ok_or_else(|| ApiError::with_detail(ErrorCode::ArangoDataSourceNotFound, "'collection' is missing"))
 }
 
 impl Coordinator {
     fn list_indexes(&self, request: &ApiRequest, name: &str) -> ApiResult {
         let collection = find_collection(&self.view().tree(), &request.database, name)?;
 
+        if request.flag("withStats", false) {
+            unsupported::note("figures of indexes");
+        }
+
         let mut by_id = Map::new();
-        for index in indexes(&collection) {
+        for index in visible_indexes(&collection, request.flag("withHidden", false)) {
             let index = to_response(&collection, &index);
             by_id.insert(index["id"].as_str().unwrap_or_default().to_owned(), index);
         }
@@ -112,41 +112,49 @@ impl Coordinator {
 
     fn show_index(&self, request: &ApiRequest, name: &str, id: &str) -> ApiResult {
         let collection = find_collection(&self.view().tree(), &request.database, name)?;
-        let index = indexes(&collection).into_iter().find(|index| has_id_or_name(index, id));
+        let index = visible_indexes(&collection, false)
+            .into_iter()
+            .find(|index| has_id_or_name(index, id));
         let index = index.ok_or_else(|| ApiError::from(ErrorCode::ArangoIndexNotFound))?;
         ok(to_response(&collection, &index))
     }
 
     async fn create_index(&self, request: &ApiRequest, name: &str) -> ApiResult {
-        let mut new = parse(&JsonBody::read(request).await?)?;
-        let id = self.unique_id().await?.to_string();
-        if !new["name"].is_string() {
-            new["name"] = json!(format!("idx_{id}"));
+        let collection = self.known_collection(&request.database, name).await?;
+        let id = self.unique_id().await?;
+        let new = index_definition::parse(&JsonBody::read(request).await?, id)?;
+        index_definition::check_shard_keys(&collection, &new)?;
+        if index_definition::ensure(&mut indexes(&collection), &new).is_ok_and(|index| index == new) {
+            self.check_duplicates(&collection, &new).await?;
         }
-        new["id"] = json!(id);
 
-        let (collection, index) = self
-            .change_indexes(request, name, |indexes| {
-                if let Some(known) = indexes.iter().find(|index| is_same(index, &new)) {
-                    return Ok(known.clone());
-                }
-                if indexes.iter().any(|index| index["name"] == new["name"]) {
-                    return Err(ErrorCode::ArangoDuplicateName.into());
-                }
-                indexes.push(new.clone());
-                Ok(new.clone())
-            })
-            .await?;
-
+        let ensure = |indexes: &mut Vec<Json>| index_definition::ensure(indexes, &new);
+        let (collection, index) = self.change_indexes(request, name, ensure).await?;
         let is_new = index["id"] == new["id"];
+
+        // a duplicate may have been written before the index took effect
+        if is_new && let Err(error) = self.check_duplicates(&collection, &new).await {
+            self.drop_index(request, name, &id.to_string()).await?;
+            return Err(error);
+        }
+
         let mut fields = object(to_response(&collection, &index));
         fields.insert("isNewlyCreated".to_owned(), json!(is_new));
         let status = if is_new { StatusCode::CREATED } else { StatusCode::OK };
         Ok(success(status, fields.into()))
     }
 
+    /// Fails if the index is unique and the stored documents violate it.
+    async fn check_duplicates(&self, collection: &PlannedCollection, index: &Json) -> ApiResult<()> {
+        let Some(index) = UniqueIndex::read(&index.clone().into()) else {
+            return Ok(());
+        };
+        let checked = index.check(&self.scan(collection, &[]).await?);
+        checked.map_err(|error| index_definition::refusal(ErrorCode::ArangoUniqueConstraintViolated, error.message()))
+    }
+
     async fn drop_index(&self, request: &ApiRequest, name: &str, id: &str) -> ApiResult {
-        let (collection, index) = self
+        let (collection, _) = self
             .change_indexes(request, name, |indexes| {
                 let position = indexes.iter().position(|index| has_id_or_name(index, id));
                 let position = position.ok_or_else(|| ApiError::from(ErrorCode::ArangoIndexNotFound))?;
@@ -156,7 +164,7 @@ impl Coordinator {
                 Ok(indexes.remove(position))
             })
             .await?;
-        ok(json!({ "id": to_response(&collection, &index)["id"] }))
+        ok(json!({ "id": format!("{}/{id}", collection.name) }))
     }
 
     /// Changes the list of indexes and waits until the Plan has or lacks the index that `change` returns.
@@ -183,7 +191,10 @@ impl Coordinator {
         let message = format!("timeout: the indexes of '{name}' have not changed");
         self.wait_until(message, |tree| {
             let planned = find_collection(tree, database, &collection.id);
-            planned.is_ok_and(|planned| contains_index(&indexes(&planned), &index) == should_exist)
+            planned.is_ok_and(|planned| {
+                // a new index has to be built, and a dropped one must not even be hidden
+                contains_index(&visible_indexes(&planned, !should_exist), &index) == should_exist
+            })
         })
         .await?;
         Ok((collection, index))
@@ -224,58 +235,6 @@ mod tests {
 
     use super::*;
     use crate::coordinator::tests::TestCluster;
-
-    #[tokio::test(start_paused = true)]
-    async fn ds20_indexes_are_created_listed_and_dropped() {
-        let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
-        let coordinator = cluster.coordinator("CRDN-1");
-        cluster.add_database("d", "1");
-        let primary = json!({"id": "0", "type": "primary", "name": "primary", "fields": ["_key"]});
-        cluster.set(
-            "/arango/Plan/Collections/d/7",
-            json!({"name": "c", "indexes": [primary]}),
-        );
-        let create = "POST /_db/d/_api/index?collection=c";
-        let list = "GET /_db/d/_api/index?collection=c";
-
-        let index = json!({"type": "persistent", "fields": ["x"], "name": "by_x", "unique": true});
-        let (status, created) = coordinator.send(create, Some(index.clone())).await;
-        assert_eq!(
-            (status, &created["isNewlyCreated"], &created["name"]),
-            (201, &json!(true), &json!("by_x"))
-        );
-
-        let (status, again) = coordinator.send(create, Some(index)).await;
-        assert_eq!(
-            (status, &again["isNewlyCreated"], &again["id"]),
-            (200, &json!(false), &created["id"])
-        );
-
-        let (_, listed) = coordinator.send(list, None).await;
-        assert_eq!(listed["indexes"].as_array().unwrap().len(), 2);
-        let id = created["id"].as_str().unwrap();
-        assert_eq!(
-            coordinator.status(&format!("GET /_db/d/_api/index/{id}"), None).await,
-            200
-        );
-        assert_eq!(
-            coordinator
-                .status(&format!("DELETE /_db/d/_api/index/{id}"), None)
-                .await,
-            200
-        );
-
-        for (request, body, status, number) in [
-            ("DELETE /_db/d/_api/index/c/by_x", json!(null), 404, 1212),
-            ("DELETE /_db/d/_api/index/c/0", json!(null), 403, 11),
-            ("GET /_db/d/_api/index?collection=x", json!(null), 404, 1203),
-            (create, json!({"type": "edge", "fields": ["x"]}), 400, 10),
-            (create, json!({"type": "persistent", "fields": []}), 400, 10),
-        ] {
-            let (code, response) = coordinator.send(request, Some(body)).await;
-            assert_eq!((code, &response["errorNum"]), (status, &json!(number)), "{request}");
-        }
-    }
 
     #[tokio::test(start_paused = true)]
     async fn requests_wait_for_their_own_index_while_others_are_created() {

@@ -3,6 +3,7 @@
 //! * `create`: creates collections, including the system collections of databases
 //! * `create_request`: body of `POST /_api/collection`
 //! * `find`: finds and lists collections in the Plan
+//! * `index_definition`: body of `POST /_api/index`
 //! * `indexes`: `/_api/index`
 //! * `replication1`: Plan entries of collections with replication version 1
 //! * `replication2`: Target entries of collections with replication version 2
@@ -11,6 +12,7 @@
 mod create;
 mod create_request;
 mod find;
+mod index_definition;
 mod indexes;
 mod replication1;
 mod replication2;

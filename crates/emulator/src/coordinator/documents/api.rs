@@ -6,6 +6,7 @@ use agencysh_agency::{ErrorCode, Value};
 use agencysh_aql::{OverwriteMode, WriteKind};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value as Json, json};
 
 use super::{Access, Sharding, not_emulated};
@@ -13,7 +14,28 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::collections::{PlannedCollection, properties};
 use crate::coordinator::http_json::{bad_request, ok};
 use crate::documents::{DocumentError, Operation, Outcome, WriteOptions};
-use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response, unsupported};
+
+/// The query parameters of a write that are served, or that have no effect on ArangoDB's responses.
+const WRITE_PARAMETERS: [&str; 14] = [
+    "collection",
+    "ignoreRevs",
+    "keepNull",
+    "mergeObjects",
+    "onlyget",
+    "overwrite",
+    "overwriteMode",
+    "refillIndexCaches",
+    "returnNew",
+    "returnOld",
+    "silent",
+    "skipDocumentValidation",
+    "versionAttribute",
+    "waitForSync",
+];
+
+/// Counts the errors in the response to a list of writes.
+const ERROR_CODES_HEADER: &str = "x-arango-error-codes";
 
 pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
     const LIST: &str = "/_api/document/{name}";
@@ -38,6 +60,11 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
         })
         .delete(LIST, async |this, request| {
             this.write_body(&request, WriteKind::Remove).await
+        })
+        .get(LIST, async |_, _| Err(missing_key(ErrorCode::ArangoDataSourceNotFound)))
+        .post(SINGLE, async |_, _| Err(superfluous_path()))
+        .any("/_api/document/{name}/{key}/{*rest}", async |_, _| {
+            Err(superfluous_path())
         })
         .get(SINGLE, async |this, request| this.read_single(&request).await)
         .put(SINGLE, async |this, request| {
@@ -94,7 +121,9 @@ impl Coordinator {
 
         let check_revisions = !request.flag("ignoreRevs", true);
         let outcomes = self.read_documents(&collection, selectors, check_revisions).await?;
-        Ok(list_response(StatusCode::OK, outcomes))
+        let mut response = list_response(StatusCode::OK, outcomes);
+        response.headers_mut().remove(ERROR_CODES_HEADER);
+        Ok(response)
     }
 
     /// `PUT`, `PATCH` or `DELETE /_api/document/<name>/<key>`.
@@ -112,6 +141,7 @@ impl Coordinator {
         let mut options = write_options(request)?;
         options.check_revisions |= revision_header(request, header::IF_MATCH).is_some();
         let element = with_key_and_revision(request, body);
+        check_shard_keys(&collection, kind, std::slice::from_ref(&element))?;
         self.write_element(request, &collection, kind, element, options).await
     }
 
@@ -122,16 +152,18 @@ impl Coordinator {
         let options = write_options(request)?;
 
         let Some(elements) = body.as_array() else {
-            if kind != WriteKind::Insert {
-                return Err(DocumentError::NotAnObject.into());
-            }
-            return self.write_element(request, &collection, kind, body, options).await;
+            return match kind {
+                WriteKind::Insert => self.write_element(request, &collection, kind, body, options).await,
+                WriteKind::Remove => Err(missing_key(ErrorCode::HttpBadParameter)),
+                WriteKind::Replace | WriteKind::Update => Err(DocumentError::NotAnObject.into()),
+            };
         };
 
-        let outcomes = self.write_documents(&collection, kind, elements, options).await?;
+        check_shard_keys(&collection, kind, elements)?;
+        let mut outcomes = self.write_documents(&collection, kind, elements, options).await?;
         let status = self.write_status(&collection, kind, options);
         if request.flag("silent", false) {
-            return Ok(silent_response(status, outcomes));
+            outcomes.retain(Outcome::is_err);
         }
         Ok(list_response(status, outcomes))
     }
@@ -149,7 +181,10 @@ impl Coordinator {
 
         Ok(match single_outcome(outcomes) {
             Ok(_) if request.flag("silent", false) => response::json(status, &json!({})),
-            Ok(written) => with_etag(response::value(status, &written), &written),
+            Ok(written) => {
+                let response = with_etag(response::value(status, &written), &written);
+                with_location(response, collection, &written)
+            }
             Err(error) => error_response(&error),
         })
     }
@@ -220,9 +255,63 @@ impl Coordinator {
     }
 }
 
+fn missing_key(code: ErrorCode) -> ApiError {
+    ApiError::new(code, "the path must be /_api/document/COLLECTION/KEY")
+}
+
+fn superfluous_path() -> ApiError {
+    let code = ErrorCode::HttpSuperfluousSuffices;
+    ApiError::numbered(StatusCode::BAD_REQUEST, code.number(), code.message())
+}
+
+/// A replacement that lacks a shard key fails the whole request.
+fn check_shard_keys(collection: &PlannedCollection, kind: WriteKind, elements: &[Value]) -> ApiResult<()> {
+    if kind == WriteKind::Replace {
+        let sharding = Sharding::of(collection)?;
+        let mut documents = elements.iter().filter(|element| element.as_object().is_some());
+        if !documents.all(|document| sharding.has_all_keys(document)) {
+            return Err(ErrorCode::ClusterNotAllShardingAttributesGiven.into());
+        }
+    }
+    Ok(())
+}
+
+/// The parsed body; null if it is empty.
 async fn body(request: &ApiRequest) -> ApiResult<Value> {
-    let body = request.value().await?;
-    body.ok_or_else(|| ApiError::new(ErrorCode::HttpCorruptedJson, "the body is missing"))
+    let (body, text) = (request.value().await?.unwrap_or_default(), request.body()?);
+
+    // The parser keeps one of two members with the same name. No VelocyPack object or array begins like JSON.
+    if matches!(text.first(), Some(b'{' | b'[')) && members_in_json(&text) > members(&body) {
+        return Err(ApiError::new(
+            ErrorCode::HttpCorruptedJson,
+            "an object in the body has a duplicate attribute name",
+        ));
+    }
+    Ok(body)
+}
+
+/// The number of members of all objects in a value.
+fn members(value: &Value) -> usize {
+    match value {
+        Value::Array(elements) => elements.iter().map(members).sum(),
+        Value::Object(object) => object.iter().map(|(_, child)| 1 + members(child)).sum(),
+        _ => 0,
+    }
+}
+
+/// The same for valid JSON: the number of colons outside of strings.
+fn members_in_json(text: &[u8]) -> usize {
+    let (mut count, mut is_in_string, mut is_escaped) = (0, false, false);
+    for byte in text {
+        match byte {
+            _ if is_escaped => is_escaped = false,
+            b'\\' => is_escaped = true,
+            b'"' => is_in_string = !is_in_string,
+            b':' if !is_in_string => count += 1,
+            _ => {}
+        }
+    }
+    count
 }
 
 fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
@@ -233,12 +322,14 @@ fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
         return Err(not_emulated("external versioning (versionAttribute)"));
     }
 
-    let overwrite_mode = match request.parameter("overwriteMode") {
-        Some(name) => OverwriteMode::named(&name).ok_or_else(|| {
-            bad_request(format!(
-                "'overwriteMode' must be conflict, ignore, replace or update, not '{name}'"
-            ))
-        })?,
+    let parameters = url::form_urlencoded::parse(request.query.as_deref().unwrap_or_default().as_bytes());
+    unsupported::note_unserved("document option", parameters.map(|(name, _)| name), &WRITE_PARAMETERS);
+
+    let overwrite_mode = match request
+        .parameter("overwriteMode")
+        .and_then(|name| OverwriteMode::named(&name))
+    {
+        Some(mode) => mode,
         None if request.flag("overwrite", false) => OverwriteMode::Replace,
         None => OverwriteMode::Conflict,
     };
@@ -290,6 +381,18 @@ fn with_etag(mut response: Response, document: &Value) -> Response {
     response
 }
 
+fn with_location(mut response: Response, collection: &PlannedCollection, document: &Value) -> Response {
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-').remove(b'.').remove(b'~');
+
+    let key = document.get("_key").and_then(Value::as_str).unwrap_or_default();
+    let [database, name, key] =
+        [&*collection.database, &*collection.name, key].map(|part| utf8_percent_encode(part, ENCODED));
+    if let Ok(location) = HeaderValue::try_from(format!("/_db/{database}/_api/document/{name}/{key}")) {
+        response.headers_mut().insert(header::LOCATION, location);
+    }
+    response
+}
+
 /// Unlike an [`ApiError`], this has the stored revision after a conflict.
 fn error_response(error: &DocumentError) -> Response {
     let (status, _) = error.status_and_code();
@@ -303,15 +406,6 @@ fn error_response(error: &DocumentError) -> Response {
         }
     }
     with_etag(response::value(status, &body), &body)
-}
-
-/// An array of the errors; an empty object if there are none.
-fn silent_response(status: StatusCode, mut outcomes: Vec<Outcome>) -> Response {
-    outcomes.retain(Outcome::is_err);
-    if outcomes.is_empty() {
-        return response::json(status, &json!({}));
-    }
-    list_response(status, outcomes)
 }
 
 /// An array with an element for each outcome.
@@ -333,7 +427,7 @@ fn list_response(status: StatusCode, outcomes: Vec<Outcome>) -> Response {
     if !error_counts.is_empty()
         && let Ok(counts) = HeaderValue::try_from(json!(error_counts).to_string())
     {
-        response.headers_mut().insert("x-arango-error-codes", counts);
+        response.headers_mut().insert(ERROR_CODES_HEADER, counts);
     }
     response
 }

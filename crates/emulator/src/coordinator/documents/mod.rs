@@ -18,8 +18,10 @@ use axum::http::StatusCode;
 use super::Coordinator;
 use super::collections::{EDGE_COLLECTION, PlannedCollection, find_collection, properties};
 use crate::documents::{
-    DocumentError, Item, MAX_DEPTH, Operation, Outcome, Write, WriteOptions, is_deeper, is_valid_key,
+    DocumentError, Item, KeySequence, MAX_DEPTH, Operation, Outcome, UniqueIndex, Write, WriteOptions, is_deeper,
+    is_valid_key, padded_key,
 };
+use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, unsupported};
 
 pub(super) use api::routes;
@@ -57,6 +59,15 @@ enum ShardKeys {
 }
 
 impl Coordinator {
+    /// Finds a collection. The agency is asked only for a new one, so that documents stay available without it.
+    pub(super) async fn known_collection(&self, database: &str, name: &str) -> ApiResult<PlannedCollection> {
+        let find = || find_collection(&self.view().tree(), database, name);
+        if find().is_err() {
+            self.catch_up().await;
+        }
+        find()
+    }
+
     /// Finds a collection, and checks that the request may use its documents.
     pub(super) async fn collection_for_documents(
         &self,
@@ -66,13 +77,12 @@ impl Coordinator {
     ) -> ApiResult<PlannedCollection> {
         reject_transaction(request)?;
 
-        // the agency is asked only for a new collection, so that documents stay available without it
-        let find = || find_collection(&self.view().tree(), &request.database, name);
-        if find().is_err() {
-            self.catch_up().await;
-        }
-        let collection = find()?;
+        let collection = self.known_collection(&request.database, name).await?;
         self.authorize_documents(request, &collection.name, access)?;
+        note_index_effects(&collection, access);
+        if super::users::is_users_collection(&request.database, &collection.name) {
+            unsupported::note("access to the documents of _users other than by a query that reads");
+        }
 
         let has = |property| is_enabled(&collection, property);
         match access {
@@ -159,6 +169,8 @@ impl Coordinator {
                 collection: collection.name.as_str().into(),
                 has_edges: collection.entry.get("type") == Some(&Value::Int(EDGE_COLLECTION as i64)),
                 shard_keys: sharding.keys.clone(),
+                unique_indexes: UniqueIndex::all_of(&Value::Object(collection.entry.clone())),
+                key_sequence: key_sequence(collection, &sharding).filter(|_| kind == WriteKind::Insert),
                 kind,
                 options,
                 items,
@@ -237,6 +249,37 @@ impl Coordinator {
     }
 }
 
+/// Records the effects that indexes have on documents in ArangoDB, but not here.
+fn note_index_effects(collection: &PlannedCollection, access: Access) {
+    for index in indexes(&Value::Object(collection.entry.clone())) {
+        match (index.get("type").and_then(Value::as_str), access) {
+            (Some("ttl"), Access::Read) => unsupported::note("expiry of documents by a TTL index"),
+            (Some("mdi" | "zkd"), Access::Write) if !is_true(index, "sparse") => {
+                unsupported::note("validation of documents by a multi-dimensional index");
+            }
+            _ => {}
+        }
+    }
+}
+
+fn key_option<'a>(collection: &'a PlannedCollection, name: &str) -> Option<&'a Value> {
+    collection.entry.get("keyOptions")?.get(name)
+}
+
+/// The sequence from which the only shard of a collection takes new keys; `None` if coordinators generate them.
+fn key_sequence(collection: &PlannedCollection, sharding: &Sharding) -> Option<KeySequence> {
+    let number = |name| from_value::<u64>(key_option(collection, name)?).ok();
+    match key_option(collection, "type")?.as_str()? {
+        _ if sharding.shards.len() > 1 => None,
+        "padded" => Some(KeySequence::Padded),
+        "autoincrement" => Some(KeySequence::Autoincrement {
+            offset: number("offset").unwrap_or(0),
+            increment: number("increment").unwrap_or(1),
+        }),
+        _ => None,
+    }
+}
+
 /// Returns whether a property of a collection has a value that is neither `false` nor empty.
 fn is_enabled(collection: &PlannedCollection, property: &str) -> bool {
     match collection.entry.get(property) {
@@ -269,19 +312,21 @@ fn selected_item(
     })
 }
 
-/// The item for a new document, which gets `generated` as its key unless it has one.
+/// The item for a new document, whose key is made from the unique number `generated` unless it has one.
 fn inserted_item(
     collection: &PlannedCollection,
     sharding: &Sharding,
     document: &Value,
     generated: u64,
 ) -> Result<Item, DocumentError> {
-    let allows_keys = collection
-        .entry
-        .get("keyOptions")
-        .and_then(|options| options.get("allowUserKeys"));
+    let allows_keys = key_option(collection, "allowUserKeys");
     let key = match document.get("_key") {
-        None => generated.to_string().into(),
+        None if key_sequence(collection, sharding).is_some() => "".into(),
+        None => match key_option(collection, "type").and_then(Value::as_str) {
+            Some("uuid") => environment::uuid().to_string().into(),
+            Some("padded") => padded_key(generated).into(),
+            _ => generated.to_string().into(),
+        },
         Some(_) if !sharding.is_by_key() => return Err(DocumentError::KeyWithShardKeys),
         Some(_) if allows_keys == Some(&Value::Bool(false)) => {
             return Err(DocumentError::UnexpectedKey);

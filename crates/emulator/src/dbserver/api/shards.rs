@@ -11,7 +11,7 @@ use serde_json::json;
 use super::internal::check_receiver;
 use crate::dbserver::DbServer;
 use crate::dbserver::shards::LeaderMessage;
-use crate::documents::{Refusal, Replica, ShardName, ShardRequest, ShardResponse, to_value};
+use crate::documents::{Operation, Refusal, Replica, ShardName, ShardRequest, ShardResponse, UniqueIndex, to_value};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
@@ -24,7 +24,15 @@ async fn read_body<T: DeserializeOwned>(request: &ApiRequest) -> ApiResult<T> {
 pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResult {
     check_receiver(server, &request.parameter("to").unwrap_or_default().into())?;
     let index = request.number("index")?.unwrap_or_default();
-    let request: ShardRequest = read_body(request).await?;
+    let mut request: ShardRequest = read_body(request).await?;
+
+    // the coordinator may not know yet of an index that another one has created or dropped
+    if let Operation::Write(write) = &mut request.operation
+        && server.member.view.index() > index
+        && let Some(collection) = server.member.view.tree().get(&request.shard.planned_collection())
+    {
+        write.unique_indexes = UniqueIndex::all_of(collection);
+    }
 
     let log = request.shard.log(&server.member.view.tree());
     let response = match (log, server.shards.get(&request.shard)) {

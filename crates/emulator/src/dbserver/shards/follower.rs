@@ -92,6 +92,7 @@ impl Shard {
             Step::Join(rest) => {
                 let (_, mut copy) = following.staged.take_if(|(session, _)| *session == message.session)?;
                 copy.documents.extend(rest.documents);
+                copy.last_key = rest.last_key;
                 following.session = Some(message.session);
 
                 // the leader counts this follower as in sync from now on, so the copy has to survive a crash

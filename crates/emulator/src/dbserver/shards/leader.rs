@@ -354,7 +354,7 @@ impl Shard {
 
         let mut role = self.role.lock().await;
         let leadership = self.leadership(&mut role)?;
-        let rest = Change::between(&copied, &self.replica().documents);
+        let rest = Change::between(&copied, &self.replica());
         self.send(id, follower, Step::Join(rest)).await?;
 
         // it is no longer a candidate for what it had before

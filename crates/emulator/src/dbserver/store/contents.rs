@@ -92,7 +92,7 @@ impl Stored for Replica {
     }
 
     fn record(&self, shard: ShardName) -> ShardRecord {
-        let all = Change::between(&Object::new(), &self.documents);
+        let all = Change::between(&Object::new(), self);
         ShardRecord {
             shard,
             change: ReplicaChange::Replace(Arc::new(all)),

@@ -1,0 +1,224 @@
+//! Validates and completes the definition of an index: the body of `POST /_api/index`.
+
+use std::collections::BTreeSet;
+
+use agencysh_agency::{ErrorCode, Value};
+use axum::http::StatusCode;
+use serde_json::{Value as Json, json};
+
+use super::PlannedCollection;
+use crate::coordinator::documents::not_emulated;
+use crate::coordinator::http_json::{JsonBody, bad_request, object};
+use crate::coordinator::lookup::is_valid_name;
+use crate::web::{ApiError, ApiResult, unsupported};
+
+/// The members that are served, or that have no effect on ArangoDB's responses.
+const SERVED: [&str; 19] = [
+    "cacheEnabled",
+    "deduplicate",
+    "estimates",
+    "expireAfter",
+    "fieldValueTypes",
+    "fields",
+    "geoJson",
+    "id",
+    "inBackground",
+    "isNewlyCreated",
+    "legacyPolygons",
+    "minLength",
+    "name",
+    "parallelism",
+    "selectivityEstimate",
+    "sparse",
+    "storedValues",
+    "type",
+    "unique",
+];
+
+/// Two definitions that agree in these members describe the same index.
+const IDENTITY: [&str; 8] = [
+    "type",
+    "fields",
+    "unique",
+    "sparse",
+    "expireAfter",
+    "geoJson",
+    "legacyPolygons",
+    "minLength",
+];
+
+const MAX_NAME_BYTES: usize = 256;
+const MAX_STORED_VALUES: usize = 32;
+
+/// The entry for the Plan. As in ArangoDB, a flag that is no bool has its default.
+pub(super) fn parse(body: &JsonBody, id: u64) -> ApiResult<Json> {
+    let flag = |name, default| body.get(name).and_then(Json::as_bool).unwrap_or(default);
+    let kind = body.required_string("type")?;
+
+    let specific = match kind {
+        "persistent" | "hash" | "skiplist" => json!({
+            "fields": fields(body, usize::MAX, 1)?, "unique": flag("unique", false), "sparse": flag("sparse", false),
+            "deduplicate": flag("deduplicate", true), "estimates": flag("estimates", true),
+            "cacheEnabled": flag("cacheEnabled", false),
+        }),
+        "ttl" => json!({ "fields": fields(body, 1, 0)?, "expireAfter": expire_after(body)?, "estimates": false }),
+        "fulltext" => {
+            json!({ "fields": fields(body, 1, 0)?, "minLength": body.number("minLength")?.unwrap_or(2).max(1) })
+        }
+        "geo" => {
+            let fields = fields(body, 2, 0)?;
+            let mut geo = json!({ "fields": fields, "legacyPolygons": flag("legacyPolygons", false) });
+            if fields.len() == 1 {
+                geo["geoJson"] = json!(flag("geoJson", false));
+            }
+            geo
+        }
+        "mdi" | "zkd" if body.string("fieldValueTypes")? == Some("double") => json!({
+            "fields": fields(body, usize::MAX, 0)?, "unique": flag("unique", false), "sparse": flag("sparse", false),
+            "fieldValueTypes": "double", "estimates": false,
+        }),
+        "mdi" | "zkd" => return Err(bad_request("'fieldValueTypes' must be \"double\"")),
+        "inverted" | "vector" | "mdi-prefixed" | "geo1" | "geo2" => {
+            return Err(not_emulated(&format!("{kind} indexes")));
+        }
+        "primary" | "edge" => {
+            let message = format!("an index of type '{kind}' is created only with its collection");
+            return Err(ApiError::new(ErrorCode::Forbidden, message));
+        }
+        _ => return Err(bad_request(format!("invalid index type '{kind}'"))),
+    };
+
+    let mut index = object(json!({
+        "id": id.to_string(), "type": kind, "name": name(body, id)?, "unique": false, "sparse": true,
+        "inBackground": flag("inBackground", false),
+    }));
+    index.extend(object(specific));
+    if !matches!(kind, "ttl" | "fulltext" | "geo") && body.get("storedValues").is_some_and(Json::is_array) {
+        index.insert("storedValues".to_owned(), json!(stored_values(body)?));
+    }
+
+    unsupported::note_unserved("index option", body.0.keys(), &SERVED);
+    Ok(index.into())
+}
+
+fn name(body: &JsonBody, id: u64) -> ApiResult<String> {
+    match body.get("name").and_then(Json::as_str) {
+        None | Some("") => Ok(format!("idx_{id}")),
+        Some(name) if is_valid_name(name, MAX_NAME_BYTES) => Ok(name.to_owned()),
+        Some(name) => Err(refusal(
+            ErrorCode::ArangoIllegalName,
+            format!("illegal index name '{name}'"),
+        )),
+    }
+}
+
+fn expire_after(body: &JsonBody) -> ApiResult<&Json> {
+    if body.get("unique") == Some(&Json::Bool(true)) {
+        return Err(bad_request("a TTL index cannot be unique"));
+    }
+    body.get("expireAfter")
+        .filter(|seconds| seconds.as_f64().is_some_and(|seconds| seconds >= 0.0))
+        .ok_or_else(|| bad_request("'expireAfter' must be a number that is not negative"))
+}
+
+/// A member that lists different attribute paths.
+fn attribute_paths<'a>(body: &'a JsonBody, member: &str) -> ApiResult<Vec<&'a str>> {
+    let mut seen = BTreeSet::new();
+    let paths = body.get(member).and_then(Json::as_array).and_then(|paths| {
+        let paths = paths.iter().map(Json::as_str);
+        paths
+            .map(|path| path.filter(|path| !path.is_empty() && seen.insert(*path)))
+            .collect()
+    });
+    paths.ok_or_else(|| bad_request(format!("'{member}' must be an array of different attribute names")))
+}
+
+/// The indexed attributes, each with at most `max_expansions` times `[*]`.
+fn fields(body: &JsonBody, max_count: usize, max_expansions: usize) -> ApiResult<Vec<&str>> {
+    let fields = attribute_paths(body, "fields")?;
+    if fields.is_empty() {
+        return Err(bad_request("'fields' must not be empty"));
+    }
+    if fields.len() > max_count {
+        return Err(bad_request(format!(
+            "too many 'fields': this type of index takes at most {max_count}"
+        )));
+    }
+
+    for field in &fields {
+        let has_outer_colon = field.starts_with(':') || field.ends_with(':');
+        if *field == "_id" || has_outer_colon || field.matches("[*]").count() > max_expansions {
+            return Err(bad_request(format!("'{field}' cannot be a field of this index")));
+        }
+    }
+
+    let arrays: BTreeSet<_> = fields
+        .iter()
+        .filter_map(|field| Some(field.split_once("[*]")?.0))
+        .collect();
+    if arrays.len() > 1 {
+        return Err(not_emulated("indexes that expand several arrays"));
+    }
+    Ok(fields)
+}
+
+fn stored_values(body: &JsonBody) -> ApiResult<Vec<&str>> {
+    let (stored, fields) = (attribute_paths(body, "storedValues")?, attribute_paths(body, "fields")?);
+    if stored.len() > MAX_STORED_VALUES {
+        return Err(bad_request(format!(
+            "'storedValues' takes at most {MAX_STORED_VALUES} attributes"
+        )));
+    }
+    match stored.iter().find(|path| fields.contains(path)) {
+        Some(path) => Err(bad_request(format!(
+            "'{path}' cannot be in both 'fields' and 'storedValues'"
+        ))),
+        None => Ok(stored),
+    }
+}
+
+/// Fails for a unique index whose conflicting documents could be in different shards.
+pub(super) fn check_shard_keys(collection: &PlannedCollection, index: &Json) -> ApiResult<()> {
+    if index["unique"] != true || collection.shards().len() <= 1 {
+        return Ok(());
+    }
+
+    let keys = collection.entry.get("shardKeys").and_then(Value::as_array);
+    for key in keys.unwrap_or_default().iter().filter_map(Value::as_str) {
+        if !index["fields"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .any(|field| field == key)
+        {
+            let message = format!("shard key '{key}' must be present in unique index");
+            return Err(refusal(ErrorCode::ClusterUnsupported, message));
+        }
+    }
+    Ok(())
+}
+
+/// Adds an index to those of a collection unless the same one is there. Returns the one in the list.
+pub(super) fn ensure(indexes: &mut Vec<Json>, new: &Json) -> ApiResult<Json> {
+    if let Some(known) = indexes
+        .iter()
+        .find(|index| IDENTITY.iter().all(|name| index[name] == new[name]))
+    {
+        return Ok(known.clone());
+    }
+    if new["type"] == "ttl" && indexes.iter().any(|index| index["type"] == "ttl") {
+        return Err(bad_request("a collection can have only one TTL index"));
+    }
+    if indexes.iter().any(|index| index["name"] == new["name"]) {
+        let message = format!("another index has the name {}", new["name"]);
+        return Err(refusal(ErrorCode::ArangoDuplicateIdentifier, message));
+    }
+
+    indexes.push(new.clone());
+    Ok(new.clone())
+}
+
+/// An index that cannot be created gets status 400, whatever status the error has elsewhere.
+pub(super) fn refusal(code: ErrorCode, message: String) -> ApiError {
+    ApiError::numbered(StatusCode::BAD_REQUEST, code.number(), message)
+}

@@ -1,0 +1,41 @@
+//! Key generators whose keys ascend, whichever coordinator is asked. They run on the leader of a collection's only
+//! shard.
+
+use serde::{Deserialize, Serialize};
+
+/// How the leader of a shard continues after the highest key so far.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub(crate) enum KeySequence {
+    Autoincrement { offset: u64, increment: u64 },
+    Padded,
+}
+
+impl KeySequence {
+    /// The key that follows the number `last`; `None` if there is none left.
+    pub(super) fn after(self, last: u64) -> Option<String> {
+        match self {
+            Self::Padded => last.checked_add(1).map(padded_key),
+            Self::Autoincrement { offset, .. } if last < offset => Some(offset.to_string()),
+            Self::Autoincrement { offset, increment } => {
+                let step = increment - (last - offset).checked_rem(increment)?;
+                Some(last.checked_add(step)?.to_string())
+            }
+        }
+    }
+
+    /// The number of a key that has the form of this sequence.
+    pub(super) fn number(self, key: &str) -> Option<u64> {
+        match self {
+            _ if key.starts_with('+') => None,
+            Self::Padded => u64::from_str_radix(key, 16)
+                .ok()
+                .filter(|number| padded_key(*number) == key),
+            Self::Autoincrement { .. } => key.parse().ok(),
+        }
+    }
+}
+
+/// A key of fixed length, so that such keys sort like their numbers.
+pub(crate) fn padded_key(number: u64) -> String {
+    format!("{number:016x}")
+}
