@@ -25,6 +25,8 @@ mod dump;
 mod errors;
 #[cfg(feature = "emulator")]
 mod events;
+#[cfg(feature = "emulator")]
+mod exchanges;
 mod failed_tests;
 #[cfg(feature = "emulator")]
 mod failures;
