@@ -29,7 +29,10 @@ jobs:
         run: |
           mkdir "$RUNNER_TEMP/arangodb"
           docker export "$(docker create "$IMAGE")" | tar -x -C "$RUNNER_TEMP/arangodb" usr
-      - run: cargo xtask real --arangod "$RUNNER_TEMP/arangodb/usr/sbin/arangod"
+      # The exchanges are left out: they belong to one version, and need a build with replication version 2.
+      - run: >-
+          cargo xtask real --arangod "$RUNNER_TEMP/arangodb/usr/sbin/arangod"
+          tour scenarios stdlib work incidents fixes
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:

@@ -16,10 +16,10 @@ pub(crate) struct Options {
     /// The server to test against [default: the emulator, `agencysh arangod`]
     #[arg(long, value_name = "PROGRAM", value_parser = workspace::parse_program)]
     arangod: Option<PathBuf>,
-    /// Run only the tests with this word in their name
+    /// Run only the tests, and the subjects of exchanges, with this word in their name
     #[arg(long, value_name = "WORD")]
     filter: Option<String>,
-    /// Save the dumps of the play with their truth, by default where `cargo test` reads them
+    /// Save the exchanges, and the dumps of the play with their truth, by default where `cargo test` reads them
     #[arg(long, value_name = "DIR", value_parser = workspace::parse_path, requires = "arangod")]
     #[arg(num_args = 0..=1, require_equals = true)]
     record: Option<Option<PathBuf>>,
@@ -36,6 +36,8 @@ enum Part {
     Scenarios,
     /// The tests of the standard library
     Stdlib,
+    /// The requests in tests/recordings/exchanges, which must get the recorded responses
+    Exchanges,
     /// The play of healthy work, which must raise no alarm
     Work,
     /// The play of incidents, in which the diagnosis must name the collections that fail
@@ -62,6 +64,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
             Part::Tour => tour(&sh, &program, options),
             Part::Scenarios => test(&sh, &program, "scripts/scenarios", options),
             Part::Stdlib => test(&sh, &program, "tests/stdlib", options),
+            Part::Exchanges => exchanges(&sh, &program, options),
             Part::Work => play(&sh, &program, "work", options),
             Part::Incidents => play(&sh, &program, "incidents", options),
             Part::Fixes => play(&sh, &program, "fixes", options),
@@ -97,6 +100,16 @@ fn test(sh: &Shell, program: &Path, path: &str, options: &Options) -> Result<()>
     let filter = options.filter.as_ref().map(|word| format!("--filter={word}"));
     let command = cmd!(sh, "{program} test {path} {filter...} --backend processes --jobs 1");
     run_on_servers(command.arg("--output-directory").arg(output), options)
+}
+
+fn exchanges(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
+    let recordings = Path::new("tests/recordings/exchanges");
+    let filter = options.filter.as_ref().map(|word| format!("--filter={word}"));
+    let mut command = cmd!(sh, "{program} run {recordings}/play.rhai {filter...}");
+    if let Some(folder) = &options.record {
+        command = command.arg("--record").arg(folder.as_deref().unwrap_or(recordings));
+    }
+    run_on_servers(command, options)
 }
 
 /// Runs a file of `xtask/real`, which judges the live cluster. Then its dumps are judged like the committed recordings.
