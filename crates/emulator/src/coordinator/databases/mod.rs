@@ -276,7 +276,10 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy, db_servers: usi
         return Err(ApiError::with_detail(ErrorCode::ArangoIllegalName, &detail));
     }
 
-    let has_name = |user: &Json| user["username"].is_string() || user["user"].is_string();
+    let has_name = |user: &Json| {
+        let name = user["username"].as_str().or(user["user"].as_str());
+        name.is_some_and(|name| !name.is_empty())
+    };
     if let Some(users) = body.get("users")
         && !users.as_array().is_some_and(|users| users.iter().all(has_name))
     {
@@ -581,6 +584,7 @@ mod create_tests {
     fn c6_1_invalid_create_requests_are_rejected() {
         for json in [
             json!({"name": "d", "users": [1]}),
+            json!({"name": "d", "users": [{"username": ""}]}),
             json!({"name": "d", "options": []}),
             json!({"name": "d", "options": {"replicationVersion": null}}),
             json!({"name": "d", "options": {"writeConcern": 1, "minReplicationFactor": 2}}),
