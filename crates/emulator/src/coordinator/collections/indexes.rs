@@ -8,6 +8,7 @@ use serde_json::{Map, Value as Json, json};
 use super::find::{PlannedCollection, find_collection};
 use super::index_definition;
 use crate::coordinator::Coordinator;
+use crate::coordinator::documents::{Access, not_emulated};
 use crate::coordinator::http_json::{JsonBody, object, ok, success};
 use crate::documents::UniqueIndex;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, unsupported};
@@ -65,6 +66,9 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .post("/_api/index", async |this, request| {
             this.create_index(&request, &collection_parameter(&request)?).await
         })
+        .get("/_api/index/selectivity", async |_, _| {
+            Err(not_emulated("selectivity estimates"))
+        })
         .get("/_api/index/{collection}", async |_, _| Err(missing_id()))
         .delete("/_api/index/{collection}", async |_, _| Err(missing_id()))
         .delete("/_api/index", async |_, _| Err(missing_id()))
@@ -121,6 +125,7 @@ impl Coordinator {
 
     async fn create_index(&self, request: &ApiRequest, name: &str) -> ApiResult {
         let collection = self.known_collection(&request.database, name).await?;
+        self.authorize_documents(request, &collection.name, Access::Write)?;
         let id = self.unique_id().await?;
         let new = index_definition::parse(&JsonBody::read(request).await?, id)?;
         index_definition::check_shard_keys(&collection, &new)?;
@@ -178,6 +183,7 @@ impl Coordinator {
         let (collection, index, should_exist) = self
             .read_and_write(|tree| {
                 let collection = find_collection(tree, database, name)?;
+                self.authorize_documents(request, &collection.name, Access::Write)?;
                 let old = requested_indexes(tree, &collection);
                 let mut new = old.clone();
                 let index = change(&mut new)?;
