@@ -17,6 +17,7 @@ const OPTIONS: &[&str] = &[
     "overwrite",
     "overwriteMode",
     "refillIndexCaches",
+    "skipDocumentValidation",
     "waitForSync",
 ];
 

@@ -27,6 +27,7 @@ const MEMBERS: &[&str] = &[
 
 /// The same for `options`, in which arangosh repeats some members of the body.
 const OPTIONS: &[&str] = &[
+    "allowDirtyReads",
     "batchSize",
     "cache",
     "count",

@@ -323,6 +323,7 @@ fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
     }
 
     let parameters = url::form_urlencoded::parse(request.query.as_deref().unwrap_or_default().as_bytes());
+    let parameters = parameters.filter(|(_, value)| value != "false");
     unsupported::note_unserved("document option", parameters.map(|(name, _)| name), &WRITE_PARAMETERS);
 
     let overwrite_mode = match request
