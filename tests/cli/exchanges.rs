@@ -4,10 +4,20 @@
 
 use crate::support::agencysh;
 
-const PLAYER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recordings/exchanges/play.rhai");
+const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recordings/exchanges");
 
 #[test]
 fn the_emulator_differs_from_arangodb_only_by_the_listed_exceptions() {
-    let result = agencysh(&["run", "--simulated=1", "--seed=1", PLAYER]);
-    assert_eq!(result.code, Some(0), "\n{}{}", result.stdout, result.stderr);
+    let player = format!("{RECORDINGS}/play.rhai");
+    let subjects: Vec<String> = std::fs::read_dir(RECORDINGS)
+        .unwrap()
+        .filter_map(|file| Some(file.unwrap().file_name().to_str()?.strip_suffix(".jsonl")?.to_owned()))
+        .collect();
+    assert!(!subjects.is_empty());
+
+    // On a busy machine, one run for all subjects would exceed the time limit of a command.
+    for subject in &subjects {
+        let result = agencysh(&["run", "--simulated=1", "--seed=1", &player, "--filter", subject]);
+        assert_eq!(result.code, Some(0), "{subject}:\n{}{}", result.stdout, result.stderr);
+    }
 }
