@@ -22,7 +22,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_e
 use super::{ApiError, ApiRequest, ApiResult, BoxFuture, RequestPath};
 
 /// Characters that are percent-encoded in a path segment; the paths of routes must not contain them.
-const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-');
+const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-').remove(b'.').remove(b'~');
 
 /// Percent-encodes one segment of a path.
 pub(crate) fn encode_segment(segment: &str) -> PercentEncode<'_> {

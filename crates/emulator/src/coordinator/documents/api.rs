@@ -6,7 +6,6 @@ use agencysh_agency::{ErrorCode, Value};
 use agencysh_aql::{OverwriteMode, WriteKind};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value as Json, json};
 
 use super::{Access, Sharding, not_emulated};
@@ -14,6 +13,7 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::collections::{PlannedCollection, properties};
 use crate::coordinator::http_json::{bad_request, ok};
 use crate::documents::{DocumentError, Operation, Outcome, WriteOptions};
+use crate::web::routes::encode_segment;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response, unsupported};
 
 /// The query parameters of a write that are served, or that have no effect on ArangoDB's responses.
@@ -383,11 +383,8 @@ fn with_etag(mut response: Response, document: &Value) -> Response {
 }
 
 fn with_location(mut response: Response, collection: &PlannedCollection, document: &Value) -> Response {
-    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-').remove(b'.').remove(b'~');
-
     let key = document.get("_key").and_then(Value::as_str).unwrap_or_default();
-    let [database, name, key] =
-        [&*collection.database, &*collection.name, key].map(|part| utf8_percent_encode(part, ENCODED));
+    let [database, name, key] = [&*collection.database, &*collection.name, key].map(encode_segment);
     if let Ok(location) = HeaderValue::try_from(format!("/_db/{database}/_api/document/{name}/{key}")) {
         response.headers_mut().insert(header::LOCATION, location);
     }
