@@ -21,7 +21,7 @@ impl Host {
         self.context.extension::<Clusters>().crashes()
     }
 
-    /// What emulated servers were asked for since the last call and do not emulate, such as `POST /_api/view`. An
+    /// The unsupported features requested from the emulator since the last call, such as `POST /_api/view`. An
     /// option or a failure point without effect is returned for as long as a server has it.
     pub fn take_unsupported(&self) -> Vec<String> {
         self.context.take_unsupported()

@@ -1,4 +1,4 @@
-//! What the library `js` needs a host for: the end of a run, other namespaces.
+//! The parts of the library `js` that need a host: the end of a run, other namespaces.
 
 use std::sync::{Arc, Mutex};
 

@@ -1,4 +1,4 @@
-//! What an emulated server was asked for and does not emulate, as its clients learn of it.
+//! The unsupported features that were requested from an emulated server, and how its clients learn of them.
 //!
 //! An entry is a noun phrase, such as `POST /_api/view` or `the failure point "x"`. Whoever has started a server reads
 //! its [`UnsupportedRecord`] from memory or from a file, so that it does not matter who has asked, nor whether the
@@ -27,7 +27,7 @@ const MAX_HEADERS: usize = 16;
 
 const ENCODED: &AsciiSet = &CONTROLS.add(b'%');
 
-/// What one server was asked for and does not emulate.
+/// The unsupported features that were requested from one server.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct UnsupportedRecord {
     /// When each entry was last asked for. This is the system's time even in a simulation, which never reads it.

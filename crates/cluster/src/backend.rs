@@ -169,7 +169,7 @@ pub trait Backend: Send + Sync {
         Ok(Vec::new())
     }
 
-    /// What its servers were asked for and do not emulate. Neither starts them nor sends a request.
+    /// Its servers' records of unsupported features. Neither starts them nor sends a request.
     fn unsupported(&self) -> Vec<UnsupportedRecord> {
         self.root().as_deref().map(unsupported_below).unwrap_or_default()
     }

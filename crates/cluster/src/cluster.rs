@@ -555,7 +555,7 @@ impl Cluster {
         self.backend.crashes(&self.deadline)
     }
 
-    /// What any client has asked of its emulated servers since `start` that they do not emulate, such as
+    /// The unsupported features that any client has requested from its servers since `start`, such as
     /// `POST /_api/view`, with the options and failure points without effect that they still have.
     ///
     /// Sends no request. It is empty for real servers, and for those of which only the endpoints are known.

@@ -124,7 +124,7 @@ pub(crate) fn construct(ctx: &Call, source: &Dynamic, encoding: &Dynamic) -> Res
     }
 }
 
-/// What `JSON.stringify` writes for a buffer; `None` for other objects.
+/// The JSON representation of a buffer; `None` for other objects.
 pub(crate) fn to_json(buffer: &JsObject) -> Option<Dynamic> {
     let data = with_bytes(buffer, |bytes| bytes.iter().copied().map(from_byte).collect())?;
     let members = [("type".into(), "Buffer".into()), ("data".into(), new_array(data))];

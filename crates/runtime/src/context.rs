@@ -131,7 +131,7 @@ impl NativeContext {
         std::mem::replace(&mut *lock(&self.output), sink)
     }
 
-    /// What emulated servers were asked for since the last call and do not emulate, as sorted noun phrases such as
+    /// The unsupported features requested from the emulator since the last call, as sorted noun phrases such as
     /// `POST /_api/view`. An option or a failure point without effect is returned for as long as a server has it.
     pub fn take_unsupported(&self) -> Vec<String> {
         let start = std::mem::replace(&mut *lock(&self.unsupported_taken), SystemTime::now());

@@ -14,7 +14,7 @@ use crate::cluster_checks::PROBE_TIMEOUT;
 use crate::host::HostResult;
 use crate::test_host::TestHost;
 
-/// What the runner has found behind the endpoint of a host that has no cluster of its own.
+/// The deployment behind the endpoint of a host that has no cluster of its own.
 #[derive(Default)]
 struct Discovery(OnceLock<Discovered>);
 

@@ -48,7 +48,7 @@ pub(crate) struct FileRun<'a> {
     result: FileResult,
     /// Set once the servers have to stay as they are.
     is_kept: bool,
-    /// What the emulator has lacked in the statements of the file so far, and in `set_up_all` of the running suite.
+    /// The unsupported features used by the file's statements so far, and by `set_up_all` of the running suite.
     unsupported: BTreeSet<String>,
     /// The result of the phase `getOptions`.
     options: FileOptions,

@@ -1,4 +1,4 @@
-//! What ArangoDB's runners do around a suite: `getOptions`, `runSetup`, and the protocols that we do not have.
+//! The protocols of ArangoDB's test runners: `getOptions`, `runSetup`, and those that we do not have.
 
 use std::path::Path;
 
@@ -89,7 +89,7 @@ fn refusal(protocol: &str, steps: &str) -> Box<ScriptError> {
     Box::new(ScriptError::new("test.protocol", message).with_hint("run this file with ArangoDB's scripts/unittest"))
 }
 
-/// What a file returns when `getOptions` is true.
+/// The options that a file returns when `getOptions` is true.
 #[derive(Debug, Default)]
 pub(crate) struct FileOptions {
     /// Options of `cluster::launch`.

@@ -158,7 +158,7 @@ pub struct TestResult {
     pub failures: Vec<Failure>,
     /// Reason if it was skipped.
     pub skip_reason: Option<String>,
-    /// What the emulator was asked for and does not support, such as `POST /_api/view`. This includes what happened
+    /// The unsupported features that the test has used, such as `POST /_api/view`. This includes what happened
     /// while the file was loaded, and in `set_up_all`.
     pub unsupported: Vec<String>,
     /// Number of attempts.

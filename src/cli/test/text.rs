@@ -295,7 +295,7 @@ fn failed(run: &TestRun) -> Vec<String> {
     names
 }
 
-/// What the emulator lacks, each with the number of tests that need it; empty if nothing is unsupported.
+/// The unsupported features, each with the number of tests that need it; empty if nothing is unsupported.
 fn unsupported_features(run: &TestRun) -> String {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let mut is_allowed = true;

@@ -228,7 +228,7 @@ impl HarnessReporter<'_> {
         text
     }
 
-    /// What has failed or is unsupported outside of the tests of a file.
+    /// The failures and unsupported phases outside of the tests of a file.
     fn file(&self, result: &FileResult) -> String {
         let name = self.harness.name(&result.file, "");
         let phases = result.unsupported_phases.iter();

@@ -25,7 +25,7 @@ const CONNECTION_VARIABLES: [&str; 6] = [
     "AGENCYSH_PASSWORD_FILE",
 ];
 
-/// What `process::start_script` needs to know about the host, which adds this to the context.
+/// The settings of `process::start_script`, which the host adds to the context.
 #[derive(Debug, Default)]
 pub struct ChildShell {
     /// The `agencysh` binary, if the running program is another one.

@@ -158,7 +158,7 @@ fn test_tree(file: &FileResult, test: &TestResult, render: RenderError) -> Value
     tree
 }
 
-/// What an unsupported test needs, and its failures.
+/// The features that an unsupported test needs, and its failures.
 fn unsupported_text(test: &TestResult, render: RenderError) -> String {
     let text = format!("{}\n{}", unsupported_line(test), failures_text(&test.failures, render));
     text.trim_end().to_owned()
