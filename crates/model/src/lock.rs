@@ -41,12 +41,13 @@ impl<'a> Lock<'a> {
 }
 
 impl Transaction {
-    /// Releases all locks of a job.
-    pub fn release_locks(self, tree: &Tree, job: &str) -> Self {
-        let locks = [SERVER_LOCKS, SHARD_LOCKS].into_iter().flat_map(|table| {
-            tree.children(table)
-                .map(move |(name, holders)| (format!("{table}/{name}"), holders))
-        });
+    /// Releases the locks that a job holds on servers, and on any of these shards.
+    pub fn release_locks<'a>(self, tree: &Tree, job: &str, shards: impl IntoIterator<Item = &'a str>) -> Self {
+        let servers = tree
+            .children(SERVER_LOCKS)
+            .map(|(id, _)| format!("{SERVER_LOCKS}/{id}"));
+        let paths = servers.chain(shards.into_iter().map(|name| format!("{SHARD_LOCKS}/{name}")));
+        let locks = paths.filter_map(|path| tree.get(&path).map(|holders| (path, holders)));
         locks.fold(self, |transaction, (path, holders)| match holders {
             Value::String(holder) if **holder == *job => transaction.delete(path),
             // other jobs may hold the lock, too
@@ -88,7 +89,7 @@ mod tests {
             "DBServers": {"A": "7", "B": ["7", "8"], "C": "8", "D": ["8"], "E": 7},
             "Shards": {"s1": "7", "s2": "70"},
         }}}));
-        let released = Transaction::new().release_locks(&tree, "7");
+        let released = Transaction::new().release_locks(&tree, "7", ["s1", "s2"]);
         assert_eq!(
             json!(released.operations()),
             json!({

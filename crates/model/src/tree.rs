@@ -32,7 +32,7 @@ pub struct Tree {
 #[derive(Debug, Default)]
 struct TreeIndex {
     /// By the name of a database.
-    clones: OnceLock<HashMap<String, ClonesByPrototype>>,
+    clones: OnceLock<Arc<HashMap<String, ClonesByPrototype>>>,
     /// By the name of a shard, the id of a job in `Target/Pending`.
     running_jobs: OnceLock<HashMap<String, String>>,
     /// By the name of a shard, the time until which Current may lag behind its last job.
@@ -177,6 +177,21 @@ impl Tree {
         })
     }
 
+    /// Takes over what an earlier snapshot knows about groups of shards, if it is still true. Otherwise the first
+    /// [group](crate::Shard::group) of each snapshot takes a search of the Plan.
+    pub fn reuse_shard_groups(&self, earlier: &Self) {
+        let Some(clones) = earlier.index.clones.get() else {
+            return;
+        };
+
+        let databases = diff(earlier.get(paths::PLAN_COLLECTIONS), self.get(paths::PLAN_COLLECTIONS));
+        let mut changed = databases.flat_map(|(_, before, after)| diff(before, after));
+        let prototype = |plan: Option<&Value>| plan?.get("distributeShardsLike").cloned();
+        if changed.all(|(_, before, after)| prototype(before) == prototype(after)) {
+            self.index.clones.get_or_init(|| Arc::clone(clones));
+        }
+    }
+
     /// The node at a path, which is relative to `/arango` unless it begins with a slash.
     pub fn node<'a>(&'a self, path: impl Into<Cow<'a, str>>) -> Node<'a> {
         Node::new(self, path.into())
@@ -199,7 +214,7 @@ impl Tree {
     pub(crate) fn collections_distributed_like(&self, database: &str, id: &str) -> &[String] {
         // recorded as a search even if the index exists already
         let databases = self.node(paths::PLAN_COLLECTIONS).searched();
-        let clones = self.index.clones.get_or_init(|| find_clones(&databases));
+        let clones = self.index.clones.get_or_init(|| Arc::new(find_clones(&databases)));
 
         clones
             .get(database)
@@ -448,6 +463,24 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn shard_groups_are_reused_unless_a_prototype_has_changed() {
+        let plan = |collections: Json| Tree::from(json!({"arango": {"Plan": {"Collections": {"d": collections}}}}));
+        let clone = json!({"distributeShardsLike": "1"});
+        let earlier = plan(json!({"2": clone}));
+        assert_eq!(earlier.collections_distributed_like("d", "1"), ["2"]);
+
+        for (collections, is_reused) in [
+            (json!({"2": clone, "3": {}}), true),
+            (json!({"2": clone, "3": clone}), false),
+            (json!({}), false),
+        ] {
+            let later = plan(collections);
+            later.reuse_shard_groups(&earlier);
+            assert_eq!(later.index.clones.get().is_some(), is_reused);
+        }
+    }
 
     #[test]
     fn only_differences_are_found() {

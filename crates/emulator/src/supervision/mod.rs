@@ -5,6 +5,7 @@
 //!
 //! * `supervisor`: runs rounds while an agent is the leader; the stages in their order
 //! * `round`: inputs of a stage, and its access to the agency; unique ids; health of DB-servers
+//! * `worklist`: the collections that a stage has to check
 //! * `servers`: health, maintenance and expiry of servers
 //! * `jobs`: work that takes several rounds
 //! * `groups`: collection groups
@@ -21,6 +22,7 @@ mod orphaned_builds;
 mod round;
 mod servers;
 mod supervisor;
+mod worklist;
 
 #[cfg(test)]
 mod in_memory;
@@ -31,6 +33,7 @@ use groups::GroupSupervisor;
 use invalid_entry::InvalidEntry;
 use logs::LogSupervisor;
 use round::{HealthMap, IdPool, Round};
+use worklist::Worklist;
 
 #[cfg(test)]
 pub(crate) use in_memory::InMemoryLogSupervision;

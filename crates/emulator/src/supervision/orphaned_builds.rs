@@ -10,19 +10,10 @@ use agencysh_model::{ServerId, Transaction, Tree, paths};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{Round, RoundResult};
+use super::{Round, RoundResult, Worklist};
 
 /// Attributes that an entry has only while it is under construction.
 const BUILDING_ATTRIBUTES: [&str; 3] = ["isBuilding", "coordinator", "coordinatorRebootId"];
-
-/// Paths that decide whether there is anything to clean up.
-const WATCHED_PATHS: [&str; 5] = [
-    paths::PLAN_DATABASES,
-    PLAN_ANALYZERS,
-    paths::PLAN_COLLECTIONS,
-    paths::KNOWN_SERVERS,
-    paths::HEALTH,
-];
 
 /// The coordinator that creates something.
 #[derive(Debug, PartialEq, Deserialize)]
@@ -32,13 +23,9 @@ struct BuildingCoordinator {
     coordinator_reboot_id: u64,
 }
 
-/// Completes or removes everything whose coordinator is gone. `checked` is the last tree in which there was nothing
-/// to do.
-pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree) -> RoundResult {
-    let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
-        return Ok(());
-    };
-
+/// Completes or removes everything whose coordinator is gone.
+pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, worklist: &mut Worklist) -> RoundResult {
+    let tree = round.tree()?;
     let mut transactions = Vec::new();
     for (database, plan) in tree.children(paths::PLAN_DATABASES) {
         if let Some(coordinator) = lost_coordinator(&tree, plan) {
@@ -51,21 +38,20 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree
         transactions.extend(repair_analyzers(&tree, database, plan));
     }
 
-    let mut awaits_index = false;
-    // The supervision of groups would plan removed members again.
-    for (database, id, plan) in tree
-        .database_entries(paths::PLAN_COLLECTIONS)
-        .filter(|(.., plan)| plan.get("groupId").is_none())
-    {
+    // A collection stays on the list while it or one of its indexes is under construction.
+    worklist.update(&tree, &[paths::PLAN_COLLECTIONS], &[]);
+    worklist.retain(|database, id| {
+        let plan = tree.get(&paths::plan_collection(database, id));
+        // The supervision of groups would plan removed members again.
+        let Some(plan) = plan.filter(|plan| plan.get("groupId").is_none()) else {
+            return false;
+        };
+
         transactions.extend(clean_up_collection(&tree, database, id, plan));
-        awaits_index |= indexes(plan).iter().any(|index| is_true(index, "isBuilding"));
-    }
+        is_true(plan, "isBuilding") || indexes(plan).iter().any(|index| is_true(index, "isBuilding"))
+    });
 
     if transactions.is_empty() {
-        // Current, which changes often, matters only while an index is being built.
-        if !awaits_index {
-            *checked = tree;
-        }
         return Ok(());
     }
 
@@ -100,6 +86,7 @@ impl BuildingCoordinator {
 
 /// Resets the analyzers to their last complete revision.
 fn repair_analyzers(tree: &Tree, database: &str, plan: &Value) -> Option<Transaction> {
+    plan.get("coordinator")?;
     let path = format!("{PLAN_ANALYZERS}/{database}");
     let revision = tree.number(&format!("{path}/revision"))?;
     let building_revision = tree.number(&format!("{path}/buildingRevision"))?;
@@ -175,14 +162,14 @@ mod tests {
         agency
     }
 
-    fn supervised(agency: &mut TestAgency) -> Tree {
-        let mut checked = Tree::default();
-        run_stage(agency, &mut checked);
-        checked
+    fn supervised(agency: &mut TestAgency) -> Worklist {
+        let mut worklist = Worklist::default();
+        run_stage(agency, &mut worklist);
+        worklist
     }
 
-    fn run_stage(agency: &mut TestAgency, checked: &mut Tree) {
-        agency.stage(|round| clean_up_orphaned_builds(round, checked)).unwrap();
+    fn run_stage(agency: &mut TestAgency, worklist: &mut Worklist) {
+        agency.stage(|round| clean_up_orphaned_builds(round, worklist)).unwrap();
     }
 
     /// Adds the attributes of an entry under construction.
@@ -250,16 +237,16 @@ mod tests {
         let path = "/arango/Plan/Collections/_system/9";
         agency.set(path, building(json!({"id": "9", "shards": {"s1": ["PRMR-a"]}}), 3));
         agency.set("/arango/Plan/Collections/_system/10", json!({"id": "10"}));
-        let mut checked = supervised(&mut agency);
+        let mut worklist = supervised(&mut agency);
         assert!(agency.get(path).is_some());
 
         agency.set("/arango/Current/ServersKnown/CRDN-a/rebootId", json!(4));
-        run_stage(&mut agency, &mut checked);
+        run_stage(&mut agency, &mut worklist);
         assert_eq!(agency.get(path), None);
         assert!(agency.get("/arango/Plan/Collections/_system/10").is_some());
 
         let before = version(&agency);
-        run_stage(&mut agency, &mut checked);
+        run_stage(&mut agency, &mut worklist);
         assert_eq!(version(&agency), before);
     }
 
@@ -319,10 +306,10 @@ mod tests {
             path,
             json!({"shards": {"s1": ["PRMR-a"]}, "indexes": [building(index.clone(), 3)]}),
         );
-        let mut checked = supervised(&mut agency);
+        let mut worklist = supervised(&mut agency);
 
         agency.set("/arango/Current/Collections/_system/9/s1/indexes", json!([index]));
-        run_stage(&mut agency, &mut checked);
+        run_stage(&mut agency, &mut worklist);
         assert_eq!(agency.get(&format!("{path}/indexes")), Some(json!([index])));
     }
 

@@ -7,10 +7,10 @@ use agencysh_model::{Transaction, Tree, paths};
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::jobs::{self, JobRunner};
+use super::jobs::{self, JobRunner, ReplicationFactorCheck};
 use super::orphaned_builds::clean_up_orphaned_builds;
 use super::servers::{self, ClusterMaintenance, HealthMonitor};
-use super::{AgencyAccess, GroupSupervisor, IdPool, LogSupervisor, Round, RoundResult};
+use super::{AgencyAccess, GroupSupervisor, IdPool, LogSupervisor, Round, RoundResult, Worklist};
 use crate::agent::{Leadership, LeadershipLost, SupervisionConfig, SupervisionHandle};
 use crate::environment;
 use crate::tasks::run_blocking;
@@ -105,10 +105,9 @@ pub(super) struct Supervisor {
     ids: IdPool,
     maintenance: ClusterMaintenance,
     health: HealthMonitor,
-    /// The last trees in which a stage had nothing to do.
-    replication_factor_checked: Tree,
-    lost_shards_checked: Tree,
-    orphaned_builds_checked: Tree,
+    replication_factor: ReplicationFactorCheck,
+    lost_shards: Worklist,
+    orphaned_builds: Worklist,
     groups: GroupSupervisor,
     logs: LogSupervisor,
     jobs: JobRunner,
@@ -133,10 +132,9 @@ impl Supervisor {
         self.health.remove_expired(round)?;
 
         jobs::shrink_cluster(round, &mut self.ids)?;
-        let checked = &mut self.replication_factor_checked;
-        jobs::enforce_replication_factor(round, &mut self.ids, checked)?;
-        jobs::remove_lost_shards(round, &mut self.ids, &mut self.lost_shards_checked)?;
-        clean_up_orphaned_builds(round, &mut self.orphaned_builds_checked)?;
+        self.replication_factor.enforce(round, &mut self.ids)?;
+        jobs::remove_lost_shards(round, &mut self.ids, &mut self.lost_shards)?;
+        clean_up_orphaned_builds(round, &mut self.orphaned_builds)?;
         jobs::return_leadership(round, &mut self.ids)?;
 
         self.groups.supervise(round, &mut self.ids)?;

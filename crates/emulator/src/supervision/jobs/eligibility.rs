@@ -1,15 +1,18 @@
 //! The shards that jobs work on, and the servers that may get them.
 
-use agencysh_model::{Role, Shard, Tree};
+use agencysh_model::{Collection, Role, Shard, Tree};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
 /// The shards with replication version 1 of all collections without `distributeShardsLike`. The others move along.
 pub(super) fn prototype_shards(tree: &Tree) -> impl Iterator<Item = Shard<'_>> {
-    let prototypes = tree
-        .collections()
-        .filter(|collection| collection.distribute_shards_like().is_none() && !collection.has_logs());
+    let prototypes = tree.collections().filter(is_prototype);
     prototypes.flat_map(|collection| collection.shards())
+}
+
+/// Returns whether a collection has replication version 1 and no `distributeShardsLike`.
+pub(super) fn is_prototype(collection: &Collection<'_>) -> bool {
+    collection.distribute_shards_like().is_none() && !collection.has_logs()
 }
 
 /// The servers that may get a new shard, except those for which `excluded` is true.

@@ -6,11 +6,11 @@ use std::collections::HashSet;
 use agencysh_model::{JobKind, JobState, Shard, Transaction, Tree, child_str, paths, server_id};
 use rand::rngs::StdRng;
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
-use super::eligibility::{choose_random, eligible_servers, prototype_shards};
+use super::eligibility::{choose_random, eligible_servers, is_prototype};
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
-use crate::supervision::{IdPool, Round, RoundResult};
+use crate::supervision::{IdPool, Round, RoundResult, Worklist};
 
 /// The replication factor of satellite collections.
 const SATELLITE: u64 = 0;
@@ -142,35 +142,58 @@ const WATCHED_PATHS: [&str; 10] = [
     paths::CURRENT_SERVER_MAINTENANCE,
 ];
 
-/// Creates jobs for all shards whose number of replicas is not the replication factor. `checked` is the last tree
-/// without such shards.
-pub(crate) fn enforce_replication_factor(round: &mut Round<'_>, ids: &mut IdPool, checked: &mut Tree) -> RoundResult {
-    let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
-        return Ok(());
-    };
+/// Paths that decide which replicas count.
+const SERVER_PATHS: [&str; 3] = [paths::HEALTH, paths::CLEANED_SERVERS, paths::CURRENT_SERVER_MAINTENANCE];
 
-    let needed = needed_jobs(&tree);
-    if needed.is_empty() {
-        *checked = tree.clone();
-    }
-
-    let jobs = needed.iter().map_while(|(kind, shard)| {
-        let mut job = json!({
-            "type": kind, "database": shard.collection.database,
-            "collection": shard.collection.id, "shard": shard.name,
-        });
-        if *kind == JobKind::AddFollower {
-            job["notBefore"] = json!(round.timestamp_after(round.settings.delay_add_follower));
-        }
-        Some(Transaction::new().create_job(JobState::ToDo, ids.next_id()?, round.now, job))
-    });
-
-    let jobs: Vec<_> = jobs.collect();
-    round.apply_all(&jobs)
+/// Compares the number of replicas of each shard with its replication factor.
+#[derive(Debug, Default)]
+pub(crate) struct ReplicationFactorCheck {
+    /// The last tree for which no job was created.
+    checked: Tree,
+    /// The servers that accepted shards at the last check.
+    eligible_servers: Vec<String>,
+    worklist: Worklist,
 }
 
-/// Returns type and shard of the jobs that are needed, up to `MAX_JOBS` in `ToDo`.
-fn needed_jobs(tree: &Tree) -> Vec<(JobKind, Shard<'_>)> {
+impl ReplicationFactorCheck {
+    /// Creates jobs for the shards whose number of replicas is not the replication factor.
+    pub(crate) fn enforce(&mut self, round: &mut Round<'_>, ids: &mut IdPool) -> RoundResult {
+        let Some(tree) = round.changed_tree(&self.checked, &WATCHED_PATHS)? else {
+            return Ok(());
+        };
+
+        // compared by value: they depend on the locks of servers, which change with each move of a shard
+        let eligible: Vec<_> = eligible_servers(&tree, |_| false).map(str::to_owned).collect();
+        if eligible != self.eligible_servers {
+            self.eligible_servers = eligible;
+            self.worklist = Worklist::default();
+        }
+        self.worklist.update(&tree, &[paths::PLAN_COLLECTIONS], &SERVER_PATHS);
+
+        let needed = needed_jobs(round, &tree, &mut self.worklist);
+        if needed.is_empty() {
+            self.checked = tree;
+        }
+
+        let create = |job| Some(Transaction::new().create_job(JobState::ToDo, ids.next_id()?, round.now, job));
+        let jobs: Vec<_> = needed.into_iter().map_while(create).collect();
+        round.apply_all(&jobs)
+    }
+}
+
+fn new_job(round: &Round<'_>, kind: JobKind, shard: &Shard<'_>) -> Json {
+    let mut job = json!({
+        "type": kind, "database": shard.collection.database,
+        "collection": shard.collection.id, "shard": shard.name,
+    });
+    if kind == JobKind::AddFollower {
+        job["notBefore"] = json!(round.timestamp_after(round.settings.delay_add_follower));
+    }
+    job
+}
+
+/// Returns the jobs that are needed, up to `MAX_JOBS` in `ToDo`.
+fn needed_jobs(round: &Round<'_>, tree: &Tree, worklist: &mut Worklist) -> Vec<Json> {
     let todo = tree.children(paths::TODO_JOBS).map(|(_, job)| job);
     let waiting = todo
         .filter(|job| matches!(JobKind::of(job), Some(JobKind::AddFollower | JobKind::RemoveFollower)))
@@ -189,17 +212,37 @@ fn needed_jobs(tree: &Tree) -> Vec<(JobKind, Shard<'_>)> {
         }
     }
 
-    prototype_shards(tree)
-        .filter(|shard| !busy_shards.contains(shard.name) && shard.lock() == Lock::Free)
-        .filter(|shard| {
-            !shard
+    let is_busy = |shard: &Shard<'_>| {
+        busy_shards.contains(shard.name)
+            || shard
                 .servers
                 .iter()
                 .any(|server| failing_servers.contains(server_id(server)))
-        })
-        .filter_map(|shard| Some((needed_job(tree, &shard)?, shard)))
-        .take(MAX_JOBS.saturating_sub(waiting))
-        .collect()
+            || shard.lock() != Lock::Free
+    };
+
+    let limit = MAX_JOBS.saturating_sub(waiting);
+    let mut jobs = Vec::new();
+    worklist.retain(|database, id| {
+        if jobs.len() >= limit {
+            return true;
+        }
+
+        let mut needs_work = false;
+        let collection = tree.collection(database, id).filter(is_prototype);
+        for shard in collection.into_iter().flat_map(|collection| collection.shards()) {
+            if is_busy(&shard) {
+                needs_work = true;
+            } else if let Some(kind) = needed_job(tree, &shard) {
+                needs_work = true;
+                jobs.push(new_job(round, kind, &shard));
+            }
+        }
+        needs_work
+    });
+
+    jobs.truncate(limit);
+    jobs
 }
 
 /// The type of the job that brings a shard closer to its replication factor.

@@ -4,26 +4,24 @@ use agencysh_model::paths::CURRENT_COLLECTIONS;
 use agencysh_model::{JobState, Transaction, Tree, paths, server_id};
 use serde_json::json;
 
-use crate::supervision::{IdPool, Round, RoundResult};
+use crate::supervision::{IdPool, Round, RoundResult, Worklist};
 
-/// Paths that decide whether there are lost shards.
-const WATCHED_PATHS: [&str; 4] = [
-    CURRENT_COLLECTIONS,
-    paths::PLAN_COLLECTIONS,
-    paths::PLAN_DB_SERVERS,
-    paths::HEALTH,
-];
+/// Removes reports about lost shards.
+pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, worklist: &mut Worklist) -> RoundResult {
+    let tree = round.tree()?;
+    let sections = [CURRENT_COLLECTIONS, paths::PLAN_COLLECTIONS];
+    worklist.update(&tree, &sections, &[paths::PLAN_DB_SERVERS, paths::HEALTH]);
 
-/// Removes reports about lost shards. `checked` is the last tree without any.
-pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, checked: &mut Tree) -> RoundResult {
-    let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
-        return Ok(());
-    };
-
-    let lost = lost_shards(&tree);
-    if lost.is_empty() {
-        *checked = tree.clone();
-    }
+    let mut lost = Vec::new();
+    worklist.retain(|database, collection| {
+        let shards = lost_shards(&tree, database, collection);
+        lost.extend(
+            shards
+                .iter()
+                .map(|shard| [database, collection, shard].map(str::to_owned)),
+        );
+        !shards.is_empty()
+    });
 
     let now = round.timestamp();
     let removals = lost.iter().map_while(|[database, collection, shard]| {
@@ -43,25 +41,19 @@ pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, checke
     round.apply_all(&removals)
 }
 
-/// Returns database, collection and name of each lost shard.
-fn lost_shards(tree: &Tree) -> Vec<[&str; 3]> {
-    let is_gone = |server: &str| !tree.server(server).is_planned() || tree.server(server).is_failed();
-    let mut lost = Vec::new();
-    for (database, collection, _) in tree.database_entries(CURRENT_COLLECTIONS) {
-        if tree.uses_replication2(database) || tree.has(&paths::plan_collection(database, collection)) {
-            continue;
-        }
-
-        let path = paths::current_collection(database, collection);
-        for (shard, _) in tree.children(&path) {
-            let leader = tree.strings(&format!("{path}/{shard}/servers")).next();
-            if leader.is_some_and(|leader| is_gone(server_id(leader))) {
-                lost.push([database, collection, shard]);
-            }
-        }
+/// Returns the names of the lost shards of a collection.
+fn lost_shards<'a>(tree: &'a Tree, database: &str, collection: &str) -> Vec<&'a str> {
+    if tree.has(&paths::plan_collection(database, collection)) || tree.uses_replication2(database) {
+        return Vec::new();
     }
 
-    lost
+    let is_gone = |server: &str| !tree.server(server).is_planned() || tree.server(server).is_failed();
+    let path = paths::current_collection(database, collection);
+    let lost = tree.children(&path).map(|(shard, _)| shard).filter(|shard| {
+        let leader = tree.strings(&format!("{path}/{shard}/servers")).next();
+        leader.is_some_and(|leader| is_gone(server_id(leader)))
+    });
+    lost.collect()
 }
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ use return_leadership::finish_and_return_leadership;
 use runner::{EarlyExit, JobContext, ShardParameters, StepResult};
 
 pub(super) use clean_out_server::shrink_cluster;
-pub(super) use followers::enforce_replication_factor;
+pub(super) use followers::ReplicationFactorCheck;
 pub(super) use lost_shards::remove_lost_shards;
 pub(super) use return_leadership::return_leadership;
 pub(super) use runner::JobRunner;

@@ -28,6 +28,8 @@ const RETENTION_INTERVAL: Duration = Duration::from_secs(10);
 pub(crate) struct JobRunner {
     /// Age of the leadership at the last search for old jobs.
     last_retention: Option<Duration>,
+    /// The tree that the last step has read.
+    last_tree: Tree,
 }
 
 impl JobRunner {
@@ -36,10 +38,10 @@ impl JobRunner {
     pub(crate) fn run(&mut self, round: &mut Round<'_>) -> RoundResult {
         discard_invalid(round)?;
 
-        if !execute(round, JobState::ToDo, is_failover)? {
-            execute(round, JobState::ToDo, |kind| !is_failover(kind))?;
+        if !execute(round, &mut self.last_tree, JobState::ToDo, is_failover)? {
+            execute(round, &mut self.last_tree, JobState::ToDo, |kind| !is_failover(kind))?;
         }
-        execute(round, JobState::Pending, |_| true)?;
+        execute(round, &mut self.last_tree, JobState::Pending, |_| true)?;
 
         self.remove_old_jobs(round)
     }
@@ -85,7 +87,12 @@ fn discard_invalid(round: &mut Round<'_>) -> RoundResult {
 }
 
 /// Executes a step of the jobs in a state whose type matches; returns whether any has written something.
-fn execute(round: &mut Round<'_>, state: JobState, matches: impl Fn(&str) -> bool) -> RoundResult<bool> {
+fn execute(
+    round: &mut Round<'_>,
+    last_tree: &mut Tree,
+    state: JobState,
+    matches: impl Fn(&str) -> bool,
+) -> RoundResult<bool> {
     let tree = round.tree()?;
     let mut ids: Vec<&str> = tree
         .children(&state.path())
@@ -101,6 +108,8 @@ fn execute(round: &mut Round<'_>, state: JobState, matches: impl Fn(&str) -> boo
     for id in ids {
         // Each job sees the writes of those before it.
         let tree = round.tree()?;
+        tree.reuse_shard_groups(last_tree);
+        last_tree.clone_from(&tree);
         let Some(entry) = tree.get(&paths::job(state, id)) else {
             continue;
         };
@@ -278,9 +287,16 @@ impl ShardParameters {
 impl JobContext<'_> {
     /// Moves the job to `Finished` or `Failed`, and releases its locks.
     pub(super) fn end(&self, state: JobState, reason: Option<&str>) -> Transaction {
-        self.job
-            .end(state, self.now, reason)
-            .release_locks(self.tree, &self.job.id)
+        let Self { job, tree, now } = *self;
+        let ended = job.end(state, now, reason);
+        if state == JobState::Finished && reason.is_none() {
+            return ended.release_locks(tree, &job.id, job.string("shard"));
+        }
+
+        // a damaged job may no longer name the shard that it has locked
+        let locks = tree.children(paths::SHARD_LOCKS);
+        let held = locks.filter(|(_, holder)| holder.as_str().is_none_or(|holder| holder == job.id));
+        ended.release_locks(tree, &job.id, held.map(|(shard, _)| shard))
     }
 
     /// Moves the job to `Finished`.

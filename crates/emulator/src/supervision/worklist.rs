@@ -1,0 +1,82 @@
+//! The collections that a stage has to check, so that the cost of a round does not grow with the Plan.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use agencysh_model::tree::{changed_database_entries, changed_keys};
+use agencysh_model::{Tree, is_valid_key, paths};
+
+/// Collections that have changed since a stage last found nothing to do for them.
+#[derive(Debug, Default)]
+pub(crate) struct Worklist {
+    /// The tree of the last update.
+    tree: Tree,
+    /// Database and id of each.
+    collections: BTreeSet<(Arc<str>, Arc<str>)>,
+}
+
+impl Worklist {
+    /// Adds the collections whose database or whose entry below one of `sections` has changed, and all of them after a
+    /// change at one of `shared_paths`.
+    pub(super) fn update(&mut self, tree: &Tree, sections: &[&str], shared_paths: &[&str]) {
+        let mut before = std::mem::replace(&mut self.tree, tree.clone());
+        if !before.is_same_at(tree, shared_paths) {
+            before = Tree::default();
+        }
+
+        let databases = changed_keys(&before, tree, paths::PLAN_DATABASES);
+        for section in sections {
+            self.collections
+                .extend(changed_database_entries(&before, tree, section));
+            for database in &databases {
+                let entries = tree.children(&format!("{section}/{database}"));
+                self.collections
+                    .extend(entries.map(|(id, _)| (database.clone(), id.into())));
+            }
+        }
+    }
+
+    /// Calls `needs_work` with database and id of each collection in order, and removes those for which it is false.
+    pub(super) fn retain(&mut self, mut needs_work: impl FnMut(&str, &str) -> bool) {
+        self.collections
+            .retain(|(database, id)| is_valid_key(database) && is_valid_key(id) && needs_work(database, id));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use agencysh_model::Transaction;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_changed_and_unfinished_collections_are_checked() {
+        let (mut tree, mut worklist) = (Tree::from(json!({})), Worklist::default());
+        for (path, value, unfinished, expected) in [
+            (
+                "Plan/Collections",
+                json!({"a": {"1": {}, "2": {}}, "b": {"3": {}}}),
+                "",
+                "123",
+            ),
+            ("Plan/Collections/a/2/name", json!("x"), "2", "2"),
+            ("Plan/Version", json!(1), "", "2"),
+            ("Plan/Version", json!(2), "", ""),
+            ("Plan/Databases/b", json!({}), "", "3"),
+            ("Supervision/Health/A", json!({}), "", "123"),
+        ] {
+            tree = tree
+                .after(&Transaction::new().set(format!("/arango/{path}"), value))
+                .unwrap();
+            worklist.update(&tree, &[paths::PLAN_COLLECTIONS], &[paths::HEALTH]);
+
+            let mut checked = String::new();
+            worklist.retain(|_, id| {
+                checked.push_str(id);
+                id == unfinished
+            });
+            assert_eq!(checked, expected, "{path}");
+        }
+    }
+}
