@@ -96,7 +96,8 @@ impl Coordinator {
             Ok((status, body)) => Ok(Some(response::value(status, &body))),
             Err(error) => {
                 tracing::debug!(%error, %log, "the leader of a log does not respond");
-                Err(no_leader())
+                let detail = format!("the leader of log {log} does not respond");
+                Err(ApiError::with_detail(ErrorCode::ClusterBackendUnavailable, &detail))
             }
         }
     }
@@ -176,7 +177,7 @@ mod tests {
             number(&cluster_with_log(Some("PRMR-gone"))).await,
             (503, LEADER_RESIGNED)
         );
-        assert_eq!(number(&cluster_with_log(Some("PRMR-a"))).await, (503, LEADER_RESIGNED));
+        assert_eq!(number(&cluster_with_log(Some("PRMR-a"))).await, (503, 1478));
 
         let garbage = cluster();
         garbage.set("/arango/Plan/ReplicatedLogs/d/4", json!({"id": "x"}));
