@@ -320,6 +320,13 @@ fn ds48_without_a_leader_a_request_ends_with_an_error() {
     cluster.control.suspend("dbserver1").unwrap();
 
     simulated::responds_after(300 * SECOND, || c.send("GET", "/a", Value::Null)).assert_error(503, 1478);
+
+    for query in ["FOR d IN c RETURN d", "INSERT {} INTO c"] {
+        let body = json!({ "query": query });
+        let (response, elapsed) = timed(|| cluster.send_to_coordinator("POST", "/_api/cursor", Some(body)));
+        response.assert_error(503, 1478);
+        assert!(elapsed < 2 * SECOND, "{query}");
+    }
 }
 
 #[test]

@@ -82,7 +82,8 @@ impl Coordinator {
         }
 
         for (name, collection) in sources {
-            documents.insert(name.clone(), self.scan(&collection, shards).await?);
+            let scan = self.scan(&collection, shards);
+            documents.insert(name.clone(), self.fail_on_lost_shard(&collection, shards, scan).await?);
         }
 
         Ok(PreparedQuery {
@@ -129,9 +130,12 @@ impl Coordinator {
             dry_run: pass == Pass::Trial,
         };
 
-        let outcomes = self
-            .write_documents(collection, write.kind, &write.elements, options)
-            .await?;
+        let writing = self.write_documents(collection, write.kind, &write.elements, options);
+        let outcomes = match pass {
+            Pass::Trial => self.fail_on_lost_shard(collection, &[], writing).await?,
+            // An error would leave a part of the writes.
+            Pass::Real => writing.await?,
+        };
         let results = outcomes.into_iter().map(|outcome| match outcome {
             Ok(result) => Ok(Some(result)),
             Err(_) if write.options.ignore_errors => Ok(None),

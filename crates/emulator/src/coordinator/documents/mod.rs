@@ -97,8 +97,7 @@ impl Coordinator {
 
     /// The documents of the `selected` shards, or of all if there is no selection, in no defined order.
     pub(super) async fn scan(&self, collection: &PlannedCollection, selected: &[String]) -> ApiResult<Vec<Value>> {
-        let mut shards = Sharding::of(collection)?.shards;
-        shards.retain(|name| selected.is_empty() || selected.iter().any(|id| **id == *name.shard));
+        let shards = Sharding::of(collection)?.select(selected);
         if shards.is_empty() {
             let message = format!("'shardIds' names no shard of the collection '{}'", collection.name);
             let number = ErrorCode::QueryCollectionLockFailed.number();

@@ -4,12 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_agency::{ErrorCode, from_value};
+use agencysh_model::{Tree, server_id};
 use axum::http::{Method, StatusCode};
 use http_body_util::LengthLimitError;
 use tokio::task::JoinSet;
 
+use super::Sharding;
 use crate::coordinator::Coordinator;
 use crate::coordinator::backend::{CoordinatorBackend, PeerResponse};
+use crate::coordinator::collections::PlannedCollection;
 use crate::documents::{Operation, Outcome, REQUEST_PATH, Refusal, ShardName, ShardRequest, ShardResponse, to_value};
 use crate::environment;
 use crate::member::PeerError;
@@ -18,6 +21,9 @@ use crate::web::{ApiError, ApiResult};
 /// The delay between attempts doubles from the first to the last.
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(10);
 const LAST_RETRY_DELAY: Duration = Duration::from_millis(500);
+
+/// Time for a FAILED server to respond to a query, as it may be back already.
+const LOST_SHARD_TIMEOUT: Duration = Duration::from_millis(1500);
 
 impl Coordinator {
     /// Sends requests at the same time. Returns their outcomes in the same order, or the first error.
@@ -41,6 +47,32 @@ impl Coordinator {
         Ok(responses)
     }
 
+    /// Awaits the requests of a query to the `selected` shards, or to all if there is no selection. Unlike other
+    /// requests, they are not held for a shard whose servers are all FAILED.
+    pub(in crate::coordinator) async fn fail_on_lost_shard<T>(
+        &self,
+        collection: &PlannedCollection,
+        selected: &[String],
+        requests: impl Future<Output = ApiResult<T>>,
+    ) -> ApiResult<T> {
+        let shards = Sharding::of(collection)?.select(selected);
+        let lost = async {
+            loop {
+                tokio::time::sleep(LOST_SHARD_TIMEOUT).await;
+                let tree = self.view().tree();
+                if let Some(shard) = shards.iter().find(|shard| is_lost(&tree, shard)) {
+                    return no_leader(shard);
+                }
+            }
+        };
+
+        tokio::select! {
+            biased;
+            result = requests => result,
+            error = lost => Err(error),
+        }
+    }
+
     /// The error for a write while too few servers are in sync.
     fn write_concern_error(&self) -> ApiError {
         let detail = "fewer servers of a shard are in sync than its write concern";
@@ -49,6 +81,12 @@ impl Coordinator {
             _ => ApiError::with_detail(ErrorCode::ArangoReadOnly, detail),
         }
     }
+}
+
+/// Returns whether all planned servers of a shard are FAILED.
+fn is_lost(tree: &Tree, shard: &ShardName) -> bool {
+    let mut servers = tree.strings(&shard.planned_servers());
+    servers.all(|server| tree.server(server_id(server)).is_failed())
 }
 
 fn no_leader(shard: &ShardName) -> ApiError {

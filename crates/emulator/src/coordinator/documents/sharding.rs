@@ -78,4 +78,11 @@ impl Sharding {
         let hash = u64::from(crc32fast::hash(&text)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
         hash as usize % self.shards.len()
     }
+
+    /// The shards with these names, or all if there is no name.
+    pub(super) fn select(mut self, names: &[String]) -> Vec<ShardName> {
+        self.shards
+            .retain(|shard| names.is_empty() || names.iter().any(|name| **name == *shard.shard));
+        self.shards
+    }
 }
