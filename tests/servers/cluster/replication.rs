@@ -200,6 +200,10 @@ fn ds39_ds56_writes_are_refused_below_the_write_concern() {
         c.insert("a");
         cluster.control.kill(&follower).unwrap();
         cluster.wait_status(&follower, "FAILED");
+        if database == "_system" {
+            // the write that makes the leader drop the follower
+            assert_eq!(c.send("PUT", "/a", json!({})).status, 202);
+        }
 
         c.send("POST", "", json!([{ "_key": "a" }])).assert_error(403, 1004);
         assert_eq!(c.send("GET", "/a", Value::Null).status, 200);

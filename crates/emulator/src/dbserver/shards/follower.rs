@@ -39,6 +39,8 @@ pub(super) enum Step {
     Join(Change),
     /// A write, with the failure point of its operation.
     Write {
+        /// Grows with each write of a session, and is the same when the message is repeated.
+        number: u64,
         change: Arc<Change>,
         failure_point: Option<Arc<str>>,
         wait_for_sync: bool,
@@ -49,6 +51,8 @@ pub(super) enum Step {
 pub(super) struct Following {
     /// The session of the last complete catch-up.
     session: Option<u64>,
+    /// The number of the last write that was applied in that session.
+    last_write: u64,
     /// The catch-up in progress. Until its end the old documents stay, as this server may be a candidate.
     staged: Option<(u64, Change)>,
 }
@@ -94,6 +98,7 @@ impl Shard {
                 copy.documents.extend(rest.documents);
                 copy.last_key = rest.last_key;
                 following.session = Some(message.session);
+                following.last_write = 0;
 
                 // the leader counts this follower as in sync from now on, so the copy has to survive a crash
                 let wait_for_sync = true;
@@ -102,6 +107,7 @@ impl Shard {
                     .ok()
             }
             Step::Write {
+                number,
                 change,
                 failure_point,
                 wait_for_sync,
@@ -110,7 +116,11 @@ impl Shard {
                 if fails || following.session != Some(message.session) {
                     return None;
                 }
-                self.store(ReplicaChange::Apply(change), wait_for_sync).await.ok()
+                if number > following.last_write {
+                    self.store(ReplicaChange::Apply(change), wait_for_sync).await.ok()?;
+                    following.last_write = number;
+                }
+                Some(())
             }
         }
     }

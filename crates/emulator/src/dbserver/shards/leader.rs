@@ -19,9 +19,13 @@ use crate::dbserver::reports::shard_entry;
 use crate::dbserver::store::ReplicaChange;
 use crate::documents::{Change, Operation, Outcome, Refusal, ShardResponse};
 use crate::environment;
+use crate::member::PeerError;
 
-/// Time for a silent follower that does not become FAILED, as in arangod.
+/// Time for a follower that neither responds nor is lost, as in arangod.
 const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+
+/// Delay before a write is sent again after a failed connection.
+const WRITE_RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// Delay after a report that was not applied.
 const REPORT_RETRY_DELAY: Duration = Duration::from_millis(50);
@@ -43,6 +47,10 @@ pub(super) struct Leadership {
     began_at: Instant,
     /// The followers in sync, which get each write.
     followers: BTreeMap<ServerId, Follower>,
+    /// The followers that have missed a write, the latest last. When they return, Current lists them after the others.
+    dropped: Vec<ServerId>,
+    /// Number of writes that it has sent to followers.
+    writes: u64,
     /// The candidates under the former leader. They have all writes until this one takes its first.
     former_candidates: Vec<ServerId>,
     /// Index of its last report; `None` while the lists in Current are not certain to be its own.
@@ -57,9 +65,16 @@ struct Follower {
 }
 
 impl Follower {
-    /// Returns whether the server has been restarted, or declared FAILED, since its catch-up.
+    /// Returns whether the reboot id of the server has changed since its catch-up, so that it needs another one.
+    fn is_outdated(self, tree: &Tree, id: &str) -> bool {
+        tree.server(id).reboot_id() != self.reboot_id
+    }
+
+    /// Returns whether a write stops waiting for the server: it has shut down or restarted, or its failover has begun.
+    /// None begins for a server that dies during a maintenance.
     fn is_lost(self, tree: &Tree, id: &str) -> bool {
-        tree.server(id).is_failed() || tree.server(id).reboot_id() != self.reboot_id
+        let server = tree.server(id);
+        tree.endpoint(id).is_none() || self.is_outdated(tree, id) || server.is_failed() && server.is_listed_as_failed()
     }
 }
 
@@ -124,6 +139,8 @@ impl Shard {
                     since: index,
                     began_at: Instant::now(),
                     followers: BTreeMap::new(),
+                    dropped: Vec::new(),
+                    writes: 0,
                     former_candidates: self.listed(&tree, "failoverCandidates"),
                     reported_at: None,
                 });
@@ -202,9 +219,11 @@ impl Shard {
         operation: &Operation,
         change: &Arc<Change>,
     ) -> Result<(), Refusal> {
+        leadership.writes += 1;
         let mut confirmations = JoinSet::new();
         for (id, &follower) in &leadership.followers {
             let step = Step::Write {
+                number: leadership.writes,
                 change: Arc::clone(change),
                 failure_point: operation.failure_point().map(Arc::from),
                 wait_for_sync: operation.waits_for_sync(),
@@ -219,6 +238,8 @@ impl Shard {
             if let (None, id) = confirmation.map_err(|_| Refusal::NotLeader)? {
                 tracing::warn!(shard = %self.name.shard, "dropping the follower {id}: it has not confirmed a write");
                 leadership.followers.remove(&id);
+                leadership.dropped.retain(|earlier| *earlier != id);
+                leadership.dropped.push(id);
                 self.context.dropped_followers.increment();
                 self.wake();
             }
@@ -240,19 +261,31 @@ impl Shard {
             step,
         };
 
-        let endpoint = tree.endpoint(id)?;
-        let response = member
-            .peers
-            .send_json(endpoint, Method::POST, MESSAGE_PATH, Some(&message), FOLLOWER_TIMEOUT);
+        let response = tokio::time::timeout(FOLLOWER_TIMEOUT, self.deliver(tree.endpoint(id)?, &message));
         let abandoned = member.view.wait_until(|tree| {
             let placement = self.placement(tree);
-            follower.is_lost(tree, id) || !placement.has(id) || !placement.is_led_by(self.me())
+            let is_lost = follower.is_lost(tree, id) || message.is_catch_up() && tree.server(id).is_failed();
+            is_lost || !placement.has(id) || !placement.is_led_by(self.me())
         });
 
         tokio::select! {
             biased;
             () = abandoned => None,
-            response = response => matches!(response, Ok((StatusCode::OK, Json::Bool(true)))).then_some(()),
+            response = response => (response == Ok(true)).then_some(()),
+        }
+    }
+
+    /// Returns whether a message is accepted. A write is repeated for as long as the connection fails.
+    async fn deliver(&self, endpoint: &str, message: &LeaderMessage) -> bool {
+        let peers = &self.context.member.peers;
+        loop {
+            let response = peers.send_json(endpoint, Method::POST, MESSAGE_PATH, Some(message), FOLLOWER_TIMEOUT);
+            match response.await {
+                Err(PeerError::Unreachable { .. } | PeerError::Disconnected { .. } | PeerError::Partitioned { .. })
+                    if !message.is_catch_up() => {}
+                response => return matches!(response, Ok((StatusCode::OK, Json::Bool(true)))),
+            }
+            tokio::time::sleep(WRITE_RETRY_DELAY).await;
         }
     }
 
@@ -291,24 +324,31 @@ impl Shard {
         }
     }
 
-    /// The entry for Current, with the servers in their planned order.
+    /// The entry for Current, with the servers in their planned order, except for those that had been dropped.
     fn entry(&self, leadership: &Leadership, placement: &Placement, tree: &Tree) -> Json {
         let is_in_sync = |id: &&ServerId| *id == self.me() || leadership.followers.contains_key(*id);
         let is_candidate = |id: &&ServerId| is_in_sync(id) || leadership.former_candidates.contains(id);
         let unplanned = leadership.followers.keys().filter(|id| !placement.has(id));
-        let all = placement.servers.iter().chain(unplanned);
+        let mut all: Vec<&ServerId> = placement.servers.iter().chain(unplanned).collect();
+        all.sort_by_key(|id| leadership.dropped.iter().position(|dropped| dropped == *id));
 
-        let mut servers: Vec<String> = all.clone().filter(is_in_sync).map(ToString::to_string).collect();
+        let mut servers: Vec<String> = all
+            .iter()
+            .copied()
+            .filter(is_in_sync)
+            .map(ToString::to_string)
+            .collect();
         if placement.is_resigning {
             // the prefix confirms that this leader has resigned
             servers[0].insert(0, '_');
         }
 
-        let candidates: Vec<String> = all.filter(is_candidate).map(ToString::to_string).collect();
+        let candidates: Vec<String> = all.into_iter().filter(is_candidate).map(ToString::to_string).collect();
         shard_entry(tree, &self.name.planned_collection(), &servers, &candidates)
     }
 
-    /// As leader, drops the followers that are lost or not planned, and reports. Returns those that should catch up.
+    /// As leader, drops the followers that are not planned, and reports. Returns those that should catch up.
+    /// A follower that is down or has restarted stays in sync until it misses a write.
     pub(super) async fn check_followers(&self) -> Vec<ServerId> {
         let mut role = self.role.lock().await;
         let Some(leadership) = self.leadership(&mut role) else {
@@ -324,16 +364,16 @@ impl Shard {
             .is_set("Maintenance::doNotRemoveUnPlannedFollowers");
         leadership
             .followers
-            .retain(|id, follower| !follower.is_lost(&tree, id) && (placement.has(id) || keeps_unplanned));
+            .retain(|id, _| placement.has(id) || keeps_unplanned);
         leadership.former_candidates.retain(|id| placement.has(id));
         if self.report(leadership).await.is_none() {
             return Vec::new();
         }
 
-        let missing = placement
-            .servers
-            .into_iter()
-            .filter(|id| id != self.me() && !leadership.followers.contains_key(id));
+        let missing = placement.servers.into_iter().filter(|id| {
+            let follower = leadership.followers.get(id);
+            id != self.me() && follower.is_none_or(|follower| follower.is_outdated(&tree, id))
+        });
         missing.filter(|id| !tree.server(id).is_failed()).collect()
     }
 
