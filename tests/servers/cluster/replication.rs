@@ -153,6 +153,80 @@ fn ds34_a_short_suspension_delays_a_write_but_no_read_and_drops_nobody() {
 }
 
 #[test]
+fn ds34_ds36_a_write_waits_until_a_killed_follower_has_failed_which_returns_as_the_last() {
+    let cluster = TestCluster::with_members(3, 1);
+    let c = replicated(&cluster, 3, 1);
+    let mut servers = c.planned();
+    cluster.control.kill(&servers[1]).unwrap();
+
+    c.insert("a");
+    assert_eq!(cluster.status(&servers[1]), "FAILED");
+
+    cluster.control.restart(&servers[1]).unwrap();
+    c.assert_replicated(1);
+    servers.swap(1, 2);
+    assert_eq!(c.listed("servers"), servers);
+}
+
+#[test]
+fn ds34_a_follower_stays_in_sync_until_it_misses_a_write() {
+    let cluster = TestCluster::with_members(2, 1);
+    let c = replicated(&cluster, 2, 1);
+    let servers = c.planned();
+    cluster.control.kill(&servers[1]).unwrap();
+    simulated::sleep(20 * SECOND);
+    assert_eq!(c.listed("servers"), servers);
+    assert_eq!(c.listed("failoverCandidates"), servers);
+
+    cluster.control.restart(&servers[1]).unwrap();
+    cluster.wait_status(&servers[1], "GOOD");
+    c.assert_replicated(0);
+    c.insert("a");
+    assert_eq!(c.of_copy(&servers[1], "count"), 1);
+
+    cluster.control.stop(&servers[1]).unwrap();
+    assert!(timed(|| c.insert("b")).1 < SECOND);
+    assert_eq!(c.listed("servers"), servers[..1]);
+}
+
+#[test]
+fn ds34_a_follower_that_is_killed_in_its_maintenance_blocks_writes() {
+    let cluster = TestCluster::with_members(2, 1);
+    let c = replicated(&cluster, 2, 1);
+    let follower = c.planned().remove(1);
+    let path = format!("/_admin/cluster/maintenance/{follower}");
+    cluster.send_to_coordinator("PUT", &path, Some(json!({ "mode": "maintenance" })));
+    cluster.control.kill(&follower).unwrap();
+
+    let write = cluster.spawn_request("POST", &c.path(""), json!({}), None);
+    simulated::sleep(20 * SECOND);
+    write.assert_pending();
+
+    cluster.control.restart(&follower).unwrap();
+    assert_eq!(write.join().unwrap().status, 202);
+}
+
+#[test]
+fn ds20_a_unique_index_is_refused_for_a_duplicate_that_is_being_written() {
+    with_both_versions(&json!({ "replicationFactor": 2, "writeConcern": 2 }), |c| {
+        let follower = c.planned().remove(1);
+        c.insert("a");
+        c.cluster.control.suspend(&follower).unwrap();
+        let write = c.cluster.spawn_request("POST", &c.path(""), json!({}), None);
+        simulated::sleep(SECOND);
+
+        let path = format!("/_db/{}/_api/index?collection=c", c.database);
+        let index = json!({ "type": "persistent", "fields": ["x"], "unique": true });
+        let creation = c.cluster.spawn_request("POST", &path, index, None);
+        simulated::sleep(2 * SECOND);
+        c.cluster.control.resume(&follower).unwrap();
+
+        assert_eq!(write.join().unwrap().status, 202);
+        creation.join().unwrap().assert_error(400, 1210);
+    });
+}
+
+#[test]
 fn ds35_ds36_a_failed_follower_is_dropped_before_the_response_and_catches_up() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 2, 1);

@@ -83,6 +83,13 @@ impl ShardName {
         format!("{collection}/{}", self.shard)
     }
 
+    /// The planned unique indexes of its collection.
+    pub(crate) fn unique_indexes(&self, tree: &Tree) -> Vec<UniqueIndex> {
+        tree.get(&self.planned_collection())
+            .map(UniqueIndex::all_of)
+            .unwrap_or_default()
+    }
+
     /// Its replicated log; `None` with replication version 1.
     pub(crate) fn log(&self, tree: &Tree) -> Option<LogName> {
         let mut logs = tree.shard_logs(&self.database, &self.collection).into_iter();

@@ -25,6 +25,9 @@ pub(crate) enum Operation {
     Write(Write),
     /// Gives one outcome, which has no content.
     Truncate { write_id: u64, wait_for_sync: bool },
+    /// Gives no outcome. After it, each write is either visible to reads, or will be checked against the unique indexes
+    /// of a Plan that is at least as new as the coordinator's.
+    Barrier,
 }
 
 /// One document of a request.
@@ -86,12 +89,24 @@ impl Default for WriteOptions {
 }
 
 impl Operation {
-    /// The id of a write; `None` for a read.
+    /// Returns whether it need not wait for the writes in progress.
+    pub(crate) fn is_read(&self) -> bool {
+        matches!(self, Self::Count | Self::All | Self::Read(_))
+    }
+
+    /// Replaces the unique indexes of a write. A leader does so when the write has its turn.
+    pub(crate) fn set_unique_indexes(&mut self, indexes: Vec<UniqueIndex>) {
+        if let Self::Write(write) = self {
+            write.unique_indexes = indexes;
+        }
+    }
+
+    /// The id of a write; `None` for other operations.
     pub(crate) fn write_id(&self) -> Option<u64> {
         match self {
             Self::Write(write) => Some(write.id),
             Self::Truncate { write_id, .. } => Some(*write_id),
-            Self::Count | Self::All | Self::Read(_) => None,
+            Self::Count | Self::All | Self::Read(_) | Self::Barrier => None,
         }
     }
 
@@ -100,14 +115,14 @@ impl Operation {
         match self {
             Self::Write(write) => write.options.wait_for_sync,
             Self::Truncate { wait_for_sync, .. } => *wait_for_sync,
-            Self::Count | Self::All | Self::Read(_) => false,
+            Self::Count | Self::All | Self::Read(_) | Self::Barrier => false,
         }
     }
 
     /// The name of the failure point that makes it fail.
     pub(crate) fn failure_point(&self) -> Option<&'static str> {
         match self {
-            Self::Count | Self::All => None,
+            Self::Count | Self::All | Self::Barrier => None,
             Self::Read(_) => Some("LogicalCollection::read"),
             Self::Truncate { .. } => Some("LogicalCollection::truncate"),
             Self::Write(write) => Some(match write.kind {
@@ -124,6 +139,7 @@ impl Operation {
         let count = match self {
             Self::Read(items) | Self::Write(Write { items, .. }) => items.len(),
             Self::Count | Self::All | Self::Truncate { .. } => 1,
+            Self::Barrier => 0,
         };
         vec![Err(DocumentError::FailurePoint); count]
     }
@@ -138,6 +154,7 @@ impl Operation {
             last_key: replica.last_key,
         };
         let outcomes = match self {
+            Self::Barrier => Vec::new(),
             Self::Count => return (vec![Ok((documents.len() as u64).into())], None),
             Self::All => {
                 return (documents.iter().map(|(_, stored)| Ok(stored.clone())).collect(), None);

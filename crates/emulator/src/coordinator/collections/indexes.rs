@@ -10,7 +10,7 @@ use super::index_definition;
 use crate::coordinator::Coordinator;
 use crate::coordinator::documents::{Access, not_emulated};
 use crate::coordinator::http_json::{JsonBody, object, ok, success};
-use crate::documents::UniqueIndex;
+use crate::documents::{Operation, UniqueIndex};
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, unsupported};
 
 fn indexes(collection: &PlannedCollection) -> Vec<Json> {
@@ -149,11 +149,12 @@ impl Coordinator {
         Ok(success(status, fields.into()))
     }
 
-    /// Fails if the index is unique and the stored documents violate it.
+    /// Fails if the index is unique and the documents violate it, including those that are being written.
     async fn check_duplicates(&self, collection: &PlannedCollection, index: &Json) -> ApiResult<()> {
         let Some(index) = UniqueIndex::read(&index.clone().into()) else {
             return Ok(());
         };
+        self.ask_all_shards(collection, || Operation::Barrier).await?;
         let checked = index.check(&self.scan(collection, &[]).await?);
         checked.map_err(|error| index_definition::refusal(ErrorCode::ArangoUniqueConstraintViolated, error.message()))
     }

@@ -237,7 +237,7 @@ impl Coordinator {
     }
 
     /// Sends the same operation to all shards. Returns their outcomes in the order of the shards.
-    async fn ask_all_shards(
+    pub(super) async fn ask_all_shards(
         &self,
         collection: &PlannedCollection,
         operation: impl Fn() -> Operation,

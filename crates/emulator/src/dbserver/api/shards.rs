@@ -11,7 +11,7 @@ use serde_json::json;
 use super::internal::check_receiver;
 use crate::dbserver::DbServer;
 use crate::dbserver::shards::LeaderMessage;
-use crate::documents::{Operation, Refusal, Replica, ShardName, ShardRequest, ShardResponse, UniqueIndex, to_value};
+use crate::documents::{Operation, Refusal, Replica, ShardName, ShardRequest, ShardResponse, to_value};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
@@ -26,12 +26,14 @@ pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResul
     let index = request.number("index")?.unwrap_or_default();
     let mut request: ShardRequest = read_body(request).await?;
 
-    // the coordinator may not know yet of an index that another one has created or dropped
-    if let Operation::Write(write) = &mut request.operation
-        && server.member.view.index() > index
-        && let Some(collection) = server.member.view.tree().get(&request.shard.planned_collection())
-    {
-        write.unique_indexes = UniqueIndex::all_of(collection);
+    // unique indexes are taken from this server's Plan, which must not lag behind the coordinator's in them
+    let view = &server.member.view;
+    let needs_plan = match &request.operation {
+        Operation::Write(write) => write.unique_indexes != request.shard.unique_indexes(&view.tree()),
+        operation => matches!(operation, Operation::Barrier),
+    };
+    if needs_plan {
+        view.wait_for_index(index).await;
     }
 
     let log = request.shard.log(&server.member.view.tree());
@@ -39,7 +41,7 @@ pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResul
         (Some(log), _) => execute_in_log(server, log, request).await,
         (None, Some(shard)) => {
             // a task of its own, which goes on if the connection closes
-            let executing = environment::spawn(async move { shard.execute(&request.operation, index).await });
+            let executing = environment::spawn(async move { shard.execute(&mut request.operation, index).await });
             executing.await.unwrap_or(Err(Refusal::NotLeader))
         }
         (None, None) => Err(Refusal::NotLeader),
@@ -49,7 +51,7 @@ pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResul
 
 /// Executes a request with replication version 2. After every failure, the coordinator looks for the leader again.
 async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) -> ShardResponse {
-    let ShardRequest { shard, operation } = request;
+    let ShardRequest { shard, mut operation } = request;
     if operation
         .failure_point()
         .is_some_and(|name| server.member.failure_points.is_set(name))
@@ -58,7 +60,9 @@ async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) 
     }
 
     let has_write_concern = has_write_concern(&server.member.view.tree(), &log);
+    let view = server.member.view.clone();
     let executing = server.engine.with_log(log, move |log| {
+        operation.set_unique_indexes(shard.unique_indexes(&view.tree()));
         Ok(log.execute(shard.shard, &operation, has_write_concern))
     });
     let (outcomes, commit) = executing.await.map_err(|_| Refusal::NotLeader)??;

@@ -67,16 +67,16 @@ impl RunningLog {
         // only with an entry of its own term does a leader know what is committed
         self.participant.commit_state().ok_or(Refusal::NotLeader)?;
 
-        let Some(write_id) = operation.write_id() else {
+        if operation.is_read() {
             let (outcomes, _) = operation.evaluate(&self.committed_replica(&shard));
             return Ok((outcomes, None));
-        };
+        }
 
         // unlike a read, a write has to see the uncommitted writes before it
         let last = self.participant.persisted.last().index;
         let replica = self.latest_shards.replica_at(&self.participant.persisted, last, &shard);
         // a repeated write has its entry already, so it must not be refused
-        if !has_write_concern && !replica.has_applied(write_id) {
+        if !has_write_concern && operation.write_id().is_some_and(|id| !replica.has_applied(id)) {
             return Err(Refusal::WriteConcern);
         }
 

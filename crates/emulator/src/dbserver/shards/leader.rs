@@ -80,8 +80,8 @@ impl Follower {
 
 impl Shard {
     /// Executes the request of a coordinator whose copy of the agency had this index. A write must not be cancelled.
-    pub(in crate::dbserver) async fn execute(self: &Arc<Self>, operation: &Operation, index: u64) -> ShardResponse {
-        if operation.write_id().is_none() {
+    pub(in crate::dbserver) async fn execute(self: &Arc<Self>, operation: &mut Operation, index: u64) -> ShardResponse {
+        if operation.is_read() {
             return Ok(self.evaluate(operation)?.0);
         }
 
@@ -92,8 +92,11 @@ impl Shard {
         if index < leadership.since.min(self.context.member.view.index()) {
             return Err(Refusal::NotLeader);
         }
-        self.check_write_concern(leadership, operation)?;
+        if let Some(write_id) = operation.write_id() {
+            self.check_write_concern(leadership, write_id)?;
+        }
 
+        operation.set_unique_indexes(self.name.unique_indexes(&self.tree()));
         let (outcomes, change) = self.evaluate(operation)?;
         let written = self.write(leadership, operation, change).await;
         if written.is_err() {
@@ -153,7 +156,7 @@ impl Shard {
         }
     }
 
-    fn check_write_concern(&self, leadership: &Leadership, operation: &Operation) -> Result<(), Refusal> {
+    fn check_write_concern(&self, leadership: &Leadership, write_id: u64) -> Result<(), Refusal> {
         let tree = self.tree();
         let collection = self.name.planned_collection();
         let required = tree
@@ -178,8 +181,7 @@ impl Shard {
         }
 
         // the write that has caused a drop succeeds, also when its response was lost
-        let is_repeated = operation.write_id().is_some_and(|id| self.replica().has_applied(id));
-        if is_repeated {
+        if self.replica().has_applied(write_id) {
             Ok(())
         } else {
             Err(Refusal::WriteConcern)
