@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use agencysh_agency::absolute_path;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::status::{CONFIG_PATH, LEADER_STATE_PATH};
@@ -114,7 +115,7 @@ impl AsyncAgencyClient {
     }
 
     /// See [`AgencyClient::poll`].
-    pub async fn poll(&self, index: u64, timeout: Duration) -> Result<PollResult> {
+    pub async fn poll<V: DeserializeOwned>(&self, index: u64, timeout: Duration) -> Result<PollResult<V>> {
         self.0.send_poll(index, timeout).await
     }
 

@@ -335,7 +335,9 @@ impl AgencyClient {
     /// Returns whether the leader has its log from an index on: it knows the client ids of no earlier entries.
     async fn retains(&self, index: u64, budget: &RetryBudget<'_>) -> Result<bool> {
         let client = self.clone().with_timeout(budget.remaining());
-        let poll = client.send_poll(index.max(1), Duration::ZERO).await?;
+        let poll = client
+            .send_poll::<serde::de::IgnoredAny>(index.max(1), Duration::ZERO)
+            .await?;
         Ok(poll.snapshot.is_none())
     }
 

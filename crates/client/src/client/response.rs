@@ -4,6 +4,7 @@ use std::marker::PhantomData;
 
 use agencysh_agency::json::{self, JsonComplexity, has_too_many_values};
 use agencysh_agency::{ErrorCode, Store};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::retry::{ApiCall, Attempt, AttemptError, to_json};
@@ -107,7 +108,7 @@ impl Response {
 }
 
 /// Parses JSON of up to [`MAX_RESPONSE_DEPTH`] levels.
-fn parse(text: &[u8]) -> serde_json::Result<Value> {
+pub(super) fn parse<T: DeserializeOwned>(text: &[u8]) -> serde_json::Result<T> {
     if JsonComplexity::measure(text).depth > MAX_RESPONSE_DEPTH {
         let message = format!("more than {MAX_RESPONSE_DEPTH} levels of nesting");
         return Err(serde::de::Error::custom(message));
@@ -220,13 +221,13 @@ mod tests {
     #[test]
     fn values_are_parsed_up_to_the_maximum_depth() {
         for levels in [1, 127, 128, 129, 200, MAX_RESPONSE_DEPTH] {
-            assert!(parse(nested(levels).as_bytes()).is_ok(), "{levels}");
+            assert!(parse::<Value>(nested(levels).as_bytes()).is_ok(), "{levels}");
         }
         for levels in [MAX_RESPONSE_DEPTH + 1, 1_000_000] {
-            let error = parse(nested(levels).as_bytes()).unwrap_err();
+            let error = parse::<Value>(nested(levels).as_bytes()).unwrap_err();
             assert_eq!(error.to_string(), "more than 500 levels of nesting");
         }
-        assert!(parse(format!("{} invalid", nested(200)).as_bytes()).is_err());
+        assert!(parse::<Value>(format!("{} invalid", nested(200)).as_bytes()).is_err());
     }
 
     #[test]

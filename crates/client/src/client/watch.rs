@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use agencysh_agency::{absolute_path, overlap};
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::response::truncated;
+use super::response::{parse, truncated};
 use super::retry::ApiCall;
 use super::status::CONFIG_PATH;
 use super::{AgencyClient, ClientError, Result, RetryBudget, finish};
@@ -30,28 +31,33 @@ const MAX_EXCERPT_CHARS: usize = 200;
 
 /// An entry of the Raft log.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
-pub struct PollEntry {
+pub struct PollEntry<V = Value> {
     /// Raft log index.
     pub index: u64,
     /// The operations as submitted.
     #[serde(rename = "query")]
-    pub operations: Value,
+    pub operations: V,
 }
 
-/// Result of a poll.
+/// Result of a poll; `V` is the type of its JSON values.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct PollResult {
+pub struct PollResult<V = Value> {
     /// Commit index of the agency.
     pub commit_index: u64,
     /// The requested index; 0 with a snapshot; `None` without new entries.
     pub first_index: Option<u64>,
     /// The whole tree, if the requested index was 0 or older than the log.
     #[serde(rename = "readDB")]
-    pub snapshot: Option<Value>,
+    pub snapshot: Option<V>,
     /// Entries from the requested index on.
-    #[serde(default)]
-    pub log: Vec<PollEntry>,
+    #[serde(default = "Vec::new")]
+    pub log: Vec<PollEntry<V>>,
+}
+
+#[derive(Deserialize)]
+struct PollResponse<V> {
+    result: PollResult<V>,
 }
 
 impl AgencyClient {
@@ -63,20 +69,20 @@ impl AgencyClient {
         finish(self.send_poll(index, timeout))
     }
 
-    pub(super) async fn send_poll(&self, index: u64, timeout: Duration) -> Result<PollResult> {
+    pub(super) async fn send_poll<V: DeserializeOwned>(&self, index: u64, timeout: Duration) -> Result<PollResult<V>> {
         let wait = self.inner.deadline.clamp(timeout.min(MAX_POLL_TIMEOUT));
         let limit = self.timeout().max(wait + POLL_GRACE);
         self.poll_within(limit, index, wait, POLL_GRACE).await
     }
 
     /// Polls within `limit`; each attempt may take `slack` longer than `wait`.
-    pub(super) async fn poll_within(
+    pub(super) async fn poll_within<V: DeserializeOwned>(
         &self,
         limit: Duration,
         index: u64,
         wait: Duration,
         slack: Duration,
-    ) -> Result<PollResult> {
+    ) -> Result<PollResult<V>> {
         let target = format!("/_api/agency/poll?index={index}");
         let call = ApiCall {
             attempt_timeout: Some(slack),
@@ -85,9 +91,14 @@ impl AgencyClient {
         };
         let response = self.request(&call, &self.budget_for(limit)).await?;
 
-        let mut body = response.json()?;
-        let result = body.get_mut("result").map(Value::take).unwrap_or_default();
-        serde_json::from_value(result).map_err(|_| response.rejected_or_invalid("no poll result"))
+        response.check_value_count()?;
+        if let Ok(PollResponse { result }) = parse(&response.body) {
+            return Ok(result);
+        }
+
+        // malformed JSON has a more specific error
+        response.json()?;
+        Err(response.rejected_or_invalid("no poll result"))
     }
 
     /// Calls `changed` with the current value at `path` and after each change, until it breaks or the timeout passes.
