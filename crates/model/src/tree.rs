@@ -33,6 +33,8 @@ pub struct Tree {
 struct TreeIndex {
     /// By the name of a database.
     clones: OnceLock<Arc<HashMap<String, ClonesByPrototype>>>,
+    /// Nested objects whose keys are database, name and id of each collection.
+    collection_names: OnceLock<Object>,
     /// By the name of a shard, the id of a job in `Target/Pending`.
     running_jobs: OnceLock<HashMap<String, String>>,
     /// By the name of a shard, the time until which Current may lag behind its last job.
@@ -189,6 +191,28 @@ impl Tree {
         let prototype = |plan: Option<&Value>| plan?.get("distributeShardsLike").cloned();
         if changed.all(|(_, before, after)| prototype(before) == prototype(after)) {
             self.index.clones.get_or_init(|| Arc::clone(clones));
+        }
+    }
+
+    /// The ids of the collections in the Plan that have this name, including those that are being created.
+    pub fn collection_ids(&self, database: &str, name: &str) -> impl Iterator<Item = &str> + use<'_> {
+        let planned = self.get(paths::PLAN_COLLECTIONS);
+        let names = self
+            .index
+            .collection_names
+            .get_or_init(|| updated_names(Object::new(), None, planned));
+        let ids = names.get(database).and_then(|names| names.get(name));
+        ids.into_iter().flat_map(members).map(|(id, _)| id)
+    }
+
+    /// Takes over and updates the index of an earlier snapshot for [`Self::collection_ids`], if it has one. Otherwise
+    /// the first call on each snapshot takes a search of the Plan.
+    pub fn reuse_collection_names(&self, earlier: &Self) {
+        if let Some(names) = earlier.index.collection_names.get() {
+            let [before, after] = [earlier, self].map(|tree| tree.get(paths::PLAN_COLLECTIONS));
+            self.index
+                .collection_names
+                .get_or_init(|| updated_names(names.clone(), before, after));
         }
     }
 
@@ -410,6 +434,35 @@ fn find_clones(databases: &Node<'_>) -> HashMap<String, ClonesByPrototype> {
     clones
 }
 
+/// Applies the changes between two values of `Plan/Collections` to [`TreeIndex::collection_names`].
+fn updated_names(mut names: Object, before: Option<&Value>, after: Option<&Value>) -> Object {
+    for (database, before, after) in diff(before, after) {
+        let by_name = names.child_mut(database).ensure_object();
+        for (id, before, after) in diff(before, after) {
+            let [old, new] = [before, after].map(|plan| child_str(plan?, "name"));
+            if old == new {
+                continue;
+            }
+
+            if let Some(old) = old {
+                let ids = by_name.child_mut(old).ensure_object();
+                ids.remove(id);
+                if ids.is_empty() {
+                    by_name.remove(old);
+                }
+            }
+            if let Some(new) = new {
+                by_name.child_mut(new).ensure_object().insert(id.clone(), Value::Null);
+            }
+        }
+
+        if by_name.is_empty() {
+            names.remove(database);
+        }
+    }
+    names
+}
+
 fn members(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
     let all = object.as_object().into_iter().flat_map(Object::iter);
     all.map(|(key, value)| (&**key, value))
@@ -463,6 +516,27 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn the_index_of_collection_names_follows_the_plan() {
+        let (a, b) = (json!({"name": "a"}), json!({"name": "b"}));
+        let mut earlier = Tree::default();
+        assert_eq!(earlier.collection_ids("d", "a").count(), 0);
+
+        for (databases, expected) in [
+            (json!({"d": {"1": a, "2": b}, "e": {"3": a}}), "1"),
+            (json!({"d": {"1": b, "2": a, "3": a}}), "23"),
+            (json!({"d": {"2": "garbage", "3": a}}), "3"),
+            (json!({}), ""),
+        ] {
+            let later = Tree::from(json!({"arango": {"Plan": {"Collections": databases}}}));
+            later.reuse_collection_names(&earlier);
+            assert!(later.index.collection_names.get().is_some());
+            assert_eq!(later.collection_ids("d", "a").collect::<String>(), expected);
+            earlier = later;
+        }
+        assert_eq!(earlier.index.collection_names.get(), Some(&Object::new()));
+    }
 
     #[test]
     fn shard_groups_are_reused_unless_a_prototype_has_changed() {

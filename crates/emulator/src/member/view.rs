@@ -25,14 +25,14 @@ pub(crate) struct AgencyView {
 
 #[derive(Debug, Default)]
 struct ViewState {
-    tree: Mutex<Store>,
+    tree: Mutex<Tree>,
     /// Log index of the last applied entry; 0 before the first poll.
     index: watch::Sender<u64>,
 }
 
 impl AgencyView {
     pub(crate) fn tree(&self) -> Tree {
-        Tree::new(lock(&self.shared.tree).root().clone())
+        lock(&self.shared.tree).clone()
     }
 
     /// Log index of the last applied entry.
@@ -86,10 +86,11 @@ impl AgencyView {
     }
 
     /// Applies the result of a poll for the index `requested`.
-    fn apply(&self, poll: PollResult, requested: u64) {
-        let mut store = lock(&self.shared.tree);
+    fn apply(&self, poll: PollResult<Value>, requested: u64) {
+        let before = self.tree();
+        let mut store = Store::from_value(before.root().clone());
         let index = if let Some(snapshot) = poll.snapshot {
-            *store = Store::from_value(Value::from(snapshot));
+            store = Store::from_value(snapshot);
             // index 0 of an empty agency requests the whole tree again
             poll.commit_index
         } else if poll.first_index.is_none() {
@@ -103,7 +104,7 @@ impl AgencyView {
             let mut last = requested.saturating_sub(1);
             for item in poll.log.into_iter().filter(|item| item.index >= requested) {
                 last = last.max(item.index);
-                if let Value::Object(operations) = Value::from(item.operations)
+                if let Value::Object(operations) = item.operations
                     && let Err(error) = store.apply(&operations)
                 {
                     tracing::error!(%error, "cannot apply an entry of the agency's log");
@@ -112,14 +113,16 @@ impl AgencyView {
             last.max(poll.commit_index)
         };
 
-        drop(store);
+        let tree = Tree::new(store.root().clone());
+        tree.reuse_collection_names(&before);
+        *lock(&self.shared.tree) = tree;
         self.shared.index.send_replace(index);
     }
 
     /// Replaces the tree.
     #[cfg(test)]
     pub(crate) fn replace(&self, tree: Tree) {
-        *lock(&self.shared.tree) = Store::from_value(tree.root().clone());
+        *lock(&self.shared.tree) = tree;
         self.shared.index.send_modify(|index| *index += 1);
     }
 }

@@ -21,7 +21,12 @@ pub(crate) struct PlannedCollection {
 }
 
 impl PlannedCollection {
+    /// `None` if the entry is invalid, or the collection is being created.
     fn new(database: &str, id: &str, entry: &Value) -> Option<Self> {
+        if entry.get("isBuilding") == Some(&Value::Bool(true)) {
+            return None;
+        }
+
         let name = child_str(entry, "name")?.to_owned();
         let entry = entry.as_object()?.clone();
         Some(Self {
@@ -104,42 +109,32 @@ pub(crate) fn server_ids(servers: &Value) -> Vec<ServerId> {
     ids.map(|id| id.trim_start_matches('_').into()).collect()
 }
 
-/// The entries of all collections of a database, by id.
-fn entries<'a>(tree: &'a Tree, database: &str) -> impl Iterator<Item = (&'a str, &'a Value)> {
+/// All collections of a database, except those that are being created.
+pub(crate) fn all_collections(tree: &Tree, database: &str) -> Vec<PlannedCollection> {
     let planned = child_at(tree, paths::PLAN_COLLECTIONS, database).and_then(Value::as_object);
     planned
         .into_iter()
         .flat_map(Object::iter)
-        .map(|(id, entry)| (&**id, entry))
-}
-
-/// All collections of a database, except those that are being created.
-pub(crate) fn all_collections(tree: &Tree, database: &str) -> Vec<PlannedCollection> {
-    entries(tree, database)
-        .filter(|(_, entry)| entry.get("isBuilding") != Some(&Value::Bool(true)))
         .filter_map(|(id, entry)| PlannedCollection::new(database, id, entry))
         .collect()
 }
 
 /// The collection with this name, or else with this id.
 pub(crate) fn find_collection(tree: &Tree, database: &str, name: &str) -> ApiResult<PlannedCollection> {
-    let mut collections = all_collections(tree, database);
-    let by_name = collections.iter().position(|collection| collection.name == name);
-    let index = by_name.or_else(|| collections.iter().position(|collection| collection.id == name));
-    match index {
-        Some(index) => Ok(collections.swap_remove(index)),
-        None => Err(ApiError::new(
-            ErrorCode::ArangoDataSourceNotFound,
-            format!("collection or view not found: {name}"),
-        )),
-    }
+    let planned = child_at(tree, paths::PLAN_COLLECTIONS, database);
+    let mut ids = tree.collection_ids(database, name).chain([name]);
+    let found = ids.find_map(|id| PlannedCollection::new(database, id, planned?.get(id)?));
+    found.ok_or_else(|| {
+        let message = format!("collection or view not found: {name}");
+        ApiError::new(ErrorCode::ArangoDataSourceNotFound, message)
+    })
 }
 
 /// Returns whether a name is in use, also by a collection that is being created.
 pub(crate) fn is_name_taken(tree: &Tree, database: &str, name: &str) -> bool {
     let reserved_names = child_at(tree, paths::TARGET_NAMES, database);
     let is_reserved = tree.uses_replication2(database) && reserved_names.is_some_and(|names| names.get(name).is_some());
-    is_reserved || entries(tree, database).any(|(_, entry)| child_str(entry, "name") == Some(name))
+    is_reserved || tree.collection_ids(database, name).next().is_some()
 }
 
 /// How far the creation of collections has come.
