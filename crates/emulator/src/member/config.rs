@@ -54,7 +54,7 @@ pub struct MemberTiming {
     pub commit_warning_delay: Duration,
     /// Maximum time that a client waits for the commit of a log entry.
     pub commit_timeout: Duration,
-    /// Interval of complete checks of all logs and reports.
+    /// Interval at which logs, reports and shards are checked even without a change.
     pub refresh_interval: Duration,
     /// Delay between two attempts to remove a server.
     pub removal_retry_delay: Duration,

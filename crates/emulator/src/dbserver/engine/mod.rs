@@ -112,7 +112,7 @@ impl LogEngine {
             if now >= next_refresh {
                 next_refresh = now + self.timing.refresh_interval;
                 self.dirty.extend(self.logs.keys().cloned());
-                self.reports.mark_all(&self.tree);
+                self.reports.refresh(&self.tree);
                 tree_changed = true;
             }
 

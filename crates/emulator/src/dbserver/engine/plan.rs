@@ -21,8 +21,8 @@ impl LogEngine {
             return;
         }
 
-        let known = reboot_ids(&tree);
-        if let Some(own_reboot_id) = known.get(&self.member.id) {
+        let rebooted = self.update_reboot_ids(&tree);
+        if let Some(own_reboot_id) = self.reboot_ids.get(&self.member.id) {
             self.member.adopt_reboot_id(*own_reboot_id);
         }
 
@@ -30,11 +30,6 @@ impl LogEngine {
         let is_restarted = self.member.reboot_id() != self.reboot_id;
         self.reboot_id = self.member.reboot_id();
         let before = std::mem::replace(&mut self.tree, tree);
-
-        let ids = known.keys().chain(self.reboot_ids.keys());
-        let rebooted = ids.filter(|id| known.get(*id) != self.reboot_ids.get(*id)).cloned();
-        let rebooted: BTreeSet<_> = rebooted.collect();
-        self.reboot_ids = known;
 
         let mut affected = self.logs_with_changed_plan(&before);
         affected.extend(self.logs_affected_by_reboots(is_restarted, &rebooted));
@@ -51,6 +46,19 @@ impl LogEngine {
         self.dirty
             .extend(reported.filter_map(|(database, id)| LogName::parse(&database, &id)));
         self.reports.mark_changes(&before, &self.tree);
+    }
+
+    /// Adopts the reboot ids of a newer tree; returns the servers whose ids have changed.
+    fn update_reboot_ids(&mut self, tree: &Tree) -> BTreeSet<ServerId> {
+        if tree.is_same_at(&self.tree, &[paths::KNOWN_SERVERS]) {
+            return BTreeSet::new();
+        }
+
+        let before = std::mem::replace(&mut self.reboot_ids, reboot_ids(tree));
+        let ids = before.keys().chain(self.reboot_ids.keys());
+        ids.filter(|id| before.get(*id) != self.reboot_ids.get(*id))
+            .cloned()
+            .collect()
     }
 
     /// The logs whose entry in the Plan, or the replication version of whose database, differs from `before`.

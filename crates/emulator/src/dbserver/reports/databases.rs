@@ -2,20 +2,20 @@
 
 use agencysh_agency::Object;
 use agencysh_model::paths::{self, CURRENT_VERSION};
+use agencysh_model::tree::changed_keys;
 use agencysh_model::{Transaction, Tree};
 use serde_json::{Value as Json, json};
 
-/// A change below these paths may require a report.
-pub(super) const WATCHED_PATHS: [&str; 5] = [
-    paths::PLAN_DATABASES,
-    paths::CURRENT_DATABASES,
-    paths::CURRENT_COLLECTIONS,
-    paths::CURRENT_LOGS,
-    paths::CURRENT_GROUPS,
-];
-
 /// Keys in Plan and Current with an entry for each database.
 const DATABASE_KEYS: [&str; 3] = ["Collections", "ReplicatedLogs", "CollectionGroups"];
+
+/// Returns whether the changes between two trees may require a report.
+pub(super) fn are_affected(before: &Tree, after: &Tree) -> bool {
+    let sections = [paths::CURRENT_COLLECTIONS, paths::CURRENT_LOGS, paths::CURRENT_GROUPS];
+    let mut changed = sections.iter().flat_map(|path| changed_keys(before, after, path));
+    !after.is_same_at(before, &[paths::PLAN_DATABASES, paths::CURRENT_DATABASES])
+        || changed.any(|database| !after.has(&paths::plan_database(&database)))
+}
 
 /// Returns the reports that are due, with their paths.
 pub(super) fn reports(tree: &Tree, me: &str) -> Vec<(String, Transaction)> {

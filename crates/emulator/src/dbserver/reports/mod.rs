@@ -12,7 +12,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use agencysh_model::tree::{changed_database_entries, changed_keys};
+use agencysh_model::tree::changed_database_entries;
 use agencysh_model::{LogName, ServerId, Transaction, Tree, paths};
 
 pub(super) use collections::shard_entry;
@@ -44,9 +44,7 @@ impl ReportTracker {
 
     /// Marks everything that differs between two trees for a check.
     pub(super) fn mark_changes(&mut self, before: &Tree, after: &Tree) {
-        self.databases |= databases::WATCHED_PATHS
-            .iter()
-            .any(|path| !changed_keys(before, after, path).is_empty());
+        self.databases |= databases::are_affected(before, after);
 
         for path in [paths::PLAN_COLLECTIONS, paths::CURRENT_COLLECTIONS] {
             self.collections.extend(changed_database_entries(before, after, path));
@@ -58,10 +56,17 @@ impl ReportTracker {
         }
     }
 
-    /// Marks everything for a check, and forgets dropped collections.
-    pub(super) fn mark_all(&mut self, tree: &Tree) {
+    /// Marks the databases and all collections that have logs for a check, and forgets dropped collections.
+    pub(super) fn refresh(&mut self, tree: &Tree) {
         self.by_log.clear();
-        self.mark_changes(&Tree::default(), tree);
+        self.databases = true;
+        for (database, _) in tree.children(paths::PLAN_COLLECTIONS) {
+            if tree.uses_replication2(database) {
+                let planned = tree.children(&format!("{}/{database}", paths::PLAN_COLLECTIONS));
+                self.collections
+                    .extend(planned.map(|(id, _)| (database.into(), id.into())));
+            }
+        }
     }
 
     /// Marks the collections with shards in a log for a check.

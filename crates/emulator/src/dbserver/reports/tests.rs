@@ -40,7 +40,7 @@ impl Agency {
     /// The due reports of a server; `led` has id, term and in-sync servers of the logs whose leader it is.
     fn due(&self, me: &str, led: &[(u64, u64, &[&str])]) -> Vec<Transaction> {
         let mut reports = ReportTracker::new(me.into());
-        reports.mark_all(&self.tree());
+        reports.mark_changes(&Tree::default(), &self.tree());
         let led = |name: &LogName| -> Option<InSyncServers> {
             let (_, term, servers) = led.iter().find(|(log, ..)| *log == name.log)?;
             Some((*term, servers.iter().map(|server| (*server).into()).collect()))
@@ -196,7 +196,7 @@ fn a_report_is_not_repeated_before_it_is_visible() {
 
     let due = reports.pending_reports(&tree, led);
     assert_eq!(due.len(), 3);
-    reports.mark_all(&tree);
+    reports.refresh(&tree);
     assert!(reports.pending_reports(&tree, led).is_empty());
 
     // It is checked again, whether or not it was applied: its content may have changed in the meantime.
@@ -208,12 +208,12 @@ fn a_report_is_not_repeated_before_it_is_visible() {
 fn c6_5_collections_that_are_gone_take_no_room() {
     let mut agency = replicated();
     let mut reports = ReportTracker::new("a".into());
-    reports.mark_all(&agency.tree());
+    reports.refresh(&agency.tree());
     reports.pending_reports(&agency.tree(), |_| None);
     assert_eq!(reports.by_log.len(), 2);
 
     agency.delete("/arango/Plan/Collections/shop/2000");
-    reports.mark_all(&agency.tree());
+    reports.refresh(&agency.tree());
     reports.pending_reports(&agency.tree(), |_| None);
     assert!(reports.by_log.is_empty());
 }

@@ -17,7 +17,7 @@ mod shard;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use agencysh_model::tree::changed_database_entries;
+use agencysh_model::tree::{changed_database_entries, changed_keys};
 use agencysh_model::{Tree, paths};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -35,6 +35,9 @@ pub(super) use follower::{LeaderMessage, MESSAGE_PATH};
 /// A change below these paths may concern any shard.
 const SERVER_PATHS: [&str; 2] = [paths::HEALTH, paths::KNOWN_SERVERS];
 
+/// A refresh checks so many shards, in turn. Changes in the agency do not wait for it.
+const SHARDS_PER_REFRESH: usize = 100;
+
 /// All shards that are planned for this server, or of which it has a copy.
 pub(super) struct Shards {
     context: Arc<Context>,
@@ -49,6 +52,8 @@ struct KnownShards {
     tree: Tree,
     /// Each with its task, which ends when its collection has been dropped.
     shards: BTreeMap<ShardName, (Arc<Shard>, JoinSet<()>)>,
+    /// The position in `shards` at which the next refresh begins.
+    next_to_refresh: usize,
 }
 
 impl Shards {
@@ -85,6 +90,11 @@ impl Shards {
         // before the first poll, every collection would seem to be dropped
         view.wait_for_index(1).await;
 
+        // a stored shard that is no longer planned has to be deleted
+        for name in self.context.store.names() {
+            self.wake_or_start(&mut lock(&self.known), name);
+        }
+
         let mut next_refresh = Instant::now();
         loop {
             tokio::select! {
@@ -109,26 +119,52 @@ impl Shards {
     /// Starts the shards that are newly planned for this server, and wakes those that a change may concern.
     fn update(&self, known: &mut KnownShards) {
         let tree = self.context.member.view.tree();
-        let before = std::mem::replace(&mut known.tree, tree.clone());
+        let mut before = std::mem::replace(&mut known.tree, tree.clone());
+        if before.root().ptr_eq(tree.root()) {
+            return;
+        }
 
-        let changed = [paths::PLAN_COLLECTIONS, paths::CURRENT_COLLECTIONS].into_iter();
-        for (database, collection) in changed.flat_map(|path| changed_database_entries(&before, &tree, path)) {
-            let name = |shard: &str| ShardName {
-                database: database.clone(),
-                collection: collection.clone(),
-                shard: shard.into(),
-            };
-            let shards = format!("{}/shards", paths::plan_collection(&database, &collection));
-            for name in tree.children(&shards).map(|(shard, _)| name(shard)) {
-                if Placement::read(&tree, &name).has(&self.context.member.id) {
-                    self.start(known, name);
+        let has_new_version = |database: &Arc<str>| {
+            before.has(&paths::plan_database(database))
+                && before.uses_replication2(database) != tree.uses_replication2(database)
+        };
+        if changed_keys(&before, &tree, paths::PLAN_DATABASES)
+            .iter()
+            .any(has_new_version)
+        {
+            // compared with an empty tree, everything counts as changed
+            before = Tree::default();
+        }
+
+        for (database, collection) in changed_database_entries(&before, &tree, paths::PLAN_COLLECTIONS) {
+            let name = |shard| shard_name(&database, &collection, shard);
+            let planned = paths::plan_collection(&database, &collection);
+            for name in changed_keys(&before, &tree, &format!("{planned}/shards"))
+                .into_iter()
+                .map(name)
+            {
+                if known.shards.contains_key(&name) || self.is_planned(&tree, &name) {
+                    self.wake_or_start(known, name);
                 }
             }
 
-            // the shards of a collection are adjacent in the map, and the empty name sorts before all of them
-            let own = known.shards.range(name("")..);
-            let own = own.take_while(|(name, _)| name.database == database && name.collection == collection);
-            own.for_each(|(_, (shard, _))| shard.wake());
+            if changed_keys(&before, &tree, &planned)
+                .iter()
+                .any(|key| &**key != "shards")
+            {
+                // the shards of a collection are adjacent in the map, and the empty name sorts before all of them
+                let own = known.shards.range(name("".into())..);
+                let own = own.take_while(|(name, _)| name.database == database && name.collection == collection);
+                own.for_each(|(_, (shard, _))| shard.wake());
+            }
+        }
+
+        for (database, collection) in changed_database_entries(&before, &tree, paths::CURRENT_COLLECTIONS) {
+            for shard in changed_keys(&before, &tree, &paths::current_collection(&database, &collection)) {
+                if let Some((shard, _)) = known.shards.get(&shard_name(&database, &collection, shard)) {
+                    shard.wake();
+                }
+            }
         }
 
         if !tree.is_same_at(&before, &SERVER_PATHS) {
@@ -136,27 +172,54 @@ impl Shards {
         }
     }
 
-    /// Checks all shards, also stored ones that are not planned, and forgets dropped ones.
-    fn refresh(&self) {
-        let mut known = lock(&self.known);
-        known.shards.retain(|_, (_, task)| task.try_join_next().is_none());
-
-        // compared with an empty tree, everything counts as changed
-        known.tree = Tree::default();
-        self.update(&mut known);
-        for name in self.context.store.names() {
-            self.start(&mut known, name);
-        }
-        known.shards.values().for_each(|(shard, _)| shard.wake());
+    fn is_planned(&self, tree: &Tree, name: &ShardName) -> bool {
+        Placement::read(tree, name).has(&self.context.member.id)
     }
 
-    /// Starts a shard unless it is known.
-    fn start(&self, known: &mut KnownShards, name: ShardName) {
-        known.shards.entry(name.clone()).or_insert_with(|| {
+    /// Forgets dropped shards, and checks some of the others: a failure point may have been removed.
+    fn refresh(&self) {
+        let known = &mut *lock(&self.known);
+        self.update(known);
+
+        let ended = known
+            .shards
+            .iter_mut()
+            .filter_map(|(name, (_, task))| task.try_join_next().map(|_| name.clone()));
+        for name in ended.collect::<Vec<_>>() {
+            known.shards.remove(&name);
+            // its collection may have been restored
+            if self.is_planned(&known.tree, &name) || self.context.store.get(&name).is_some() {
+                self.wake_or_start(known, name);
+            }
+        }
+
+        if known.next_to_refresh >= known.shards.len() {
+            known.next_to_refresh = 0;
+        }
+        let due = known
+            .shards
+            .values()
+            .skip(known.next_to_refresh)
+            .take(SHARDS_PER_REFRESH);
+        due.for_each(|(shard, _)| shard.wake());
+        known.next_to_refresh += SHARDS_PER_REFRESH;
+    }
+
+    fn wake_or_start(&self, known: &mut KnownShards, name: ShardName) {
+        let entry = known.shards.entry(name.clone());
+        entry.and_modify(|(shard, _)| shard.wake()).or_insert_with(|| {
             let shard = Arc::new(Shard::new(name, Arc::clone(&self.context)));
             let mut task = JoinSet::new();
             environment::spawn_in(&mut task, Arc::clone(&shard).run());
             (shard, task)
         });
+    }
+}
+
+fn shard_name(database: &Arc<str>, collection: &Arc<str>, shard: Arc<str>) -> ShardName {
+    ShardName {
+        database: database.clone(),
+        collection: collection.clone(),
+        shard,
     }
 }

@@ -41,7 +41,8 @@ pub(super) struct Placement {
 impl Placement {
     pub(super) fn read(tree: &Tree, name: &ShardName) -> Self {
         let planned = tree.strings(&name.planned_servers());
-        let planned: Vec<&str> = planned.filter(|_| !tree.uses_replication2(&name.database)).collect();
+        let has_log = tree.uses_replication2(&name.database);
+        let planned: Vec<&str> = planned.filter(|_| !has_log).collect();
         Self {
             is_resigning: planned.first().is_some_and(|leader| leader.starts_with('_')),
             servers: planned.into_iter().map(|server| server_id(server).into()).collect(),
@@ -182,8 +183,8 @@ impl Shard {
         let tree = self.tree();
         let is_listed = |list| self.listed(&tree, list).contains(self.me());
         let is_promised =
-            tree.has(&self.name.planned_collection()) && (is_listed("servers") || is_listed("failoverCandidates"));
-        if is_promised || self.placement(&tree).has(self.me()) {
+            || tree.has(&self.name.planned_collection()) && (is_listed("servers") || is_listed("failoverCandidates"));
+        if self.placement(&tree).has(self.me()) || is_promised() {
             return;
         }
 
