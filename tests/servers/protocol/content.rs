@@ -4,7 +4,7 @@ use agencysh_agency::value::Value;
 use agencysh_agency::vpack;
 use serde_json::json;
 
-use crate::protocol::support::{Response, send, shared, unique, wait_for};
+use crate::protocol::support::{Agency, Response, send, shared, unique, wait_for};
 
 const VELOCYPACK: &str = "application/x-velocypack";
 const JSON: &str = "application/json; charset=utf-8";
@@ -239,6 +239,18 @@ fn v2_any_other_content_type_is_json() {
     let read = agency.post("read", &json!([[&key]]));
     assert_eq!(read.json(), json!([{ &key: "ü" }]));
     assert!(read.body.is_ascii(), "all other characters are escaped");
+}
+
+#[test]
+fn v4_velocypack_may_repeat_a_precondition() {
+    // [[{"r": 1}, {"p": 1, "q": 1, "p": 1}]]
+    let body = b"\x13\x18\x13\x15\x14\x06\x41r\x31\x01\x14\x0c\x41p\x31\x41q\x31\x41p\x31\x03\x02\x01";
+    let agency = Agency::simulated(1);
+    for (p, status) in [(1, 200), (2, 412)] {
+        agency.write(json!([[{ "p": p, "q": 1 }]]));
+        let response = agency.send("POST", "/_api/agency/write", &[SENDS_VELOCYPACK], body);
+        assert_eq!(response.status, status);
+    }
 }
 
 #[test]

@@ -10,8 +10,10 @@ use crate::{Object, Value};
 
 /// Decodes one value.
 ///
+/// An attribute may be repeated with the same value, as the preconditions in the report of a real DB-server are.
+///
 /// # Errors
-/// Truncated or inconsistent input, trailing bytes, duplicate attributes, more than 200 levels of nesting, types
+/// Truncated or inconsistent input, trailing bytes, conflicting attributes, more than 200 levels of nesting, types
 /// without a JSON equivalent, invalid UTF-8, more than [`MAX_VALUES`] values.
 pub fn decode(bytes: &[u8]) -> Result<Value> {
     decode_with_max_values(MAX_VALUES, bytes)
@@ -47,7 +49,9 @@ trait Decoded: From<Value> + From<Vec<Self>> {
 }
 
 impl Decoded for Value {
-    fn object(attributes: Vec<(Arc<str>, Self)>) -> std::result::Result<Self, Arc<str>> {
+    fn object(mut attributes: Vec<(Arc<str>, Self)>) -> std::result::Result<Self, Arc<str>> {
+        attributes.sort_by(|(a, _), (b, _)| a.cmp(b));
+        attributes.dedup();
         Object::from_unique(attributes).map(Self::Object)
     }
 }
