@@ -60,7 +60,8 @@ pub(super) struct UpArgs {
     /// Number of agents, must be odd
     #[arg(long, value_name = "N", default_value_t = 3)]
     agents: usize,
-    /// Number of DB-servers
+    /// Number of DB-servers. Without these and coordinators, the supervision is off, unless you add
+    /// `--server-option agency.supervision=true`
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = member_count())]
     dbservers: usize,
     /// Number of coordinators
