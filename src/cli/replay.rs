@@ -49,7 +49,7 @@ fn summary(replayed: &ReplayResult) -> String {
 fn verify_follower(dump: &RecordedLog, whole: &ReplayResult, index: u64) -> Result<ExitCode, ReplayError> {
     if index == 0 {
         output::write_line(&format!("nothing to compare: {}", summary(whole)));
-        output::note("the recorded tree is empty, as that of a follower is before its first compaction");
+        output::note("the recorded tree is empty, as that of a follower that started without a snapshot");
         return Ok(ExitCode::OK);
     }
 

@@ -36,13 +36,7 @@ fn forward(url: &str) -> MockServer {
         };
 
         let location = with_internal_addresses(response.header("location").unwrap_or_default());
-        let mut body = with_internal_addresses(&String::from_utf8_lossy(&response.body));
-        // A follower of ArangoDB serves an empty tree until its first compaction.
-        if received.target == "/_api/agency/state" && response.status == 200 {
-            let mut state: Value = serde_json::from_str(&body).unwrap();
-            state["agency"] = json!({});
-            body = state.to_string();
-        }
+        let body = with_internal_addresses(&String::from_utf8_lossy(&response.body));
         respond(response.status, &[("Location", &location)], &body)
     })
 }
@@ -320,7 +314,7 @@ fn a_dump_without_a_leader_is_read_from_the_newest_log() {
     assert_output(&agencysh(&["replay", dump]), 0, "equal", "that of index 1");
 
     folder.file("agencyState_3.json", "{}");
-    assert_output(&agencysh(&["get", "--dump", dump, "Note"]), 3, "1", "last compaction");
+    assert_output(&agencysh(&["get", "--dump", dump, "Note"]), 3, "1", "out of date");
 }
 
 #[test]

@@ -636,7 +636,7 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
         Some(endpoint()).filter(|new| new.is_string() && *new != lost["endpoint"])
     });
     let url = new.as_str().unwrap().replace("tcp://", "http://");
-    let tree = cluster.eval(&format!("http::get(\"{url}/_api/agency/stores\").body"));
+    let tree = cluster.eval(&format!("http::post(\"{url}/_api/agency/store\", `[]`).body"));
     assert!(tree.contains("kept"), "{tree}");
 
     // it moves again, and is killed when it has saved its address, but the others do not know it

@@ -205,7 +205,7 @@ impl TestCluster {
 
     /// `/arango/Test` in the own tree of an agent.
     fn stored_by(&self, agent: &str) -> Value {
-        self.send(agent, "GET", "/_api/agency/stores", "").1["read_db"][0]["arango"]["Test"].clone()
+        self.send(agent, "POST", "/_api/agency/store", "[]").1["arango"]["Test"].clone()
     }
 
     /// Sets `/arango/Test` as soon as an agent other than `absent` is the leader.

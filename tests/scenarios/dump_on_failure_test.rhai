@@ -112,10 +112,12 @@ fn check_archive(files, test) {
         kinds.sort();
         assert::equal(kinds, ["agencyConfig", "agencyPlan", "agencyState"]);
 
-        // followers return their own tree from `stores` only
+        // followers return their own tree from `stores` only, and it is stale
         assert::equal(agent.plan_source, if agent.leader { "read" } else { "stores" });
         let plan = agent.files.find(|file| file.name.starts_with("agencyPlan")).name;
-        assert::equal(json::parse(files[plan])[0].arango.Test.users.password, "***");
+        if agent.leader {
+            assert::equal(json::parse(files[plan])[0].arango.Test.users.password, "***");
+        }
     }
 
     assert::equal(dumped.filter(|agent| agent.leader).len(), 1);

@@ -28,7 +28,7 @@ fn test_an_isolated_leader_is_replaced_and_becomes_a_follower() {
     c.agency().set("Test/kept", 1);
 
     c.heal();
-    let stored = || json::parse(old.request("GET", "/_api/agency/stores").body).read_db[0].arango.Test;
+    let stored = || json::parse(old.request("POST", "/_api/agency/store", #{ json: [] }).body).arango.Test;
     wait::poll(|| stored.call() == #{ kept: 1 }, #{ timeout: 60 });
     assert::equal(c.agency().get("Test"), #{ kept: 1 });
 }

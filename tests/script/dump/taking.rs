@@ -67,7 +67,7 @@ fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
 
             let name = agent["name"].as_str().unwrap();
             let plan = parse(&files[&format!("agencyPlan_{name}.json")]);
-            assert_eq!(plan[0]["arango"]["Test"]["dump"], 17);
+            assert_eq!(plan[0]["arango"]["Test"]["dump"] == 17, is_leader);
             let config = parse(&files[&format!("agencyConfig_{name}.json")]);
             assert_eq!(config["configuration"]["id"], agent["id"]);
             assert!(parse(&files[&format!("agencyState_{name}.json")])["log"].is_array());

@@ -25,8 +25,8 @@ fn leader_of(cluster: &TestCluster, agent: &str) -> String {
 
 /// Returns the committed value of `/arango/Test` on one agent.
 fn stored(cluster: &TestCluster, agent: &str) -> Value {
-    let response = cluster.send_to(agent, "GET", "/_api/agency/stores", None);
-    response.body["read_db"][0]["arango"]["Test"].clone()
+    let response = cluster.send_to(agent, "POST", "/_api/agency/store", Some(json!([])));
+    response.body["arango"]["Test"].clone()
 }
 
 /// Sends a write to one agent and returns the status.

@@ -4,16 +4,12 @@ use std::time::Duration;
 
 use agencysh::cluster::Fault;
 use agencysh_emulator::agent::CompactionRule;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::protocol::support::{Agency, config, send, wait_until};
+use crate::protocol::support::{Agency, committed_tree, config, send, wait_until};
 
 fn commit_index(url: &str) -> u64 {
     config(url)["commitIndex"].as_u64().unwrap()
-}
-
-fn tree(url: &str) -> Value {
-    send("GET", &format!("{url}/_api/agency/stores"), &[], b"").json()["read_db"][0].clone()
 }
 
 /// With entries, or with a snapshot after a compaction of the log.
@@ -36,8 +32,8 @@ fn f2_a_follower_catches_up_after_a_partition() {
             commit >= after && agency.members().iter().all(|(url, _)| commit_index(url) == commit)
         });
 
-        let expected = tree(&agency.leader());
-        assert!(agency.members().iter().all(|(url, _)| tree(url) == expected));
+        let expected = committed_tree(&agency.leader());
+        assert!(agency.members().iter().all(|(url, _)| committed_tree(url) == expected));
         assert_eq!(expected["meanwhile"].as_object().map(|object| object.len()), Some(100));
         assert_eq!(expected["counter"], json!(100));
     }
@@ -91,5 +87,5 @@ fn f2_large_values_reach_a_follower_while_the_log_grows() {
         agency.write(json!([[{ format!("meanwhile/{n}"): "y".repeat(10_000) }]]));
         commit_index(&slow) >= missed
     });
-    assert_eq!(tree(&slow)["big"]["39"], json!(text));
+    assert_eq!(committed_tree(&slow)["big"]["39"], json!(text));
 }

@@ -3,7 +3,7 @@
 use agencysh_emulator::agent::CompactionRule;
 use serde_json::json;
 
-use crate::protocol::support::{Agency, assert_leadership_timeout, config, send, wait_for, wait_until};
+use crate::protocol::support::{Agency, assert_leadership_timeout, committed_tree, config, send, wait_for, wait_until};
 use crate::simulated::timed;
 
 #[test]
@@ -119,7 +119,7 @@ fn a_lagging_agent_gets_a_snapshot() {
     agency.cluster.restart(&late).unwrap();
     wait_until("the agent in sync", || config(&late)["commitIndex"] == 101);
     let get = |url: &str, what: &str| send("GET", &format!("{url}/_api/agency/{what}"), &[], b"").json();
-    assert_eq!(get(&late, "stores")["read_db"], get(&url, "stores")["read_db"]);
+    assert_eq!(committed_tree(&late), committed_tree(&url));
     assert_eq!(get(&late, "state")["log"], get(&url, "state")["log"]);
 
     // it has a longer log than the third agent, so that it becomes the leader

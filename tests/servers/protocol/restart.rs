@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
-use crate::protocol::support::{Agency, Response, config, send, stable_leader, try_send, wait_until};
+use crate::protocol::support::{Agency, Response, committed_tree, config, send, stable_leader, try_send, wait_until};
 
 fn directory() -> TempDir {
     tempfile::tempdir().unwrap()
@@ -136,11 +136,10 @@ fn f4_a_restarted_follower_catches_up() {
 
         agency.cluster.restart(&follower).unwrap();
         let url = agency.url_of(&follower);
-        let stores = |url: &str| send("GET", &format!("{url}/_api/agency/stores"), &[], b"").json();
         wait_until("the follower in sync", || {
             config(&url)["commitIndex"] == json!(agency.commit_index())
         });
-        assert_eq!(stores(&url)["read_db"], stores(&agency.leader())["read_db"]);
+        assert_eq!(committed_tree(&url), committed_tree(&agency.leader()));
         assert_eq!(config(&url)["configuration"]["startup"], json!("persistence"));
 
         // the new entries are persisted, too
@@ -149,7 +148,7 @@ fn f4_a_restarted_follower_catches_up() {
         wait_until("the follower in sync again", || {
             config(&url)["commitIndex"] == json!(agency.commit_index())
         });
-        assert_eq!(stores(&url)["read_db"], stores(&agency.leader())["read_db"]);
+        assert_eq!(committed_tree(&url), committed_tree(&agency.leader()));
     }
 }
 

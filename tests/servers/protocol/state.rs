@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, config, send, unique, wait_for};
+use crate::protocol::support::{Agency, config, send, unique, wait_for, wait_until};
 
 #[test]
 fn s1_state_has_the_tree_and_the_log_from_index_0() {
@@ -15,11 +15,14 @@ fn s1_state_has_the_tree_and_the_log_from_index_0() {
         (state["index"].as_u64() >= Some(index)).then_some(state)
     });
 
-    for state in [agency.get("/_api/agency/state").json(), follower_state] {
+    let leader_state = agency.get("/_api/agency/state").json();
+    assert_eq!(leader_state["agency"]["s1"], json!({ "a": 1 }));
+    assert!(leader_state["agency"][".agency"].is_object());
+    assert_eq!(follower_state["agency"], json!({}));
+
+    for state in [leader_state, follower_state] {
         assert_eq!(state["index"], json!(index));
         assert!(state["term"].as_u64().unwrap() >= 1);
-        assert_eq!(state["agency"]["s1"], json!({ "a": 1 }));
-        assert!(state["agency"][".agency"].is_object());
 
         let log = state["log"].as_array().unwrap();
         assert_eq!(log.len() as u64, index + 1);
@@ -41,6 +44,22 @@ fn s1_state_has_the_tree_and_the_log_from_index_0() {
         assert_eq!(log[1]["clientId"], json!(""));
         assert!(state.get("compaction").is_none());
     }
+}
+
+#[test]
+fn s1_a_follower_serves_the_snapshot_that_it_started_with() {
+    let agency = Agency::simulated_with(3, |config| config.compaction.step = 10);
+    let follower = agency.follower();
+    for index in 2..=15 {
+        agency.write(json!([[{ "index": index }]]));
+    }
+    wait_until("the follower in sync", || config(&follower)["commitIndex"] == 15);
+    let stores = || send("GET", &format!("{follower}/_api/agency/stores"), &[], b"").json();
+    assert_eq!(stores()["read_db"], json!([{}]));
+
+    agency.cluster.stop(&follower).unwrap();
+    agency.cluster.restart(&follower).unwrap();
+    assert_eq!(stores()["read_db"][0]["index"], 10);
 }
 
 #[test]

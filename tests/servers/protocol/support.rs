@@ -415,6 +415,11 @@ impl Agency {
     }
 }
 
+/// Returns the committed tree of one agent, also of a follower, without hidden keys.
+pub fn committed_tree(url: &str) -> Value {
+    send("POST", &format!("{url}/_api/agency/store"), &[], b"[]").json()
+}
+
 /// Returns `/_api/agency/config`.
 pub fn config(url: &str) -> Value {
     send("GET", &format!("{url}/_api/agency/config"), &[], &[]).json()

@@ -163,7 +163,7 @@ impl Dump {
                 let gap = Gap {
                     what: "the follower's log".to_owned(),
                     reason: format!(
-                        "a follower's tree is that of its last compaction unless its log is replayed ({})",
+                        "a follower's tree is out of date unless its log is replayed ({})",
                         error.problem
                     ),
                     next_step: "read the leader, or take another dump".to_owned(),

@@ -1,7 +1,7 @@
 //! The tree of a follower.
 //!
 //! A follower of ArangoDB keeps its log up to date, but not its tree. With the current commit index it serves the tree
-//! of its last compaction, which is empty before the first one (agency-protocol.md §8.1).
+//! that it had at its start or when it last led, which may be empty (agency-protocol.md §8.1).
 
 use std::ops::ControlFlow;
 

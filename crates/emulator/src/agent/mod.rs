@@ -137,8 +137,8 @@ impl Agent {
             .send_if_modified(|current| std::mem::replace(current, role) != *current);
 
         let mut spearhead = lock(&self.spearhead);
-        if spearhead.term != leader_term {
-            spearhead.term = None;
+        if spearhead.term.is_some() && spearhead.term != leader_term {
+            *spearhead = Spearhead::frozen(self.machine.read(|state| state.store()));
         }
     }
 
@@ -281,6 +281,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
         }
     }
 
+    let snapshot = machine.read(|state| state.tree_at(state.last_compaction_at()));
     let (proposals, proposed) = mpsc::unbounded_channel();
     let tasks = BackgroundTasks::default();
     let agent = Arc::new(Agent {
@@ -298,7 +299,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
         peer_client: PeerClient::new(config.authentication.as_ref()),
         role: watch::Sender::new(RaftRole::Leaderless),
         resigned_term: watch::Sender::new(None),
-        spearhead: Mutex::default(),
+        spearhead: Mutex::new(Spearhead::frozen(snapshot)),
         proposals,
         transient: Mutex::default(),
         writes_in_progress: WritesInProgress::default(),

@@ -46,14 +46,27 @@ impl Spearhead {
         }
     }
 
+    /// The state of an agent that does not lead. Its tree stays as it is until the next leadership.
+    pub(super) fn frozen(store: Store) -> Self {
+        Self {
+            store,
+            ..Self::default()
+        }
+    }
+
     /// The store and its last index, if `term` is the current leadership.
     pub(super) fn snapshot(&self, term: u64) -> Option<(Store, u64)> {
         (self.term == Some(term)).then(|| (self.store.clone(), self.last_index))
     }
 
-    /// The tree, if the agent is the leader.
-    pub(super) fn tree(&self) -> Option<Value> {
-        self.term.map(|_| self.store.root().clone())
+    /// The speculative tree of a leader, or the frozen one of another agent.
+    pub(super) fn tree(&self) -> Value {
+        self.store.root().clone()
+    }
+
+    /// The tree that an agent reports while it does not lead (agency-protocol.md §8.1).
+    pub(super) fn frozen_tree(&self) -> Option<Value> {
+        self.term.is_none().then(|| self.tree())
     }
 }
 

@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_agency::Value;
 use agencysh_agency::store::transaction::{self, TransactionOutcome};
 use agencysh_model::{Transaction, Tree};
+use serde_json::Value as Json;
 use tokio::sync::watch;
 
 use super::raft::AgencyLogPosition;
@@ -66,7 +68,7 @@ impl AgencyAccess for Leadership {
     fn write(&mut self, transactions: &[Transaction]) -> RoundResult<Vec<bool>> {
         let mut applied = Vec::with_capacity(transactions.len());
         for chunk in transactions.chunks(self.agent.config.transactions_per_batch()) {
-            let chunk: Vec<_> = chunk.iter().map(Transaction::to_value).collect();
+            let chunk: Vec<_> = chunk.iter().map(with_plain_values).collect();
             match self.agent.write_chunk(self.term, &chunk) {
                 Ok(evaluated) => {
                     let results = evaluated.results.iter();
@@ -92,6 +94,32 @@ impl AgencyAccess for Leadership {
     fn count_failed_server(&self) {
         self.agent.counters.failed_servers.increment();
     }
+}
+
+/// Returns whether ArangoDB's supervision writes to this path without the operator `set`.
+fn takes_plain_value(path: &str) -> bool {
+    let segments: Vec<_> = path.split('/').skip(2).collect();
+    match segments[..] {
+        ["Supervision", ..] | ["Plan", "Collections", _, _, "shards", _] => true,
+        ["Target", part, ..] => matches!(
+            part,
+            "ToDo" | "Pending" | "Finished" | "Failed" | "FailedServers" | "ReturnLeadership"
+        ),
+        _ => false,
+    }
+}
+
+/// The transaction in the form that readers of ArangoDB's log see; the effect is the same.
+fn with_plain_values(transaction: &Transaction) -> Value {
+    let operations = transaction.operations().iter().map(|(path, operation)| {
+        let value = &operation["new"];
+        // a value with one of these members would be taken for an operation
+        let is_ambiguous = value.get("op").is_some() || value.get("new").is_some();
+        let is_plain = operation["op"] == "set" && !is_ambiguous && takes_plain_value(path);
+        (path.clone(), if is_plain { value } else { operation }.clone())
+    });
+    let parts = [operations.collect(), transaction.preconditions().clone()];
+    Json::from(parts.map(Json::Object)).into()
 }
 
 impl Leadership {
@@ -133,5 +161,28 @@ impl Leadership {
     /// The current settings.
     pub(crate) fn settings(&self) -> SupervisionConfig {
         lock(&self.agent.supervision).clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn jobs_and_shards_are_logged_as_plain_values() {
+        for (path, value, is_plain) in [
+            ("/arango/Target/Pending/1", json!({ "type": "moveShard" }), true),
+            ("/arango/Plan/Collections/shop/1/shards/s2", json!(["A"]), true),
+            ("/arango/Target/Failed/1", json!({ "op": "delete" }), false),
+            ("/arango/Plan/ReplicatedLogs/shop/1", json!({ "id": 1 }), false),
+        ] {
+            let guarded = Transaction::new().when_missing(path);
+            let set = guarded.clone().set(path, &value);
+            let plain = guarded.operation(path, value);
+            let expected = if is_plain { &plain } else { &set };
+            assert_eq!(with_plain_values(&set), expected.to_value(), "{path}");
+        }
     }
 }

@@ -19,7 +19,7 @@ const DEFAULT_POLL_SECONDS: f64 = 60.0;
 /// Maximum of that parameter. Disconnected clients are not detected, so a poll must not wait forever.
 const MAX_POLL_SECONDS: f64 = 600.0;
 
-/// `GET state`: the committed tree, the retained log and the oldest snapshot.
+/// `GET state`: the committed tree (stale at a follower), the retained log and the oldest snapshot.
 pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
     let needs_leader = request.parameter("redirectToLeader").as_deref() == Some("true");
     if needs_leader && agent.config.size() > 1 {
@@ -27,6 +27,7 @@ pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
     }
 
     let term = agent.term();
+    let frozen = lock(&agent.spearhead).frozen_tree();
     let (index, tree, entries, snapshot) = agent.machine.read(|state| {
         let first = state.first_index();
         let oldest = state.snapshots().find(|snapshot| snapshot.index >= first).cloned();
@@ -37,7 +38,7 @@ pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
     let mut body = response::object([
         ("index", index.into()),
         ("term", term.into()),
-        ("agency", tree),
+        ("agency", frozen.unwrap_or(tree)),
         ("log", entries.iter().map(log_document).collect::<Vec<_>>().into()),
     ]);
     if let Some(snapshot) = snapshot {
@@ -89,8 +90,9 @@ fn snapshot_document(snapshot: &AgencySnapshot) -> Value {
 
 /// `GET stores`: the speculative, the committed and the transient tree.
 pub(super) fn stores(agent: &Agent) -> Response {
-    let committed = agent.machine.read(|state| state.store().root().clone());
-    let speculative = lock(&agent.spearhead).tree().unwrap_or_else(|| committed.clone());
+    let frozen = lock(&agent.spearhead).frozen_tree();
+    let committed = frozen.unwrap_or_else(|| agent.machine.read(|state| state.store().root().clone()));
+    let speculative = lock(&agent.spearhead).tree();
     let transient = lock(&agent.transient).root().clone();
     let body = response::object([
         ("spearhead", vec![speculative].into()),
