@@ -81,6 +81,14 @@ impl JsonBody {
         self.0.get(name).filter(|value| !value.is_null())
     }
 
+    /// The names of the fields that are not `null`.
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.0
+            .keys()
+            .map(String::as_str)
+            .filter(|name| self.get(name).is_some())
+    }
+
     /// Returns whether the field exists, even if it is `null`.
     pub(super) fn has_field(&self, name: &str) -> bool {
         self.0.contains_key(name)

@@ -145,9 +145,10 @@ impl User {
 
     /// Applies the definition in a request. As in ArangoDB, a member of the wrong type counts as absent.
     fn apply(mut self, body: &JsonBody) -> Self {
-        unsupported::note_unserved("user attribute", body.0.keys(), MEMBERS);
+        unsupported::note_unserved("user attribute", body.names(), MEMBERS);
 
         if let Some(Json::String(password)) = body.get("passwd") {
+            self.salt = environment::uuid().to_string();
             self.hash = password_hash(&self.salt, password);
         }
         self.active = body.get("active").and_then(Json::as_bool).unwrap_or(self.active);

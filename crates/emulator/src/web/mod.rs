@@ -9,7 +9,7 @@
 //! 4. `response` encodes the result; `error` turns an error into such a response.
 //!
 //! `server_info`, `statistics`, `log` and `failure_points` have the routes of all servers; `peer_client` sends requests
-//! to other servers. `unsupported` records what a request asks for in vain.
+//! to other servers. `unsupported` records what a request asks for in vain, also among its `query_parameters`.
 
 pub(crate) mod async_jobs;
 pub(crate) mod auth;
@@ -21,6 +21,7 @@ mod limits;
 pub(crate) mod listener;
 pub(crate) mod log;
 pub(crate) mod peer_client;
+mod query_parameters;
 pub(crate) mod response;
 pub(crate) mod routes;
 pub(crate) mod server_info;

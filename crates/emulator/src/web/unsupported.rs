@@ -16,8 +16,8 @@ use axum::body::Body;
 use axum::http::{HeaderMap, Request, StatusCode};
 use axum::response::Response;
 
-use super::RequestPath;
 use super::async_jobs::Next;
+use super::{RequestPath, query_parameters};
 use crate::lock;
 
 /// Entries are cut to this length, since clients choose a part of them.
@@ -110,7 +110,7 @@ pub(crate) fn note(entry: &str) {
     let _ = CURRENT_REQUEST.try_with(|request| request.add(entry));
 }
 
-/// Records each of the `given` members or query parameters that is not `served`, as in `collection option 'schema'`.
+/// Records each of the `given` members that is not `served`, as in `collection option 'schema'`.
 pub(crate) fn note_unserved(subject: &str, given: impl IntoIterator<Item = impl AsRef<str>>, served: &[&str]) {
     for name in given {
         let name = name.as_ref();
@@ -159,6 +159,11 @@ impl RequestEntries {
                 self.add(&format!("{method} {}", path.text));
             }
         }
+        if let Some(query) = uri.query().filter(|_| response.status() != StatusCode::NOT_IMPLEMENTED) {
+            for name in query_parameters::unserved(&RequestPath::new(uri.path()), query) {
+                self.add(&format!("query parameter '{name}'"));
+            }
+        }
         self.with_header(response)
     }
 
@@ -178,6 +183,14 @@ impl RequestEntries {
         lock(&self.entries).insert(entry);
         self.is_named.store(true, Ordering::Relaxed);
     }
+}
+
+/// The entries that `handler` makes.
+#[cfg(test)]
+pub(crate) async fn noted_by(handler: impl Future) -> Vec<String> {
+    let request = RequestEntries::new(UnsupportedRecorder::default());
+    CURRENT_REQUEST.scope(Arc::clone(&request), handler).await;
+    lock(&request.entries).iter().cloned().collect()
 }
 
 /// Returns whether status 501 for this path means that the emulator lacks something.

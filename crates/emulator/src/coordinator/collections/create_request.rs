@@ -30,6 +30,13 @@ const SERVED_MEMBERS: &[&str] = &[
     "statusString", "waitForSyncReplication",
 ];
 
+/// Records the members of a definition that are not served, unless they are `ignored` or have their default values.
+pub(super) fn note_unserved_members(body: &JsonBody, ignored: &[&str]) {
+    let defaults = default_properties(DOCUMENT_COLLECTION);
+    let has_effect = |name: &&str| !ignored.contains(name) && body.get(name) != defaults.get(*name);
+    unsupported::note_unserved("collection option", body.names().filter(has_effect), SERVED_MEMBERS);
+}
+
 /// Number of replicas of each shard; 0 for satellite collections, which have one on each DB-server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ReplicationFactor(pub(crate) u64);
@@ -147,7 +154,7 @@ pub(super) struct CreateCollection {
 
 impl CreateCollection {
     pub(super) fn parse(body: &JsonBody, defaults: DatabaseDefaults, policy: &CreationPolicy) -> ApiResult<Self> {
-        unsupported::note_unserved("collection option", body.0.keys(), SERVED_MEMBERS);
+        note_unserved_members(body, &[]);
 
         let name = body.get("name").and_then(Json::as_str).unwrap_or_default();
         let collection_type = match body.get("type") {
@@ -388,7 +395,7 @@ pub(super) fn mutable_properties(body: &JsonBody) -> ApiResult<Vec<(&'static str
 /// Validates `keyOptions`, and returns them as the Plan has them.
 fn key_options(given: &JsonBody) -> ApiResult<Json> {
     let served = ["type", "allowUserKeys", "lastValue", "increment", "offset"];
-    unsupported::note_unserved("key option", given.0.keys(), &served);
+    unsupported::note_unserved("key option", given.names(), &served);
     let last_value = given.number("lastValue")?.unwrap_or(0);
     if last_value > 0 {
         unsupported::note("key option 'lastValue'");

@@ -97,7 +97,7 @@ pub(super) fn parse(body: &JsonBody, id: u64) -> ApiResult<Json> {
         index.insert("storedValues".to_owned(), json!(stored_values(body)?));
     }
 
-    unsupported::note_unserved("index option", body.0.keys(), &SERVED);
+    unsupported::note_unserved("index option", body.names(), &SERVED);
     Ok(index.into())
 }
 

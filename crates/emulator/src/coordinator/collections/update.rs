@@ -4,7 +4,9 @@ use agencysh_agency::ErrorCode;
 use agencysh_model::{Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 
-use super::create_request::{ReplicationFactor, lenient_bool, mutable_properties, write_concern};
+use super::create_request::{
+    ReplicationFactor, lenient_bool, mutable_properties, note_unserved_members, write_concern,
+};
 use super::find::{PlannedCollection, all_collections, find_collection, properties};
 use super::{replication1, replication2};
 use crate::coordinator::http_json::{JsonBody, bad_request, object, ok, read_json};
@@ -24,6 +26,9 @@ struct UpdateProperties {
 
 impl UpdateProperties {
     fn parse(body: &JsonBody) -> ApiResult<Self> {
+        // Clients send back what they have read.
+        note_unserved_members(body, &["code", "error", "groupId", "id"]);
+
         if body.get("replicationFactor") == Some(&json!(0)) {
             return Err(bad_request("'replicationFactor' must be at least 1"));
         }
@@ -231,6 +236,14 @@ mod tests {
 
     const CREATE: &str = "POST /_db/d/_api/collection";
     const CHANGE: &str = "PUT /_db/d/_api/collection/a/properties";
+
+    #[tokio::test]
+    async fn unserved_members_are_recorded_unless_they_are_null_or_the_default() {
+        let body = json!({ "id": "1", "x": null, "isSmartChild": false, "internalValidatorType": 2 });
+        let body = super::JsonBody(super::object(body));
+        let noted = crate::web::unsupported::noted_by(async { super::UpdateProperties::parse(&body) }).await;
+        assert_eq!(noted, ["collection option 'internalValidatorType'"]);
+    }
 
     #[tokio::test(start_paused = true)]
     async fn s54_properties_are_changed_in_the_group() {

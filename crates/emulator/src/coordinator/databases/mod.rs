@@ -287,8 +287,8 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy, db_servers: usi
     }
 
     let options = body.object("options").map_err(malformed)?.unwrap_or_default();
-    unsupported::note_unserved("database attribute", body.0.keys(), &["name", "options", "users"]);
-    unsupported::note_unserved("database option", options.0.keys(), SERVED_OPTIONS);
+    unsupported::note_unserved("database attribute", body.names(), &["name", "options", "users"]);
+    unsupported::note_unserved("database option", options.names(), SERVED_OPTIONS);
 
     let one_shard = policy.force_one_shard || options.get("sharding").is_some_and(|given| given == "single");
     let sharding = if one_shard { "single" } else { "" };

@@ -14,25 +14,7 @@ use crate::coordinator::collections::{PlannedCollection, properties};
 use crate::coordinator::http_json::{bad_request, ok};
 use crate::documents::{DocumentError, Operation, Outcome, WriteOptions};
 use crate::web::routes::encode_segment;
-use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response, unsupported};
-
-/// The query parameters of a write that are served, or that have no effect on ArangoDB's responses.
-const WRITE_PARAMETERS: [&str; 14] = [
-    "collection",
-    "ignoreRevs",
-    "keepNull",
-    "mergeObjects",
-    "onlyget",
-    "overwrite",
-    "overwriteMode",
-    "refillIndexCaches",
-    "returnNew",
-    "returnOld",
-    "silent",
-    "skipDocumentValidation",
-    "versionAttribute",
-    "waitForSync",
-];
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 
 /// Counts the errors in the response to a list of writes.
 const ERROR_CODES_HEADER: &str = "x-arango-error-codes";
@@ -207,6 +189,9 @@ impl Coordinator {
         let counts = counts.collect::<Result<Vec<_>, _>>()?;
 
         let count = if request.flag("details", false) {
+            if counts.len() > 1 && counts.iter().any(|count| *count != 0) {
+                super::sharding::note_other_hash();
+            }
             collection
                 .shards()
                 .into_iter()
@@ -321,10 +306,6 @@ fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
     {
         return Err(not_emulated("external versioning (versionAttribute)"));
     }
-
-    let parameters = url::form_urlencoded::parse(request.query.as_deref().unwrap_or_default().as_bytes());
-    let parameters = parameters.filter(|(_, value)| value != "false");
-    unsupported::note_unserved("document option", parameters.map(|(name, _)| name), &WRITE_PARAMETERS);
 
     let overwrite_mode = match request
         .parameter("overwriteMode")

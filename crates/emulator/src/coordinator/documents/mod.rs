@@ -104,6 +104,10 @@ impl Coordinator {
             return Err(ApiError::numbered(StatusCode::BAD_REQUEST, number, message));
         }
 
+        if shards.len() < collection.shards().len() {
+            sharding::note_other_hash();
+        }
+
         let requests = shards.into_iter().map(|shard| (shard, Operation::All)).collect();
         let outcomes = self.ask_shards(requests).await?;
         outcomes.into_iter().flatten().map(|document| Ok(document?)).collect()

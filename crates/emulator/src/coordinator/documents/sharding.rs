@@ -7,7 +7,12 @@ use agencysh_agency::{Value, json};
 use super::not_emulated;
 use crate::coordinator::collections::PlannedCollection;
 use crate::documents::{ShardName, shard_key};
-use crate::web::{ApiError, ApiResult};
+use crate::web::{ApiError, ApiResult, unsupported};
+
+/// Records that a response shows how documents are spread over shards, which depends on the hash.
+pub(super) fn note_other_hash() {
+    unsupported::note("ArangoDB's distribution of documents over shards");
+}
 
 /// The shards of a collection, and the attributes that choose among them.
 pub(in crate::coordinator) struct Sharding {

@@ -9,9 +9,9 @@ use serde_json::{Map, Value as Json, json};
 
 use super::{committed, result};
 use crate::dbserver::DbServer;
-use crate::dbserver::log::message::ReplicatedLogEntry;
+use crate::dbserver::log::message::{EntryContent, ReplicatedLogEntry};
 use crate::dbserver::log::persistent_state::PersistentState;
-use crate::web::{ApiError, ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult, unsupported};
 
 /// Default number of entries in a response.
 const DEFAULT_LIMIT: u64 = 10;
@@ -43,10 +43,28 @@ async fn entries(
     log: LogName,
     select: impl FnOnce(&PersistentState) -> Vec<Arc<ReplicatedLogEntry>> + Send + 'static,
 ) -> ApiResult {
-    let entries = server
-        .engine
-        .with_log(log, |running| Ok(select(&running.participant.persisted)));
-    result(StatusCode::OK, json!(entries.await?))
+    result(StatusCode::OK, json!(selected_entries(server, log, select).await?))
+}
+
+async fn selected_entries(
+    server: &DbServer,
+    log: LogName,
+    select: impl FnOnce(&PersistentState) -> Vec<Arc<ReplicatedLogEntry>> + Send + 'static,
+) -> ApiResult<Vec<Arc<ReplicatedLogEntry>>> {
+    let selected = server.engine.with_log(log, |running| {
+        Ok((select(&running.participant.persisted), running.is_writable))
+    });
+    let (entries, is_writable) = selected.await?;
+
+    // The payloads that no client has inserted are writes to shards, in a format of the emulator's own.
+    if !is_writable
+        && entries
+            .iter()
+            .any(|entry| matches!(entry.content, EntryContent::Payload(_)))
+    {
+        unsupported::note("ArangoDB's format of the log entries of shards");
+    }
+    Ok(entries)
 }
 
 /// Returns the first entries.
@@ -112,10 +130,8 @@ pub(super) async fn entry(server: &DbServer, log: LogName, index: &str) -> ApiRe
         .parse()
         .map_err(|_| ApiError::new(ErrorCode::HttpNotFound, format!("invalid log index '{index}'")))?;
 
-    let entry = server.engine.with_log(log, move |running| {
-        Ok(running.participant.persisted.get(index).cloned())
-    });
-    match entry.await? {
+    let entries = selected_entries(server, log, move |state| Vec::from_iter(state.get(index).cloned()));
+    match entries.await?.pop() {
         Some(entry) => result(StatusCode::OK, json!(entry)),
         None => Err(ApiError::NotFound),
     }

@@ -1,0 +1,69 @@
+//! The query parameters that the emulator serves. Any other one is recorded as unsupported.
+
+use super::RequestPath;
+use crate::documents::REQUEST_PATH;
+
+/// The names in `query` that are not served for this path, except flags that are switched off.
+pub(super) fn unserved(path: &RequestPath, query: &str) -> Vec<String> {
+    let Some(served) = served(path) else {
+        return Vec::new();
+    };
+    // A coordinator forwards any request below `/_admin` to the server that it names.
+    let is_served = |name: &str| served.contains(&name) || (name == "serverId" && path.text.starts_with("/_admin/"));
+
+    url::form_urlencoded::parse(query.as_bytes())
+        .filter(|(name, value)| !is_served(name) && !matches!(&**value, "false" | "0"))
+        .map(|(name, _)| name.into_owned())
+        .collect()
+}
+
+/// The parameters that are served, or that have no effect on ArangoDB's responses; `None` if all are.
+#[rustfmt::skip]
+fn served(path: &RequestPath) -> Option<&'static [&'static str]> {
+    Some(match path.segments()[..] {
+        _ if path.text == REQUEST_PATH => return None,
+        ["_admin", "echo"] | ["_api", "agency_priv", ..] => return None,
+        ["_admin", "cluster", ..] => &["DBserver", "ServerID", "details", "id", "minimum", "number"],
+        ["_admin", "log", ..] => &["level", "offset", "search", "size", "sort", "start", "upto"],
+        ["_admin", "metrics", ..] => &["missing", "mode"],
+        ["_admin", "shutdown"] => &["remove_from_cluster"],
+        ["_admin" | "_api", "version"] => &["details"],
+        ["_api", "agency", ..] => &["index", "redirectToLeader", "timeout"],
+        ["_api", "aqlfunction"] => &["namespace"],
+        ["_api", "collection", ..] => &[
+            "compact", "details", "enforceReplicationFactor", "excludeSystem", "isSystem", "waitForSync",
+            "waitForSyncReplication", "withData", "withRevisions",
+        ],
+        ["_api", "document", ..] => &[
+            "collection", "ignoreRevs", "keepNull", "mergeObjects", "onlyget", "overwrite", "overwriteMode",
+            "refillIndexCaches", "returnNew", "returnOld", "silent", "skipDocumentValidation", "versionAttribute",
+            "waitForSync",
+        ],
+        ["_api", "index", ..] => &["collection", "withHidden", "withStats"],
+        ["_api", "job", ..] => &["count", "stamp"],
+        ["_api", "log", ..] => &[
+            "dontWaitForCommit", "first", "index", "limit", "start", "stop", "useLocalCache", "waitForSync",
+        ],
+        ["_api", "replication", "clusterInventory"] => &["includeSystem"],
+        ["_api", "user", ..] => &["full"],
+        _ => &[],
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parameters_are_served_by_path() {
+        for (path, query, expected) in [
+            ("/_db/d/_api/document/c", "silent=true&isRestore=true", "isRestore"),
+            ("/_api/document/c", "isRestore=false", ""),
+            ("/_admin/shutdown", "soft=true&serverId=a", "soft"),
+            ("/_api/database", "silent=true&serverId=a", "silent serverId"),
+            ("/_admin/echo", "a=1", ""),
+        ] {
+            assert_eq!(unserved(&RequestPath::new(path), query).join(" "), expected, "{path}");
+        }
+    }
+}
