@@ -221,6 +221,13 @@ impl Handler<(), ()> for Endpoint {
     }
 }
 
+/// The handler for a method that ArangoDB has for a path of which the emulator serves only other methods.
+pub(crate) async fn not_implemented<S>(_: Arc<S>, request: ApiRequest) -> ApiResult {
+    Err(ApiError::NotImplemented {
+        path: request.path.text,
+    })
+}
+
 async fn method_not_supported<S>(_: Arc<S>, _: ApiRequest) -> ApiResult {
     Err(ApiError::MethodNotSupported)
 }

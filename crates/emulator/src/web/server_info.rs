@@ -10,6 +10,7 @@ use serde_json::{Map, Value as Json, json};
 
 use super::async_jobs::{self, AsyncJobs};
 use super::failure_points::{self, FailurePoints};
+use super::routes::not_implemented;
 use super::statistics::{Metric, ServerStatistics};
 use super::{ApiRequest, ApiResult, LogControl, Routes, UnsupportedRecorder, log, response, unsupported};
 use crate::environment;
@@ -85,6 +86,7 @@ pub(crate) fn routes<S: Server>() -> Routes<S> {
         .get("/_admin/metrics", metrics)
         .get("/_admin/metrics/v2", metrics)
         .get("/_admin/license", async |_, _| ok(license()))
+        .put("/_admin/license", not_implemented)
         // the emulator has neither RocksDB nor Foxx services, so there is nothing to do
         .put("/_admin/compact", async |_, _| ok(json!({})))
         .post("/_admin/routing/reload", async |_, _| {
@@ -96,6 +98,8 @@ pub(crate) fn routes<S: Server>() -> Routes<S> {
         .get("/_admin/log/entries", async |server, request| {
             server.info().log.messages().entries(&request)
         })
+        .delete("/_admin/log", not_implemented)
+        .delete("/_admin/log/entries", not_implemented)
         .get("/_admin/database/target-version", async |server, _| {
             let version = version_number(server.info().version).to_string();
             ok(json!({ "error": false, "code": 200, "version": version }))

@@ -21,6 +21,7 @@ use axum::http::Method;
 use super::Coordinator;
 use crate::coordinator::http_json::{not_found, unavailable};
 use crate::coordinator::lookup::server_id;
+use crate::web::routes::not_implemented;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 
 const STATISTICS: &str = "/_admin/statistics";
@@ -82,6 +83,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .get("/_admin/cluster/shardDistribution", async |this, request| {
             this.shard_distribution(&request)
         })
+        .get("/_admin/cluster/collectionShardDistribution", not_implemented)
         .put("/_admin/cluster/collectionShardDistribution", async |this, request| {
             this.shards_of_collection(&request).await
         })
@@ -148,6 +150,7 @@ mod tests {
             ("GET /_admin/cluster/nope", 400),
             ("GET /_admin/cluster/health/x", 400),
             ("POST /_admin/cluster/rebalanceShards", 501),
+            ("GET /_admin/cluster/collectionShardDistribution", 501),
             ("GET /_api/cluster/agency-cache", 501),
             ("GET /_api/cluster/cluster-info", 501),
             ("GET /_api/cluster/nope", 404),

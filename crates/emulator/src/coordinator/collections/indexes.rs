@@ -11,6 +11,7 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::documents::{Access, not_emulated};
 use crate::coordinator::http_json::{JsonBody, object, ok, success};
 use crate::documents::{Operation, UniqueIndex};
+use crate::web::routes::not_implemented;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, unsupported};
 
 fn indexes(collection: &PlannedCollection) -> Vec<Json> {
@@ -66,6 +67,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .post("/_api/index", async |this, request| {
             this.create_index(&request, &collection_parameter(&request)?).await
         })
+        .post("/_api/index/sync-caches", not_implemented)
         .get("/_api/index/selectivity", async |_, _| {
             Err(not_emulated("selectivity estimates"))
         })
