@@ -2,13 +2,15 @@
 
 use agencysh_model::collection::system_collection_names;
 use agencysh_model::{ServerId, Transaction, Tree, paths};
+use serde_json::{Value as Json, json};
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::collections::create_request::{
     CreateCollection, DatabaseDefaults, NewCollection, ReplicationFactor,
 };
 use crate::coordinator::collections::find::is_name_taken;
-use crate::coordinator::collections::replication1;
+use crate::coordinator::collections::{index_definition, replication1};
+use crate::coordinator::http_json::{JsonBody, object};
 use crate::coordinator::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::web::ApiResult;
 
@@ -23,6 +25,34 @@ pub(crate) const SYSTEM_REPLICATION_FACTOR: usize = 2;
 pub(crate) fn system_database_collections() -> impl Iterator<Item = &'static str> {
     let others = system_collection_names(SYSTEM_DATABASE).filter(|name| !SYSTEM_DATABASE_COLLECTIONS.contains(name));
     SYSTEM_DATABASE_COLLECTIONS.into_iter().chain(others)
+}
+
+/// The id after those of the primary and edge indexes. The bootstrap uses up such low ids, so no later index has one.
+const FIRST_INDEX_ID: u64 = 3;
+
+/// The secondary indexes of a system collection.
+fn secondary_indexes(collection: &str) -> ApiResult<Vec<Json>> {
+    let unique = |field| json!({ "type": "hash", "fields": [field], "unique": true, "sparse": true });
+    let sorted = |fields: &[&str]| json!({ "type": "skiplist", "fields": fields });
+    let definitions = match collection {
+        "_users" => vec![unique("user")],
+        "_apps" => vec![unique("mount")],
+        "_statistics" | "_statistics15" | "_statisticsRaw" => vec![sorted(&["time"])],
+        "_jobs" => vec![
+            sorted(&["queue", "status", "delayUntil"]),
+            sorted(&["status", "queue", "delayUntil"]),
+        ],
+        _ => Vec::new(),
+    };
+
+    let indexes = definitions
+        .into_iter()
+        .zip(FIRST_INDEX_ID..)
+        .map(|(mut definition, id)| {
+            definition["estimates"] = json!(false);
+            index_definition::parse(&JsonBody(object(definition)), id)
+        });
+    indexes.collect()
 }
 
 impl Coordinator {
@@ -70,6 +100,26 @@ impl Coordinator {
         for name in names {
             collections.extend(CreateCollection::system(name, defaults)?.collections(self.unique_id().await?));
         }
+
+        for collection in &mut collections {
+            if let Some(Json::Array(indexes)) = collection.entry.get_mut("indexes") {
+                indexes.extend(secondary_indexes(&collection.name)?);
+            }
+        }
         Ok(collections)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_names_of_users_have_a_unique_index() {
+        let expected = json!({
+            "id": "3", "name": "idx_3", "type": "hash", "fields": ["user"], "unique": true, "sparse": true,
+            "cacheEnabled": false, "deduplicate": true, "estimates": false, "inBackground": false,
+        });
+        assert_eq!(secondary_indexes("_users").unwrap(), [expected]);
     }
 }
