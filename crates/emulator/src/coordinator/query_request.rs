@@ -80,7 +80,7 @@ impl QueryRequest {
             ttl: ttl.unwrap_or(DEFAULT_TTL),
             count: flag(body, "count"),
             full_count: flag(options, "fullCount"),
-            stream: flag(options, "stream"),
+            stream: flag(body, "stream") || flag(options, "stream"),
             fail_on_warning: flag(options, "failOnWarning"),
             max_warnings: number(options, "maxWarningCount").map_or(DEFAULT_MAX_WARNINGS, |count| count as usize),
             shards: shards.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
@@ -149,4 +149,19 @@ fn number(object: &Value, name: &str) -> Option<f64> {
 
 fn type_error(message: &str) -> ApiError {
     ApiError::numbered(StatusCode::BAD_REQUEST, ErrorCode::TypeError.number(), message)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn either_the_body_or_its_options_ask_for_a_stream() {
+        for (outer, inner, expected) in [(true, false, true), (false, true, true), (false, false, false)] {
+            let body = json!({ "query": "RETURN 1", "stream": outer, "options": { "stream": inner } });
+            assert_eq!(QueryRequest::parse(&body.into()).unwrap().stream, expected);
+        }
+    }
 }
