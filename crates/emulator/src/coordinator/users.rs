@@ -109,7 +109,8 @@ fn password_hash(salt: &str, password: &str) -> String {
 
 impl User {
     fn new(name: &str) -> Self {
-        let salt = environment::uuid().to_string();
+        // Not random until a password is set: the implied root must be the same each time, and on all coordinators.
+        let salt = hex::encode(&Sha256::digest(name)[..4]);
         let hash = password_hash(&salt, "");
         Self {
             user: name.to_owned(),
@@ -649,6 +650,29 @@ mod tests {
         // also for other coordinators
         let (_, all) = cluster.coordinator("CRDN-2").send("GET /_api/user", None).await;
         assert_eq!(all["result"], json!([{"user": "root", "active": true, "extra": {}}]));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn changing_an_index_needs_write_access_to_its_collection() {
+        let cluster = TestCluster::bootstrapped();
+        let collection = json!({ "id": "7", "name": "c", "shards": { "s8": ["PRMR-a"] } });
+        let coordinator = cluster.coordinator("CRDN-1");
+        let plan = Transaction::new().set("/arango/Plan/Collections/_system/7", collection);
+        coordinator.write(plan).await.unwrap();
+        coordinator.send("POST /_api/user", Some(json!({"user": "u"}))).await;
+
+        // With access, the requests fail later: there is no definition, and no such index.
+        for (level, statuses) in [("ro", [403, 403]), ("rw", [400, 404])] {
+            let grant = Some(json!({ "grant": level }));
+            coordinator.send("PUT /_api/user/u/database/_system/c", grant).await;
+
+            let lines = ["POST /_api/index?collection=c", "DELETE /_api/index/c/9"];
+            for (line, status) in lines.into_iter().zip(statuses) {
+                let mut request = parse_request(line, None);
+                request.user = Some("u".into());
+                assert_eq!(coordinator.respond(request).await.unwrap().status(), status, "{line}");
+            }
+        }
     }
 
     #[tokio::test(start_paused = true)]
