@@ -27,7 +27,8 @@ impl Participant {
 
         let recovering = self.leader().is_some_and(|leader| !leader.is_established());
         status["term"] = json!(self.term);
-        status["lowestIndexToKeep"] = json!(self.lowest_index_to_keep());
+        // ArangoDB names the last entry that all participants have.
+        status["lowestIndexToKeep"] = json!(self.lowest_index_to_keep().saturating_sub(1));
         status["local"] = json!({
             "spearhead": self.persisted.last(),
             "commitIndex": self.commit_index,
