@@ -203,6 +203,11 @@ fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
 
 fn queued_move(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
     let (tree, destination) = (&snapshot.tree, job.string("toServer")?);
+    if job.string("fromServer") == Some(destination) {
+        let wait = Wait::new("its source and its destination are the same server");
+        return Some(wait.next(format!("agencysh shard move --abort {}", word(&job.id))));
+    }
+
     // Moves to the same server share its lock.
     let is_exclusive = matches!(tree.server(destination).lock(), Lock::Exclusive(_));
     shard_lock(&shard_of(tree, job)?)
@@ -303,9 +308,10 @@ fn wait_for_new_follower(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
         return None;
     }
 
-    let failed = job.string("fromServer").map(|id| snapshot.tree.server(id).name());
-    let restart = failed
-        .map(|name| format!("start {name} again, or "))
+    let mut servers = shard.planned().into_iter().map(|id| snapshot.tree.server(id));
+    let restart = servers
+        .find(|server| server.is_failed())
+        .map(|server| format!("start {} again, or ", server.name()))
         .unwrap_or_default();
     Some(Wait::new("no DB-server is free to take a new replica").next(format!("{restart}add a DB-server")))
 }

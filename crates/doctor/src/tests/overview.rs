@@ -273,6 +273,7 @@ fn a_job_says_why_it_waits() {
         (json!({queued: shard_move, "Supervision/DBServers/PRMR-D": "6"}), "DBServer0004 is locked by job 6"),
         (json!({queued: shard_move, "Supervision/DBServers/PRMR-D": ["6"]}), "the tree shows no obstacle"),
         (json!({queued: shard_move, "Supervision/Health/PRMR-D/Status": "BAD"}), "it needs DBServer0004 (BAD"),
+        (json!({queued: shard_move, "Target/ToDo/7/toServer": "PRMR-A"}), "its source and its destination"),
         (json!({running: shard_move, plan: ids("ABD")}), "DBServer0004 is not in sync with the leader DBServer0001"),
         (json!({running: shard_move, plan: ["_PRMR-A", "PRMR-B"]}), "the leader DBServer0001 has not resigned"),
         (json!({running: shard_move, plan: ids("BA")}), "DBServer0002 has not taken over"),

@@ -152,6 +152,10 @@ impl<'a> Nemesis<'a> {
         let from = replicas.choose(&mut self.random).unwrap().clone();
         job["fromServer"] = from;
         job["toServer"] = json!(dbservers.choose(&mut self.random).unwrap().id);
+        if job["toServer"] == job["fromServer"] {
+            // Such a move would never end.
+            return;
+        }
 
         let path = "/_admin/cluster/moveShard";
         let response = self

@@ -29,8 +29,10 @@ impl Coordinator {
     pub(super) async fn resign_leadership(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let server = server_id(&self.view().tree(), body.required_string("server")?);
-        let undo = body.bool("undoMoves")?.unwrap_or(true);
-        let job = json!({ "type": JobKind::ResignLeadership, "server": &*server, "undoMoves": undo });
+        let mut job = json!({ "type": JobKind::ResignLeadership, "server": &*server });
+        if let Some(undo) = body.bool("undoMoves")? {
+            job["undoMoves"] = json!(undo);
+        }
         self.create_job(job).await
     }
 
@@ -182,13 +184,14 @@ mod tests {
             );
 
             let mut job = cluster.json(&format!("/arango/Target/ToDo/{id}"));
+            assert_eq!(job.as_object_mut().unwrap().remove("undoMoves"), undo.map(Json::from));
             let created = job["timeCreated"].take();
             assert!(agencysh_model::timestamp::parse_timestamp(created.as_str().unwrap()).is_some());
             assert_eq!(
                 job,
                 json!({
                     "type": "resignLeadership", "jobId": id, "creator": "CRDN-1", "timeCreated": null,
-                    "server": "PRMR-a", "undoMoves": undo.unwrap_or(true),
+                    "server": "PRMR-a",
                 })
             );
 

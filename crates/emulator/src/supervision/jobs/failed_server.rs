@@ -1,6 +1,9 @@
 //! Failover of a DB-server: `failedServer`, and `failedLeader` and `failedFollower` for its shards with replication
 //! version 1.
 
+use std::time::SystemTime;
+
+use agencysh_model::timestamp::timestamp;
 use agencysh_model::{HealthStatus, Job, JobKind, JobState, Shard, paths, server_id};
 use rand::rngs::StdRng;
 use serde::Deserialize;
@@ -18,8 +21,7 @@ const SHARD_JOB_TIMEOUT_SECONDS: u64 = 77 * 60;
 struct FailedServer {
     server: String,
     failed_leader_adds_follower: bool,
-    #[serde(default)]
-    not_before: String,
+    not_before: Option<String>,
 }
 
 /// Executes a step of the job.
@@ -54,6 +56,8 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     }
 
     tracing::info!(server, job = job.id, "starting the failover of a server");
+    let no_delay = timestamp(SystemTime::UNIX_EPOCH);
+    let not_before = parameters.not_before.as_ref().unwrap_or(&no_delay);
     let mut start = JobStart::new(context);
     for shard in prototype_shards(tree) {
         let index = shard.servers.iter().position(|id| server_id(id) == server);
@@ -64,7 +68,7 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
                 "addsFollower",
                 json!(parameters.failed_leader_adds_follower),
             ),
-            (Some(1..), Some(2..)) => (JobKind::FailedFollower, "notBefore", json!(parameters.not_before)),
+            (Some(1..), Some(2..)) => (JobKind::FailedFollower, "notBefore", json!(not_before)),
             _ => continue,
         };
         tracing::info!(shard = shard.name, job = job.id, "created a {kind} job");
@@ -209,7 +213,8 @@ pub(super) fn replace_follower(context: &JobContext<'_>, random: &mut StdRng) ->
     context.wait_for_shard(&shard)?;
 
     let group = shard.group();
-    let new = choose_random(group.new_followers(), random).ok_or(EarlyExit::Wait)?;
+    // It is left to an `addFollower` job to wait for a free server.
+    let new = choose_random(group.new_followers(), random).ok_or("No server available.")?;
     tracing::info!(
         shard = shard.name,
         job = job.id,
@@ -217,7 +222,14 @@ pub(super) fn replace_follower(context: &JobContext<'_>, random: &mut StdRng) ->
         "replacing a failed follower"
     );
 
+    // The failed follower stays planned, as the last one, until its replacement is in sync.
     shard.servers[index] = new;
-    let finished = context.finish().when_reported_as_now(&group);
+    shard.servers.push(from);
+
+    let mut entry = context.entry();
+    entry["timeStarted"] = json!(timestamp(context.now));
+    entry["toServer"] = json!(new);
+    let job = &Job::read(job.state, &job.id, &entry.into());
+    let finished = JobContext { job, ..*context }.finish().when_reported_as_now(&group);
     Ok(vec![finished.plan_servers(&group, &shard.servers)])
 }

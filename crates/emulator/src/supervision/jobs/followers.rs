@@ -29,17 +29,28 @@ pub(super) fn is_alive(tree: &Tree, server: &str) -> bool {
     server.is_alive() || server.is_in_maintenance()
 }
 
+fn failed_followers(tree: &Tree, shard: &Shard<'_>) -> usize {
+    let followers = shard.servers.iter().skip(1);
+    followers.filter(|server| !is_alive(tree, server)).count()
+}
+
+/// Returns whether a shard needs another follower. A failed leader counts as a replica: nobody could copy its data.
+fn lacks_follower(tree: &Tree, shard: &Shard<'_>, replication_factor: u64) -> bool {
+    ((shard.servers.len() - failed_followers(tree, shard)) as u64) < replication_factor
+}
+
 /// Executes `addFollower`.
 pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     let parameters: AddFollower = context.job.parameters()?;
-    context.wait_until(&parameters.not_before)?;
     replan_shard(context, &parameters.shard, |shard, replication_factor| {
-        let mut servers = shard.servers.clone();
-        let alive = servers.iter().filter(|server| is_alive(context.tree, server)).count() as u64;
-        if alive < replication_factor {
-            servers.push(choose_random(shard.group().new_followers(), random)?);
+        if !lacks_follower(context.tree, shard, replication_factor) {
+            return Err(EarlyExit::Finish("job no longer necessary, have enough replicas"));
         }
-        Some(servers)
+        context.wait_until(&parameters.not_before)?;
+
+        let mut servers = shard.servers.clone();
+        servers.push(choose_random(shard.group().new_followers(), random).ok_or(EarlyExit::Wait)?);
+        Ok(servers)
     })
 }
 
@@ -48,7 +59,7 @@ pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     let parameters: ShardParameters = context.job.parameters()?;
     replan_shard(context, &parameters, |shard, replication_factor| {
         if replication_factor == SATELLITE {
-            return Some(without_cleaned_followers(context.tree, shard));
+            return Ok(without_cleaned_followers(context.tree, shard));
         }
 
         let current = shard.group().complete_copies();
@@ -58,6 +69,7 @@ pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
             |server| is_alive(context.tree, server),
             |server| current.contains(&server),
         )
+        .ok_or(EarlyExit::Wait)
     })
 }
 
@@ -100,11 +112,11 @@ fn remaining<'a>(
     Some(remaining)
 }
 
-/// Plans other servers for a shard and finishes the job. `decide` returns `None` if the job has to wait.
+/// Plans other servers for a shard and finishes the job.
 fn replan_shard<'a>(
     context: &JobContext<'a>,
     parameters: &'a ShardParameters,
-    decide: impl FnOnce(&Shard<'a>, u64) -> Option<Vec<&'a str>>,
+    decide: impl FnOnce(&Shard<'a>, u64) -> Result<Vec<&'a str>, EarlyExit>,
 ) -> StepResult {
     let shard = parameters.find(context.tree)?;
     let (Some(replication_factor), None) = (
@@ -115,7 +127,7 @@ fn replan_shard<'a>(
     };
 
     context.wait_for_shard(&shard)?;
-    let servers = decide(&shard, replication_factor).ok_or(EarlyExit::Wait)?;
+    let servers = decide(&shard, replication_factor)?;
     if servers == shard.servers {
         return Err(EarlyExit::Finish("the number of replicas is as requested"));
     }
@@ -181,13 +193,16 @@ impl ReplicationFactorCheck {
     }
 }
 
-fn new_job(round: &Round<'_>, kind: JobKind, shard: &Shard<'_>) -> Json {
+fn new_job(round: &Round<'_>, tree: &Tree, kind: JobKind, shard: &Shard<'_>) -> Json {
     let mut job = json!({
         "type": kind, "database": shard.collection.database,
         "collection": shard.collection.id, "shard": shard.name,
     });
     if kind == JobKind::AddFollower {
-        job["notBefore"] = json!(round.timestamp_after(round.settings.delay_add_follower));
+        job["notBefore"] = json!(match round.settings.delay_add_follower {
+            0 if failed_followers(tree, shard) > 0 => round.timestamp(),
+            delay => round.timestamp_after(delay),
+        });
     }
     job
 }
@@ -199,16 +214,18 @@ fn needed_jobs(round: &Round<'_>, tree: &Tree, worklist: &mut Worklist) -> Vec<J
         .filter(|job| matches!(JobKind::of(job), Some(JobKind::AddFollower | JobKind::RemoveFollower)))
         .count();
 
-    // shards that other jobs work on are left to them
+    // Shards that other jobs work on are left to them. As in ArangoDB, `failedFollower` is an exception.
     let mut busy_shards = HashSet::new();
     let mut failing_servers = HashSet::new();
-    for (_, job) in tree
-        .children(paths::TODO_JOBS)
-        .chain(tree.children(paths::PENDING_JOBS))
-    {
-        busy_shards.extend(child_str(job, "shard"));
-        if JobKind::of(job) == Some(JobKind::FailedServer) {
-            failing_servers.extend(child_str(job, "server"));
+    for state in JobState::OPEN {
+        for (_, job) in tree.children(&state.path()) {
+            match JobKind::of(job) {
+                Some(JobKind::FailedFollower) => {}
+                Some(JobKind::FailedServer) if state == JobState::ToDo => {
+                    failing_servers.extend(child_str(job, "server"));
+                }
+                _ => busy_shards.extend(child_str(job, "shard")),
+            }
         }
     }
 
@@ -235,7 +252,7 @@ fn needed_jobs(round: &Round<'_>, tree: &Tree, worklist: &mut Worklist) -> Vec<J
                 needs_work = true;
             } else if let Some(kind) = needed_job(tree, &shard) {
                 needs_work = true;
-                jobs.push(new_job(round, kind, &shard));
+                jobs.push(new_job(round, tree, kind, &shard));
             }
         }
         needs_work
@@ -254,13 +271,15 @@ fn needed_job(tree: &Tree, shard: &Shard<'_>) -> Option<JobKind> {
     }
 
     let alive = servers.iter().filter(|server| is_alive(tree, server)).count() as u64;
-    // as after `failedLeader`, which keeps the former leader as a follower
-    let has_failed_follower = servers.iter().skip(1).any(|server| !is_alive(tree, server));
+    // `failedLeader` and `failedFollower` keep the failed server as a follower.
+    let has_failed_follower = failed_followers(tree, shard) > 0;
 
-    if alive < replication_factor {
+    if lacks_follower(tree, shard, replication_factor) {
         let mut candidates = eligible_servers(tree, |id| servers.iter().any(|server| server_id(server) == id));
-        candidates.next().map(|_| JobKind::AddFollower)
-    } else if alive > replication_factor || has_failed_follower {
+        // A server without a health record is not alive either, but it may just be starting.
+        let is_failover = servers.iter().any(|id| tree.server(id).is_failed());
+        (is_failover || candidates.next().is_some()).then_some(JobKind::AddFollower)
+    } else if alive > replication_factor || (alive == replication_factor && has_failed_follower) {
         (servers.len() > 1).then_some(JobKind::RemoveFollower)
     } else {
         None

@@ -21,9 +21,6 @@ pub(super) struct MoveShard {
     pub(super) is_leader: bool,
     /// True if the old leader keeps its replica.
     pub(super) remains_follower: bool,
-    /// True if `to_server` had a replica when the job started.
-    #[serde(default)]
-    pub(super) to_server_is_follower: bool,
     /// True if the leadership returns after a restart of `from_server`.
     #[serde(default)]
     try_undo: bool,
@@ -82,17 +79,8 @@ pub(super) fn finish_move(
         return context.finish();
     }
 
-    let ShardParameters {
-        database,
-        collection,
-        shard,
-    } = &parameters.shard;
-    let from = &parameters.from_server;
-    let reverse = json!({
-        "database": database, "collection": collection, "shard": shard,
-        "fromServer": parameters.to_server, "toServer": from,
-    });
-    finish_and_return_leadership(context, shard, from, JobKind::MoveShard, reverse)
+    let (shard, from) = (&parameters.shard.shard, &parameters.from_server);
+    finish_and_return_leadership(context, shard, from, JobKind::MoveShard, context.entry())
 }
 
 /// Aborts the job.
@@ -113,7 +101,8 @@ fn check_start(tree: &Tree, parameters: &MoveShard) -> Result<(), EarlyExit> {
     let shard_lock = tree.node(paths::SHARD_LOCKS).child(&*parameters.shard.shard);
 
     if parameters.from_server == parameters.to_server {
-        Err("both servers are the same".into())
+        // ArangoDB leaves such a job in `ToDo`, where it can be cancelled.
+        Err(EarlyExit::Wait)
     } else if !to.is_planned() {
         Err("the new server is not in the Plan".into())
     } else if Lock::read(&shard_lock) != Lock::Free || matches!(to.lock(), Lock::Exclusive(_)) {

@@ -3,9 +3,10 @@
 
 use std::iter::once;
 
-use agencysh_model::{Shard, Transaction, server_id};
+use agencysh_model::{Shard, Transaction, Tree, server_id};
 use serde_json::json;
 
+use super::followers::is_alive;
 use super::{EarlyExit, JobContext, MoveShard, StepResult, finish_move};
 
 /// Starts the job.
@@ -24,16 +25,15 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
         return Err("`isLeader` does not match the Plan".into());
     }
 
-    let start = |added| {
-        job.start(now, added)
-            .lock_shard(shard.name, &job.id)
-            .lock_server_shared(to, &job.id)
-    };
+    let started = job
+        .start(now, json!({}))
+        .lock_shard(shard.name, &job.id)
+        .lock_server_shared(to, &job.id);
     if shard.servers.contains(&to) {
         if !parameters.is_leader {
             return Err("the new server already has a replica".into());
         }
-        return Ok(vec![start(json!({ "toServerIsFollower": true }))]);
+        return Ok(vec![started]);
     }
 
     let group = shard.group();
@@ -41,7 +41,7 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
         return Err("the new server is not planned, but still a failover candidate".into());
     }
 
-    let started = start(json!({})).when_reported_as_now(&group);
+    let started = started.when_reported_as_now(&group);
     shard.servers.push(to);
     Ok(vec![started.plan_servers(&group, &shard.servers)])
 }
@@ -137,7 +137,9 @@ pub(super) fn revert(transaction: Transaction, context: &JobContext<'_>, paramet
     let group = shard.group();
 
     // The job adds its server at the end. It stays if the failover of the leader may need it.
-    let is_added = !parameters.to_server_is_follower && servers.len() > 1 && servers.last() == Some(&to);
+    let is_added = servers.len() > 1
+        && servers.last() == Some(&to)
+        && (!parameters.is_leader || is_surplus(context.tree, &shard, to));
     let has_failed_leader = shard.leader().is_some_and(|id| context.tree.server(id).is_failed());
     let is_removed = is_added && !(has_failed_leader && group.complete_copies().contains(&to));
     let before: Vec<&str> = servers
@@ -150,6 +152,23 @@ pub(super) fn revert(transaction: Transaction, context: &JobContext<'_>, paramet
         return transaction;
     }
     transaction.plan_servers(&group, &before)
+}
+
+/// Returns whether a shard can do without a replica. The move of a leader does not record whether its destination was
+/// a follower before, so this decides whether the destination stays after an abort.
+fn is_surplus(tree: &Tree, shard: &Shard<'_>, server: &str) -> bool {
+    let complete = shard.group().complete_copies();
+    let others = if complete.contains(&server) {
+        complete
+            .iter()
+            .filter(|id| **id != server && is_alive(tree, id))
+            .count()
+    } else {
+        shard.servers.len() - 1
+    };
+
+    let replication_factor = shard.collection.replication_factor();
+    replication_factor.is_some_and(|factor| (1..=others as u64).contains(&factor))
 }
 
 #[cfg(test)]

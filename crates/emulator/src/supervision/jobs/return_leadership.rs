@@ -35,6 +35,7 @@ struct LogReturn {
     server: String,
 }
 
+/// The move that is to be undone.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct ShardReturn {
@@ -44,7 +45,7 @@ struct ShardReturn {
     to_server: String,
 }
 
-/// Finishes a job and adds an entry for the old leader; `parameters` are those of the job that returns the leadership.
+/// Finishes a job and adds an entry for the old leader; `parameters` are a [`LogReturn`] or a [`ShardReturn`].
 pub(super) fn finish_and_return_leadership(
     context: &JobContext<'_>,
     key: &str,
@@ -108,7 +109,7 @@ fn next_job(key: &str, entry: &Value, tree: &Tree, now: SystemTime) -> Result<Js
 
     let (server, job) = match (&entry.reconfigure_replicated_log, &entry.move_shard) {
         (Some(log), None) => (&log.server, log.job(key, tree)),
-        (None, Some(shard)) => (&shard.to_server, shard.job(tree)),
+        (None, Some(shard)) => (&shard.from_server, shard.job(tree)),
         _ => return Err(OBSOLETE),
     };
 
@@ -154,7 +155,7 @@ impl ShardReturn {
             collection,
             shard,
         } = &self.shard;
-        let mut keys = [database, collection, shard, &self.from_server].into_iter();
+        let mut keys = [database, collection, shard, &self.to_server].into_iter();
         if !keys.all(|key| is_valid_key(key)) {
             return None;
         }
@@ -164,8 +165,8 @@ impl ShardReturn {
             .filter(|collection| !collection.has_logs())
         {
             let servers = collection.shard(shard)?.servers;
-            let is_follower = servers.iter().skip(1).any(|server| *server == self.to_server);
-            if !is_follower || server_id(servers[0]) == self.to_server {
+            let is_follower = servers.iter().skip(1).any(|server| *server == self.from_server);
+            if !is_follower || server_id(servers[0]) == self.from_server {
                 return None;
             }
         } else if !tree.has(&paths::plan_collection(database, collection)) {
@@ -174,7 +175,7 @@ impl ShardReturn {
 
         Some(json!({
             "type": JobKind::MoveShard, "database": database, "collection": collection, "shard": shard,
-            "fromServer": self.from_server, "toServer": self.to_server,
+            "fromServer": self.to_server, "toServer": self.from_server,
             "isLeader": true, "remainsFollower": true, "tryUndo": false,
         }))
     }

@@ -285,6 +285,11 @@ impl ShardParameters {
 }
 
 impl JobContext<'_> {
+    /// The job with all its attributes.
+    pub(super) fn entry(&self) -> Json {
+        self.tree.get(&self.job.path()).map(Json::from).unwrap_or_default()
+    }
+
     /// Moves the job to `Finished` or `Failed`, and releases its locks.
     pub(super) fn end(&self, state: JobState, reason: Option<&str>) -> Transaction {
         let Self { job, tree, now } = *self;

@@ -194,18 +194,52 @@ fn c7_4_another_server_replaces_a_failed_follower() {
     cluster.run(1.0);
     let jobs = cluster.jobs("failedFollower");
     assert_eq!((jobs.len(), jobs[0].0), (1, "Finished"));
-    assert!(jobs[0].1.get("timeStarted").is_none());
+    let job = &jobs[0].1;
+    assert_eq!(job["timeStarted"], job["timeFinished"]);
+    assert_eq!(job["notBefore"], "1970-01-01T00:00:00Z");
 
-    let servers = planned(&cluster, "s6");
-    assert_eq!(servers[0], "PRMR-a");
-    assert!(["PRMR-c", "PRMR-d"].contains(&servers[1].as_str().unwrap()));
-    assert_eq!(cluster.jobs("failedServer")[0].0, "Finished");
+    cluster.run(5.0);
+    assert_eq!(planned(&cluster, "s6"), json!(["PRMR-a", job["toServer"], "PRMR-b"]));
+
+    execute_plan(&mut cluster, "s6");
+    cluster.run(1.0);
+    assert_eq!(planned(&cluster, "s6"), json!(["PRMR-a", job["toServer"]]));
+    for kind in ["failedServer", "addFollower", "removeFollower"] {
+        assert_eq!(states(&cluster, kind), ["Finished"], "{kind}");
+    }
+}
+
+fn states(cluster: &SimulatedCluster, kind: &str) -> Vec<&'static str> {
+    cluster.jobs(kind).iter().map(|(state, _)| *state).collect()
+}
+
+#[test]
+fn c7_4_without_a_free_server_the_failover_ends_and_add_follower_waits() {
+    for (server, kind, state) in [
+        ("PRMR-a", "failedLeader", "Finished"),
+        ("PRMR-b", "failedFollower", "Failed"),
+    ] {
+        let mut cluster = with_shards(json!(4), &["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"]);
+        cluster.suspend(server);
+        cluster.until(|cluster| cluster.status(server) == "FAILED");
+        cluster.run(1.0);
+        execute_plan(&mut cluster, "s6");
+        cluster.run(5.0);
+        assert_eq!(states(&cluster, kind), [state]);
+        assert_eq!(states(&cluster, "failedServer"), ["Finished"]);
+        assert_eq!(states(&cluster, "addFollower"), ["ToDo"]);
+
+        cluster.resume(server);
+        cluster.run(5.0);
+        assert_eq!(states(&cluster, "addFollower"), ["Finished"]);
+    }
 }
 
 #[test]
 fn c7_4_the_replacement_of_a_follower_can_be_delayed() {
     let mut cluster = with_shards(json!(2), &["PRMR-a", "PRMR-b"]);
     cluster.agency.settings.delay_failed_follower = 30;
+    cluster.agency.settings.delay_add_follower = 30;
     cluster.suspend("PRMR-b");
     cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
     cluster.run(25.0);
@@ -226,6 +260,8 @@ fn c7_4_shards_with_one_copy_and_copies_of_satellites_are_not_failed_over() {
         cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
         assert_eq!(cluster.jobs("failedServer")[0].0, "Finished");
         assert!(cluster.jobs("failedLeader").is_empty() && cluster.jobs("failedFollower").is_empty());
+
+        cluster.run(5.0);
         assert_eq!(planned(&cluster, "s6"), json!(servers));
     }
 }

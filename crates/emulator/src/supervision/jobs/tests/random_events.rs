@@ -101,6 +101,8 @@ fn random_event(
                     "operations": [{"operation": operation, "participant": server}]}),
             );
         }
+        // Such a move would never end.
+        9 | 10 if server == destination => {}
         9 | 10 => create_job(
             cluster,
             last_job,

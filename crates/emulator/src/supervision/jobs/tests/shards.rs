@@ -214,7 +214,10 @@ fn s45_a_server_resigns_the_leadership_of_shards_without_logs() {
     plans(&mut cluster, 12);
     assert_eq!(cluster.job("9").0, "Finished");
     assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-b", "PRMR-a"]));
-    assert!(cluster.agency.tree().has("/arango/Target/ReturnLeadership/s6"));
+    let mut original = cluster.job("9-0").1;
+    original.as_object_mut().unwrap().remove("timeFinished");
+    let entry = cluster.agency.get("/arango/Target/ReturnLeadership/s6/moveShard");
+    assert_eq!(entry, Some(original));
 
     cluster.register("PRMR-a");
     plans(&mut cluster, 12);
