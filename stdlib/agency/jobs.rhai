@@ -41,12 +41,20 @@ fn move_shard(shard, options) {
     let is_listed = || readiness::stale_shard(cluster, shard.database, |planned| planned.name == shard.name) ?? true;
     wait::poll(is_listed, #{ label: `shard ${shard.name} to follow its log` });
 
+    // The coordinator would accept such a job, and it would never end.
+    let source = store::dbserver_id(cluster, options.from ?? shard.leader());
+    let destination = store::dbserver_id(cluster, options.to);
+    if source == destination {
+        let message = `shard ${shard.name} cannot move from ${source} to itself; name another server in 'to'`;
+        throw errors::of_kind("argument.invalid", message);
+    }
+
     start(cluster, "moveShard", #{
         database: shard.database,
         collection: shard.collection,
         shard: shard.name,
-        fromServer: store::dbserver_id(cluster, options.from ?? shard.leader()),
-        toServer: store::dbserver_id(cluster, options.to),
+        fromServer: source,
+        toServer: destination,
     })
 }
 

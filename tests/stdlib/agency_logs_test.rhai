@@ -161,6 +161,7 @@ fn test_d94_a_shard_moves_and_its_leader_resigns() {
     let joining = spare([shard.leader(), follower]);
     let list = `Plan/Collections/shop/${orders.id}/shards/${shard.name}`;
 
+    assert::throws(|| jobs::move_shard(shard, #{ to: shard.leader() }), "argument.invalid");
     jobs::move_shard(shard, #{ to: joining }).wait_until_finished();
     assert::equal(agency::current().get(list), [joining.id, follower.id]);
 
