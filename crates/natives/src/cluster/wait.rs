@@ -53,6 +53,30 @@ impl Heartbeats {
     }
 }
 
+/// The tree of the last try. That of a large cluster has many megabytes, and does not change during a grace period.
+#[derive(Default)]
+struct CachedTree {
+    tree: Tree,
+    /// Term and commit index of the leader before the tree was read.
+    position: Option<(u64, u64)>,
+}
+
+impl CachedTree {
+    /// Reads the tree, unless the leader has committed nothing since the last call.
+    fn read(&mut self, agency: &AgencyClient) -> Result<Tree, ClientError> {
+        let config = agency.config(None)?;
+        let is_leader = config["leaderId"] == config["configuration"]["id"];
+        let position = config["term"].as_u64().zip(config["commitIndex"].as_u64());
+        let position = position.filter(|_| is_leader);
+
+        if position.is_none() || position != self.position {
+            self.tree = agency.snapshot_of_tree()?.tree;
+            self.position = position;
+        }
+        Ok(self.tree.clone())
+    }
+}
+
 /// The state of the cluster at one poll of a wait.
 pub(super) struct Observation<'a> {
     pub(super) tree: Tree,
@@ -241,14 +265,15 @@ pub(super) fn wait_for<T>(
     let clock = run.deadline.environment();
     let start = clock.now();
     let mut heartbeats = Heartbeats::default();
+    let mut cache = CachedTree::default();
     let mut reason = "the agency has not responded".to_owned();
 
     let (kind, cause) = loop {
         // in this order, so that the tree is at least as new as the heartbeats
-        match heartbeats.read(&agency).and_then(|()| agency.snapshot_of_tree()) {
-            Ok(snapshot) => {
+        match heartbeats.read(&agency).and_then(|()| cache.read(&agency)) {
+            Ok(tree) => {
                 let observation = Observation {
-                    tree: snapshot.tree,
+                    tree,
                     servers: cluster.servers()?,
                     heartbeats: &heartbeats,
                     agency: &agency,
