@@ -28,7 +28,7 @@ use crate::workspace::{self, Python};
 type Benchmark = fn(&Bench) -> Result<Vec<Row>>;
 
 /// In the order of the table.
-const BENCHMARKS: [(&str, Benchmark); 9] = [
+const BENCHMARKS: [(&str, Benchmark); 10] = [
     ("startup", programs::startup),
     ("scripts", programs::scripts),
     ("tree", programs::tree),
@@ -38,6 +38,7 @@ const BENCHMARKS: [(&str, Benchmark); 9] = [
     ("throughput", agency::throughput),
     ("failover", agency::failover),
     ("simulation", programs::simulation),
+    ("large-cluster", programs::large_cluster),
 ];
 
 #[derive(clap::Args)]
@@ -51,6 +52,9 @@ pub(crate) struct Options {
     /// One short round on a small tree, to test the benchmarks themselves
     #[arg(long)]
     quick: bool,
+    /// The numbers of collections for `large-cluster` [default: 800,8000]
+    #[arg(long, value_name = "N", value_delimiter = ',')]
+    collections: Option<Vec<usize>>,
     #[command(flatten)]
     python: Python,
 }
@@ -62,6 +66,8 @@ struct Bench {
     /// For generated inputs and the data of servers.
     folder: PathBuf,
     size: Size,
+    /// The numbers of collections in the runs of `large-cluster`.
+    cluster_sizes: Vec<usize>,
     node: Peer,
     python: Peer,
     curl: Peer,
@@ -73,6 +79,8 @@ struct Size {
     rounds: usize,
     /// In the large tree.
     collections: usize,
+    /// Created in a simulated cluster, in a smaller and a larger run.
+    simulated_collections: [usize; 2],
     /// Sent by a script in each round.
     requests: usize,
     /// The duration of a round of load.
@@ -83,12 +91,14 @@ impl Size {
     const FULL: Self = Self {
         rounds: 5,
         collections: 10_000,
+        simulated_collections: [800, 8000],
         requests: 10_000,
         load_seconds: 2.0,
     };
     const QUICK: Self = Self {
         rounds: 1,
         collections: 500,
+        simulated_collections: [2, 20],
         requests: 500,
         load_seconds: 0.3,
     };
@@ -160,10 +170,15 @@ fn prepare(options: &Options) -> Result<Bench> {
     sh.remove_path(&folder)?;
     sh.create_dir(&folder)?;
 
+    let size = if options.quick { Size::QUICK } else { Size::FULL };
     Ok(Bench {
         program,
         folder,
-        size: if options.quick { Size::QUICK } else { Size::FULL },
+        cluster_sizes: options
+            .collections
+            .clone()
+            .unwrap_or_else(|| size.simulated_collections.into()),
+        size,
         node: Peer::find(&sh, "node", "node"),
         python: Peer::find(&sh, "Python", &options.python.interpreter),
         curl: Peer::find(&sh, "curl", "curl"),

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use xshell::{Cmd, cmd};
 
 use super::stores::{Agency, Store};
@@ -133,6 +133,33 @@ pub(super) fn simulation(bench: &Bench) -> Result<Vec<Row>> {
     let task = "A test of a shard's failover, in simulated time";
     let row = compare_commands(task, bench.size.rounds, &simulated, "real time", Some(real))?;
     Ok(vec![row])
+}
+
+/// One round for each size: with a fixed seed, every run does the same work.
+pub(super) fn large_cluster(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, .. } = bench;
+    if cmd!(sh, "time --version").output().is_err() {
+        eprintln!("skipping 'large-cluster': GNU time is not installed");
+        return Ok(Vec::new());
+    }
+
+    let usage = bench.folder.join("usage.json");
+    let mut rows = Vec::new();
+    for count in bench.cluster_sizes.iter().map(usize::to_string) {
+        cmd!(sh, "time --format [%U,%S,%M] --output {usage} {program} run")
+            .args(["--simulated=3,5,1", "--seed=1", "benches/large_cluster.rhai", &count])
+            .read()?;
+        let [user, system, kibibytes]: [f64; 3] =
+            serde_json::from_str(&sh.read_file(&usage)?).context("unexpected output of GNU time")?;
+
+        let task = format!("Simulation: create {count} collections, fail a DB-server; processor time");
+        rows.push(Row::measure(&task, Unit::Seconds, 1, || Ok(user + system))?);
+        let megabytes = kibibytes * 1024.0 / 1e6;
+        rows.push(Row::measure("The same; peak memory", Unit::Megabytes, 1, || {
+            Ok(megabytes)
+        })?);
+    }
+    Ok(rows)
 }
 
 /// Compares `benches/NAME.rhai` with `benches/NAME.py`, which must print the same.

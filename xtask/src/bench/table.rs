@@ -10,6 +10,7 @@ pub(super) const HEADER: &str = "| Task | agencysh | Compared with | Result | ag
 pub(super) enum Unit {
     Seconds,
     PerSecond,
+    Megabytes,
 }
 
 /// The medians of agencysh and of its peer for one task.
@@ -99,13 +100,14 @@ impl Unit {
             Self::Seconds if value < 1.0 => format!("{:.0} ms", value * 1000.0),
             Self::Seconds => format!("{value:.2} s"),
             Self::PerSecond => format!("{value:.0}/s"),
+            Self::Megabytes => format!("{value:.0} MB"),
         }
     }
 
     /// In words, because a larger value is better in one unit and worse in the other.
     fn format_ratio(self, own: f64, peer: f64) -> String {
         let speedup = match self {
-            Self::Seconds => peer / own,
+            Self::Seconds | Self::Megabytes => peer / own,
             Self::PerSecond => own / peer,
         };
 

@@ -1,0 +1,24 @@
+// Creates collections, kills a DB-server, and waits until all its shards have other servers.
+// Argument: the number of collections. Run it with --simulated=3,5,1.
+import "db" as db;
+
+let count = env::args()[0].parse_int();
+for i in 0..count {
+    db::create(`c${i}`, #{ numberOfShards: 3, replicationFactor: 2 });
+}
+
+let shard = db::collection("c0").shard("key");
+shard.leader().kill();
+shard.wait_for_failover(#{ timeout: 600 });
+
+// The supervision adds and removes followers in batches, so the failover is over when the Plan stays the same.
+let agency = agency::current();
+loop {
+    let version = agency.get("Plan/Version");
+    sleep(10);
+    if agency.get("Plan/Version") == version {
+        break;
+    }
+}
+assert::equal(agency.get("Target/ToDo"), #{});
+assert::equal(agency.get("Target/Pending"), #{});
