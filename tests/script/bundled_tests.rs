@@ -1,22 +1,24 @@
-//! Runs the script tests of the standard library and the scenarios.
+//! Runs the script tests of the standard library, the scenarios, and the incidents with recorded outcomes.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use agencysh::cluster::BackendKind;
-use agencysh::host::testing::{Failure, LaunchOverrides, Selection, TestRunner, TestSettings, TestTarget, find_files};
+use agencysh::host::testing::{
+    Failure, Glob, LaunchOverrides, Selection, TestRunner, TestSettings, TestTarget, find_files,
+};
 use agencysh::host::{Host, Permissions};
 
-/// Runs the test files in these folders; fails with the failures of all tests.
-fn run(folders: &[&str], backend: Option<BackendKind>) {
+/// Runs the tests in these files and folders; fails with the failures of all tests.
+fn run(paths: &[&str], backend: Option<BackendKind>) {
+    run_selected(paths, backend, &Selection::default());
+}
+
+fn run_selected(paths: &[&str], backend: Option<BackendKind>, selection: &Selection) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let had_output = root.join("out").exists();
-    let folders: Vec<PathBuf> = folders
-        .iter()
-        .map(|folder| root.join(folder))
-        .filter(|folder| folder.is_dir())
-        .collect();
-    let files = find_files(&folders).unwrap();
+    let paths: Vec<PathBuf> = paths.iter().map(|path| root.join(path)).collect();
+    let files = find_files(&paths).unwrap();
 
     let program = Some(env!("CARGO_BIN_EXE_agencysh").into());
     let launched = LaunchOverrides {
@@ -35,7 +37,7 @@ fn run(folders: &[&str], backend: Option<BackendKind>) {
 
     let builder = Host::builder().permissions(Permissions::all()).options(options).seed(1);
     let runner = TestRunner::new(builder, TestTarget::Launched(launched), settings);
-    let outcome = runner.run(&files, &Selection::default(), &());
+    let outcome = runner.run(&files, selection, &());
 
     let mut failures = String::new();
     for file in &outcome.files {
@@ -75,6 +77,15 @@ fn standard_library() {
 #[test]
 fn scenarios() {
     run(&["scripts/scenarios"], None);
+}
+
+#[test]
+fn incidents_end_as_on_arangodb() {
+    let selection = Selection {
+        filters: vec![Glob::parse("outcome")],
+        ..Selection::default()
+    };
+    run_selected(&["xtask/real/incidents_test.rhai"], None, &selection);
 }
 
 #[test]

@@ -1,5 +1,8 @@
 //! Incidents. `status`, `shards` and `can-restart` have to name exactly the collections that fail.
+//!
+//! The tests of an *outcome* compare jobs, Plan and Current with a recording. `cargo test` runs them in a simulation.
 
+import "outcome" as outcome;
 import "shop" as shop;
 import "truth" as truth;
 
@@ -8,6 +11,52 @@ fn cluster() { shop::layout() }
 fn set_up_all() { shop::open("shop", "1"); }
 
 fn tear_down() { shop::recover(); }
+
+fn test_the_outcome_of_a_death() {
+    // Only `pairs` has a spare server, and only `written` gets a write while the server is down.
+    let factors = #{ singles: 1, pairs: 2, triples: 3, written: 3 };
+    for name in factors.keys() { shop::create("shop", name, #{ numberOfShards: 3, replicationFactor: factors[name] }); }
+    shop::wait_until_healthy();
+
+    let server = cluster::current().find("dbserver1");
+    let written = outcome::watch("written", server, "follower");
+    let shards = [outcome::watch("singles", server, "leader"), written];
+    for name in ["pairs", "triples"] {
+        for role in ["leader", "follower"] { shards.push(outcome::watch(name, server, role)); }
+    }
+    let incident = outcome::begin(server, shards);
+    let document = shop::documents("new").find(|document| {
+        shop::send("PUT", "/_db/shop/_api/collection/written/responsibleShard", document).shardId == written.id
+    });
+
+    server.kill();
+    shop::send("POST", shop::documents_path("shop/written"), document);
+    let status = agency::current().get(`Supervision/Health/${server.id}/Status`);
+    let lines = [`killed: the first write without the follower returns when X is ${status}`];
+    server.wait_until_failed();
+    lines += outcome::settled(incident, "killed");
+
+    shop::recover();
+    lines += outcome::settled(incident, "returned");
+    for name in factors.keys() { shop::send("DELETE", `/_db/shop/_api/collection/${name}`); }
+    outcome::compare("death", lines);
+}
+
+fn test_the_outcome_of_a_resignation() {
+    let server = shop::shard("shop", "routes").leader();
+    let incident = outcome::begin(server, [outcome::watch("routes", server, "leader")]);
+
+    let job = shop::send("POST", "/_admin/cluster/resignLeadership", #{ server: server.id, undoMoves: true }).id;
+    agency::current().wait_until(`Target/Finished/${job}`, |entry| entry != (), #{ timeout: shop::TIMEOUT });
+    let lines = outcome::settled(incident, "resigned");
+
+    // Without the maintenance, it would depend on the speed of the restart whether the server fails.
+    shop::send("PUT", "/_admin/cluster/maintenance", "on");
+    server.stop();
+    server.restart();
+    shop::recover();
+    outcome::compare("resignation", lines + outcome::settled(incident, "restarted"));
+}
 
 fn test_a_rolling_restart() {
     shop::change(["maintenance", "on"]);

@@ -19,7 +19,7 @@ pub(crate) struct Options {
     /// Run only the tests, and the subjects of exchanges, with this word in their name
     #[arg(long, value_name = "WORD")]
     filter: Option<String>,
-    /// Save the exchanges, and the dumps of the play with their truth, by default where `cargo test` reads them
+    /// Save the exchanges, and the dumps and outcomes of the play, by default where `cargo test` reads them
     #[arg(long, value_name = "DIR", value_parser = workspace::parse_path, requires = "arangod")]
     #[arg(num_args = 0..=1, require_equals = true)]
     record: Option<Option<PathBuf>>,
@@ -40,7 +40,7 @@ enum Part {
     Exchanges,
     /// The play of healthy work, which must raise no alarm
     Work,
-    /// The play of incidents, in which the diagnosis must name the collections that fail
+    /// The play of incidents, in which the diagnosis must name what fails, and outcomes must be as recorded
     Incidents,
     /// The play of fixes, after which all collections must work
     Fixes,
@@ -128,8 +128,9 @@ fn play(sh: &Shell, program: &Path, name: &str, options: &Options) -> Result<()>
     }
     played?;
 
-    // A filter may have selected only tests that record nothing.
-    if sh.read_dir(&dumps)?.is_empty() {
+    // A filter may have selected only tests that take no dump.
+    let is_dump = |file: &PathBuf| file.extension().is_some_and(|extension| extension == "zip");
+    if !sh.read_dir(&dumps)?.iter().any(is_dump) {
         return Ok(());
     }
     Ok(cmd!(sh, "cargo test --locked --test cli recordings").run()?)
