@@ -34,6 +34,7 @@ fn served(path: &RequestPath) -> Option<&'static [&'static str]> {
             "compact", "details", "enforceReplicationFactor", "excludeSystem", "isSystem", "waitForSync",
             "waitForSyncReplication", "withData", "withRevisions",
         ],
+        ["_api", "database", "shardStatistics"] => &["DBserver", "details"],
         ["_api", "document", ..] => &[
             "collection", "ignoreRevs", "keepNull", "mergeObjects", "onlyget", "overwrite", "overwriteMode",
             "refillIndexCaches", "returnNew", "returnOld", "silent", "skipDocumentValidation", "versionAttribute",
