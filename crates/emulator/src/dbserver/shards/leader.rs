@@ -98,6 +98,11 @@ impl Shard {
 
         operation.set_unique_indexes(self.name.unique_indexes(&self.tree()));
         let (outcomes, change) = self.evaluate(operation)?;
+        if matches!(operation, Operation::Barrier) {
+            // It has waited for its turn, but is no write, so the former candidates remain valid.
+            return Ok(outcomes);
+        }
+
         let written = self.write(leadership, operation, change).await;
         if written.is_err() {
             // some followers may have the write
