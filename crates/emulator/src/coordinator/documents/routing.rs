@@ -85,8 +85,8 @@ impl Coordinator {
 
 /// Returns whether all planned servers of a shard are FAILED.
 fn is_lost(tree: &Tree, shard: &ShardName) -> bool {
-    let mut servers = tree.strings(&shard.planned_servers());
-    servers.all(|server| tree.server(server_id(server)).is_failed())
+    let mut servers = tree.strings(&shard.planned_servers()).peekable();
+    servers.peek().is_some() && servers.all(|server| tree.server(server_id(server)).is_failed())
 }
 
 fn no_leader(shard: &ShardName) -> ApiError {
