@@ -596,7 +596,8 @@ pub mod natives {
     ///
     /// `changes` has any of `gracePeriod`, `okThreshold`, `delayAddFollower`, `delayFailedFollower` (seconds; the
     /// delays are whole ones) and `failedLeaderAddsFollower`; or it is the result of an earlier call, which is
-    /// restored. Returns the previous values by agent name.
+    /// restored. Returns the previous values by agent name. To delay the replacement of a failed follower, set both
+    /// delays, because either job replaces it.
     /// Errors: `argument.invalid` (10) before any agent is changed; `cluster.not_configured` (4) after all were tried,
     /// with `failures` and `previous` in its `context`.
     /// arangosh equivalent: `agencyMgr.delaySupervisionFailoverActions(value)`, which stopped at the first failure.
