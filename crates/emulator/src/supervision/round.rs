@@ -31,12 +31,6 @@ impl Round<'_> {
         self.agency.tree()
     }
 
-    /// Returns the newest tree, unless nothing has changed at these paths since `checked`.
-    pub(super) fn changed_tree(&self, checked: &Tree, paths: &[&str]) -> RoundResult<Option<Tree>> {
-        let tree = self.tree()?;
-        Ok((!tree.is_same_at(checked, paths)).then_some(tree))
-    }
-
     /// Runs transactions one by one; those with a failed precondition have no effect.
     pub(super) fn apply_all(&mut self, transactions: &[Transaction]) -> RoundResult {
         self.agency.write(transactions).map(drop)

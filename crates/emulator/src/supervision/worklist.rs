@@ -26,20 +26,35 @@ impl Worklist {
 
         let databases = changed_keys(&before, tree, paths::PLAN_DATABASES);
         for section in sections {
-            self.collections
-                .extend(changed_database_entries(&before, tree, section));
+            let mut changed = changed_database_entries(&before, tree, section);
             for database in &databases {
                 let entries = tree.children(&format!("{section}/{database}"));
-                self.collections
-                    .extend(entries.map(|(id, _)| (database.clone(), id.into())));
+                changed.extend(entries.map(|(id, _)| (database.clone(), id.into())));
             }
+            changed.retain(|(database, id)| is_valid_key(database) && is_valid_key(id));
+            self.collections.extend(changed);
         }
     }
 
     /// Calls `needs_work` with database and id of each collection in order, and removes those for which it is false.
     pub(super) fn retain(&mut self, mut needs_work: impl FnMut(&str, &str) -> bool) {
-        self.collections
-            .retain(|(database, id)| is_valid_key(database) && is_valid_key(id) && needs_work(database, id));
+        self.retain_while(|database, id| Some(needs_work(database, id)));
+    }
+
+    /// As [`Self::retain`], but stops at the first `None`, and keeps that collection and those after it.
+    pub(super) fn retain_while(&mut self, mut needs_work: impl FnMut(&str, &str) -> Option<bool>) {
+        let mut done = Vec::new();
+        for entry @ (database, id) in &self.collections {
+            match needs_work(database, id) {
+                Some(true) => {}
+                Some(false) => done.push(entry.clone()),
+                None => break,
+            }
+        }
+
+        for entry in done {
+            self.collections.remove(&entry);
+        }
     }
 }
 

@@ -288,10 +288,8 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
     }
 
     if let Some(like) = collection.distribute_shards_like(tree) {
-        let collections = all_collections(tree, &collection.database);
-        let name = collections
-            .into_iter()
-            .find(|prototype| prototype.id == like)
+        let name = child_at(tree, paths::PLAN_COLLECTIONS, &collection.database)
+            .and_then(|planned| PlannedCollection::new(&collection.database, &like, planned.get(&like)?))
             .map(|prototype| prototype.name);
         properties.insert("distributeShardsLike".to_owned(), json!(name.unwrap_or(like)));
     }

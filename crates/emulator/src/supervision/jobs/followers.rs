@@ -137,22 +137,8 @@ fn replan_shard<'a>(
     Ok(vec![finished.plan_servers(&group, &servers)])
 }
 
-/// Maximum number of these jobs in `ToDo`.
+/// Maximum number of these jobs in `ToDo`, including those that wait for a free server.
 const MAX_JOBS: usize = 50;
-
-/// Paths that decide which jobs are needed.
-const WATCHED_PATHS: [&str; 10] = [
-    paths::PLAN_COLLECTIONS,
-    paths::PLAN_DATABASES,
-    paths::PLAN_DB_SERVERS,
-    paths::SUPERVISION,
-    paths::TODO_JOBS,
-    paths::PENDING_JOBS,
-    paths::CLEANED_SERVERS,
-    paths::TO_BE_CLEANED_SERVERS,
-    paths::FAILED_SERVERS,
-    paths::CURRENT_SERVER_MAINTENANCE,
-];
 
 /// Paths that decide which replicas count.
 const SERVER_PATHS: [&str; 3] = [paths::HEALTH, paths::CLEANED_SERVERS, paths::CURRENT_SERVER_MAINTENANCE];
@@ -160,8 +146,6 @@ const SERVER_PATHS: [&str; 3] = [paths::HEALTH, paths::CLEANED_SERVERS, paths::C
 /// Compares the number of replicas of each shard with its replication factor.
 #[derive(Debug, Default)]
 pub(crate) struct ReplicationFactorCheck {
-    /// The last tree for which no job was created.
-    checked: Tree,
     /// The servers that accepted shards at the last check.
     eligible_servers: Vec<String>,
     worklist: Worklist,
@@ -170,9 +154,7 @@ pub(crate) struct ReplicationFactorCheck {
 impl ReplicationFactorCheck {
     /// Creates jobs for the shards whose number of replicas is not the replication factor.
     pub(crate) fn enforce(&mut self, round: &mut Round<'_>, ids: &mut IdPool) -> RoundResult {
-        let Some(tree) = round.changed_tree(&self.checked, &WATCHED_PATHS)? else {
-            return Ok(());
-        };
+        let tree = round.tree()?;
 
         // compared by value: they depend on the locks of servers, which change with each move of a shard
         let eligible: Vec<_> = eligible_servers(&tree, |_| false).map(str::to_owned).collect();
@@ -183,10 +165,6 @@ impl ReplicationFactorCheck {
         self.worklist.update(&tree, &[paths::PLAN_COLLECTIONS], &SERVER_PATHS);
 
         let needed = needed_jobs(round, &tree, &mut self.worklist);
-        if needed.is_empty() {
-            self.checked = tree;
-        }
-
         let create = |job| Some(Transaction::new().create_job(JobState::ToDo, ids.next_id()?, round.now, job));
         let jobs: Vec<_> = needed.into_iter().map_while(create).collect();
         round.apply_all(&jobs)
@@ -240,22 +218,21 @@ fn needed_jobs(round: &Round<'_>, tree: &Tree, worklist: &mut Worklist) -> Vec<J
 
     let limit = MAX_JOBS.saturating_sub(waiting);
     let mut jobs = Vec::new();
-    worklist.retain(|database, id| {
+    worklist.retain_while(|database, id| {
         if jobs.len() >= limit {
-            return true;
+            return None;
         }
 
         let mut needs_work = false;
         let collection = tree.collection(database, id).filter(is_prototype);
         for shard in collection.into_iter().flat_map(|collection| collection.shards()) {
-            if is_busy(&shard) {
-                needs_work = true;
-            } else if let Some(kind) = needed_job(tree, &shard) {
-                needs_work = true;
+            let Some(kind) = needed_job(tree, &shard) else { continue };
+            needs_work = true;
+            if !is_busy(&shard) {
                 jobs.push(new_job(round, tree, kind, &shard));
             }
         }
-        needs_work
+        Some(needs_work)
     });
 
     jobs.truncate(limit);

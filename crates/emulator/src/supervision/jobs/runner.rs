@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_agency::{DeserializeError, Value};
 use agencysh_model::timestamp::{parse_timestamp, timestamp, timestamp_age};
+use agencysh_model::tree::changed_keys;
 use agencysh_model::{Job, JobKind, JobState, Shard, Transaction, Tree, child_str, is_valid_key, paths};
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
@@ -30,13 +31,15 @@ pub(crate) struct JobRunner {
     last_retention: Option<Duration>,
     /// The tree that the last step has read.
     last_tree: Tree,
+    /// The last tree in which all open jobs were found valid.
+    validated: Tree,
 }
 
 impl JobRunner {
     /// Executes a step of each job: first `failed*` jobs, then the others in `ToDo` unless there was any, then those
     /// in `Pending`.
     pub(crate) fn run(&mut self, round: &mut Round<'_>) -> RoundResult {
-        discard_invalid(round)?;
+        discard_invalid(round, &mut self.validated)?;
 
         if !execute(round, &mut self.last_tree, JobState::ToDo, is_failover)? {
             execute(round, &mut self.last_tree, JobState::ToDo, |kind| !is_failover(kind))?;
@@ -69,12 +72,18 @@ fn is_failover(kind: &str) -> bool {
     kind.starts_with("failed")
 }
 
-/// Moves invalid jobs to `Failed`.
-fn discard_invalid(round: &mut Round<'_>) -> RoundResult {
+/// Moves invalid jobs to `Failed`. Reads only those that have changed since `validated`.
+fn discard_invalid(round: &mut Round<'_>, validated: &mut Tree) -> RoundResult {
     let tree = round.tree()?;
     let mut invalid = Vec::new();
     for state in OPEN_STATES {
-        for (id, entry) in tree.children(&state.path()) {
+        let jobs = tree.get(&state.path());
+        let changed = changed_keys(validated, &tree, &state.path());
+        for id in changed.iter().map(|id| &**id).filter(|id| !id.is_empty()) {
+            let Some(entry) = jobs.and_then(|jobs| jobs.get(id)) else {
+                continue;
+            };
+
             let job = Job::read(state, id, entry);
             if let Err(error) = job.check() {
                 tracing::error!(job = id, error, "invalid job, moved to Failed");
@@ -83,6 +92,9 @@ fn discard_invalid(round: &mut Round<'_>) -> RoundResult {
         }
     }
 
+    if invalid.is_empty() {
+        *validated = tree;
+    }
     round.apply_all(&invalid)
 }
 
@@ -294,7 +306,7 @@ impl JobContext<'_> {
     pub(super) fn end(&self, state: JobState, reason: Option<&str>) -> Transaction {
         let Self { job, tree, now } = *self;
         let ended = job.end(state, now, reason);
-        if state == JobState::Finished && reason.is_none() {
+        if job.state != JobState::Pending || (state == JobState::Finished && reason.is_none()) {
             return ended.release_locks(tree, &job.id, job.string("shard"));
         }
 
