@@ -2,10 +2,10 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh_model::{Shard as PlannedShard, Tree};
+use agencysh_model::{Shard as PlannedShard, Tree, paths};
 use agencysh_runtime::prelude::*;
 
-use super::wait::{Observation, Verdict, leader_of, replicas_of, wait_for};
+use super::wait::{Observation, Verdict, leader_of, replicas_of, wait_in_scope};
 use super::{Cluster, ServerHandle, Shard};
 
 /// Reads the agency's tree of a cluster.
@@ -41,6 +41,48 @@ fn find_server(shard: &Shard, id: &str) -> Result<ServerHandle> {
     Ok(ServerHandle::new(&shard.cluster, &shard.cluster.find(id)?))
 }
 
+/// The state of the servers and the running jobs.
+const SHARED_PATHS: [&str; 11] = [
+    paths::HEALTH,
+    paths::SHORT_IDS,
+    paths::PLAN_DB_SERVERS,
+    paths::CURRENT_DB_SERVERS,
+    paths::REGISTERED_SERVERS,
+    paths::KNOWN_SERVERS,
+    paths::CLEANED_SERVERS,
+    paths::FAILED_SERVERS,
+    paths::TARGET_SERVER_MAINTENANCE,
+    paths::CURRENT_SERVER_MAINTENANCE,
+    paths::PENDING_JOBS,
+];
+
+/// The paths that a wait for a shard reads; those of its prototype, group and log only if `tree` names them.
+fn observed_paths(shard: &Shard, tree: &Tree) -> Vec<String> {
+    let (database, id) = (&shard.database, &shard.collection_id);
+    let mut observed = Vec::from(SHARED_PATHS.map(str::to_owned));
+    observed.extend([paths::plan_database(database), paths::current_collection(database, id)]);
+
+    let prototype = tree
+        .collection(database, id)
+        .and_then(|collection| collection.distribute_shards_like());
+    for id in prototype.into_iter().chain([id.as_str()]) {
+        let planned = paths::plan_collection(database, id);
+        let group = tree.number(&format!("{planned}/groupId"));
+        observed.extend(group.map(|group| paths::plan_group(database, group)));
+        observed.push(planned);
+    }
+
+    let logs = tree.shard_logs(database, id);
+    if let Some((_, log)) = logs.iter().find(|(name, _)| *name == shard.name) {
+        observed.extend([
+            paths::target_log(database, log),
+            paths::plan_log(database, log),
+            paths::current_log(database, log),
+        ]);
+    }
+    observed
+}
+
 /// Waits until `check` has a result for a shard. A timeout also shows the state of the replicas.
 fn wait_for_shard<T>(
     run: &Run,
@@ -49,7 +91,8 @@ fn wait_for_shard<T>(
     options: &CallOptions,
     check: impl Fn(&Observation<'_>, &PlannedShard<'_>) -> Verdict<T>,
 ) -> Result<T> {
-    wait_for(run, &shard.cluster, goal, options, |seen| {
+    let scope = |tree: &Tree| observed_paths(shard, tree);
+    wait_in_scope(run, &shard.cluster, goal, options, scope, |seen| {
         match find_planned(shard, &seen.tree) {
             Ok(planned) => check(seen, &planned)
                 .map(Ok)

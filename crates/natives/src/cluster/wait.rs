@@ -62,15 +62,23 @@ struct CachedTree {
 }
 
 impl CachedTree {
-    /// Reads the tree, unless the leader has committed nothing since the last call.
-    fn read(&mut self, agency: &AgencyClient) -> Result<Tree, ClientError> {
+    /// Reads the paths of `scope`, unless the leader has committed nothing since the last call.
+    fn read(&mut self, agency: &AgencyClient, scope: impl Fn(&Tree) -> Vec<String>) -> Result<Tree, ClientError> {
         let config = agency.config(None)?;
         let is_leader = config["leaderId"] == config["configuration"]["id"];
         let position = config["term"].as_u64().zip(config["commitIndex"].as_u64());
         let position = position.filter(|_| is_leader);
 
         if position.is_none() || position != self.position {
-            self.tree = agency.snapshot_of_tree()?.tree;
+            // an entry may refer to others, which takes another read
+            loop {
+                let wanted = scope(&self.tree);
+                let paths: Vec<&str> = wanted.iter().map(String::as_str).collect();
+                self.tree = Tree::new(agency.read_value(&paths)?);
+                if scope(&self.tree) == wanted {
+                    break;
+                }
+            }
             self.position = position;
         }
         Ok(self.tree.clone())
@@ -260,6 +268,18 @@ pub(super) fn wait_for<T>(
     options: &CallOptions,
     check: impl Fn(&Observation<'_>) -> Verdict<T>,
 ) -> Result<T> {
+    wait_in_scope(run, cluster, goal, options, |_| vec![paths::ROOT.to_owned()], check)
+}
+
+/// As [`wait_for`], but `check` sees only the paths that `scope` returns, given what has been read so far.
+pub(super) fn wait_in_scope<T>(
+    run: &Run,
+    cluster: &Cluster,
+    goal: &str,
+    options: &CallOptions,
+    scope: impl Fn(&Tree) -> Vec<String>,
+    check: impl Fn(&Observation<'_>) -> Verdict<T>,
+) -> Result<T> {
     let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
     let agency = cluster.agency()?.with_timeout(READ_TIMEOUT);
     let clock = run.deadline.environment();
@@ -270,7 +290,7 @@ pub(super) fn wait_for<T>(
 
     let (kind, cause) = loop {
         // in this order, so that the tree is at least as new as the heartbeats
-        match heartbeats.read(&agency).and_then(|()| cache.read(&agency)) {
+        match heartbeats.read(&agency).and_then(|()| cache.read(&agency, &scope)) {
             Ok(tree) => {
                 let observation = Observation {
                     tree,
