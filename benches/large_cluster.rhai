@@ -3,12 +3,17 @@
 import "db" as db;
 
 let count = env::args()[0].parse_int();
+let sample = [];
 for i in 0..count {
-    db::create(`c${i}`, #{ numberOfShards: 3, replicationFactor: 2 });
+    let collection = db::create(`c${i}`, #{ numberOfShards: 3, replicationFactor: 2 });
+    if i % 100 == 0 {
+        sample.push(collection.id);
+    }
 }
 
 let shard = db::collection("c0").shard("key");
-shard.leader().kill();
+let dead = shard.leader();
+dead.kill();
 shard.wait_for_failover(#{ timeout: 600 });
 
 // The supervision adds and removes followers in batches, so the failover is over when the Plan stays the same.
@@ -22,3 +27,9 @@ loop {
 }
 assert::equal(agency.get("Target/ToDo"), #{});
 assert::equal(agency.get("Target/Pending"), #{});
+
+for id in sample {
+    for servers in agency.get(`Plan/Collections/_system/${id}/shards`).values() {
+        assert(dead.id !in servers, `the dead server still has a shard of collection ${id}`);
+    }
+}
