@@ -22,13 +22,12 @@ pub(super) fn unserved(path: &RequestPath, query: &str) -> Vec<String> {
 fn served(path: &RequestPath) -> Option<&'static [&'static str]> {
     Some(match path.segments()[..] {
         _ if path.text == REQUEST_PATH => return None,
-        ["_admin", "echo"] | ["_api", "agency_priv", ..] => return None,
+        ["_admin", "echo"] | ["_api", "agency" | "agency_priv", ..] => return None,
         ["_admin", "cluster", ..] => &["DBserver", "ServerID", "details", "id", "minimum", "number"],
         ["_admin", "log", ..] => &["level", "offset", "search", "size", "sort", "start", "upto"],
         ["_admin", "metrics", ..] => &["missing", "mode"],
         ["_admin", "shutdown"] => &["remove_from_cluster"],
         ["_admin" | "_api", "version"] => &["details"],
-        ["_api", "agency", ..] => &["index", "redirectToLeader", "timeout"],
         ["_api", "aqlfunction"] => &["namespace"],
         ["_api", "collection", ..] => &[
             "compact", "details", "enforceReplicationFactor", "excludeSystem", "isSystem", "waitForSync",
