@@ -67,8 +67,7 @@ struct BalancedShard {
 
 impl BalancedShard {
     fn is_movable(&self, options: &RebalanceOptions) -> bool {
-        let is_excluded = options.excluded_databases.contains(&self.database);
-        !(self.is_moved || is_excluded || (options.exclude_system && self.is_system))
+        !self.is_moved && !options.excluded_databases.contains(&self.database)
     }
 
     /// Returns whether the options allow the replica on `from` to move to `to`.
@@ -302,16 +301,28 @@ impl Distribution {
 
     /// Sum over all collections of the squared number of shards that the server leads.
     fn leader_duplicates(&self, server: &ServerId) -> u64 {
-        let mut by_collection: BTreeMap<&str, u64> = BTreeMap::new();
-        for shard in self.shards.iter().filter(|shard| shard.servers.first() == Some(server)) {
-            *by_collection.entry(&shard.collection).or_default() += 1;
+        let counts = self.leader_counts().into_iter();
+        counts
+            .filter(|((leader, _), _)| *leader == server)
+            .map(|(_, count)| count * count)
+            .sum()
+    }
+
+    /// The number of shards that each server leads in each collection.
+    fn leader_counts(&self) -> BTreeMap<(&ServerId, &str), u64> {
+        let mut counts = BTreeMap::new();
+        for shard in &self.shards {
+            if let Some(leader) = shard.servers.first() {
+                *counts.entry((leader, &*shard.collection)).or_default() += 1;
+            }
         }
-        by_collection.values().map(|number| number * number).sum()
+        counts
     }
 
     /// The allowed move that improves the balance most; the first of several equally good ones.
     fn best_move(&self, options: &RebalanceOptions) -> Option<Candidate> {
         let (leaders, replicas) = (self.leader_load(), self.replica_load());
+        let leader_counts = self.leader_counts();
         let shards = self.shards.iter().enumerate();
 
         let mut best: Option<Candidate> = None;
@@ -321,9 +332,16 @@ impl Distribution {
                 let load = if is_leader { &leaders } else { &replicas };
 
                 for to in self.servers.iter().filter(|to| shard.may_move(from, to, options)) {
-                    let (Some(source), Some(destination)) = (load.weight(from), load.weight(to)) else {
+                    let (Some(mut source), Some(mut destination)) = (load.weight(from), load.weight(to)) else {
                         continue;
                     };
+
+                    // The leaders of one collection should be spread out, even if the servers have equal loads.
+                    if is_leader {
+                        let led_by = |server| leader_counts.get(&(server, &*shard.collection)).copied().unwrap_or(0);
+                        source += led_by(from);
+                        destination += led_by(to) + 1;
+                    }
 
                     // a move only helps if the destination ends up with less load than the source has
                     let gain = source.saturating_sub(destination + shard.weight);
@@ -380,6 +398,9 @@ impl Coordinator {
         let options = RebalanceOptions::parse(&JsonBody::read(request).await?)?;
 
         let mut distribution = Distribution::read(&self.view().tree());
+        if options.exclude_system {
+            distribution.shards.retain(|shard| !shard.is_system);
+        }
         let before = distribution.imbalance();
         let moves = distribution.balance(&options);
         if request.method == Method::PUT {
@@ -483,6 +504,20 @@ mod tests {
         assert_eq!(plan["moves"][0], move_of_s1("PRMR-a", "PRMR-b", true));
         assert_eq!(plan["imbalanceAfter"]["leader"]["weightUsed"], json!([2, 2]));
         assert_eq!(count_move_jobs(&cluster.tree(), JobState::ToDo), 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_leaders_of_a_collection_are_spread_and_system_collections_can_be_excluded() {
+        let cluster = unbalanced(&["PRMR-a", "PRMR-b"]);
+        let shards = json!({"s5": ["PRMR-b"], "s6": ["PRMR-b"], "s7": ["PRMR-b"], "s8": ["PRMR-b"]});
+        cluster.set("/arango/Plan/Collections/d/8", json!({"name": "_s", "shards": shards}));
+
+        for (is_excluded, weights) in [(false, [4, 4]), (true, [4, 0])] {
+            let options = json!({"version": 1, "excludeSystemCollections": is_excluded});
+            let plan = compute(&cluster, "POST", options).await;
+            assert_eq!(plan["imbalanceBefore"]["leader"]["weightUsed"], json!(weights));
+            assert_eq!(plan["moves"][0], move_of_s1("PRMR-a", "PRMR-b", true));
+        }
     }
 
     #[tokio::test(start_paused = true)]
