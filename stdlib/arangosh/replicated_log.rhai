@@ -81,7 +81,7 @@ fn multiInsert(payloads, options) { post(this, "/multi-insert" + insert_query(op
 fn ping() { this.ping(()) }
 fn ping(message) { post(this, "/ping", js::object(#{ message: message })) }
 
-/// Allows to compact the entries up to an index.
+/// Allows the entries before an index to be compacted.
 ///
 /// `replicated_log.release(index: integer) -> ()`
 fn release(index) { post(this, "/release" + values::query(#{ index: index }), #{}); }

@@ -110,7 +110,7 @@ async fn append(
     result(StatusCode::CREATED, json!({ name: indices, "result": committed }))
 }
 
-/// Permits to compact entries up to an index.
+/// Allows the entries before an index to be compacted.
 pub(super) async fn release(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let index = request.number("index")?;
     let index = index.ok_or_else(|| ApiError::invalid_request("'index' is missing"))?;

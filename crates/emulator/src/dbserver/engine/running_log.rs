@@ -117,7 +117,7 @@ impl RunningLog {
         }
     }
 
-    /// Permits to compact entries up to an index.
+    /// Allows the entries before an index to be compacted.
     pub(crate) fn release(&mut self, index: u64) -> LogResult<()> {
         self.participant.release(index).ok_or_else(|| self.not_leader())
     }

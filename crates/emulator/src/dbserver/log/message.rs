@@ -29,7 +29,7 @@ pub(crate) struct AppendEntries {
     pub(crate) entries: Vec<Arc<ReplicatedLogEntry>>,
     /// 0 until the leader has committed an entry of its term.
     pub(crate) commit_index: u64,
-    /// Entries up to this index may be compacted.
+    /// Entries before this index may be compacted.
     pub(crate) released: u64,
     /// True if the entries must be synced to disk before the response.
     pub(crate) sync: bool,

@@ -122,7 +122,7 @@ impl Participant {
         (std::mem::take(&mut self.changes), sync)
     }
 
-    /// Permits to compact entries up to an index.
+    /// Allows the entries before an index to be compacted.
     pub(crate) fn release(&mut self, index: u64) -> Option<()> {
         self.leader()?;
         let index = index.min(self.commit_index);
@@ -138,6 +138,7 @@ impl Participant {
         let up_to = self
             .persisted
             .released_index()
+            .saturating_sub(1)
             .min(self.commit_index)
             .min(needed.saturating_sub(1));
         if up_to > self.persisted.last_compacted().index {

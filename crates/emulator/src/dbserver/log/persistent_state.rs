@@ -28,7 +28,7 @@ pub(crate) enum LogChange {
     Truncate(u64),
     /// Removes the entries up to this index.
     Compact(u64),
-    /// Permits to compact entries up to this index.
+    /// Allows the entries before this index to be compacted.
     Release(u64),
     /// Replaces all entries by a snapshot up to this one; (0,0) just removes them.
     Reset(TermIndex),
@@ -47,7 +47,7 @@ impl PersistentState {
         self.base
     }
 
-    /// Index up to which entries may be compacted.
+    /// The index before which entries may be compacted.
     pub(crate) fn released_index(&self) -> u64 {
         self.released
     }

@@ -153,7 +153,7 @@ fn c4_12_released_entries_are_compacted_on_all_servers() {
         cluster
             .post("PRMR-a", "/_api/log/1/multi-insert", json!([1, 2, 3]))
             .await;
-        let (status, _) = cluster.post("PRMR-a", "/_api/log/1/release?index=3", json!({})).await;
+        let (status, _) = cluster.post("PRMR-a", "/_api/log/1/release?index=4", json!({})).await;
         assert_eq!(status, StatusCode::ACCEPTED);
 
         let end = Instant::now() + super::TEST_TIMEOUT;

@@ -107,7 +107,7 @@ fn c5_3_a_newcomer_gets_a_snapshot_only_if_entries_were_dropped_that_it_needs() 
         insert(&mut group, "a", 5);
         group.exchange_messages();
         if drops {
-            group.at("a").release(4).unwrap();
+            group.at("a").release(5).unwrap();
             group.at("a").compact();
         }
 
@@ -147,7 +147,7 @@ fn a_follower_keeps_its_log_until_the_snapshot_replaces_it() {
     group.converge();
     insert(&mut group, "a", 5);
     group.exchange_messages();
-    group.at("a").release(4).unwrap();
+    group.at("a").release(5).unwrap();
     group.at("a").compact();
 
     // b restarts without its unsynced entries.
@@ -178,7 +178,7 @@ fn c4_12_compaction_keeps_unreleased_and_unreplicated_entries() {
     group.at("a").compact();
     assert_eq!(group.at("a").persisted.last_compacted().index, 0, "nothing is released");
 
-    group.at("a").release(4).unwrap();
+    group.at("a").release(5).unwrap();
     group.at("a").compact();
     assert_eq!(group.at("a").persisted.last_compacted().index, 1, "c has nothing more");
 
