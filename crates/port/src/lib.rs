@@ -4,6 +4,7 @@
 //!
 //! 1. `parser` reads it into the tree of `syntax`; `project` follows its `requires` to the other files.
 //!    `function_text` keeps the source of functions that run in the server.
+//!    `entry` prepares code that is typed and not read from a file.
 //!    `shared_scope` lets a script and the files that it loads see each other's names.
 //! 2. `wrapper`, `specs`, `exports` and `suites` bring it into the shape of a Rhai file: declarations at the top level.
 //! 3. `scopes`, `paths`, `types` and `plan` find out what each name is, and what is certain about it. `interface`
@@ -11,6 +12,7 @@
 //! 4. `emit` builds the tree of `rhai`, which prints it.
 
 mod emit;
+mod entry;
 mod exports;
 mod function_text;
 mod interface;
@@ -37,6 +39,8 @@ mod wrapper;
 
 use std::io;
 use std::path::{Path, PathBuf};
+
+pub use entry::split_entries;
 
 /// A line of a file, counted from 1.
 pub type Line = usize;
@@ -65,6 +69,28 @@ pub struct Search {
     pub working_dir: PathBuf,
 }
 
+/// JavaScript that is not in a file, such as an input of the REPL.
+#[derive(Debug, Clone, Copy)]
+pub struct Entry<'a> {
+    /// Its name in errors, such as `<stdin>`.
+    pub name: &'a str,
+    /// The code. Its paths are relative to the working directory.
+    pub text: &'a str,
+    /// The session that it continues, if any. Its variables and functions then become variables of that session.
+    pub session: Option<&'a SessionNames>,
+}
+
+/// The names that a session has already, as they are written in Rhai.
+#[derive(Debug, Clone, Default)]
+pub struct SessionNames {
+    /// Its variables.
+    pub variables: Vec<String>,
+    /// Its functions.
+    pub functions: Vec<String>,
+    /// The namespaces and aliases that an import must not hide.
+    pub modules: Vec<String>,
+}
+
 /// A file that was given to [`translate`], or that one of those needs.
 #[derive(Debug)]
 pub struct TranslatedFile {
@@ -87,6 +113,8 @@ pub struct Translation {
     pub findings: Vec<Finding>,
     /// For each line of the script, the line of the JavaScript that it comes from.
     pub source_lines: Vec<Line>,
+    /// The names that neither the file, JavaScript nor arangosh declares. Each use of one is among the findings.
+    pub undeclared_names: Vec<String>,
 }
 
 /// A place without a translation.
@@ -119,7 +147,16 @@ const STACK_BYTES: usize = 256 << 20;
 
 /// Translates files, and all files that they require or load; each of them once, the roots first.
 pub fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
-    let translate = || project::translate(roots, search, files);
+    on_large_stack(|| project::translate(roots, None, search, files))
+}
+
+/// Translates an entry, and after it all files that it requires or loads. The value of its script is that of its last
+/// statement.
+pub fn translate_entry(entry: Entry<'_>, search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
+    on_large_stack(|| project::translate(&[entry.name.into()], Some(entry), search, files))
+}
+
+fn on_large_stack<T: Send>(translate: impl Fn() -> T + Send + Copy) -> T {
     std::thread::scope(|scope| {
         let builder = std::thread::Builder::new().stack_size(STACK_BYTES);
         match builder.spawn_scoped(scope, translate) {

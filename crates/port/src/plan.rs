@@ -64,7 +64,10 @@ impl Plan {
             }
         }
 
-        plan.lift_functions(scopes);
+        // In a session, a `fn` would replace that of an earlier entry with the same name.
+        if scopes.session.is_none() {
+            plan.lift_functions(scopes);
+        }
         plan.choose_names(scopes, suite);
         plan
     }

@@ -15,19 +15,27 @@ use crate::shared_scope::SharedScope;
 use crate::source::Source;
 use crate::suites::{self, Suite};
 use crate::types::Types;
-use crate::{Files, Finding, Search, TranslateError, TranslatedFile, Translation, specs};
+use crate::{Entry, Files, Finding, Search, TranslateError, TranslatedFile, Translation, entry, specs};
 
 /// A file's position among all files.
 type FileId = usize;
 
-pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
+/// The position of an [`Entry`], which takes the place of the first root.
+const ENTRY: FileId = 0;
+
+pub(crate) fn translate(
+    roots: &[PathBuf],
+    entry: Option<Entry<'_>>,
+    search: &Search,
+    files: &dyn Files,
+) -> Vec<TranslatedFile> {
     let finder = Finder { search, files };
     let mut graph = Graph::default();
     for root in roots {
         graph.add(normalized(&search.working_dir.join(root)));
     }
     let root_count = graph.paths.len();
-    let sources = graph.discover(&finder);
+    let sources = graph.discover(&finder, entry);
 
     let lines: Vec<usize> = sources
         .iter()
@@ -45,6 +53,7 @@ pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -
         .collect();
     let mut project = Project {
         finder,
+        entry,
         graph,
         units,
         assigned_members: Vec::new(),
@@ -90,14 +99,16 @@ impl Graph {
     }
 
     /// Reads the files that have been added, and adds those that they need.
-    fn discover(&mut self, finder: &Finder<'_>) -> Vec<Result<Source, TranslateError>> {
+    fn discover(&mut self, finder: &Finder<'_>, entry: Option<Entry<'_>>) -> Vec<Result<Source, TranslateError>> {
         let mut sources = Vec::new();
         while let Some(path) = self.paths.get(sources.len()).cloned() {
-            let source = finder
-                .files
-                .read(&path)
-                .map_err(TranslateError::Read)
-                .and_then(|text| Source::parse(&text));
+            let source = match entry.filter(|_| sources.len() == ENTRY) {
+                Some(entry) => entry::as_file(entry.text, entry.session),
+                None => {
+                    let text = finder.files.read(&path).map_err(TranslateError::Read);
+                    text.and_then(|text| Source::parse(&text))
+                }
+            };
 
             let mut needs = Vec::new();
             if let Ok(source) = &source {
@@ -212,6 +223,7 @@ impl Unit {
 
 struct Project<'a> {
     finder: Finder<'a>,
+    entry: Option<Entry<'a>>,
     graph: Graph,
     units: Vec<Result<Unit, TranslateError>>,
     /// Members of modules that any file assigns to.
@@ -248,6 +260,9 @@ impl Project<'_> {
     fn scopes(&self, id: FileId) -> Option<(&Unit, Scopes<'_>)> {
         let unit = self.units[id].as_ref().ok()?;
         let mut scopes = Scopes::of(&unit.source.program).with_exports(&unit.exports);
+        if let Some(session) = self.entry.filter(|_| id == ENTRY).and_then(|entry| entry.session) {
+            scopes.join_session(session);
+        }
 
         let requests = self.finder.requests(&self.graph.paths[id], &scopes);
         let requires = requests
@@ -335,6 +350,7 @@ impl Project<'_> {
             plan: &Plan::of(&scopes, &unit.exports, unit.suite.as_ref()),
             exports: &unit.exports,
             suite: unit.suite.as_ref(),
+            has_value: self.entry.is_some() && id == ENTRY,
             assigned_globals: &self.assigned_globals,
         }))
     }

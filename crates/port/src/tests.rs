@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::{Files, Search, TranslateError, TranslatedFile, Translation, translate};
+use crate::{Entry, Files, Search, SessionNames, TranslateError, TranslatedFile, Translation};
+use crate::{split_entries, translate, translate_entry};
 
 struct Tree(BTreeMap<PathBuf, String>);
 
@@ -287,4 +288,52 @@ fn only_codes_of_responses_and_errors_are_compared_by_rhai() {
     ] {
         assert_eq!(translation(source).text.contains(".code == 200"), is_plain, "{source}");
     }
+}
+
+#[test]
+fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
+    let session = SessionNames {
+        variables: ["db", "count", "parts"].map(String::from).into(),
+        functions: vec!["area".into()],
+        modules: vec!["fs".into()],
+    };
+    let search = Search {
+        module_path: Vec::new(),
+        working_dir: "/tree".into(),
+    };
+
+    for (text, expected) in [
+        (
+            "db._create('a', {waitForSync: true})",
+            "db._create(\"a\", #{ waitForSync: true })",
+        ),
+        ("var count = 1", "count = 1;"),
+        ("const list = [1]", "let list = js::list([1]);"),
+        ("orders = db.orders", "let orders = db.orders;\norders"),
+        ("function total() { return count }", "let total = || { count };"),
+        ("var size = area(2, 3)", "let size = area(2, 3);"),
+        (
+            "var {a, b} = db.x",
+            "let parts2 = db.x;\nlet a = parts2.a;\nlet b = parts2.b;",
+        ),
+        ("fs.exists('a')", "import \"arangosh/fs\" as fs_;\n\nfs_::exists(\"a\")"),
+    ] {
+        let entry = Entry {
+            name: "<input>",
+            text,
+            session: Some(&session),
+        };
+        let translated = translate_entry(entry, &search, &Tree(BTreeMap::new())).remove(0);
+        assert_eq!(translated.result.unwrap().text.trim(), expected, "{text}");
+    }
+}
+
+#[test]
+fn pasted_text_is_split_after_the_lines_that_have_a_value() {
+    let text = "function f() {}\nf(); f() // why\nlist\n  .map(f)\nvar a = 1\n";
+    assert_eq!(
+        split_entries(text),
+        ["function f() {}\nf(); f() // why", "list\n  .map(f)", "var a = 1"]
+    );
+    assert_eq!(split_entries("fn f() {}\nf()"), ["fn f() {}\nf()"]);
 }

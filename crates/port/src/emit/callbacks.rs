@@ -4,6 +4,7 @@ use super::Emitter;
 use super::jumps::FrameKind;
 use super::loops::Head;
 use super::patterns::Mode;
+use crate::rhai::js;
 use crate::scopes::{FunctionId, Parent};
 use crate::syntax::{Body, Expr, ExprKind, Function, StmtKind};
 use crate::types::Kinds;
@@ -54,6 +55,9 @@ impl<'a> Emitter<'a> {
         } else if is_lodash {
             // lodash takes missing collections for empty ones
             self.call_builtin("lodash.values", [list].into())
+        } else if self.scopes.session.is_some() {
+            // A session also has arrays of Rhai, which lack `values`.
+            js("value", [list]).method("values", [])
         } else {
             // a loop over a `Map` would get pairs
             list.method("values", [])

@@ -32,6 +32,9 @@ impl<'a> Emitter<'a> {
         if let Some(path) = self.scopes.path(callee) {
             return self.path_call(&path, call, args);
         }
+        if let Some(name) = self.scopes.session_function(callee).filter(|_| !needs_list(args)) {
+            return rhai::Expr::call(name, self.arguments(call, args));
+        }
 
         match &callee.kind {
             ExprKind::Super => self.super_call(call, "constructor", args),

@@ -194,6 +194,7 @@ impl<'a> Emitter<'a> {
         );
 
         match name {
+            _ if self.scopes.session_function(expr).is_some() => rhai::Expr::call("Fn", [rhai::Expr::string(name)]),
             "module" => js("current_module", []),
             "__dirname" => js("script_dir", []),
             "__filename" => js("script_file", []),
@@ -203,7 +204,10 @@ impl<'a> Emitter<'a> {
             }
             _ if is_asked_for || self.assigned_globals.contains(name) => js("globals", []).member(name),
             _ if self.at.is_in_try && !may_be_predefined(name) => js("global_variable", [rhai::Expr::string(name)]),
-            _ => self.unsupported(expr.span, &format!("the name {name}"), advice_for_undeclared(name)),
+            _ => {
+                self.out.undeclared_names.push(name.to_owned());
+                self.unsupported(expr.span, &format!("the name {name}"), advice_for_undeclared(name))
+            }
         }
     }
 

@@ -56,6 +56,8 @@ pub(crate) struct Analysis<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) exports: &'a Exports,
     pub(crate) suite: Option<&'a Suite>,
+    /// Whether the caller uses the value that the file returns.
+    pub(crate) has_value: bool,
     /// Undeclared variables that this or another file assigns to.
     pub(crate) assigned_globals: &'a HashSet<String>,
 }
@@ -70,6 +72,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         plan,
         exports,
         suite,
+        has_value,
         assigned_globals,
     } = analysis;
     let mut emitter = Emitter {
@@ -85,13 +88,22 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         at: Place::default(),
     };
 
+    let of_session = (0..scopes.bindings.len()).filter(|id| scopes.is_from_session(*id));
+    emitter.out.declared.extend(of_session);
+
     let mut heading = 0;
     let mut script = emitter.block(|this| {
         this.heading();
         heading = this.out.block.len();
-        this.statements(&source.program.body, Tail::File);
+        this.statements(
+            &source.program.body,
+            if has_value { Tail::Function } else { Tail::File },
+        );
         this.comments_before(source.text.len());
     });
+    if has_value {
+        emitter.end_with_unit(&mut script);
+    }
     emitter.insert_imports(&mut script, heading);
     let (text, source_lines) = rhai::print(&script, source.text.starts_with("#!"));
 
@@ -102,6 +114,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         text,
         findings,
         source_lines,
+        undeclared_names: emitter.out.undeclared_names,
     }
 }
 
@@ -126,6 +139,7 @@ struct Output {
     /// The statements of the current block.
     block: rhai::Block,
     findings: Vec<Finding>,
+    undeclared_names: Vec<String>,
     /// Number of findings that have a comment in the script.
     marked_findings: usize,
     /// Number of comments of the source that have been taken.
@@ -264,6 +278,7 @@ impl Emitter<'_> {
             .filter(|(id, _)| plan.name(*id) == name);
         variables.any(|(_, binding)| is_near(binding.at) || binding.references.iter().any(|usage| is_near(usage.at)))
             || plan.has_function(name, None)
+            || scopes.session.is_some_and(|session| session.variables.contains(name))
             || [&plan.state_name, &plan.this_name].contains(&name)
             || self.at.temporaries.contains(name)
     }

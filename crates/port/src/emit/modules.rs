@@ -34,8 +34,11 @@ impl<'a> Emitter<'a> {
 
         let mut alias = rhai_name(declared.or(global).unwrap_or(module.name()));
         let aliases = &mut self.out.aliases;
-        // an import would hide the namespaces that the translation itself calls
-        while ["js", "errors"].contains(&alias.as_str()) || aliases.values().any(|taken| *taken == alias) {
+        // An import must not hide the namespaces that the translation itself calls, or those of a session.
+        let of_session = self.scopes.session.map_or(&[][..], |session| &session.modules);
+        while ["js", "errors"].contains(&alias.as_str())
+            || aliases.values().chain(of_session).any(|taken| *taken == alias)
+        {
             alias.push('_');
         }
         aliases.insert(module.path.clone(), alias.clone());

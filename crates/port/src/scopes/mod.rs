@@ -7,6 +7,7 @@ mod builder;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use crate::SessionNames;
 use crate::exports::Exports;
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::paths::Path;
@@ -52,7 +53,7 @@ pub(crate) enum Source<'a> {
     /// The rest of the arguments: a list.
     Rest,
     Caught,
-    /// A part of a destructured value of which nothing is known, such as one with a default.
+    /// A value of which nothing is known, such as a destructured one with a default.
     Unknown,
 }
 
@@ -156,6 +157,8 @@ pub(crate) struct Scopes<'a> {
     exported: HashSet<String>,
     /// All calls, also with `new`, in source order.
     call_sites: Vec<&'a Expr>,
+    /// The session that the code continues, if it is an entry of one.
+    pub(crate) session: Option<&'a SessionNames>,
 }
 
 impl<'a> Scopes<'a> {
@@ -172,6 +175,31 @@ impl<'a> Scopes<'a> {
             exported: names.iter().map(|(_, local)| local.clone()).collect(),
             ..self
         }
+    }
+
+    /// Shares the variables of the top level with the other entries of a session, which may assign anything to them.
+    pub(crate) fn join_session(&mut self, session: &'a SessionNames) {
+        self.session = Some(session);
+        for id in 0..self.bindings.len() {
+            if self.is_top_level(id) {
+                self.bindings[id].sources.push(Source::Unknown);
+            }
+        }
+    }
+
+    /// Returns whether an earlier entry of the session has declared a variable.
+    pub(crate) fn is_from_session(&self, id: BindingId) -> bool {
+        self.is_top_level(id)
+            && self
+                .session
+                .is_some_and(|session| session.has_variable(&self.bindings[id].name))
+    }
+
+    /// Returns the name that an expression is, if it refers to a `fn` of the session.
+    pub(crate) fn session_function<'e>(&self, expr: &'e Expr) -> Option<&'e str> {
+        let functions = &self.session?.functions;
+        self.global_name(expr)
+            .filter(|name| functions.iter().any(|function| function == name))
     }
 
     /// Returns whether a name is declared outside of functions and blocks.
@@ -249,11 +277,14 @@ impl<'a> Scopes<'a> {
     pub(crate) fn is_class_like(&self, id: BindingId) -> bool {
         let binding = &self.bindings[id];
 
-        // other files may construct it
+        // Other files, or later entries of a session, may construct it.
+        let declared = match binding.sources.first() {
+            Some(Source::Function(function)) => Some(*function),
+            Some(Source::Value(value)) => value.function(),
+            _ => None,
+        };
         let is_constructor = binding.name.starts_with(char::is_uppercase)
-            && self
-                .function_of(id)
-                .is_some_and(|function| !function.arrow && self.info(function).uses_this);
+            && declared.is_some_and(|function| !function.arrow && self.info(function).uses_this);
         is_constructor
             || binding
                 .references

@@ -1,0 +1,132 @@
+//! JavaScript that is typed or given on the command line: an *entry*.
+//!
+//! Unlike a file, an entry has a value, which is that of its last statement. In a session it also shares its variables
+//! with the entries before and after it. Both are expressed by edits of the JavaScript, so that the later passes see an
+//! ordinary file.
+
+use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
+
+use crate::names::rhai_name;
+use crate::paths::Path;
+use crate::scopes::Scopes;
+use crate::source::{Edit, Source};
+use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind};
+use crate::{SessionNames, TranslateError, parser, wrapper};
+
+impl SessionNames {
+    /// Returns whether a name in JavaScript refers to a variable of the session.
+    pub(crate) fn has_variable(&self, name: &str) -> bool {
+        self.variables.contains(&rhai_name(name))
+    }
+}
+
+/// Returns an entry as a file that returns its value, and that declares the variables which it shares.
+pub(crate) fn as_file(text: &str, session: Option<&SessionNames>) -> Result<Source, TranslateError> {
+    let mut source = Source::parse(text)?;
+    if session.is_some_and(|session| !session.has_variable("_")) {
+        source = with_last_value(&source)?;
+    }
+
+    let program = as_written(&source.text);
+    let last = program.body.iter().rfind(|stmt| !stmt.is_empty());
+
+    let mut edits = session.map_or_else(Vec::new, |session| declarations(&program, session));
+    if let Some(last) = last.filter(|last| has_value(last)) {
+        let is_declaration = edits
+            .iter()
+            .any(|(span, edit)| span.start == last.span.start && edit == "var ");
+        match assigned_name(last).filter(|_| is_declaration) {
+            Some(name) => edits.push(insertion(last.span.end, format!("; return {};", name.text))),
+            None => edits.push(insertion(last.span.start, "return ".to_owned())),
+        }
+    }
+    source.edited(edits)
+}
+
+/// Splits text after each line that ends an expression statement, since a shell shows the values of these. Text that
+/// is not JavaScript stays whole.
+pub fn split_entries(text: &str) -> Vec<&str> {
+    let body = as_written(text).body;
+
+    let mut entries = Vec::new();
+    let mut start = 0;
+    for (stmt, next) in body.iter().zip(body.iter().skip(1)) {
+        let line_end = text[stmt.span.end..next.span.start].rfind('\n');
+        if let (StmtKind::Expr(_), Some(line_end)) = (&stmt.kind, line_end) {
+            let end = stmt.span.end + line_end;
+            entries.push(text[start..end].trim());
+            start = end;
+        }
+    }
+
+    entries.push(text[start..].trim());
+    entries
+}
+
+/// Lets `_` mean the last value, as it does in the session's Rhai. In a file it would be lodash.
+fn with_last_value(source: &Source) -> Result<Source, TranslateError> {
+    let scopes = Scopes::of(&source.program);
+    let uses = scopes.globals.get("_").into_iter().flatten();
+    let names = uses.filter_map(|usage| usage.expr);
+    source.edited(names.map(|name| (name.span, LAST_VALUE_VARIABLE.to_owned())).collect())
+}
+
+/// Parses a text without the changes that [`Source`] makes to its tree.
+fn as_written(text: &str) -> Program {
+    parser::parse(text).unwrap_or(Program {
+        body: Vec::new(),
+        comments: Vec::new(),
+    })
+}
+
+/// Declares the variables of the session that the entry uses, and those that it creates by an assignment.
+fn declarations(program: &Program, session: &SessionNames) -> Vec<Edit> {
+    let scopes = Scopes::of(program);
+    let mentioned = scopes
+        .globals
+        .keys()
+        .cloned()
+        .chain(wrapper::top_level_names(&program.body));
+    let mut names: Vec<String> = mentioned.filter(|name| session.has_variable(name)).collect();
+
+    let mut edits = Vec::new();
+    for name in scopes.assigned_globals() {
+        if session.has_variable(&name) || Path::global(&name).is_some() {
+            continue;
+        }
+        // `orders = db._create("orders")` reads best as one `let`.
+        let mut statements = program.body.iter();
+        match statements.find(|stmt| assigned_name(stmt).is_some_and(|assigned| assigned.text == name)) {
+            Some(assignment) => edits.push(insertion(assignment.span.start, "var ".to_owned())),
+            None => names.push(name),
+        }
+    }
+
+    names.sort();
+    if let Some(first) = program.body.first().filter(|_| !names.is_empty()) {
+        edits.insert(0, insertion(first.span.start, format!("var {}; ", names.join(", "))));
+    }
+    edits
+}
+
+/// Returns `name` for the statement `name = value`.
+fn assigned_name(stmt: &Stmt) -> Option<&Name> {
+    let StmtKind::Expr(expr) = &stmt.kind else { return None };
+    let ExprKind::Assign { target, .. } = &expr.kind else {
+        return None;
+    };
+    match &**target {
+        Pattern::Name(name) if name.span.start == stmt.span.start => Some(name),
+        _ => None,
+    }
+}
+
+/// Returns whether a statement may have a value. A call of `forEach` has none, and can become a loop as a statement.
+fn has_value(stmt: &Stmt) -> bool {
+    let StmtKind::Expr(expr) = &stmt.kind else { return false };
+    !matches!(&expr.kind, ExprKind::Call { callee, .. } if matches!(callee.member(), Some((_, "forEach"))))
+}
+
+fn insertion(at: usize, text: String) -> Edit {
+    (Span { start: at, end: at }, text)
+}
