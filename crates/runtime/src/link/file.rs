@@ -10,7 +10,6 @@ use rhai::{
     Module, Position, Scope, ScriptFuncDef, Shared,
 };
 
-use super::method_positions::MethodPositions;
 use super::{CLOSURE_PREFIX, Imports};
 use crate::{EngineResult, lock};
 
@@ -91,12 +90,12 @@ pub(super) struct Frame {
 }
 
 impl File {
-    pub(super) fn new(engine: &Engine, number: usize, ast: &AST, positions: &MethodPositions) -> EngineResult<Self> {
+    pub(super) fn new(engine: &Engine, number: usize, ast: &AST, methods: Module) -> EngineResult<Self> {
         let name = ImmutableString::from(ast.source().unwrap_or_default());
         let mut library = Module::new();
         library.set_id(name.clone());
         library.set_var(FILE_NUMBER, number);
-        positions.add_functions(engine, ast, &mut library);
+        library.combine(methods);
 
         // only the parser can make the body of a function
         let count = ast.iter_fn_def().count();

@@ -37,29 +37,32 @@ pub(super) struct MethodPositions {
 }
 
 impl MethodPositions {
-    /// Adds a function for each method that `ast` calls to the library of its file.
-    pub(super) fn add_functions(&self, engine: &Engine, ast: &AST, library: &mut Module) {
+    /// Returns a function for each method that `ast` calls, for the library of its file.
+    ///
+    /// An input of a session `inherits_objects` from earlier inputs; a file has only those that it creates.
+    pub(super) fn functions(&self, engine: &Engine, ast: &AST, inherits_objects: bool) -> Module {
+        let mut library = Module::new();
         // errors are not shown at places in the standard library
         if ast.source().is_some_and(|name| name.starts_with(SOURCE_PREFIX)) {
-            return;
+            return library;
         }
 
-        for method in called_methods(ast) {
+        for method in called_methods(ast, inherits_objects) {
             let registered = self.registered.get_or_init(|| registered_methods(engine));
             if !registered.contains(&method) {
                 let (name, parameters) = method;
                 let mut types = vec![TypeId::of::<Dynamic>(); parameters];
                 types[0] = TypeId::of::<DataHandle>();
-                dispatch::add_function(library, FuncRegistration::new(name), &types, note_position);
+                dispatch::add_function(&mut library, FuncRegistration::new(name), &types, note_position);
             }
         }
+        library
     }
 }
 
 /// The methods that a script calls; none unless it uses `js` or a module of arangosh, and so has objects.
-fn called_methods(ast: &AST) -> HashSet<Method> {
+fn called_methods(ast: &AST, mut has_objects: bool) -> HashSet<Method> {
     let mut methods = HashSet::new();
-    let mut has_objects = false;
     ast.walk(&mut |nodes| {
         match nodes.last() {
             Some(ASTNode::Expr(Expr::MethodCall(call, _))) => {

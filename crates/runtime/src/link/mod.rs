@@ -161,13 +161,18 @@ impl Linker {
     /// Links a script that [`Self::prepare`] has returned. It begins with the constants of its scope as `global::`
     /// constants.
     pub fn link_script(&self, engine: &Engine, ast: &AST) -> EngineResult<AST> {
-        let file = Arc::new(File::new(engine, SCRIPT, ast, &self.method_positions)?);
+        let file = Arc::new(File::new(
+            engine,
+            SCRIPT,
+            ast,
+            self.method_positions.functions(engine, ast, false),
+        )?);
         Ok(with_records(ast, &file, Imports::new()))
     }
 
     /// Links the next input of a session like a script. It continues the former input, with the `inherited` imports.
     pub fn link_input(&self, engine: &Engine, ast: &AST, inherited: Imports) -> EngineResult<AST> {
-        let mut file = File::new(engine, SCRIPT, ast, &self.method_positions)?;
+        let mut file = File::new(engine, SCRIPT, ast, self.method_positions.functions(engine, ast, true))?;
         if let Some(former) = self.script() {
             file.extension = Arc::clone(&former.extension);
         }
@@ -192,7 +197,12 @@ impl Linker {
     /// Runs a module that [`Self::prepare`] has returned. Returns its exports, for [`Self::view`].
     pub fn load_module(&self, engine: &Engine, ast: &AST) -> EngineResult<Shared<Module>> {
         let number = lock(&self.files).modules.len() + 1;
-        let file = Arc::new(File::new(engine, number, ast, &self.method_positions)?);
+        let file = Arc::new(File::new(
+            engine,
+            number,
+            ast,
+            self.method_positions.functions(engine, ast, false),
+        )?);
         {
             let mut files = lock(&self.files);
             files.modules.push(Arc::clone(&file));
