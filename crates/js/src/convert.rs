@@ -11,7 +11,7 @@ use crate::coercion::{non_array_to_string, primitive_to_string};
 use crate::collection::iterable_elements;
 use crate::null::null;
 use crate::object::{Accessor, Content, Inner, JsObject, Kind, Properties, define, new_array, new_object};
-use crate::{buffer, date};
+use crate::{buffer, date, inspection};
 
 /// 2^53: beyond it, floats skip integers.
 const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
@@ -126,6 +126,9 @@ impl SharedData for Inner {
 
     fn printed(self: Arc<Self>) -> HandleContent {
         let object = JsObject::from(self);
+        if let Some(label) = inspection::label(&object) {
+            return HandleContent::Text(label.into());
+        }
         if let Some(elements) = iterable_elements(&object) {
             return HandleContent::Elements(elements.into_iter().map(printable).collect());
         }

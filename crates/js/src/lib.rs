@@ -11,6 +11,7 @@
 //! * `properties`, `methods`: what Rhai calls for `object.name` and `value.name(…)`
 //! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
+//! * `inspection`: an object as the REPL sees it
 //! * all other modules: functions of the namespace
 //!
 //! Begin with `object`. The modules call each other as JavaScript's operations do: a conversion calls `toString`, which
@@ -37,6 +38,7 @@ mod entries;
 mod equality;
 pub mod error;
 pub mod function;
+pub mod inspection;
 mod iteratee;
 pub mod json;
 mod locale;

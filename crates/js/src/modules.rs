@@ -44,11 +44,11 @@ struct Globals(OnceLock<JsObject>);
 /// Marks the object of a module below `stdlib/arangosh`.
 pub(crate) struct ArangoshModule {
     /// The last part of its path.
-    name: ImmutableString,
+    pub(crate) name: ImmutableString,
     /// Its path as in `import`, such as `arangosh/chai/assert`.
-    path: ImmutableString,
+    pub(crate) path: ImmutableString,
     /// Its function `member`, which gives the properties that it does not declare.
-    member: Option<Dynamic>,
+    pub(crate) member: Option<Dynamic>,
     /// Its function `assigned`, which converts the values that are assigned to properties.
     assigned: Option<Dynamic>,
 }
