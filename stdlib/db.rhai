@@ -28,7 +28,7 @@ fn name() { arango::database() }
 
 /// Changes the current database.
 ///
-/// `db::use_database(name: string) -> ()`
+/// `db::use_database(database: string) -> ()`
 ///
 /// Errors: 1228 if it does not exist; nothing has changed then.
 fn use_database(name) { send("db", "_useDatabase", [name]); () }
@@ -41,7 +41,7 @@ fn create_database(name, properties) { send("db", "_createDatabase", [name, prop
 
 /// Drops a database.
 ///
-/// `db::drop_database(name: string) -> ()`
+/// `db::drop_database(database: string) -> ()`
 fn drop_database(name) { send("db", "_dropDatabase", [name]); () }
 
 /// Lists the names of the databases.
@@ -69,7 +69,7 @@ fn create(name, properties, options) {
 
 /// Returns the collection with a name or an id.
 ///
-/// `db::collection(name: string) -> map`
+/// `db::collection(collection: string) -> map`
 ///
 /// Errors: 1203 if there is none.
 fn collection(name) {
@@ -84,7 +84,7 @@ fn collections() { send("db", "_collections", []).map(|collection| collection._n
 
 /// Drops a collection; a missing one is no error.
 ///
-/// `db::drop(name: string) -> ()`
+/// `db::drop(collection: string) -> ()`
 fn drop(name) { send("db", "_drop", [name]) }
 
 /// Returns the document with an id, `NAME/KEY`.

@@ -204,8 +204,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
 
     let deadline = Deadline::after(options.deadline);
     let handle = deadline.clone();
-    // fails only if a handler is installed already; the program installs one
-    let _ = ctrlc::set_handler(move || handle.interrupt());
+    super::interrupt::on_signal(move |_| handle.interrupt());
     let is_expired = || deadline.check() == Err(Stop::Deadline);
 
     // a temporary folder is removed at the end

@@ -128,6 +128,8 @@ pub(super) struct TargetSummary {
     /// The first endpoint.
     pub(super) endpoint: Option<String>,
     pub(super) user: Option<String>,
+    /// The database that `arango` and `db` begin with, unless it is `_system`.
+    pub(super) database: Option<String>,
     /// Set when the servers run already, so that connecting starts nothing.
     pub(super) exists: bool,
 }
@@ -353,6 +355,7 @@ impl ConnectionArgs {
     pub(super) fn target_summary(&self) -> CommandResult<TargetSummary> {
         let mut summary = TargetSummary {
             user: self.username.clone(),
+            database: self.database.clone(),
             ..TargetSummary::default()
         };
 

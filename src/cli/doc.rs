@@ -121,7 +121,7 @@ pub(super) fn namespaces() -> &'static [&'static str] {
 }
 
 /// The reference of a name; `None` if it is unknown.
-fn text(name: Option<&str>) -> Option<String> {
+pub(super) fn text(name: Option<&str>) -> Option<String> {
     let docs = functions();
     let Some(name) = name.map(str::trim).filter(|name| !name.is_empty()) else {
         return Some(overview(own_functions().chain(language_reference())) + OVERVIEW_END);

@@ -1,12 +1,16 @@
-//! Ctrl-C: the first one interrupts the script, the second one exits. A call that ignores an interrupt or the deadline
-//! ends with the process.
+//! Ctrl-C: the first one interrupts the script, and the second one exits, except in the REPL. A call that ignores an
+//! interrupt or the deadline ends with the process.
+//!
+//! SIGTERM and SIGHUP count as Ctrl-C, so that the servers of a run are stopped and its files removed.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Mutex, Once};
 use std::time::{Duration, Instant};
 
+use agencysh_os::detached::spawn_detached;
 use agencysh_os::lock;
+use tokio::signal::unix::{SignalKind, signal};
 
 use super::exit::ExitCode;
 use super::report::Reporter;
@@ -41,26 +45,62 @@ pub(super) fn on_ctrl_c(handle: InterruptHandle) {
     on_first_ctrl_c(move || handle.interrupt());
 }
 
-/// The action for the first Ctrl-C. The signal handler itself can be installed only once.
-static HANDLER: Mutex<Option<Box<dyn Fn() + Send>>> = Mutex::new(None);
+/// Lets Ctrl-C end what runs in the REPL, and never the REPL itself.
+pub(super) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
+    on_signal(move |signal| {
+        if !EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
+            handle.interrupt();
+        } else if signal == SignalKind::interrupt() {
+            handle.abort();
+        } else {
+            exit_interrupted();
+        }
+    });
+}
 
-/// Sets the handler for the first Ctrl-C, in place of an earlier one; the second Ctrl-C exits the process.
+/// Sets the handler for the first Ctrl-C; the second Ctrl-C exits the process.
 pub(super) fn on_first_ctrl_c(handler: impl Fn() + Send + 'static) {
-    static INSTALL: Once = Once::new();
+    on_signal(move |_| {
+        if EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
+            exit_interrupted();
+        }
+        handler();
+    });
+}
+
+fn exit_interrupted() -> ! {
+    std::process::exit(i32::from(ExitCode::INTERRUPTED.0))
+}
+
+type SignalHandler = Box<dyn Fn(SignalKind) + Send>;
+
+/// Sets the handler for SIGINT, SIGTERM and SIGHUP, in place of an earlier one.
+pub(super) fn on_signal(handler: impl Fn(SignalKind) + Send + 'static) {
+    static HANDLER: Mutex<Option<SignalHandler>> = Mutex::new(None);
+    static LISTEN: Once = Once::new();
 
     *lock(&HANDLER) = Some(Box::new(handler));
 
-    // fails only if the calling program has a handler of its own
-    INSTALL.call_once(|| drop(ctrlc::set_handler(handle_ctrl_c)));
+    // If this fails for lack of a thread or a file descriptor, a signal ends the process at once.
+    LISTEN.call_once(|| drop(listen(|kind| lock(&HANDLER).iter().for_each(|handler| handler(kind)))));
 }
 
-fn handle_ctrl_c() {
-    if EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
-        std::process::exit(i32::from(ExitCode::INTERRUPTED.0));
+/// Starts a thread that calls `handler` for each signal.
+fn listen(handler: fn(SignalKind)) -> std::io::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
+    let handle = runtime.handle().clone();
+    spawn_detached("agencysh-signals", move || runtime.block_on(std::future::pending()))?;
+
+    let _entered = handle.enter();
+    for kind in [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()] {
+        let mut signals = signal(kind)?;
+        handle.spawn(async move {
+            while signals.recv().await.is_some() {
+                handler(kind);
+            }
+        });
     }
-    if let Some(handler) = &*lock(&HANDLER) {
-        handler();
-    }
+    Ok(())
 }
 
 /// Runs a script of a host until it ends, or until Ctrl-C or the deadline. Exits the process if a single call continues

@@ -377,8 +377,7 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
     for step in steps {
         let result = match step {
             ScriptAction::RunFile(file) => run::run_file(options, file, arguments),
-            ScriptAction::RunCode(code) => run::run_code(options, code, arguments)
-                .map(|result| run::exit_code(options, &result, ExitCode::of_integer)),
+            ScriptAction::RunCode(code) => run::run_javascript(options, code, arguments),
             ScriptAction::CheckFile(file) => run::check(options, std::slice::from_ref(file)),
         };
         match usage_error(options, result) {
@@ -389,7 +388,8 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
     ExitCode::OK
 }
 
-/// Runs a command. Without one, starts the REPL on a terminal, and otherwise runs stdin as a script.
+/// Runs a command. Without one, starts the REPL on a terminal, and otherwise runs stdin as a script: as JavaScript if
+/// an option is spelled as in arangosh.
 fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     let Cli { options, repl } = cli;
     let result = match command {
@@ -440,6 +440,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         Some(Command::Completions { shell }) => Ok(completions::print(Some(shell))),
         Some(Command::Man) => Ok(completions::print(None)),
         None if output::is_interactive() => repl::run(&options, &repl),
+        None if options.connection.has_arangosh_options => run::run_javascript_from_stdin(&options),
         None => run::run_stdin(&options, &[]),
     };
     usage_error(&options, result)

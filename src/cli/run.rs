@@ -1,4 +1,4 @@
-//! `run`, `eval`, and a script from stdin.
+//! `run`, `eval`, a script from stdin, and JavaScript on the command line.
 
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
@@ -46,9 +46,8 @@ pub(super) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
     {
         return Ok(report_missing_script(options, file, error));
     }
-    Ok(exit_code(options, &result, |outcome| match outcome.exit_code {
-        None if has_failed_tests => ExitCode::FAILED,
-        _ => ExitCode::of_exit_call(outcome),
+    Ok(exit_code(options, &result, |outcome| {
+        exit_code_of_script(outcome, has_failed_tests)
     }))
 }
 
@@ -219,15 +218,50 @@ fn suggest_command(file: &Path) -> String {
 /// Runs a script from stdin.
 pub(super) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> CommandResult {
     let host = options.script_host()?;
-    let result = read_and_run(
-        options,
-        &host,
-        || Ok(read_script_from(std::io::stdin().lock(), Path::new(STDIN))?),
-        |text| host.run_str(STDIN, text, arguments),
-    );
+    let result = read_and_run(options, &host, read_stdin, |text| host.run_str(STDIN, text, arguments));
     drop(host);
 
     Ok(exit_code(options, &result, ExitCode::of_exit_call))
+}
+
+/// Runs JavaScript from stdin, and prints the value of its last statement.
+pub(super) fn run_javascript_from_stdin(options: &GlobalOptions) -> CommandResult {
+    let host = options.script_host()?;
+    let result = read_and_run(options, &host, read_stdin, |text| host.run_javascript(STDIN, text, &[]));
+    let has_failed_tests = host.has_failed_suites();
+    drop(host);
+
+    Ok(print_result(options, &result, |outcome| {
+        exit_code_of_script(outcome, has_failed_tests)
+    }))
+}
+
+/// Runs the code of `--javascript.execute-string`, whose value is the exit code.
+pub(super) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[String]) -> CommandResult {
+    let host = options.script_host()?;
+    let run = |code: &str| host.run_javascript("<eval>", code, arguments);
+    let result = read_and_run(options, &host, || Ok(code.to_owned()), run);
+    let has_failed_tests = host.has_failed_suites();
+    drop(host);
+
+    Ok(exit_code(options, &result, |outcome| {
+        match ExitCode::of_integer(outcome) {
+            ExitCode::OK => exit_code_of_script(outcome, has_failed_tests),
+            failed => failed,
+        }
+    }))
+}
+
+fn read_stdin() -> Result<String, HostError> {
+    Ok(read_script_from(std::io::stdin().lock(), Path::new(STDIN))?)
+}
+
+/// Returns the code that a script has passed to `exit`; without one, whether the suites that it ran have passed.
+fn exit_code_of_script(outcome: &ScriptOutcome, has_failed_tests: bool) -> ExitCode {
+    match outcome.exit_code {
+        None if has_failed_tests => ExitCode::FAILED,
+        _ => ExitCode::of_exit_call(outcome),
+    }
 }
 
 /// Reads a script and runs it.
@@ -272,20 +306,23 @@ pub(super) fn eval(
         SourceOptions { dump: None, at: None } => run_code(options, code, arguments)?,
         _ => run_code_on_dump(options, source, code, arguments)?,
     };
-
-    if let Ok(outcome) = &result
-        && outcome.exit_code.is_none()
-    {
-        let printed = options.print(&outcome.value);
-        if printed != ExitCode::OK {
-            return Ok(printed);
-        }
-    }
-
-    Ok(exit_code(options, &result, of_outcome))
+    Ok(print_result(options, &result, of_outcome))
 }
 
-pub(super) fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResult<RunResult> {
+/// As [`exit_code`], after printing the value of a script that has not called `exit`.
+fn print_result(
+    options: &GlobalOptions,
+    result: &RunResult,
+    of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
+) -> ExitCode {
+    exit_code(options, result, |outcome| {
+        let printed = outcome.exit_code.is_none().then(|| options.print(&outcome.value));
+        let failure = printed.filter(|printed| *printed != ExitCode::OK);
+        failure.unwrap_or_else(|| of_outcome(outcome))
+    })
+}
+
+fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResult<RunResult> {
     let host = options.script_host()?;
     let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
         host.run_str("<eval>", code, args)

@@ -86,13 +86,17 @@ pub(super) fn run_in_host(
     }
 }
 
-/// Runs a command of the REPL; `words` are its arguments.
-pub(super) fn run_words(host: &Host, reporter: &Reporter, name: &str, words: Vec<String>) -> ExitCode {
-    let line = declaration(name);
+/// Returns the arguments and options of a command in the REPL.
+pub(super) fn repl_command(name: &str) -> Command {
     let usage = format!(":{name}");
     let command = Command::new(name.to_owned()).bin_name(&usage).no_binary_name(true);
-    match help::add_repl_page(line.add_to(command, &usage)).try_get_matches_from(words) {
-        Ok(matches) => match call(host, name, line.values(&matches)) {
+    declaration(name).add_to(command, &usage)
+}
+
+/// Runs a command of the REPL; `words` are its arguments.
+pub(super) fn run_words(host: &Host, reporter: &Reporter, name: &str, words: Vec<String>) -> ExitCode {
+    match help::add_repl_page(repl_command(name)).try_get_matches_from(words) {
+        Ok(matches) => match call(host, name, declaration(name).values(&matches)) {
             Ok(outcome) => ExitCode::of_integer(&outcome),
             Err(error) => report(reporter, &error),
         },

@@ -30,10 +30,14 @@ pub(super) enum SessionCommand {
 }
 
 impl SessionCommand {
+    /// Returns all commands as the subcommands of one without a name.
+    pub(super) fn all() -> Command {
+        Self::augment_subcommands(Command::new("").no_binary_name(true).subcommand_required(true))
+    }
+
     /// The names of all commands.
     pub(super) fn names() -> Vec<String> {
-        let commands = Self::augment_subcommands(Command::new(""));
-        commands
+        Self::all()
             .get_subcommands()
             .map(|command| command.get_name().to_owned())
             .collect()
@@ -63,8 +67,7 @@ pub(super) fn run(options: &GlobalOptions, name: &str, command: &SessionCommand)
 
 /// Runs a command of the REPL; `words` begin with its name.
 pub(super) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>) -> ExitCode {
-    let root = Command::new("").no_binary_name(true).subcommand_required(true);
-    let root = SessionCommand::augment_subcommands(root).mut_subcommands(help::add_repl_page);
+    let root = SessionCommand::all().mut_subcommands(help::add_repl_page);
     let matches = root.try_get_matches_from(words);
 
     match matches.and_then(|matches| SessionCommand::from_arg_matches(&matches)) {

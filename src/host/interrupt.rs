@@ -35,6 +35,12 @@ impl InterruptHandle {
         self.deadline.interrupt();
     }
 
+    /// Like [`Self::interrupt`], but also ends a script that catches interrupts.
+    #[cfg(feature = "cli")]
+    pub(crate) fn abort(&self) {
+        self.deadline.stop_run(Stop::Interrupted);
+    }
+
     /// Lets [`Self::interrupt`] cancel a test run, too.
     pub(super) fn add_test_run(&self, run: &TestRunCancelHandle) {
         lock(&self.test_runs).push(run.clone());

@@ -1,4 +1,4 @@
-//! JavaScript files, translated in memory.
+//! JavaScript, translated in memory: files, and entries that are typed or given on the command line.
 
 use std::collections::HashMap;
 use std::fmt::Display;
@@ -9,11 +9,11 @@ use std::time::SystemTime;
 
 use agencysh_natives::{NativeError, with_causes};
 use agencysh_os::lock;
-use agencysh_port::{Files, Search, TranslateError, TranslatedFile};
+use agencysh_port::{Entry, Files, Search, TranslateError, TranslatedFile};
 use agencysh_runtime::script::translation::{ReadCheck, TranslatedScript, Translator};
 use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 
-use super::{ErrorName, Host, ScriptError, ScriptFileError};
+use super::{ErrorName, Host, HostError, RunResult, ScriptError, ScriptFileError};
 
 /// Translates a file together with all that it requires, and keeps these for their imports.
 pub(super) struct CachingTranslator {
@@ -30,6 +30,15 @@ struct CachedFile {
     script: Result<Arc<TranslatedScript>, Arc<TranslateError>>,
     /// The places without translation in all files that were translated with this one.
     findings: Arc<[ScriptError]>,
+}
+
+/// The translation of an [`Entry`].
+pub(crate) struct TranslatedEntry {
+    pub(crate) script: Arc<TranslatedScript>,
+    /// Its places without translation.
+    pub(crate) findings: Vec<ScriptError>,
+    /// The names that nothing declares, in JavaScript either.
+    pub(crate) undeclared_names: Vec<String>,
 }
 
 impl CachingTranslator {
@@ -71,7 +80,32 @@ impl CachingTranslator {
         let check = |file: &Path| if file == root { Ok(()) } else { check(file) };
         let files = SourceFiles::new(&check);
         let translated = agencysh_port::translate(&[root.to_owned()], &self.search(), &files);
+        self.keep(translated, &files);
+    }
 
+    /// Translates an entry, and keeps the files that it requires for their imports.
+    fn translate_entry(&self, entry: Entry<'_>, check: ReadCheck<'_>) -> Result<TranslatedEntry, NativeError> {
+        let files = SourceFiles::new(check);
+        let mut modules = agencysh_port::translate_entry(entry, &self.search(), &files);
+        let mut own = modules.remove(0);
+        self.keep(modules, &files);
+
+        own.source = entry.name.into();
+        lock(&files.texts).insert(own.source.clone(), entry.text.to_owned());
+        let undeclared_names = own.result.as_ref().map(|own| own.undeclared_names.clone());
+        let undeclared_names = undeclared_names.unwrap_or_default();
+
+        let mut findings = Vec::new();
+        let script = files.script_of(own, &mut findings);
+        Ok(TranslatedEntry {
+            script: script.map_err(|reason| not_translated(Path::new(entry.name), reason))?,
+            findings,
+            undeclared_names,
+        })
+    }
+
+    /// Adds files that were translated together to the cache.
+    fn keep(&self, translated: Vec<TranslatedFile>, files: &SourceFiles<'_>) {
         let mut findings = Vec::new();
         let scripts: Vec<_> = translated
             .into_iter()
@@ -107,6 +141,25 @@ impl Translator for CachingTranslator {
 }
 
 impl Host {
+    /// Translates JavaScript that is not in a file.
+    ///
+    /// # Errors
+    /// It is not valid JavaScript.
+    pub(crate) fn translate_entry(&self, entry: Entry<'_>) -> Result<TranslatedEntry, HostError> {
+        self.translator.clear();
+        let check = |file: &Path| self.interpreter.resolver.check_readable(file, None);
+        let translated = self.translator.translate_entry(entry, &check);
+        translated.map_err(|error| self.script_error(error.into()))
+    }
+
+    /// As [`Self::run_str`], for JavaScript. The value is that of its last statement.
+    pub(crate) fn run_javascript(&self, name: &str, text: &str, arguments: &[String]) -> RunResult {
+        let session = None;
+        let script = self.translate_entry(Entry { name, text, session })?.script;
+        self.interpreter.sources.add_translation(name, Arc::clone(&script));
+        self.run_str(name, &script.text, arguments)
+    }
+
     /// Where the translator finds the modules of this host's scripts.
     pub(crate) fn javascript_search(&self) -> Search {
         self.translator.search()

@@ -27,10 +27,10 @@
 //! * `target`: the agency and the cluster that scripts use; `target_settings`: what applies to every target
 //! * `clusters`: creates the clusters of a run, within its permissions
 //! * `run`: runs of scripts; `run_lock`: one at a time; `script_stack`: their stack
-//! * `javascript`: JavaScript files, translated in memory
+//! * `javascript`: JavaScript, translated in memory
 //! * `future`: runs for async programs; `hints`: hints for embedding programs
 //! * `handles`: the agency, the cluster and test runs of a host; `interrupt`: ends runs from other threads
-//! * `session`: a REPL session and quick requests to its agency
+//! * `session`: a REPL session; `probe`: quick requests to its target
 //! * `error`: errors of all of these
 //! * `testing`: the test runner
 
@@ -44,6 +44,7 @@ mod hints;
 mod interrupt;
 #[cfg(feature = "cli")]
 mod javascript;
+mod probe;
 mod run;
 mod run_lock;
 mod script_stack;
@@ -77,11 +78,12 @@ pub use future::HostFuture;
 pub use interrupt::InterruptHandle;
 use interrupt::TestRunCancelHandle;
 #[cfg(feature = "cli")]
-pub(crate) use javascript::{SourceFiles, absolute_file, shortest_path};
+pub(crate) use javascript::{SourceFiles, TranslatedEntry, absolute_file, shortest_path};
+pub use probe::TargetProbe;
 pub use run::{RunResult, ScriptOutcome};
 pub use run_lock::{RunGuard, RunLock};
 pub use script_stack::on_caller_stack;
-pub use session::{AgencyProbe, FunctionSignature, Session};
+pub use session::{FunctionSignature, PredefinedVariable, Session};
 pub use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings, positive_seconds};
 pub use target::Target;
 

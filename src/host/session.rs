@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
-use agencysh_client::{AgencyClient, ClientOptions, Deadline};
+use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::arango::ArangoTarget;
 use agencysh_os::lock;
 use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
@@ -16,15 +16,36 @@ use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, ASTNode, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
-use super::{Host, HostError, InterruptHandle, RunResult};
+use super::target::first_connection;
+use super::{Host, HostError, InterruptHandle, RunResult, ScriptOutcome, TargetProbe};
 
-/// The variables that inputs can use without a declaration, and their values. They are declared on first use, which may
-/// start servers. `arango` and `db` are those of arangosh.
-const PREDEFINED_VARIABLES: [(&str, &str); 4] = [
-    ("agency", "agency::current()"),
-    ("arango", "js::require(\"arangosh/arango\")"),
-    ("cluster", "cluster::current()"),
-    ("db", "js::require(\"arangosh/db\")"),
+/// A variable that inputs can use without a declaration. It is declared on first use, which may start servers.
+#[derive(Debug, Clone, Copy)]
+pub struct PredefinedVariable {
+    /// Its name.
+    pub name: &'static str,
+    /// The namespace or module that documents its methods.
+    pub namespace: &'static str,
+}
+
+impl PredefinedVariable {
+    fn declaration(self) -> String {
+        let Self { name, namespace } = self;
+        if namespace.starts_with("arangosh/") {
+            format!("let {name} = js::require(\"{namespace}\");")
+        } else {
+            format!("let {name} = {namespace}::current();")
+        }
+    }
+}
+
+/// The name and the namespace of each [`PredefinedVariable`].
+const PREDEFINED_VARIABLES: [(&str, &str); 5] = [
+    ("agency", "agency"),
+    ("agencyMgr", "arangosh/agency_mgr"),
+    ("arango", "arangosh/arango"),
+    ("cluster", "cluster"),
+    ("db", "arangosh/db"),
 ];
 
 /// The module of the standard library that inputs can use without an import.
@@ -71,18 +92,24 @@ impl Session {
         self.host.interrupt_handle()
     }
 
-    /// Quick requests to the session's agency; `may_connect` allows the first connection.
-    pub fn agency_probe(&self, may_connect: bool) -> AgencyProbe {
-        AgencyProbe::new(self.host.context.extension(), may_connect)
+    /// Quick requests to the session's target; `may_connect` allows the first connection.
+    pub fn probe(&self, may_connect: bool) -> TargetProbe {
+        TargetProbe::new(&self.host.context, may_connect)
     }
 
-    /// Connects `agency::current()` to other running agents; variables that hold a client keep it.
+    /// Connects `agency::current()` and `arango` to other running servers; variables that hold a client keep it.
     ///
     /// # Errors
-    /// The options are invalid. The agents are not contacted yet.
+    /// The options are invalid. The servers are not contacted yet.
     pub fn connect(&mut self, agency: ClientOptions) -> Result<(), HostError> {
-        let client = AgencyClient::new(agency, self.host.context.deadline.clone()).map_err(NativeError::from)?;
-        self.host.context.extension::<AgencyTarget>().replace(client);
+        let context = &self.host.context;
+        let connection = first_connection(&agency, None);
+        let client = AgencyClient::new(agency, context.deadline.clone()).map_err(NativeError::from)?;
+
+        if let Some(connection) = connection {
+            context.extension::<ArangoTarget>().replace(connection)?;
+        }
+        context.extension::<AgencyTarget>().replace(client);
         Ok(())
     }
 
@@ -91,22 +118,34 @@ impl Session {
         &self.host
     }
 
+    /// Returns the first syntax error or undeclared name of an input.
+    pub fn parse_error(&self, text: &str) -> Option<ParseError> {
+        self.parse(text).ok()?.1.err()
+    }
+
     /// Returns whether the input is incomplete, such as an open block or string.
     pub fn is_incomplete(&self, text: &str) -> bool {
-        matches!(self.parse(text), Ok((_, Err(error))) if is_error_at_end(text, &error))
+        self.parse_error(text)
+            .is_some_and(|error| is_error_at_end(text, &error))
     }
 
-    /// The names of the variables that [`Self::missing_declarations`] declares.
-    pub fn predefined_variables() -> impl Iterator<Item = &'static str> {
-        PREDEFINED_VARIABLES.into_iter().map(|(name, _)| name)
+    /// Returns whether inputs can call a function of this name without a namespace.
+    pub fn has_function(&self, name: &str) -> bool {
+        self.functions.iter_functions().any(|function| function.name == name) || self.host.linter().has_function(name)
     }
 
-    /// Returns the inputs that declare the variables `agency`, `arango`, `cluster` and `db` if `text` uses them without
-    /// a declaration, and the one that imports the module `db`.
+    /// The variables that [`Self::missing_declarations`] declares.
+    pub fn predefined_variables() -> impl Iterator<Item = PredefinedVariable> {
+        let variables = PREDEFINED_VARIABLES.into_iter();
+        variables.map(|(name, namespace)| PredefinedVariable { name, namespace })
+    }
+
+    /// Returns the inputs that declare the predefined variables which `text` uses without a declaration, and the one
+    /// that imports the module `db`.
     pub fn missing_declarations(&self, text: &str) -> Vec<String> {
         let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
-        let used = PREDEFINED_VARIABLES.iter().filter(|(name, _)| globals.contains(name));
-        let variables = used.map(|(name, value)| format!("let {name} = {value};"));
+        let used = Self::predefined_variables().filter(|variable| globals.contains(&variable.name));
+        let variables = used.map(PredefinedVariable::declaration);
         let import = self
             .lacks_db_module(text)
             .then(|| format!("import \"{DB_MODULE}\" as {DB_MODULE};"));
@@ -157,9 +196,23 @@ impl Session {
     /// # Errors
     /// The input fails; its earlier definitions are kept.
     pub fn eval(&mut self, text: &str) -> RunResult {
+        let name = self.next_input_name();
         self.input_count += 1;
-        let name = format!("<input {}>", self.input_count);
         self.run(&name, text, None)
+            .inspect(|outcome| self.set_last_value(outcome))
+    }
+
+    /// Runs code on behalf of the shell. It does not count as an input, and `_` keeps its value.
+    ///
+    /// # Errors
+    /// The code fails.
+    pub fn eval_aside(&mut self, text: &str) -> RunResult {
+        self.run("<shell>", text, None)
+    }
+
+    /// The name by which errors will call the next input.
+    pub fn next_input_name(&self) -> String {
+        format!("<input {}>", self.input_count + 1)
     }
 
     /// Runs a script file like an input.
@@ -168,7 +221,14 @@ impl Session {
     /// The file cannot be read, or it fails; its earlier definitions are kept.
     pub fn run_file(&mut self, path: &Path) -> RunResult {
         let text = self.host.script_text(path)?;
-        self.run(&path.to_string_lossy(), &text, Some(path))
+        let result = self.run(&path.to_string_lossy(), &text, Some(path));
+        result.inspect(|outcome| self.set_last_value(outcome))
+    }
+
+    fn set_last_value(&self, outcome: &ScriptOutcome) {
+        if !outcome.value.is_unit() {
+            lock(&self.scope).set_value(LAST_VALUE_VARIABLE, outcome.value.clone());
+        }
     }
 
     fn run(&mut self, name: &str, text: &str, file: Option<&Path>) -> RunResult {
@@ -211,11 +271,6 @@ impl Session {
         if let Some((functions, imports)) = kept {
             self.functions = functions;
             self.keep_modules(name, imports);
-        }
-        if let Ok(outcome) = &outcome
-            && !outcome.value.is_unit()
-        {
-            lock(&self.scope).set_value(LAST_VALUE_VARIABLE, outcome.value.clone());
         }
         outcome
     }
@@ -279,6 +334,34 @@ impl Session {
         self.modules.keys().map(String::as_str)
     }
 
+    /// The names that JavaScript finds when it continues this session.
+    #[cfg(feature = "cli")]
+    pub(crate) fn names(&self) -> agencysh_port::SessionNames {
+        let mut variables: Vec<String> = lock(&self.scope).iter_raw().map(|(name, ..)| name.to_owned()).collect();
+        variables.extend(Self::predefined_variables().map(|variable| variable.name.to_owned()));
+
+        // A translation may import one of arangosh's modules again, under the same alias.
+        let imported = self
+            .modules
+            .iter()
+            .filter(|(_, (_, path))| !path.starts_with("arangosh/"));
+        let namespaces = agencysh_natives::NAMESPACES.iter().map(|(name, _)| *name);
+        let modules = imported
+            .map(|(alias, _)| alias.as_str())
+            .chain(namespaces)
+            .chain([DB_MODULE]);
+
+        agencysh_port::SessionNames {
+            variables,
+            functions: self
+                .functions
+                .iter_functions()
+                .map(|function| function.name.to_owned())
+                .collect(),
+            modules: modules.map(str::to_owned).collect(),
+        }
+    }
+
     /// Name of the value's type in scripts.
     pub fn type_name<'a>(&'a self, value: &'a Dynamic) -> &'a str {
         self.host.interpreter.engine.map_type_name(value.type_name())
@@ -289,7 +372,8 @@ fn undeclared_global(error: &ParseError) -> Option<&'static str> {
     let ParseErrorType::VariableUndefined(name) = error.err_type() else {
         return None;
     };
-    Session::predefined_variables().find(|global| global == name)
+    let mut names = Session::predefined_variables().map(|variable| variable.name);
+    names.find(|global| global == name)
 }
 
 /// Returns whether the parser failed at the end of the text, so that more input may complete it.
@@ -321,28 +405,4 @@ fn imports(ast: &AST) -> Vec<(String, String)> {
         true
     });
     imports
-}
-
-/// Creates clients for quick requests, from any thread, without disturbing a running script.
-#[derive(Clone)]
-pub struct AgencyProbe {
-    target: Arc<AgencyTarget>,
-    may_connect: bool,
-}
-
-impl AgencyProbe {
-    pub(super) fn new(target: Arc<AgencyTarget>, may_connect: bool) -> Self {
-        Self { target, may_connect }
-    }
-
-    /// A client with this timeout; `None` without a connection, unless the probe may create the first one.
-    pub fn client(&self, timeout: Duration) -> Option<AgencyClient> {
-        let client = match self.target.existing_client() {
-            Some(client) => client,
-            // independent of the deadline of a running script
-            None if self.may_connect => self.target.client(&Deadline::default()).ok()??,
-            None => return None,
-        };
-        Some(client.probe(timeout))
-    }
 }

@@ -162,8 +162,17 @@ impl Target {
     }
 }
 
-/// Makes running agents available to scripts, and the coordinator or the first agent as the first connection of
-/// `arango`.
+/// Returns the first connection of `arango` to running servers: to the coordinator, or else to the first endpoint.
+pub(super) fn first_connection(agency: &ClientOptions, coordinator: Option<Endpoint>) -> Option<ConnectionOptions> {
+    let endpoint = coordinator.or_else(|| agency.endpoints.first().cloned())?;
+    Some(ConnectionOptions {
+        auth: agency.auth.clone(),
+        tls: agency.tls.clone(),
+        ..ConnectionOptions::new(endpoint)
+    })
+}
+
+/// Makes running servers available to scripts.
 fn register_running(
     context: NativeContextBuilder,
     settings: &SharedTargetSettings,
@@ -175,14 +184,8 @@ fn register_running(
         connect_timeout,
         ..settings.connection_settings()
     };
-    let arango = match coordinator.or_else(|| options.endpoints.first().cloned()) {
-        Some(endpoint) => {
-            let auth = options.auth.clone();
-            let connection = ConnectionOptions {
-                auth,
-                tls: options.tls.clone(),
-                ..ConnectionOptions::new(endpoint)
-            };
+    let arango = match first_connection(&options, coordinator) {
+        Some(connection) => {
             let connection = settings.with_database(connection);
             let connector = Arc::new(move |_: &_| Ok(connection.clone()));
             ArangoTarget::lazy(connector, shared, options.tls.clone())

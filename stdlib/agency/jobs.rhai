@@ -159,6 +159,7 @@ fn wait_until_finished(options) {
 private fn handle(cluster, id) {
     #{
         _label: `job ${id}`,
+        _kind: "agency/jobs",
         id: `${id}`,
         cluster: cluster,
         state: Fn("state"),

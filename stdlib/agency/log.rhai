@@ -37,6 +37,7 @@ const KNOWN_LEADERS = js::object();
 /// `log::of(cluster: Cluster, database: string, id: integer) -> log`
 fn of(cluster, database, id) {
     store::address(cluster, database, id) + #{
+        _kind: "agency/log",
         read: Fn("read"),
         term: Fn("term"),
         leader: Fn("leader"),

@@ -31,7 +31,7 @@ fn _name() { arango::database() }
 
 /// Changes the current database.
 ///
-/// `db::_useDatabase(name: string) -> boolean`
+/// `db::_useDatabase(database: string) -> boolean`
 ///
 /// Errors: 1228 if it does not exist; nothing has changed then.
 fn _useDatabase(name) {
@@ -50,7 +50,7 @@ fn _createDatabase(name, options, users) {
 
 /// Drops a database.
 ///
-/// `db::_dropDatabase(name: string) -> boolean`
+/// `db::_dropDatabase(database: string) -> boolean`
 fn _dropDatabase(name) { api::send(#{ name: name }, "DELETE /_api/database/{name}").result }
 
 /// Lists the names of the databases, whichever is the current one.
@@ -160,7 +160,7 @@ fn _createEdgeCollection(name, properties) { _create(name, properties, global::E
 
 /// Returns the collection with a name or an id; null if there is none.
 ///
-/// `db::_collection(name: string) -> collection`
+/// `db::_collection(collection: string) -> collection`
 fn _collection(name) {
     let description = api::send(#{ name: name_of(name) }, "GET /_api/collection/{name}", global::MAY_BE_MISSING);
     if description == () { js::NULL } else { collection_handle(description) }

@@ -32,6 +32,8 @@ fn of(handle) {
         id: handle._id,
         database: handle._dbName,
         _handle: handle,
+        _label: `collection ${handle._name}`,
+        _kind: "db/collection",
         insert: Fn("insert"),
         get: Fn("get"),
         exists: Fn("exists"),

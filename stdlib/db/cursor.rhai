@@ -22,6 +22,8 @@ const OPTIONS = [
 fn open(owner, method, text, bind_vars, options) {
     #{
         _handle: adapter::handle(owner, method, [text, take(bind_vars), adapter::options(options, global::OPTIONS)]),
+        _label: "cursor",
+        _kind: "db/cursor",
         has_next: Fn("has_next"),
         next: Fn("next"),
         rest: Fn("rest"),

@@ -23,6 +23,8 @@ fn of(handle) {
     #{
         id: handle._id,
         _handle: handle,
+        _label: `transaction ${handle._id}`,
+        _kind: "db/transaction",
         collection: Fn("collection"),
         query: Fn("query"),
         status: Fn("status"),

@@ -65,10 +65,49 @@ fn executed_strings_set_the_exit_code_and_print_nothing() {
 }
 
 #[test]
+fn code_is_javascript_where_arangosh_would_have_run_it() {
+    let run = |args: &[&str], input: &str| {
+        let output = crate::support::program().args(args).write_stdin(input).output();
+        let output = output.unwrap();
+        (
+            String::from_utf8(output.stdout).unwrap(),
+            String::from_utf8(output.stderr).unwrap(),
+        )
+    };
+
+    let none = ["--server.endpoint", "none"];
+    for (args, input, expected) in [
+        (&["--javascript.execute-string", "print(7 / 2)"][..], "", "3.5\n"),
+        (
+            &[],
+            "print(half(7))\nfunction half(n) { return n / 2 }\nhalf(9)",
+            "3.5\n4.5\n",
+        ),
+        (&["-e", "7 / 2"], "", "3\n"),
+        (&["run", "-"], "print(7 / 2)", "3\n"),
+    ] {
+        assert_eq!(run(&[&none, args].concat(), input).0, expected, "{args:?}");
+    }
+    assert_eq!(run(&["--endpoint", "none"], "print(7 / 2)").0, "3\n");
+
+    assert_contains(
+        &run(&none, "var a = 1;\nthrow new Error('no');").1,
+        "2 | throw new Error('no');",
+    );
+    assert_contains(
+        &run(&none, "\nfn f() {}").1,
+        "cannot translate '<stdin>': line 2 is not valid JavaScript",
+    );
+}
+
+#[test]
 fn options_of_arangosh_select_its_default_endpoint() {
     let code = "print(arango::endpoint())";
     for (args, endpoint) in [
-        (&["--javascript.execute-string", code][..], "8529"),
+        (
+            &["--javascript.execute-string", "print('http+' + arango.getEndpoint())"][..],
+            "8529",
+        ),
         (&["--server.password", "word", "-e", code], "8529"),
         (&["eval", "--server.database", "shop", code], "8529"),
         (&["--quiet", "--endpoint", "tcp://127.0.0.1:1", "-e", code], "1"),
@@ -98,7 +137,7 @@ fn disabled_features_stay_disabled() {
         "false",
         "--server.endpoint",
         "none",
-        "--javascript.execute-string",
+        "-e",
         "net::port_free(1)",
     ]);
     assert_contains(&result.stderr, "permission.ports");

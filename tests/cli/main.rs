@@ -65,6 +65,7 @@ mod recordings;
 #[cfg(feature = "emulator")]
 mod reference_pages;
 mod repl;
+mod repl_arangosh;
 mod repl_commands;
 mod repl_editing;
 mod repl_page;

@@ -103,7 +103,7 @@ fn an_interrupt_aborts_waits_for_children_with_130() {
 #[test]
 fn an_interrupt_aborts_each_of_several_scripts() {
     let option = "--javascript.execute-string";
-    let second = "print(\"second\"); sleep(50)";
+    let second = "print(\"second\"); require(\"internal\").sleep(50)";
     let (mut waiting, _) = Waiting::start_with(&[option, "print(\"first\")", option, second]);
     assert_eq!(waiting.line(), "second");
     kill(waiting.pid(), Signal::SIGINT).unwrap();

@@ -154,15 +154,12 @@ fn errors_in_earlier_functions_show_their_own_lines() {
 }
 
 #[test]
-fn long_values_are_truncated_and_can_be_paged() {
+fn long_values_are_paged_or_else_truncated() {
     let mut repl = Repl::at_home(Folder::new(), |command| {
         command.env("PAGER", "sed 's/^/paged /'");
     });
+    assert!(!repl.run("[7]").contains("paged"));
     let shown = repl.run("let list = []; list.pad(3000, 7); list");
-    assert!(shown.contains("more lines; `:page` shows all"), "{shown}");
-    assert!(shown.lines().count() < 200, "{shown}");
-
-    let shown = repl.run(":page");
     assert_eq!(shown.matches("paged   7").count(), 3000);
     assert!(repl.run(":page [1]").contains("paged   1"));
 
@@ -172,6 +169,9 @@ fn long_values_are_truncated_and_can_be_paged() {
         command.env("PAGER", "/no/such/pager");
     });
     assert!(repl.run(":page [6 * 7]").contains("42"));
+    let shown = repl.run("let list = []; list.pad(3000, 7); list");
+    assert!(shown.contains("more lines; `:page` shows all"), "{shown}");
+    assert!(shown.lines().count() < 200, "{shown}");
     leave(repl);
 }
 
@@ -296,6 +296,35 @@ fn s9_ctrl_c_aborts_a_hanging_request() {
     let shown = repl.expect(READY);
     assert!(shown.contains("run.interrupted"), "{shown}");
     assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
+    leave(repl);
+}
+
+#[test]
+fn ctrl_c_ends_a_command_on_running_servers_and_never_the_session() {
+    let agency = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let mut repl = Repl::start_with(&["--endpoint", &agency.agent_urls().unwrap()[0]]);
+    // The prompt creates the client that the commands use.
+    crate::wait::wait_until("the term in the prompt", || repl.run("").contains(" t1> "));
+    repl.run("let kept = 4700; agency.set(\"x\", 1000 + 234);");
+
+    for (command, first_output) in [(":watch x", "1234"), (":events --follow", "elected")] {
+        repl.enter(command);
+        repl.expect(first_output);
+        repl.press_control('c');
+        repl.expect(READY);
+    }
+
+    // The second Ctrl-C also ends a script that has caught the first.
+    repl.enter(
+        "time::interrupt_sets_deadline(true); \
+         loop { try { print(`round ${1}`); sleep(600); sleep(0) } catch { time::clear_deadline(); } }",
+    );
+    for _ in 0..2 {
+        repl.expect("round 1");
+        repl.press_control('c');
+    }
+    assert!(repl.expect(READY).contains("run.interrupted"));
+    assert!(repl.run("kept + 11").contains("4711"));
     leave(repl);
 }
 

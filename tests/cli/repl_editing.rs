@@ -84,6 +84,21 @@ fn tab_completes_methods_and_live_paths_of_the_agency() {
 }
 
 #[test]
+fn tab_completes_the_names_that_the_cluster_has() {
+    let mut repl = Repl::start_with(&["--embedded=1,1,1"]);
+    repl.run("db._createDatabase(\"shop\"); let orders = db._create(\"orders\"); orders.insert([#{}, #{}]); ()");
+
+    assert!(repl.run("orders.cou\t) + 1000").contains("1002"));
+    wait_for_completion(&mut repl, "db.ord\t.cou\t) + 1000", "1002");
+    wait_for_completion(&mut repl, "cluster.find(\"DBS\t\").role", "\"dbserver\"");
+    wait_for_completion(&mut repl, ":get Plan/Dat\tsh\tname", "shop\r\n");
+    wait_for_completion(&mut repl, ":shards --coll\t ord\t", "_system/orders");
+    wait_for_completion(&mut repl, "db._useDatabase(\"sh\t\")", "true");
+    repl.expect("agencysh embedded@shop");
+    leave(repl);
+}
+
+#[test]
 fn s10_tab_starts_no_agency_and_sends_no_request_without_a_path() {
     let mut repl = Repl::start();
     repl.press("agency::current().get(\"Pl\t");
@@ -104,7 +119,7 @@ fn tab_connects_to_existing_targets() {
     wait_for_completion(&mut repl, "agency::current().get(\"Plan/Su\tL\t\")", "42\r\n");
     let address = url.trim_start_matches("http://");
     wait_until("the leader in the prompt", || {
-        repl.run("").contains(&format!("agencysh {address} t"))
+        repl.run("").contains(&format!("agencysh {address}@_system t"))
     });
     leave(repl);
 }
@@ -172,9 +187,9 @@ fn input_and_output_are_coloured() {
     }
 
     // green after success, red after an error
-    repl.expect("\u{1b}[1;32magencysh embedded> ");
+    repl.expect("\u{1b}[1;32magencysh embedded@_system> ");
     repl.press("throw 1\r");
-    repl.expect("\u{1b}[1;31magencysh embedded> ");
+    repl.expect("\u{1b}[1;31magencysh embedded@_system> ");
     repl.enter("exit");
     assert_eq!(repl.ended().0, 1);
 }
@@ -195,9 +210,9 @@ fn t4_no_color_and_dumb_terminals_disable_colors() {
     let mut dumb = Repl::spawn(Folder::new(), |command| {
         command.env("TERM", "dumb").env_remove("NO_COLOR");
     });
-    dumb.expect("agencysh embedded> ");
+    dumb.expect("agencysh embedded@_system> ");
     dumb.enter("[6 * 7]");
-    let shown = dumb.expect("agencysh embedded> ");
+    let shown = dumb.expect("agencysh embedded@_system> ");
     assert!(shown.contains("42") && !shown.contains('\u{1b}'), "{shown:?}");
 
     dumb.enter("exit(3)");
@@ -212,13 +227,13 @@ fn the_prompt_shows_leader_and_term() {
         let prompt = repl.run("");
         let mut words = prompt.split_whitespace();
         let has_term = words.any(|word| word.starts_with('t') && word.ends_with('>'));
-        prompt.contains("agencysh embedded agent") && has_term
+        prompt.contains("agencysh embedded@_system agent") && has_term
     });
 
     repl.run("let leader = a.leader();");
     repl.run("for s in cluster::current().servers(`agent`) { if s.id != leader { s.stop(); } }");
     wait_until("no leader in the prompt", || {
-        repl.run("").contains("agencysh embedded no leader> ")
+        repl.run("").contains("agencysh embedded@_system no leader> ")
     });
     leave(repl);
 }
@@ -228,9 +243,12 @@ fn the_prompt_can_be_configured() {
     let mut repl = Repl::at_home(Folder::new(), |command| {
         command.args(["--endpoint", "tcp://127.0.0.1:1", "--username", "eve"]);
         command.args(["--server.password", ""]);
-        command.env("AGENCYSH_PROMPT", "%u@%E %e 100%% %x [%a] ");
+        command.env("AGENCYSH_PROMPT", "%u@%E/%d %e 100%% %x [%a] ");
     });
-    assert!(repl.run("1").contains("eve@127.0.0.1:1 tcp://127.0.0.1:1 100% %x ["));
+    assert!(
+        repl.run("1")
+            .contains("eve@127.0.0.1:1/_system tcp://127.0.0.1:1 100% %x [")
+    );
     leave(repl);
 }
 

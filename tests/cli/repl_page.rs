@@ -118,6 +118,7 @@ fn steady(text: &str) -> String {
         let is_number = bare.chars().all(|c| c.is_ascii_digit() || c == '.') && bare.contains('.');
         let shown = match bare {
             _ if bare.starts_with("http://127.0.0.1:") => "http://127.0.0.1:PORT",
+            _ if bare.starts_with("tcp://127.0.0.1:") => "tcp://127.0.0.1:PORT",
             "agent1" | "agent2" | "agent3" => "agentN",
             "µs" | "ms" | "s" => "UNIT",
             _ if is_number => "NUMBER",

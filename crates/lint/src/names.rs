@@ -66,6 +66,11 @@ fn names_and_arity(info: FuncInfo<'_>) -> Option<([Option<String>; 2], usize)> {
 }
 
 impl Linter<'_> {
+    /// Returns whether Rhai or the host has a function of this name.
+    pub fn has_function(&self, name: &str) -> bool {
+        KEYWORD_FUNCTIONS.contains(&name) || self.host_functions().contains_key(name)
+    }
+
     pub(crate) fn host_functions(&self) -> &HostFunctions {
         self.host_functions
             .get_or_init(|| host_functions(&self.interpreter.engine))

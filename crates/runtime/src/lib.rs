@@ -65,7 +65,7 @@ pub mod printing;
 mod query;
 pub mod random;
 pub mod script;
-mod script_handle;
+pub mod script_handle;
 mod sorting;
 pub mod standard_functions;
 mod suggestion;

@@ -1,4 +1,4 @@
-//! Handles that are written in Rhai, such as replicated logs: maps with methods and a `_label`.
+//! Handles that are written in Rhai, such as replicated logs: maps with methods, a `_label` and a `_kind`.
 //!
 //! Rhai would print all methods of such a map, and cannot compare two of them, as function pointers have no `==`.
 
@@ -10,6 +10,13 @@ use crate::prelude::*;
 pub(crate) fn label(map: &Map) -> Option<ImmutableString> {
     let label = map.get("_label")?.read_lock::<ImmutableString>()?.clone();
     map.values().any(Dynamic::is_fnptr).then_some(label)
+}
+
+/// Returns the `_kind` of a map that is a handle: the module that has its methods, such as `agency/log`.
+pub fn kind(value: &Dynamic) -> Option<String> {
+    let map = value.read_lock::<Map>()?;
+    label(&map)?;
+    map.get("_kind")?.clone().into_string().ok()
 }
 
 /// Adds `to_string` for handles, and `==` for their methods.

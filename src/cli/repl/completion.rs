@@ -1,22 +1,24 @@
 //! Completion candidates at the cursor, found without running code.
 
-use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
-use std::time::{Duration, Instant};
 
-use agencysh_client::AgencyClient;
+use agencysh_natives::js::{inspection, member_name};
 use agencysh_natives::language_reference::methods_by_type;
 use agencysh_natives::reference::{self, NativeDoc, Signature};
 use agencysh_natives::{escape_control_characters, open_tree};
+use agencysh_runtime::script_handle;
 use rhai::{Dynamic, Map};
 use rustyline::completion::Pair;
-use serde_json::Value;
 
 use super::cursor::{CursorContext, Receiver, unfinished_call};
+use super::lookup::{ClusterNames, Subject};
 use super::tokens::KEYWORDS;
 use crate::cli::doc;
-use crate::host::{AgencyProbe, Session, stdlib};
+use crate::host::{Session, stdlib};
+
+/// The module of arangosh's `db`, whose members include the collections.
+const DB: &str = "arangosh/db";
 
 /// Names of the methods of each type, with the name of the type in signatures.
 static METHODS: LazyLock<BTreeMap<String, BTreeSet<String>>> = LazyLock::new(methods_by_type);
@@ -35,42 +37,47 @@ fn call(name: &str) -> Pair {
     candidate(format!("{name}("))
 }
 
-/// A candidate for a key of the agency below `parent`, inside a string literal.
-fn path_candidate(parent: &str, key: &ChildKey) -> Pair {
-    let name = format!("{}{}", key.name, if key.has_children { "/" } else { "" });
-    Pair {
-        replacement: format!("{parent}{}", escaped(&name)),
+/// The candidates for the names of a subject. `quote` writes a name as it has to be typed.
+pub(super) fn name_candidates(names: &ClusterNames, subject: &Subject, quote: fn(&str) -> String) -> Vec<Pair> {
+    let candidates = names.get(subject).into_iter().map(|name| Pair {
+        replacement: quote(&format!("{}{name}", subject.parent())),
         display: escape_control_characters(&name),
-    }
+    });
+    candidates.collect()
+}
+
+/// Keeps the candidates that begin with `prefix`, and sorts them.
+pub(super) fn matching(mut candidates: Vec<Pair>, prefix: &str) -> Vec<Pair> {
+    candidates.retain(|candidate| candidate.replacement.starts_with(prefix));
+    candidates.sort_by(|left, right| left.replacement.cmp(&right.replacement));
+    candidates.dedup_by(|left, right| left.replacement == right.replacement);
+    candidates
 }
 
 /// Sources of the completion candidates.
 pub(super) struct CompletionSources<'a> {
     pub(super) session: &'a Session,
-    pub(super) probe: &'a AgencyProbe,
-    pub(super) paths: &'a PathCache,
+    pub(super) names: &'a ClusterNames,
 }
 
 impl CompletionSources<'_> {
-    /// Candidates that begin with `prefix`, sorted; `is_first` at the beginning of an entry, where commands are valid.
-    pub(super) fn matching(&self, context: &CursorContext<'_>, prefix: &str, is_first: bool) -> Vec<Pair> {
-        let mut candidates = match context {
+    /// The candidates for the word or string that follows `before`, and of which `typed` has been typed.
+    pub(super) fn candidates(&self, context: &CursorContext<'_>, before: &str, typed: &str) -> Vec<Pair> {
+        match context {
             CursorContext::ModuleItem { module } => self.module_items(module),
             CursorContext::Member { receiver } => self.members(receiver),
             CursorContext::StringArgument {
-                receiver: Some(receiver),
+                module,
+                receiver,
                 function,
-                ..
-            } if takes_path(function) => self.agency_paths(receiver, prefix),
-            CursorContext::StringArgument { .. } => Vec::new(),
+            } => {
+                let callee = documented_function(self.session, *module, receiver.as_ref(), function);
+                let subject = callee.and_then(|callee| argument_subject(callee, before, typed));
+                subject.map_or_else(Vec::new, |subject| name_candidates(self.names, &subject, escaped))
+            }
             CursorContext::Import => stdlib::public_module_names().into_iter().map(candidate).collect(),
-            CursorContext::Name => self.names(is_first),
-        };
-
-        candidates.retain(|candidate| candidate.replacement.starts_with(prefix));
-        candidates.sort_by(|left, right| left.replacement.cmp(&right.replacement));
-        candidates.dedup_by(|left, right| left.replacement == right.replacement);
-        candidates
+            CursorContext::Name => self.names(before.trim().is_empty()),
+        }
     }
 
     fn module_items(&self, module: &str) -> Vec<Pair> {
@@ -88,50 +95,45 @@ impl CompletionSources<'_> {
         items
     }
 
-    /// Methods and map keys of a value.
+    /// The methods and properties of a value.
     fn members(&self, receiver: &Receiver<'_>) -> Vec<Pair> {
-        let documented = documented_methods(self.session, receiver);
-        if !documented.is_empty() {
-            return documented.into_iter().map(|doc| call(&doc.name)).collect();
-        }
+        let value = value_of(self.session, receiver).unwrap_or_default();
+        let mut properties = properties(&value);
+        properties.retain(|(name, _)| is_identifier(name));
 
-        let Some(value) = value_of(self.session, receiver) else {
-            return Vec::new();
-        };
-        // some types have another name in signatures
-        let type_name = match self.session.type_name(&value) {
+        let namespace = namespace_of(self.session, receiver).unwrap_or_default();
+        let documented = documented_methods(&namespace);
+        let mut members: Vec<Pair> = documented.iter().filter_map(|doc| documented_member(doc)).collect();
+        if documented.is_empty() {
+            members.extend(self.methods_of_type(&value).map(call));
+        } else {
+            // The other members of a handle are private if they begin with an underscore.
+            properties.retain(|(name, value)| !name.starts_with('_') && !value.is_fnptr());
+        }
+        members.extend(properties.iter().map(|(name, _)| candidate(name)));
+
+        if namespace == DB {
+            let collections = self.names.get(&Subject::Collections).into_iter();
+            members.extend(collections.filter(|name| is_identifier(name)).map(candidate));
+        }
+        members
+    }
+
+    /// The methods that Rhai or JavaScript gives to all values of a type.
+    fn methods_of_type(&self, value: &Dynamic) -> impl Iterator<Item = &'static str> {
+        // Some types have another name in signatures.
+        let type_name = match self.session.type_name(value) {
             "i64" => "integer",
             "f64" => "float",
             "timestamp" => "Instant",
             other => other,
         };
-        let methods = METHODS.get(type_name).into_iter().flatten();
-        let mut members: Vec<Pair> = methods.map(|name| call(name)).collect();
-
-        if let Some(map) = open_tree(value.clone()).try_cast::<Map>() {
-            let names = map.keys().filter(|key| is_identifier(key));
-            members.extend(names.map(|key| candidate(key.to_string())));
-        }
-        members
-    }
-
-    fn agency_paths(&self, receiver: &Receiver<'_>, prefix: &str) -> Vec<Pair> {
-        let client = match value_of(self.session, receiver) {
-            Some(value) => value
-                .try_cast::<AgencyClient>()
-                .map(|client| client.probe(REQUEST_TIMEOUT)),
-            None if predefined_name(receiver) == Some("agency") => self.probe.client(REQUEST_TIMEOUT),
-            None => None,
-        };
-        let Some(client) = client else { return Vec::new() };
-
-        let parent = prefix.rfind('/').map_or("", |slash| &prefix[..=slash]);
-        let Some(path) = unescaped(parent) else {
-            return Vec::new();
-        };
-
-        let children = self.paths.children(&client, &path);
-        children.iter().map(|key| path_candidate(parent, key)).collect()
+        let of_rhai = METHODS
+            .get(type_name)
+            .filter(|_| !value.is_unit())
+            .into_iter()
+            .flatten();
+        of_rhai.map(String::as_str).chain(inspection::built_in_methods(value))
     }
 
     /// Variables, functions, modules and keywords.
@@ -145,7 +147,7 @@ impl CompletionSources<'_> {
 
         variables
             .map(|(name, _)| candidate(name))
-            .chain(Session::predefined_variables().map(candidate))
+            .chain(Session::predefined_variables().map(|variable| candidate(variable.name)))
             .chain(own_functions.map(|function| call(&function.name)))
             .chain(modules.map(|name| candidate(format!("{name}::"))))
             .chain(KEYWORDS.iter().copied().map(candidate))
@@ -156,45 +158,96 @@ impl CompletionSources<'_> {
 }
 
 /// The value of an expression, if it is known without running code.
-pub(super) fn value_of(session: &Session, receiver: &Receiver<'_>) -> Option<Dynamic> {
+fn value_of(session: &Session, receiver: &Receiver<'_>) -> Option<Dynamic> {
     match receiver {
         Receiver::String => Some("".into()),
-        Receiver::Variable { name, keys } => {
-            let root = session.variable(name)?;
-            keys.iter().try_fold(root, |value, key| {
-                open_tree(value).try_cast::<Map>()?.remove(*key).map(Dynamic::flatten)
-            })
-        }
+        Receiver::Variable { name, keys } => keys.iter().try_fold(session.variable(name)?, |value, key| {
+            let (_, member) = properties(&value).into_iter().find(|(name, _)| name == key)?;
+            Some(member.flatten())
+        }),
         Receiver::CurrentAgency | Receiver::Unknown => None,
     }
 }
 
-/// The predefined variable that an expression stands for, unless the session has declared another of that name.
-fn predefined_name(receiver: &Receiver<'_>) -> Option<&'static str> {
+/// The members of a map, a tree, or an object of JavaScript.
+fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
+    match open_tree(value.clone()).try_cast::<Map>() {
+        Some(map) => map.into_iter().map(|(key, value)| (key.into(), value)).collect(),
+        None => inspection::properties(value),
+    }
+}
+
+/// The namespace or module of the reference that has the methods of an expression.
+fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
+    if let Some(value) = value_of(session, receiver) {
+        let module = script_handle::kind(&value).or_else(|| inspection::arangosh_module(&value));
+        return module.or_else(|| Some(session.type_name(&value).to_lowercase()));
+    }
+
     match receiver {
-        Receiver::CurrentAgency => Some("agency"),
+        Receiver::CurrentAgency => Some("agency".to_owned()),
         Receiver::Variable { name, keys } if keys.is_empty() => {
-            Session::predefined_variables().find(|predefined| predefined == name)
+            let predefined = Session::predefined_variables().find(|variable| variable.name == *name)?;
+            Some(predefined.namespace.to_owned())
+        }
+        Receiver::Variable { name, keys } if keys.len() == 1 => {
+            let owner = namespace_of(session, &Receiver::Variable { name, keys: Vec::new() })?;
+            (owner == DB).then(|| "arangosh/collection".to_owned())
         }
         _ => None,
     }
 }
 
-/// The methods of a value such as an `Agency` or a `Shard`, which the reference has under the name of its type.
-fn documented_methods(session: &Session, receiver: &Receiver<'_>) -> Vec<&'static NativeDoc> {
-    let value = value_of(session, receiver);
-    let type_name = value.as_ref().map(|value| session.type_name(value));
+/// The methods in a namespace of the reference. All functions of a module of arangosh are methods of its object.
+fn documented_methods(namespace: &str) -> Vec<&'static NativeDoc> {
+    let is_object = namespace.starts_with(doc::ARANGOSH_PREFIX);
     let docs = doc::functions().iter();
+    docs.filter(|doc| doc.namespace == namespace && (doc.is_method || is_object))
+        .collect()
+}
 
-    match (type_name, predefined_name(receiver)) {
-        (None | Some("Object"), Some(name @ ("arango" | "db"))) => docs
-            .filter(|doc| doc.namespace.strip_prefix("arangosh/") == Some(name))
-            .collect(),
-        (Some(type_name), _) | (None, Some(type_name)) => docs
-            .filter(|doc| doc.is_method && doc.namespace.eq_ignore_ascii_case(type_name))
-            .collect(),
-        (None, None) => Vec::new(),
+/// The candidate for a method, by the conventions of `stdlib/arangosh/README.md` where they apply.
+fn documented_member(doc: &NativeDoc) -> Option<Pair> {
+    if !doc.namespace.starts_with(doc::ARANGOSH_PREFIX) {
+        return Some(call(&doc.name));
     }
+    match doc.name.strip_prefix("get_") {
+        Some(property) => Some(candidate(property)),
+        None if ["member", "assigned"].contains(&doc.name.as_str()) => None,
+        None => Some(call(member_name(&doc.name))),
+    }
+}
+
+/// The reference of a method of `receiver`, or else of a function of `module`.
+fn documented_function(
+    session: &Session,
+    module: Option<&str>,
+    receiver: Option<&Receiver<'_>>,
+    name: &str,
+) -> Option<&'static NativeDoc> {
+    let candidates = match receiver {
+        Some(receiver) => documented_methods(&namespace_of(session, receiver)?),
+        None => {
+            let functions = doc::functions().iter().filter(|doc| !doc.is_method);
+            functions.filter(|doc| Some(&*doc.namespace) == module).collect()
+        }
+    };
+    candidates.into_iter().find(|doc| doc.name == name)
+}
+
+/// What the string that `before` opens has to name, according to the name of its parameter.
+fn argument_subject(callee: &NativeDoc, before: &str, typed: &str) -> Option<Subject> {
+    // A string in an array is taken for a part of the first argument.
+    let position = unfinished_call(before.strip_suffix(['"', '\''])?).map_or(0, |(.., position)| position);
+    let parameter = callee.signature.parameters.get(position)?;
+
+    // The parent of the unfinished key has no unfinished escape sequence.
+    let parent = unescaped(typed.rfind('/').map_or("", |slash| &typed[..=slash]))?;
+    let subject = Subject::of_parameter(&parameter.name, &parent)?;
+
+    // Other functions take the path of a file or of a request.
+    let is_of_agency = ["agency", "arangosh/agency_mgr"].contains(&callee.namespace.as_str());
+    (is_of_agency || !matches!(subject, Subject::Keys(_))).then_some(subject)
 }
 
 /// Candidates for the argument of `help`.
@@ -211,12 +264,6 @@ pub(super) fn help_topics(prefix: &str) -> Vec<Pair> {
         .collect()
 }
 
-fn agency_methods() -> impl Iterator<Item = &'static NativeDoc> {
-    doc::functions()
-        .iter()
-        .filter(|doc| doc.namespace == "agency" && doc.is_method)
-}
-
 /// Escapes a string for a literal in double quotes.
 fn escaped(name: &str) -> String {
     escape_control_characters(&name.replace('\\', "\\\\").replace('"', "\\\""))
@@ -227,14 +274,6 @@ fn unescaped(text: &str) -> Option<String> {
     serde_json::from_str(&format!("\"{text}\"")).ok()
 }
 
-/// Returns whether the first argument of an agency method is a path.
-fn takes_path(method: &str) -> bool {
-    agency_methods()
-        .filter(|doc| doc.name == method)
-        .filter_map(|doc| doc.signature.parameters.first())
-        .any(|first| matches!(&*first.name, "path" | "paths"))
-}
-
 /// Returns whether a map key can be written after a dot.
 fn is_identifier(key: &str) -> bool {
     let mut letters = key.chars();
@@ -243,62 +282,6 @@ fn is_identifier(key: &str) -> bool {
         .is_some_and(|first| first.is_alphabetic() || first == '_')
         && letters.all(|letter| letter.is_alphanumeric() || letter == '_')
         && !KEYWORDS.contains(&key)
-}
-
-/// Timeout of requests for prompt and completion, which block the user.
-pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
-
-/// Lifetime of a cached response, also of a failed one.
-const CACHE_LIFETIME: Duration = Duration::from_secs(1);
-
-/// A key below a path of the agency.
-#[derive(Clone, Debug)]
-struct ChildKey {
-    name: String,
-    has_children: bool,
-}
-
-#[derive(Debug)]
-struct CacheEntry {
-    fetched_at: Instant,
-    children: Vec<ChildKey>,
-}
-
-#[derive(Debug, Default)]
-pub(super) struct PathCache {
-    entries: RefCell<HashMap<String, CacheEntry>>,
-}
-
-impl PathCache {
-    /// The children of a path; empty if the agency does not respond in time.
-    fn children(&self, client: &AgencyClient, path: &str) -> Vec<ChildKey> {
-        let mut entries = self.entries.borrow_mut();
-        entries.retain(|_, entry| entry.fetched_at.elapsed() < CACHE_LIFETIME);
-
-        let mut endpoints = client.endpoints();
-        endpoints.sort();
-        let key = format!("{} {path}", endpoints.join(" "));
-
-        let entry = entries.entry(key).or_insert_with(|| CacheEntry {
-            fetched_at: Instant::now(),
-            children: fetch_children(client, path),
-        });
-        entry.children.clone()
-    }
-}
-
-fn fetch_children(client: &AgencyClient, path: &str) -> Vec<ChildKey> {
-    // completion shows no errors
-    let Ok(Some(Value::Object(members))) = client.get(path) else {
-        return Vec::new();
-    };
-    members
-        .into_iter()
-        .map(|(name, value)| ChildKey {
-            name,
-            has_children: value.as_object().is_some_and(|members| !members.is_empty()),
-        })
-        .collect()
 }
 
 /// The rest of the signature for the unfinished call at the end of `line`.
@@ -328,16 +311,15 @@ fn signature(context: &CursorContext<'_>, function: &str, session: &Session) -> 
         return Some(Signature::of_script_function(&own.name, &own.parameters));
     }
 
-    let candidates = match context {
-        CursorContext::Member { receiver } => documented_methods(session, receiver),
-        _ => {
-            let functions = doc::functions().iter().filter(|doc| !doc.is_method);
-            functions.filter(|doc| Some(&*doc.namespace) == module).collect()
-        }
+    let receiver = match context {
+        CursorContext::Member { receiver } => Some(receiver),
+        _ => None,
     };
-
-    let function = candidates.into_iter().find(|doc| doc.name == function)?;
-    Some(function.signature.clone())
+    Some(
+        documented_function(session, module, receiver, function)?
+            .signature
+            .clone(),
+    )
 }
 
 #[cfg(test)]

@@ -4,25 +4,27 @@ use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
+use agencysh_natives::escape_control_characters;
 use rustyline::completion::{Completer, FilenameCompleter, Pair};
 use rustyline::highlight::{CmdKind, Highlighter};
 use rustyline::hint::{Hint, Hinter};
 use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{Context, Helper};
 
+use super::arguments::{self, Expected};
 use super::command::ReplCommand;
-use super::completion::{self, CompletionSources, PathCache};
+use super::completion::{self, CompletionSources};
 use super::cursor::{self, CursorContext};
 use super::indentation::{Indentation, ends_with_empty_lines};
-use super::{command, tokens};
+use super::lookup::ClusterNames;
+use super::{command, language, tokens, without_prompts};
 use crate::cli::doc;
-use crate::host::{AgencyProbe, Session};
+use crate::host::{Session, TargetProbe};
 
 /// Uses the session without running code.
 pub(super) struct LineHelper {
     session: Rc<RefCell<Session>>,
-    probe: AgencyProbe,
-    paths: PathCache,
+    names: ClusterNames,
     files: FilenameCompleter,
     indentation: Indentation,
     /// The line is complete and shows no matching brackets.
@@ -30,11 +32,10 @@ pub(super) struct LineHelper {
 }
 
 impl LineHelper {
-    pub(super) fn new(session: Rc<RefCell<Session>>, probe: AgencyProbe, indentation: Indentation) -> Self {
+    pub(super) fn new(session: Rc<RefCell<Session>>, probe: TargetProbe, indentation: Indentation) -> Self {
         Self {
             session,
-            probe,
-            paths: PathCache::default(),
+            names: ClusterNames::new(probe),
             files: FilenameCompleter::new(),
             indentation,
             is_entered: Cell::new(false),
@@ -42,7 +43,13 @@ impl LineHelper {
     }
 
     fn is_complete(&self, text: &str) -> bool {
-        !self.session.borrow().is_incomplete(text)
+        !language::is_incomplete(&self.session.borrow(), text)
+    }
+
+    /// Completes the name of a file, of which `typed` is at the end of `before`.
+    fn complete_file(&self, before: &str, typed: &str) -> rustyline::Result<(usize, Vec<Pair>)> {
+        let (start, files) = self.files.complete_path_unsorted(typed, typed.len())?;
+        Ok((before.len() - typed.len() + start, files))
     }
 }
 
@@ -50,7 +57,7 @@ impl Helper for LineHelper {}
 
 impl Validator for LineHelper {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
-        let text = context.input();
+        let text = &without_prompts(context.input());
         let is_complete = match ReplCommand::parse(text) {
             _ if ends_with_empty_lines(text) => true,
             Some(command) => command.code().is_none_or(|code| self.is_complete(code)),
@@ -75,8 +82,7 @@ impl Completer for LineHelper {
         }
 
         if let Some(typed) = command::file_argument(before) {
-            let (start, files) = self.files.complete_path_unsorted(typed, typed.len())?;
-            return Ok((before.len() - typed.len() + start, files));
+            return self.complete_file(before, typed);
         }
         if let Some(typed) = command::help_argument(before) {
             return Ok((before.len() - typed.len(), completion::help_topics(typed)));
@@ -84,6 +90,14 @@ impl Completer for LineHelper {
         if before.starts_with(':') && !before.contains(char::is_whitespace) {
             let commands = command::matching(before).into_iter().map(completion::candidate);
             return Ok((0, commands.collect()));
+        }
+        if let Some((expected, typed)) = arguments::expected(before) {
+            let candidates = match expected {
+                Expected::File => return self.complete_file(before, typed),
+                Expected::Words(words) => words.into_iter().map(completion::candidate).collect(),
+                Expected::Names(subject) => completion::name_candidates(&self.names, &subject, shell_word),
+            };
+            return Ok((before.len() - typed.len(), completion::matching(candidates, typed)));
         }
 
         let Some((cursor, start)) = cursor::context(before) else {
@@ -96,12 +110,26 @@ impl Completer for LineHelper {
         let session = self.session.borrow();
         let sources = CompletionSources {
             session: &session,
-            probe: &self.probe,
-            paths: &self.paths,
+            names: &self.names,
         };
-        let is_first = before[..start].trim().is_empty();
-        Ok((start, sources.matching(&cursor, &before[start..], is_first)))
+        let (before, typed) = before.split_at(start);
+        Ok((
+            start,
+            completion::matching(sources.candidates(&cursor, before, typed), typed),
+        ))
     }
+}
+
+/// Escapes a name so that it is one argument of a command.
+fn shell_word(name: &str) -> String {
+    let mut word = String::new();
+    for letter in escape_control_characters(name).chars() {
+        if " \"'\\#".contains(letter) {
+            word.push('\\');
+        }
+        word.push(letter);
+    }
+    word
 }
 
 /// A hint that cannot be accepted by a key.

@@ -1,15 +1,22 @@
 //! The interactive REPL.
 //!
-//! * `runner`: runs entries; `command`: commands such as `:load`; `show`: prints values
-//! * `helper`: callbacks of the line editor; `completion`: candidates and hints
+//! * `runner`: runs entries; `command`: commands such as `:load`; `language`: tells JavaScript from Rhai
+//! * `show`: the text for a value; `pager`: long output
+//! * `helper`: callbacks of the line editor
+//! * `completion`: candidates and hints in code; `arguments`: candidates after a command; `lookup`: names that the
+//!   cluster has
 //! * `tokens`: highlighting of the input line; `indentation`: of its further lines
 //! * `prompt`, `history`
 
+mod arguments;
 mod command;
 mod completion;
 mod helper;
 mod history;
 mod indentation;
+mod language;
+mod lookup;
+mod pager;
 mod prompt;
 mod runner;
 mod show;
@@ -46,7 +53,7 @@ pub(super) struct ReplArgs {
     #[arg(long)]
     no_init: bool,
     /// Prompt: %t time, %a seconds since the start, %p seconds of the last command, %e endpoint, %E without protocol,
-    /// %u user, %l leader, %n term, %% a percent sign
+    /// %u user, %d database, %l leader, %n term, %% a percent sign
     #[arg(long, value_name = "TEXT", env = "AGENCYSH_PROMPT")]
     prompt: Option<String>,
 }
@@ -56,8 +63,8 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     options.connection.announce_target();
     let session = Session::new(super::options::build(options.target_builder()?)?);
-    interrupt::on_ctrl_c(session.interrupt_handle());
-    let probe = session.agency_probe(target.exists);
+    interrupt::on_ctrl_c_in_repl(session.interrupt_handle());
+    let probe = session.probe(target.exists);
     let session = Rc::new(RefCell::new(session));
 
     let reporter = options.reporter();
@@ -93,7 +100,8 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
 
     loop {
         prompt.request_status();
-        let text = if has_typed_ahead() {
+        // On a dumb terminal, the output would follow the prompt directly.
+        let text = if output::is_dumb_terminal() && has_typed_ahead() {
             Default::default()
         } else {
             prompt.text(runner.code != ExitCode::OK, runner.last)
@@ -126,11 +134,11 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     Ok(runner.code)
 }
 
-/// Returns whether the next line is on a dumb terminal already, so that the output would follow the prompt directly.
+/// Returns whether the next line has been typed or pasted already.
 fn has_typed_ahead() -> bool {
     let stdin = std::io::stdin();
     let mut stdin = [PollFd::new(stdin.as_fd(), PollFlags::POLLIN)];
-    output::is_dumb_terminal() && poll(&mut stdin, PollTimeout::ZERO).is_ok_and(|ready| ready > 0)
+    poll(&mut stdin, PollTimeout::ZERO).is_ok_and(|ready| ready > 0)
 }
 
 fn config(color: bool) -> Config {
@@ -154,10 +162,19 @@ fn without_prompts(text: &str) -> String {
     text.split('\n').map(without_prompt).collect::<Vec<_>>().join("\n")
 }
 
+/// Knows our own prompts, that of arangosh (`127.0.0.1:8529@_system> `), and those in ArangoDB's manual.
 fn without_prompt(line: &str) -> &str {
-    match line.strip_prefix("agencysh").and_then(|rest| rest.split_once("> ")) {
-        Some((words, code)) if words.is_empty() || words.starts_with(' ') => code,
-        _ => line,
+    let Some((prompt, code)) = line.split_once("> ") else {
+        return line;
+    };
+
+    let is_ours = prompt.split(' ').next() == Some("agencysh") || line.starts_with(runner::TRANSLATION_PROMPT);
+    let is_of_arangosh = prompt.contains('@') && !prompt.contains([' ', '"', '\'', '`']);
+    let is_of_manual = prompt == "arangosh" || prompt.starts_with("...") && prompt.trim_matches('.').is_empty();
+    if is_ours || is_of_arangosh || is_of_manual {
+        code
+    } else {
+        line
     }
 }
 
@@ -169,6 +186,9 @@ mod tests {
     fn pasted_prompts_are_taken_off() {
         let pasted = "agencysh embedded agent1 t3> let x = 1;\nagencysh> x > 0\nagencyshell> 1";
         assert_eq!(without_prompts(pasted), "let x = 1;\nx > 0\nagencyshell> 1");
+
+        let pasted = "127.0.0.1:8529@_system> f(\n........> \"a@b> c\")\narangosh> 1\n\"a@b> c\"";
+        assert_eq!(without_prompts(pasted), "f(\n\"a@b> c\")\n1\n\"a@b> c\"");
     }
 
     proptest::proptest! {
@@ -187,6 +207,7 @@ mod tests {
                 tokens::highlight(&line, tokens::bracket_pair(&line, cursor), &["fs"]);
                 command::file_argument(before);
                 command::help_argument(before);
+                arguments::expected(&format!(":get {before}"));
             }
             let _ = command::ReplCommand::parse(&line);
             without_prompts(&line);

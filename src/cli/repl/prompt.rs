@@ -1,4 +1,4 @@
-//! The prompt: target, leader and term. A background thread fetches them, so that the prompt never waits.
+//! The prompt: target, database, leader and term. A thread fetches the last two, so that the prompt never waits.
 
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
@@ -8,10 +8,12 @@ use agencysh_client::{AgencyClient, Agent};
 use agencysh_natives::escape_control_characters;
 use agencysh_os::lock;
 
-use super::completion::REQUEST_TIMEOUT;
 use super::tokens::RESET;
 use crate::cli::connection::TargetSummary;
-use crate::host::AgencyProbe;
+use crate::host::TargetProbe;
+
+/// Timeout of the request for the leader.
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 
 const BOLD_RED: &str = "\x1b[1;31m";
 const BOLD_GREEN: &str = "\x1b[1;32m";
@@ -31,6 +33,7 @@ enum AgencyStatus {
 pub(super) struct Prompt {
     template: Option<String>,
     target: TargetSummary,
+    probe: TargetProbe,
     status: Arc<Mutex<AgencyStatus>>,
     /// Wakes the background thread.
     refresh: Option<Sender<()>>,
@@ -39,21 +42,22 @@ pub(super) struct Prompt {
 }
 
 impl Prompt {
-    pub(super) fn new(template: Option<String>, target: TargetSummary, probe: AgencyProbe, color: bool) -> Self {
+    pub(super) fn new(template: Option<String>, target: TargetSummary, probe: TargetProbe, color: bool) -> Self {
         let status = Arc::new(Mutex::new(AgencyStatus::NotConnected));
         let (refresh, requests) = mpsc::channel();
         let shared = Arc::clone(&status);
-        let summary = target.clone();
+        let (summary, for_thread) = (target.clone(), probe.clone());
 
         // without the thread the prompt shows the target only
         let thread = std::thread::Builder::new()
             .name("agencysh-prompt".to_owned())
-            .spawn(move || refresh_status(&requests, &probe, &summary, &shared));
+            .spawn(move || refresh_status(&requests, &for_thread, &summary, &shared));
         let refresh = thread.is_ok().then_some(refresh);
 
         Self {
             template,
             target,
+            probe,
             status,
             refresh,
             start: Instant::now(),
@@ -89,21 +93,37 @@ impl Prompt {
         lock(&self.status).clone()
     }
 
-    fn default_text(&self) -> String {
-        let target = &self.target;
-        let mut words = vec!["agencysh".to_owned()];
-        words.extend(target.name.clone());
-        let status = self.status();
-        if target.name.is_none() && !matches!(status, AgencyStatus::Leader { .. }) {
-            words.extend(target.authority().map(str::to_owned));
-        }
+    /// Returns the database that `db` and `arango` use now.
+    fn database(&self) -> String {
+        let current = self.probe.connection().map(|connection| connection.database());
+        let database = current.or_else(|| self.target.database.clone());
+        escape_control_characters(database.as_deref().unwrap_or("_system"))
+    }
 
-        match status {
+    /// Returns the name of the target, or the server that a script has connected `db` and `arango` to instead.
+    fn target_name(&self) -> Option<String> {
+        match self.probe.connection().filter(|_| self.probe.has_reconnected()) {
+            Some(connection) => Some(without_scheme(&connection.endpoint().url()).to_owned()),
+            None => self
+                .target
+                .name
+                .as_deref()
+                .or(self.target.authority())
+                .map(str::to_owned),
+        }
+    }
+
+    fn default_text(&self) -> String {
+        let target = self.target_name();
+        let mut words = vec!["agencysh".to_owned()];
+        words.extend(target.as_ref().map(|target| format!("{target}@{}", self.database())));
+
+        match self.status() {
             AgencyStatus::NotConnected => {}
             AgencyStatus::NoResponse => words.push("no response".to_owned()),
             AgencyStatus::NoLeader => words.push("no leader".to_owned()),
             AgencyStatus::Leader { name, term } => {
-                words.push(name);
+                words.extend(Some(name).filter(|name| Some(name) != target.as_ref()));
                 words.extend(term.map(|term| format!("t{term}")));
             }
         }
@@ -130,6 +150,7 @@ impl Prompt {
                 ('e', _) => text.push_str(self.target.endpoint.as_deref().unwrap_or_default()),
                 ('E', _) => text.push_str(self.target.authority().unwrap_or_default()),
                 ('u', _) => text.push_str(self.target.user.as_deref().unwrap_or_default()),
+                ('d', _) => text.push_str(&self.database()),
                 ('l', AgencyStatus::Leader { name, .. }) => text.push_str(&name),
                 ('l', AgencyStatus::NoLeader) => text.push_str("no leader"),
                 ('n', AgencyStatus::Leader { term: Some(term), .. }) => {
@@ -145,7 +166,7 @@ impl Prompt {
 }
 
 /// Fetches the status for each request, until the prompt is dropped.
-fn refresh_status(requests: &Receiver<()>, probe: &AgencyProbe, target: &TargetSummary, shared: &Mutex<AgencyStatus>) {
+fn refresh_status(requests: &Receiver<()>, probe: &TargetProbe, target: &TargetSummary, shared: &Mutex<AgencyStatus>) {
     while requests.recv().is_ok() {
         // one response serves all pending requests
         while requests.try_recv().is_ok() {}
@@ -154,7 +175,7 @@ fn refresh_status(requests: &Receiver<()>, probe: &AgencyProbe, target: &TargetS
     }
 }
 
-fn fetch_status(probe: &AgencyProbe, target: &TargetSummary) -> AgencyStatus {
+fn fetch_status(probe: &TargetProbe, target: &TargetSummary) -> AgencyStatus {
     let Some(client) = probe.client(REQUEST_TIMEOUT) else {
         return AgencyStatus::NotConnected;
     };
@@ -176,8 +197,16 @@ pub(super) fn leader_name(leader: &Agent, client: &AgencyClient, target: &Target
     if let Some(name) = name.filter(|name| !name.is_empty()) {
         return name.clone();
     }
-    let authority = leader.endpoint.split_once("://").map(|(_, authority)| authority);
-    escape_control_characters(authority.unwrap_or(&leader.id))
+    let address = if leader.endpoint.is_empty() {
+        &leader.id
+    } else {
+        &leader.endpoint
+    };
+    escape_control_characters(without_scheme(address))
+}
+
+fn without_scheme(url: &str) -> &str {
+    url.split_once("://").map_or(url, |(_, authority)| authority)
 }
 
 fn time_of_day() -> String {

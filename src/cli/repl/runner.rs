@@ -7,25 +7,30 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use agencysh_client::{AgencyClient, truncated};
-use agencysh_natives::{self as natives, DataHandle};
+use agencysh_natives as natives;
 use rhai::Dynamic;
 
 use super::command::{self, Action, ReplCommand, expand_path, save_entries};
-use super::completion::REQUEST_TIMEOUT;
-use super::{prompt, show};
+use super::prompt::{self, REQUEST_TIMEOUT};
+use super::show::{self, ShownValue, is_opaque};
+use super::{has_typed_ahead, language, pager, tokens};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, output, script_commands, session};
-use crate::host::{AgencyProbe, RunResult, Session, Target, stdlib};
+use crate::host::{RunResult, Session, Target, TargetProbe, stdlib};
 
 const HELP: &str = "\
 Enter Rhai code; its value is printed and stored as `_` and `_last`. Unfinished code continues on the next line.
+JavaScript for arangosh works, too: it is translated, and you see the Rhai that runs.
   help NAME       reference of a function, namespace or arangosh name: help agency::cas, help fs, help SYS_DOWNLOAD
   help functions  all built-in functions
   :help           commands such as :doc, :load, :time, :vars
   exit            exits, like Ctrl-D; Ctrl-C interrupts running code, or clears the line
-Tab completes names, members of values, and paths of the agency.
-The variables `agency`, `cluster` and `db` exist already: agency.get(\"Plan/Version\"), cluster.leader()
+Tab completes names, methods, collections, servers, paths of the agency, and the arguments of commands.
+The variables `db`, `arango`, `agencyMgr`, `agency` and `cluster` exist already: db._collections(), cluster.servers()
 ";
+
+/// Precedes each line of the Rhai that JavaScript was translated to.
+pub(super) const TRANSLATION_PROMPT: &str = "rhai> ";
 
 /// Maximum length of a value in `:vars`, in characters.
 const MAX_VALUE_CHARS: usize = 60;
@@ -35,9 +40,11 @@ pub(super) struct EntryRunner<'o> {
     options: &'o GlobalOptions,
     session: Rc<RefCell<Session>>,
     reporter: Reporter,
-    probe: AgencyProbe,
+    probe: TargetProbe,
     pub(super) target: TargetSummary,
     color: bool,
+    /// Set while pasted entries are waiting to be run, which a pager would hold up.
+    has_more_entries: bool,
     /// Entries without an error, for `:save`.
     entries: Vec<String>,
     /// Exit code of the last entry.
@@ -50,7 +57,7 @@ impl<'o> EntryRunner<'o> {
     pub(super) fn new(
         options: &'o GlobalOptions,
         session: Rc<RefCell<Session>>,
-        probe: AgencyProbe,
+        probe: TargetProbe,
         target: TargetSummary,
     ) -> Self {
         Self {
@@ -60,6 +67,7 @@ impl<'o> EntryRunner<'o> {
             probe,
             target,
             color: options.colors_stdout(),
+            has_more_entries: false,
             entries: Vec::new(),
             code: ExitCode::OK,
             last: Duration::ZERO,
@@ -68,7 +76,7 @@ impl<'o> EntryRunner<'o> {
 
     /// Runs `~/.agencyshrc`; an error in it does not affect the exit code.
     pub(super) fn run_init_file(&mut self, file: &Path) -> ControlFlow<()> {
-        let result = self.evaluate(|session| session.run_file(file));
+        let result = self.session.borrow_mut().run_file(file);
         let next = self.finish(result, |_, _| {});
         if next.is_continue() {
             self.code = ExitCode::OK;
@@ -78,11 +86,14 @@ impl<'o> EntryRunner<'o> {
 
     /// Runs code or a command.
     pub(super) fn run(&mut self, text: &str) -> ControlFlow<()> {
+        // Ctrl-C at the prompt arrives as a signal if the terminal is not in raw mode.
+        interrupt::reset();
+
         let begin = Instant::now();
         let next = match ReplCommand::parse(text) {
             Some(command) => self.command(command),
             None if text.trim().is_empty() => return ControlFlow::Continue(()),
-            None => self.run_code(text, |runner, value| runner.show(value)),
+            None => self.run_code(text, Self::show),
         };
         self.last = begin.elapsed();
         next
@@ -101,16 +112,11 @@ impl<'o> EntryRunner<'o> {
         match (command.action, command.argument) {
             (Action::Exit, _) => return ControlFlow::Break(()),
             (Action::Load, file) => {
-                let result = self.evaluate(|session| session.run_file(&expand_path(file)));
-                return self.finish(result, |runner, value| runner.show(value));
+                let result = self.session.borrow_mut().run_file(&expand_path(file));
+                return self.finish(result, Self::show);
             }
-            (Action::Page, "") => {
-                let last = self.session.borrow().variable("_").unwrap_or_default();
-                show::print_paged(&last, self.color);
-            }
-            (Action::Page, code) => {
-                return self.run_code(code, |runner, value| show::print_paged(value, runner.color));
-            }
+            (Action::Page, "") => self.show_paged(),
+            (Action::Page, code) => return self.run_code(code, |runner, _| runner.show_paged()),
             (Action::Time, code) => {
                 let begin = Instant::now();
                 return self.run_code(code, |runner, value| {
@@ -126,9 +132,11 @@ impl<'o> EntryRunner<'o> {
                 });
             }
             (Action::Clear, _) => output::write(output::CLEAR_SCREEN),
-            (Action::Doc, name) => self.code = doc::print(Some(name), ":doc"),
+            (Action::Doc, name) => self.show_reference(Some(name), ":doc"),
             (Action::ListCommands, "") => output::write(&command::help_text()),
-            (Action::Help | Action::ListCommands, name) => self.code = help(name),
+            (Action::Help, "") => output::write(HELP),
+            (Action::Help | Action::ListCommands, "functions") => self.show_reference(None, ""),
+            (Action::Help | Action::ListCommands, name) => self.show_reference(Some(name), "help functions"),
             (Action::Save, file) => {
                 if let Err(error) = save_entries(&self.entries, &expand_path(file)) {
                     self.fail(&format!("cannot write '{file}': {error}"), None);
@@ -179,34 +187,70 @@ impl<'o> EntryRunner<'o> {
         self.code = ExitCode::FAILED;
     }
 
-    /// Runs code and passes its value to `show`.
-    fn run_code(&mut self, code: &str, show: impl FnOnce(&Self, &Dynamic)) -> ControlFlow<()> {
-        // entries of their own, so that the file of `:save` has them
-        let declarations = self.session.borrow().missing_declarations(code);
-        for declaration in declarations {
-            match self.evaluate(|session| session.eval(&declaration)) {
-                Ok(_) => self.entries.push(declaration),
-                failed => return self.finish(failed, show),
-            }
+    /// Runs code in either language, and passes its value to `show`.
+    fn run_code(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
+        if !language::is_javascript(&self.session.borrow(), code) {
+            return self.run_rhai(code, &show);
         }
 
-        let result = self.evaluate(|session| session.eval(code));
+        // arangosh shows the value of each pasted line, and goes on after an error.
+        let mut entries = agencysh_port::split_entries(code).into_iter().peekable();
+        while let Some(entry) = entries.next().filter(|_| !interrupt::is_pressed()) {
+            self.has_more_entries = entries.peek().is_some();
+            self.run_javascript(entry, &show)?;
+        }
+        self.has_more_entries = false;
+        ControlFlow::Continue(())
+    }
+
+    /// Shows the translation of JavaScript and runs it. Nothing runs if a part has no translation.
+    fn run_javascript(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
+        let translated = language::translate(&self.session.borrow(), code);
+        let translated = match translated {
+            Ok(translated) => translated,
+            Err(error) => return self.finish(Err(error), show),
+        };
+        if !translated.findings.is_empty() {
+            translated
+                .findings
+                .iter()
+                .for_each(|finding| self.reporter.script_error(finding));
+            self.code = ExitCode::FAILED;
+            return ControlFlow::Continue(());
+        }
+
+        let rhai = translated.script.text.trim();
+        for line in rhai.lines().filter(|line| !line.is_empty()) {
+            let line = format!("{TRANSLATION_PROMPT}{}", natives::escape_control_characters(line));
+            output::eprintln(&if self.options.colors_stderr() {
+                tokens::dimmed(&line)
+            } else {
+                line
+            });
+        }
+        self.run_rhai(rhai, show)
+    }
+
+    fn run_rhai(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
+        // The declarations are entries of their own, so that the file of `:save` has them.
+        let declarations = self.session.borrow().missing_declarations(code);
+        for declaration in declarations {
+            let result = self.session.borrow_mut().eval(&declaration);
+            if result.is_err() {
+                return self.finish(result, show);
+            }
+            self.entries.push(declaration);
+        }
+
+        let result = self.session.borrow_mut().eval(code);
         if result.is_ok() {
             self.entries.push(code.trim().to_owned());
         }
         self.finish(result, show)
     }
 
-    fn evaluate(&self, run: impl FnOnce(&mut Session) -> RunResult) -> RunResult {
-        // Ctrl-C at the prompt arrives as a signal if the terminal is not in raw mode
-        interrupt::reset();
-        let result = run(&mut self.session.borrow_mut());
-        interrupt::reset();
-        result
-    }
-
     /// Stores the exit code, and shows the value or the error.
-    fn finish(&mut self, result: RunResult, show: impl FnOnce(&Self, &Dynamic)) -> ControlFlow<()> {
+    fn finish(&mut self, result: RunResult, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         match result {
             Ok(outcome) if outcome.exit_code.is_some() => {
                 self.code = ExitCode::of_exit_call(&outcome);
@@ -228,11 +272,62 @@ impl<'o> EntryRunner<'o> {
         ControlFlow::Continue(())
     }
 
-    fn show(&self, value: &Dynamic) {
-        if is_opaque(value) {
-            output::write(&format!("[{}]\n", self.session.borrow().type_name(value)));
-        } else if !value.is_unit() {
-            show::print_value(value, self.color);
+    /// Shows the value of the last entry: in the pager if it is long, and shortened if it cannot be paged.
+    fn show(&mut self, value: &Dynamic) {
+        if value.is_unit() {
+            return;
+        }
+        let Some(mut shown) = self.last_value() else { return };
+
+        let paint = |text: &str| self.paint(shown.is_data, text);
+        let is_paged = self.may_page() && pager::page_if_long(&shown.text, paint);
+        if !is_paged && !shown.text.is_empty() {
+            let (text, omitted) = pager::truncate(&shown.text);
+            output::write(&format!("{}\n", paint(&text)));
+            shown
+                .notes
+                .splice(0..0, omitted.map(|omitted| format!("… {omitted}; `:page` shows all")));
+        }
+        shown.notes.iter().for_each(|note| output::note(note));
+    }
+
+    /// Runs `:page`.
+    fn show_paged(&mut self) {
+        let Some(shown) = self.last_value() else { return };
+
+        let text = self.paint(shown.is_data, &shown.text);
+        if !pager::page(&text) {
+            output::write(&format!("{text}\n"));
+        }
+        shown.notes.iter().for_each(|note| output::note(note));
+    }
+
+    /// Returns the text for the last value, or reports why there is none.
+    fn last_value(&mut self) -> Option<ShownValue> {
+        let shown = show::last_value(&mut self.session.borrow_mut());
+        shown
+            .map_err(|error| self.code = script_commands::report(&self.reporter, &error))
+            .ok()
+    }
+
+    fn paint(&self, is_data: bool, text: &str) -> String {
+        if is_data && self.color {
+            show::highlight_json(text)
+        } else {
+            text.to_owned()
+        }
+    }
+
+    /// A pager would take the lines that have been pasted or typed ahead for its own commands.
+    fn may_page(&self) -> bool {
+        !self.has_more_entries && !has_typed_ahead()
+    }
+
+    /// Shows the reference of a name, or the list of all names, which `list_command` shows, too.
+    fn show_reference(&mut self, name: Option<&str>, list_command: &str) {
+        let text = doc::text(name).filter(|_| self.may_page());
+        if !text.is_some_and(|text| pager::page_if_long(text.trim_end(), str::to_owned)) {
+            self.code = doc::print(name, list_command);
         }
     }
 
@@ -278,7 +373,6 @@ impl<'o> EntryRunner<'o> {
             return ExitCode::USAGE;
         };
 
-        interrupt::reset();
         let session = self.session.borrow();
         if stdlib::command_source(name).is_some() {
             return script_commands::run_words(session.host(), &self.reporter, name, words);
@@ -319,24 +413,6 @@ fn agency_lines(client: &AgencyClient, target: &TargetSummary) -> String {
         }
     };
     format!("endpoints: {}\n{status}", endpoints.join(" "))
-}
-
-/// Returns whether the value prints as its type name only, such as an agency.
-fn is_opaque(value: &Dynamic) -> bool {
-    let is_data = value.is_string() || value.is::<DataHandle>() || natives::of_tree(value).is_some();
-    // clusters, servers and shards print with their names
-    !is_data && value.to_string() == value.type_name() && natives::compact(value) == value.type_name()
-}
-
-fn help(name: &str) -> ExitCode {
-    match name {
-        "" => {
-            output::write(HELP);
-            ExitCode::OK
-        }
-        "functions" => doc::print(None, ""),
-        name => doc::print(Some(name), "help functions"),
-    }
 }
 
 /// Formats a duration with a suitable unit.

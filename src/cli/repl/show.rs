@@ -1,93 +1,185 @@
-//! Printed values: with colours, and cut at the height of the terminal.
+//! The text with which the REPL shows a value.
+//!
+//! Data is shown as JSON. A *handle* stands for something in the cluster, such as a server or a cursor; for it,
+//! `stdlib/display.rhai` asks the cluster about its present state.
 
-use std::io::Write;
-use std::process::{Command, Stdio};
-
-use agencysh_natives as natives;
-use rhai::Dynamic;
+use agencysh_natives::js::inspection;
+use agencysh_natives::{self as natives, DataHandle, escape_control_characters};
+use agencysh_runtime::script_handle;
+use rhai::{Array, Dynamic};
+use serde::Deserialize;
 
 use super::tokens::{Token, TokenKind, colorize};
-use crate::cli::output;
+use crate::cli::{output, session};
+use crate::host::{HostError, Session};
 
-/// Maximum number of lines if the terminal does not report its height.
-const DEFAULT_LINES: usize = 40;
-
-/// Number of lines left for the prompt and earlier output.
-const RESERVED_LINES: usize = 4;
-
-/// Maximum length of a line in characters.
-const MAX_LINE_CHARS: usize = 2000;
-
-/// Exit code of `sh` if the program does not exist.
-const COMMAND_NOT_FOUND: i32 = 127;
+/// Maximum number of rows that a cursor shows, as in mongosh.
+const MAX_CURSOR_ROWS: usize = 20;
 
 const KEY: &str = "\x1b[1;34m";
 const STRING: &str = "\x1b[1;35m";
 const NUMBER: &str = "\x1b[1;32m";
 const LITERAL: &str = "\x1b[33m";
 
-/// Prints a value, cut at the height of the terminal.
-pub(super) fn print_value(value: &Dynamic, color: bool) {
-    let (text, omitted) = truncate(&natives::pretty(value), max_lines());
-    let text = if color { highlight_json(&text) } else { text };
-    output::write(&format!("{text}\n"));
-    if let Some(omitted) = omitted {
-        output::eprintln(&format!("… {omitted}; `:page` shows all"));
-    }
+/// A value as text.
+pub(super) struct ShownValue {
+    pub(super) text: String,
+    /// Whether the text is JSON, which can be coloured.
+    pub(super) is_data: bool,
+    /// Lines that follow the text, such as the number of rows.
+    pub(super) notes: Vec<String>,
 }
 
-/// Shows a whole value in `$PAGER`, or prints it if there is no pager.
-pub(super) fn print_paged(value: &Dynamic, color: bool) {
-    let text = natives::pretty(value);
-    let text = format!("{}\n", if color { highlight_json(&text) } else { text });
-
-    let pager = std::env::var("PAGER").ok().filter(|pager| !pager.trim().is_empty());
-    let pager = pager.unwrap_or_else(|| "less -R".to_owned());
-    let child = Command::new("sh").args(["-c", &pager]).stdin(Stdio::piped()).spawn();
-    let Ok(mut child) = child else {
-        return output::write(&text);
-    };
-    if let Some(mut input) = child.stdin.take() {
-        // fails when the user quits the pager early
-        let _ = input.write_all(text.as_bytes());
-    }
-
-    if child
-        .wait()
-        .is_ok_and(|status| status.code() == Some(COMMAND_NOT_FOUND))
-    {
-        output::write(&text);
-    }
-}
-
-/// The first lines of a text, and a description of the rest.
-fn truncate(text: &str, max_lines: usize) -> (String, Option<String>) {
-    let mut lines = Vec::new();
-    let mut omitted_bytes = 0;
-    for line in text.lines().take(max_lines) {
-        match line.char_indices().nth(MAX_LINE_CHARS) {
-            Some((end, _)) => {
-                omitted_bytes += line.len() - end;
-                lines.push(format!("{}…", &line[..end]));
-            }
-            None => lines.push(line.to_owned()),
+impl ShownValue {
+    fn data(text: String) -> Self {
+        Self {
+            is_data: true,
+            ..Self::plain(text)
         }
     }
 
-    let omitted = match (text.lines().count() - lines.len(), omitted_bytes) {
-        (0, 0) => None,
-        (0, bytes) => Some(format!("{bytes} more bytes")),
-        (1, _) => Some("1 more line".to_owned()),
-        (count, _) => Some(format!("{count} more lines")),
-    };
-    (lines.join("\n"), omitted)
+    fn plain(text: String) -> Self {
+        Self {
+            text,
+            is_data: false,
+            notes: Vec::new(),
+        }
+    }
 }
 
-fn max_lines() -> usize {
-    let rows = terminal_size::terminal_size().map(|(_, rows)| usize::from(rows.0));
-    // some terminals report 0
-    rows.filter(|rows| *rows > 2 * RESERVED_LINES)
-        .map_or(DEFAULT_LINES, |rows| rows - RESERVED_LINES)
+/// The result of `display::cursor`.
+#[derive(Deserialize)]
+struct CursorRows {
+    rows: Vec<serde_json::Value>,
+    has_more: bool,
+    warnings: Vec<String>,
+    reader: String,
+}
+
+/// The result of `display::states`.
+#[derive(Deserialize)]
+struct States {
+    names: Vec<String>,
+    columns: Vec<String>,
+    rows: Vec<serde_json::Value>,
+}
+
+/// Returns the text for `_`, the last value of a session.
+///
+/// # Errors
+/// The query of a cursor fails, or the user interrupts the requests.
+pub(super) fn last_value(session: &mut Session) -> Result<ShownValue, HostError> {
+    let value = session.variable("_").unwrap_or_default();
+
+    if let Some(kind) = kind_of(session, &value) {
+        if let Some(cursor) = ask(session, "cursor", &kind, "_")? {
+            return Ok(cursor_text(cursor));
+        }
+        if let Some(states) = ask(session, "states", &kind, "[_]")? {
+            return Ok(ShownValue::plain(state_line(&value, &states)));
+        }
+    } else if let Some(kind) = kind_of_elements(session, &value)
+        && let Some(states) = ask(session, "states", &kind, "_")?
+    {
+        return Ok(ShownValue::plain(table(states)?));
+    }
+
+    if is_opaque(&value) {
+        return Ok(ShownValue::plain(format!("[{}]", session.type_name(&value))));
+    }
+    Ok(ShownValue::data(natives::pretty(&value)))
+}
+
+/// Returns whether the value prints as its type name only, such as an agency.
+pub(super) fn is_opaque(value: &Dynamic) -> bool {
+    let is_data = value.is_string() || value.is::<DataHandle>() || natives::of_tree(value).is_some();
+    // Clusters, servers and shards print with their names.
+    !is_data && value.to_string() == value.type_name() && natives::compact(value) == value.type_name()
+}
+
+/// Returns the type of a handle, or the module that has its methods; `None` for data.
+fn kind_of(session: &Session, value: &Dynamic) -> Option<String> {
+    match session.type_name(value) {
+        name @ ("Server" | "Shard") => Some(name.to_owned()),
+        _ => script_handle::kind(value).or_else(|| inspection::arangosh_module(value)),
+    }
+}
+
+/// Returns the kind that all elements of a list have.
+fn kind_of_elements(session: &Session, list: &Dynamic) -> Option<String> {
+    let of_javascript = inspection::elements(list);
+    let of_rhai = list.read_lock::<Array>();
+    let elements = of_javascript.as_deref().or(of_rhai.as_deref().map(Vec::as_slice))?;
+
+    let mut kinds = elements.iter().map(|element| kind_of(session, element));
+    let first = kinds.next()?;
+    first.clone().filter(|_| kinds.all(|kind| kind == first))
+}
+
+/// Calls a function of the module `display`. The result is `None` if the function is not meant for this kind.
+fn ask<T: serde::de::DeserializeOwned>(
+    session: &mut Session,
+    function: &str,
+    kind: &str,
+    argument: &str,
+) -> Result<Option<T>, HostError> {
+    // The block keeps the import out of the session.
+    let code = format!("{{ import \"display\" as display; display::{function}({kind:?}, {argument}) }}");
+    session.eval_aside(&code)?.deserialize()
+}
+
+fn cursor_text(cursor: CursorRows) -> ShownValue {
+    let at_hand = cursor.rows.len();
+    let rows = cursor.rows.into_iter().take(MAX_CURSOR_ROWS);
+    let lines: Vec<String> = rows.map(|row| row_text(&natives::from_json(row))).collect();
+
+    let count = if lines.len() == at_hand && !cursor.has_more {
+        format!("({})", output::plural(at_hand, "row"))
+    } else {
+        let more = if cursor.has_more { "more than " } else { "" };
+        let (shown, reader) = (lines.len(), cursor.reader);
+        format!("({shown} of {more}{at_hand} rows; `_.{reader}()` returns all of them, `_.next()` one at a time)")
+    };
+
+    let warnings = cursor.warnings.iter().map(|warning| format!("warning: {warning}"));
+    ShownValue {
+        notes: warnings.chain([count]).collect(),
+        ..ShownValue::data(lines.join("\n"))
+    }
+}
+
+/// Returns a row of a cursor, on one line if it fits.
+fn row_text(row: &Dynamic) -> String {
+    let line = natives::compact(row);
+    if line.chars().count() <= session::columns() {
+        line
+    } else {
+        natives::pretty(row)
+    }
+}
+
+/// Returns a line such as `[job 7] state: Finished, type: moveShard`.
+fn state_line(handle: &Dynamic, states: &States) -> String {
+    let cells = states.columns.iter().filter_map(|column| {
+        let cell = states.rows.first()?.get(column).filter(|cell| !is_empty(cell))?;
+        let text = cell.as_str().map_or_else(|| cell.to_string(), str::to_owned);
+        Some(format!("{}: {text}", column.replace('_', " ")))
+    });
+    let state = escape_control_characters(&cells.collect::<Vec<_>>().join(", "));
+    format!("{} {state}", natives::compact(handle))
+}
+
+/// Returns a table without the columns that are empty in all rows.
+fn table(states: States) -> Result<String, HostError> {
+    let mut columns = [states.names, states.columns].concat();
+    columns.retain(|column| states.rows.iter().any(|row| !is_empty(&row[column])));
+
+    let rows: Array = states.rows.into_iter().map(natives::from_json).collect();
+    Ok(natives::table(&rows, Some(columns))?)
+}
+
+fn is_empty(cell: &serde_json::Value) -> bool {
+    cell.is_null() || cell == ""
 }
 
 /// Colours a printed value like arangosh.
@@ -132,17 +224,5 @@ mod tests {
             plain = plain.replace(code, "");
         }
         assert_eq!(plain, text);
-    }
-
-    #[test]
-    fn long_values_are_truncated_with_a_note() {
-        assert_eq!(truncate("a\nb", 2), ("a\nb".to_owned(), None));
-        assert_eq!(
-            truncate("a\nb\nc", 1),
-            ("a".to_owned(), Some("2 more lines".to_owned()))
-        );
-        let (line, omitted) = truncate(&"x".repeat(MAX_LINE_CHARS + 5), 3);
-        assert_eq!(line.chars().count(), MAX_LINE_CHARS + 1);
-        assert_eq!(omitted.as_deref(), Some("5 more bytes"));
     }
 }

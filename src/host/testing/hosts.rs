@@ -17,7 +17,7 @@ use serde_json::{Map, Value};
 
 use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
-use crate::host::{AgencyProbe, Host, HostBuilder, HostError, ScriptError, Target, script_stack};
+use crate::host::{Host, HostBuilder, HostError, ScriptError, Target, TargetProbe, script_stack};
 
 /// The tests of a file in their order, each with its first line, counted from 1. Nothing of the file runs.
 ///
@@ -158,7 +158,7 @@ impl ScriptHost for RecordingHost {
     }
 
     fn probe_agency(&self, timeout: Duration) -> Option<AgencyClient> {
-        AgencyProbe::new(self.host.context.extension(), true).client(timeout)
+        TargetProbe::new(&self.host.context, true).client(timeout)
     }
 
     fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError {

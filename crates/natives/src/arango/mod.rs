@@ -9,6 +9,7 @@ mod error;
 #[doc(hidden)]
 pub mod requests;
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::Deadline;
@@ -30,6 +31,8 @@ pub struct ArangoTarget {
     pub(super) tls: TlsOptions,
     /// Set until the first connection exists.
     first: Mutex<Option<ArangoConnector>>,
+    /// Set when a script has selected a server itself.
+    has_reconnected: AtomicBool,
 }
 
 impl Default for ArangoTarget {
@@ -56,6 +59,7 @@ impl ArangoTarget {
             connections: Connections::new(settings),
             tls,
             first: Mutex::default(),
+            has_reconnected: AtomicBool::new(false),
         }
     }
 
@@ -63,12 +67,31 @@ impl ArangoTarget {
     ///
     /// `tls` applies to the servers of `arango::reconnect`; the first connection has the options of `connector`.
     pub fn lazy(connector: ArangoConnector, settings: SharedConnectionSettings, tls: TlsOptions) -> Self {
-        let first = Mutex::new(Some(connector));
         Self {
-            connections: Connections::new(settings),
-            tls,
-            first,
+            first: Mutex::new(Some(connector)),
+            ..Self::none(settings, tls)
         }
+    }
+
+    /// Returns the current connection if it exists already.
+    pub fn existing(&self) -> Option<Arc<Connection>> {
+        self.connections.current()
+    }
+
+    /// Returns whether a script has selected a server itself, which need not be that of the run's target.
+    pub fn has_reconnected(&self) -> bool {
+        self.has_reconnected.load(Ordering::Relaxed)
+    }
+
+    /// Makes the server of a new target the current one, without contacting it.
+    ///
+    /// # Errors
+    /// The options are invalid.
+    pub fn replace(&self, options: ConnectionOptions) -> Result<()> {
+        let connection = Connection::new(options).map_err(|error| transport_error(error, "arango", None))?;
+        self.connections.set_current(Arc::new(connection));
+        self.has_reconnected.store(false, Ordering::Relaxed);
+        Ok(())
     }
 
     /// The current connection.
@@ -113,6 +136,7 @@ impl ArangoTarget {
 
     /// Called after another server was selected, so that the first one is no longer connected to.
     fn forget_initial(&self) {
+        self.has_reconnected.store(true, Ordering::Relaxed);
         *lock(&self.first) = None;
     }
 }

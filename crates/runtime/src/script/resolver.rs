@@ -300,7 +300,10 @@ impl Resolver {
     }
 
     /// Allows modules beside the running `script`, in module folders, and where the run has file access.
-    fn check_readable(&self, file: &Path, script: Option<&Path>) -> Result<(), NativeError> {
+    ///
+    /// # Errors
+    /// The run must not read the file.
+    pub fn check_readable(&self, file: &Path, script: Option<&Path>) -> Result<(), NativeError> {
         let module_folders = self.search.folders.iter().map(PathBuf::as_path);
         let folders = script.map(parent_folder).into_iter().chain(module_folders);
         let pinned = folders.map(|folder| self.context.permissions.pin(folder));

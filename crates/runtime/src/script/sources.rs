@@ -37,7 +37,7 @@ impl Sources {
     }
 
     /// Stores from which JavaScript the source called `name` was translated.
-    pub(super) fn add_translation(&self, name: &str, script: Arc<TranslatedScript>) {
+    pub fn add_translation(&self, name: &str, script: Arc<TranslatedScript>) {
         lock(&self.translations).insert(name.to_owned(), script);
     }
 

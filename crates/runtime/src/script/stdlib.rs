@@ -47,6 +47,7 @@ const INTERNAL_MODULES: &[&str] = &[
     "arangosh/js_unity",
     "arangosh/support",
     "db/adapter",
+    "display",
     "options",
     "output",
     "paths",

@@ -1,0 +1,138 @@
+//! Completion after a command of the program, such as `:shard move`. It goes by the command's definition.
+
+use clap::{Arg, Command};
+
+use super::lookup::Subject;
+use crate::cli::script_commands;
+use crate::cli::session::SessionCommand;
+use crate::host::stdlib;
+
+/// What can stand at the cursor.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Expected {
+    /// One of these subcommands, options or values.
+    Words(Vec<String>),
+    Names(Subject),
+    File,
+}
+
+/// Returns what can follow a command and its complete arguments, and the unfinished last word. Returns `None` if
+/// `before` does not begin with a command of the program.
+pub(super) fn expected(before: &str) -> Option<(Expected, &str)> {
+    let (complete, word) = before.strip_prefix(':')?.rsplit_once(' ')?;
+    let mut words = complete.split_whitespace();
+    let mut command = definition(words.next()?)?;
+
+    let mut position = 0;
+    // The option that the next word is the value of.
+    let mut option = None;
+    for word in words {
+        if option.take().is_some() {
+            continue;
+        }
+        if let Some(subcommand) = command.find_subcommand(word) {
+            command = subcommand.clone();
+        } else if word.starts_with('-') {
+            option = find_option(&command, word).filter(|option| option.get_action().takes_values());
+        } else {
+            position += 1;
+        }
+    }
+
+    if let Some((name, value)) = word.split_once('=').filter(|_| word.starts_with("--")) {
+        return Some((values(&find_option(&command, name)?, value), value));
+    }
+    let expected = match option {
+        Some(option) => values(&option, word),
+        None if word.starts_with('-') => options(&command),
+        None if command.has_subcommands() => {
+            let subcommands = command.get_subcommands().map(Command::get_name);
+            Expected::Words(subcommands.map(str::to_owned).collect())
+        }
+        None => positional(&command, position).map_or_else(|| options(&command), |argument| values(argument, word)),
+    };
+    Some((expected, word))
+}
+
+fn definition(name: &str) -> Option<Command> {
+    if stdlib::command_source(name).is_some() {
+        return Some(script_commands::repl_command(name));
+    }
+    SessionCommand::all().find_subcommand(name).cloned()
+}
+
+fn find_option(command: &Command, word: &str) -> Option<Arg> {
+    let is_named = |option: &&Arg| match word.strip_prefix("--") {
+        Some(long) => option.get_long() == Some(long),
+        None => option.get_short().is_some_and(|short| word[1..] == short.to_string()),
+    };
+    command.get_arguments().find(is_named).cloned()
+}
+
+fn options(command: &Command) -> Expected {
+    let visible = command.get_arguments().filter(|option| !option.is_hide_set());
+    let names = visible.filter_map(Arg::get_long).chain(["help"]);
+    Expected::Words(names.map(|name| format!("--{name}")).collect())
+}
+
+/// Returns the argument at a position. The last one may be repeatable.
+fn positional(command: &Command, position: usize) -> Option<&Arg> {
+    let is_repeatable = |last: &&Arg| matches!(last.get_action(), clap::ArgAction::Append);
+    let last = command.get_positionals().last().filter(is_repeatable);
+    command.get_positionals().nth(position).or(last)
+}
+
+fn values(argument: &Arg, typed: &str) -> Expected {
+    let placeholder = argument.get_value_names().and_then(<[_]>::first);
+    let placeholder = placeholder.map(|name| name.to_lowercase()).unwrap_or_default();
+    if ["file", "dump"].contains(&placeholder.as_str()) {
+        return Expected::File;
+    }
+
+    match Subject::of_parameter(argument.get_long().unwrap_or(&placeholder), typed) {
+        // Commands read the agency, and have no current database.
+        Some(Subject::Collections) => Expected::Names(Subject::PlannedCollections),
+        Some(subject) => Expected::Names(subject),
+        None => {
+            let values = argument.get_possible_values();
+            Expected::Words(values.iter().map(|value| value.get_name().to_owned()).collect())
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_definition_of_a_command_says_what_comes_next() {
+        for (line, subject) in [
+            (":get Plan/Da", Subject::Keys("Plan/".into())),
+            (":get a b ", Subject::Keys(String::new())),
+            (":shard move ", Subject::Shards),
+            (":shard move s1 --yes DBServer0001 DB", Subject::Servers),
+            (":can-restart DBServer0001 ", Subject::Servers),
+            (":events --server=", Subject::Servers),
+            (":shards --by server --collection ", Subject::PlannedCollections),
+            (":collection set ", Subject::Databases),
+        ] {
+            assert_eq!(expected(line).unwrap().0, Expected::Names(subject), "{line}");
+        }
+
+        for (line, word) in [
+            (":server ", "resign"),
+            (":server maintenance DBServer0001 ", "off"),
+            (":shards --by ", "shard"),
+            (":events --f", "--follow"),
+            (":set a 1 ", "--dry-run"),
+        ] {
+            let (Expected::Words(words), _) = expected(line).unwrap() else {
+                panic!("{line}");
+            };
+            assert!(words.contains(&word.to_owned()), "{line}: {words:?}");
+        }
+
+        assert_eq!(expected(":status du"), Some((Expected::File, "du")));
+        assert_eq!(expected(":time db."), None);
+    }
+}

@@ -1,0 +1,155 @@
+//! The names that the cluster has, for completion.
+//!
+//! Each Tab asks anew, in a thread, and waits only for a moment. If the response comes later, the next Tab uses it.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::time::Duration;
+
+use agencysh_model::{Tree, paths};
+use agencysh_os::detached::spawn_detached;
+use serde_json::Value;
+
+use crate::host::TargetProbe;
+
+/// The longest time that Tab waits. People begin to notice a delay at about a tenth of a second.
+const MAX_WAIT: Duration = Duration::from_millis(100);
+
+/// Timeout of the requests in the background.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// What is to be named.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(super) enum Subject {
+    /// The keys below a path of the agency. Those with keys of their own end in a slash.
+    Keys(String),
+    Databases,
+    /// The collections of the database that `db` uses.
+    Collections,
+    /// The collections of all databases.
+    PlannedCollections,
+    Shards,
+    Servers,
+}
+
+impl Subject {
+    /// Returns the subject of a function's parameter or a command's argument, of which `typed` has been typed.
+    pub(super) fn of_parameter(name: &str, typed: &str) -> Option<Self> {
+        Some(match name {
+            "path" | "paths" => Self::Keys(typed.rfind('/').map_or("", |slash| &typed[..=slash]).to_owned()),
+            "database" => Self::Databases,
+            "collection" => Self::Collections,
+            "shard" => Self::Shards,
+            "server" | "servers" | "from" | "to" => Self::Servers,
+            _ => return None,
+        })
+    }
+
+    /// Returns the text that precedes each name in a complete argument.
+    pub(super) fn parent(&self) -> &str {
+        match self {
+            Self::Keys(parent) => parent,
+            _ => "",
+        }
+    }
+}
+
+/// The latest names of a subject, and the request for newer ones.
+#[derive(Default)]
+struct Lookup {
+    names: Vec<String>,
+    pending: Option<Receiver<Vec<String>>>,
+}
+
+impl Lookup {
+    /// Takes the result of the pending request, if it arrives in time.
+    fn wait(&mut self, timeout: Duration) {
+        match self.pending.as_ref().map(|pending| pending.recv_timeout(timeout)) {
+            Some(Ok(names)) => *self = Self { names, pending: None },
+            Some(Err(RecvTimeoutError::Disconnected)) => self.pending = None,
+            Some(Err(RecvTimeoutError::Timeout)) | None => {}
+        }
+    }
+}
+
+/// Looks up names without keeping the user waiting.
+pub(super) struct ClusterNames {
+    probe: TargetProbe,
+    /// By the subject, and the server and database that the session used.
+    lookups: RefCell<HashMap<(Subject, String), Lookup>>,
+}
+
+impl ClusterNames {
+    pub(super) fn new(probe: TargetProbe) -> Self {
+        Self {
+            probe,
+            lookups: RefCell::default(),
+        }
+    }
+
+    /// Returns the names of a subject; none if they cannot be had, since completion shows no errors.
+    pub(super) fn get(&self, subject: &Subject) -> Vec<String> {
+        let connection = self.probe.connection();
+        let place = connection.map(|connection| format!("{}/{}", connection.endpoint(), connection.database()));
+        let mut lookups = self.lookups.borrow_mut();
+        let lookup = lookups.entry((subject.clone(), place.unwrap_or_default())).or_default();
+
+        lookup.wait(Duration::ZERO);
+        if lookup.pending.is_none() {
+            let (sender, receiver) = channel();
+            let (probe, subject) = (self.probe.clone(), subject.clone());
+            let request = move || drop(sender.send(fetch(&probe, &subject).unwrap_or_default()));
+            lookup.pending = spawn_detached("agencysh-completion", request).ok().map(|_| receiver);
+        }
+
+        lookup.wait(MAX_WAIT);
+        lookup.names.clone()
+    }
+}
+
+fn fetch(probe: &TargetProbe, subject: &Subject) -> Option<Vec<String>> {
+    let read = |path| Some(Tree::new(probe.client(REQUEST_TIMEOUT)?.read_value(&[path]).ok()?));
+    let list = |path| match probe.get(path, REQUEST_TIMEOUT)?.get_mut("result")?.take() {
+        Value::Array(items) => Some(items),
+        _ => None,
+    };
+
+    Some(match subject {
+        Subject::Keys(parent) => {
+            let node = probe.client(REQUEST_TIMEOUT)?.get(parent).ok()??;
+            let children = node.as_object()?.iter();
+            children.map(|(key, child)| key_name(key, child)).collect()
+        }
+        // A single server has no agency, and an agent no databases of its own.
+        Subject::Databases => match read(paths::PLAN_DATABASES) {
+            Some(tree) => owned(tree.children(paths::PLAN_DATABASES).map(|(name, _)| name)),
+            None => owned(list("/_api/database/user")?.iter().filter_map(Value::as_str)),
+        },
+        Subject::Collections => {
+            let collections = list("/_api/collection")?;
+            owned(collections.iter().filter_map(|collection| collection["name"].as_str()))
+        }
+        Subject::PlannedCollections => {
+            let tree = read(paths::PLAN_COLLECTIONS)?;
+            owned(tree.collections().filter_map(|collection| collection.name()))
+        }
+        Subject::Shards => owned(read(paths::PLAN_COLLECTIONS)?.shards().map(|shard| shard.name)),
+        Subject::Servers => {
+            let tree = read(paths::SHORT_IDS).unwrap_or_default();
+            let short_names = tree
+                .children(paths::SHORT_IDS)
+                .filter_map(|(id, _)| tree.server(id).short_name());
+            [owned(short_names), probe.server_names(REQUEST_TIMEOUT)].concat()
+        }
+    })
+}
+
+fn key_name(key: &str, value: &Value) -> String {
+    let has_keys = value.as_object().is_some_and(|members| !members.is_empty());
+    format!("{key}{}", if has_keys { "/" } else { "" })
+}
+
+fn owned<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
+    names.map(str::to_owned).collect()
+}

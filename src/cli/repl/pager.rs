@@ -1,0 +1,105 @@
+//! Output that may be longer than the terminal is high.
+
+use std::io::Write;
+use std::process::{Command, Stdio};
+
+use crate::cli::output;
+
+/// Maximum number of lines if the terminal does not report its height.
+const DEFAULT_LINES: usize = 40;
+
+/// Number of lines left for the prompt and earlier output.
+const RESERVED_LINES: usize = 4;
+
+/// Maximum length of a line in characters.
+const MAX_LINE_CHARS: usize = 2000;
+
+/// It shows colours, and leaves the text on the screen when it ends.
+const DEFAULT_PAGER: &str = "less -FRX";
+
+/// Exit code of `sh` if the program does not exist.
+const COMMAND_NOT_FOUND: i32 = 127;
+
+/// Shows a text in the pager if it is too long for the screen. Returns false if it has shown nothing.
+pub(super) fn page_if_long(text: &str, paint: impl Fn(&str) -> String) -> bool {
+    // `less` would only complain about a terminal that it knows nothing about.
+    let is_possible = chosen_pager().is_some() || height().is_some() && !output::is_dumb_terminal();
+    is_possible && truncate(text).1.is_some() && page(&paint(text))
+}
+
+/// Shows a text in the pager. Returns false if there is none.
+pub(super) fn page(text: &str) -> bool {
+    let pager = chosen_pager().unwrap_or_else(|| DEFAULT_PAGER.to_owned());
+    let Ok(mut child) = Command::new("sh")
+        .args(["-c", &shell_line(&pager)])
+        .stdin(Stdio::piped())
+        .spawn()
+    else {
+        return false;
+    };
+    if let Some(mut input) = child.stdin.take() {
+        // This fails when the user quits the pager early.
+        let _ = writeln!(input, "{text}");
+    }
+    child
+        .wait()
+        .is_ok_and(|status| status.code() != Some(COMMAND_NOT_FOUND))
+}
+
+/// Ctrl-C must not end the shell around a pager that goes on, or the prompt would compete with it for the keys.
+fn shell_line(pager: &str) -> String {
+    format!("trap : INT; {pager}")
+}
+
+fn chosen_pager() -> Option<String> {
+    std::env::var("PAGER").ok().filter(|pager| !pager.trim().is_empty())
+}
+
+/// Returns as much of a text as fits on the screen, and a description of the rest.
+pub(super) fn truncate(text: &str) -> (String, Option<String>) {
+    truncate_to(text, height().map_or(DEFAULT_LINES, |rows| rows - RESERVED_LINES))
+}
+
+fn truncate_to(text: &str, max_lines: usize) -> (String, Option<String>) {
+    let mut lines = Vec::new();
+    let mut omitted_bytes = 0;
+    for line in text.lines().take(max_lines) {
+        match line.char_indices().nth(MAX_LINE_CHARS) {
+            Some((end, _)) => {
+                omitted_bytes += line.len() - end;
+                lines.push(format!("{}…", &line[..end]));
+            }
+            None => lines.push(line.to_owned()),
+        }
+    }
+
+    let omitted = match (text.lines().count() - lines.len(), omitted_bytes) {
+        (0, 0) => None,
+        (0, bytes) => Some(format!("{bytes} more bytes")),
+        (count, _) => Some(output::plural(count, "more line")),
+    };
+    (lines.join("\n"), omitted)
+}
+
+/// Returns the number of rows of the terminal. Some terminals report 0.
+fn height() -> Option<usize> {
+    let rows = terminal_size::terminal_size().map(|(_, rows)| usize::from(rows.0));
+    rows.filter(|rows| *rows > 2 * RESERVED_LINES)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_values_are_truncated_with_a_note() {
+        assert_eq!(truncate_to("a\nb", 2), ("a\nb".to_owned(), None));
+        assert_eq!(
+            truncate_to("a\nb\nc", 1),
+            ("a".to_owned(), Some("2 more lines".to_owned()))
+        );
+        let (line, omitted) = truncate_to(&"x".repeat(MAX_LINE_CHARS + 5), 3);
+        assert_eq!(line.chars().count(), MAX_LINE_CHARS + 1);
+        assert_eq!(omitted.as_deref(), Some("5 more bytes"));
+    }
+}

@@ -1,0 +1,79 @@
+//! Quick requests to the target of a session, for its prompt and for completion.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use agencysh_client::connection::{Connection, ServerRequest, SharedConnectionSettings};
+use agencysh_client::{AgencyClient, Deadline};
+use agencysh_natives::NativeContext;
+use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::arango::ArangoTarget;
+use agencysh_natives::cluster::Clusters;
+use serde_json::Value;
+
+/// Sends requests to the target of a session from any thread. It neither disturbs a running script nor starts servers.
+#[derive(Clone)]
+pub struct TargetProbe {
+    agency: Arc<AgencyTarget>,
+    arango: Arc<ArangoTarget>,
+    clusters: Arc<Clusters>,
+    /// That of the session's runs.
+    deadline: Deadline,
+    may_connect: bool,
+}
+
+impl TargetProbe {
+    pub(super) fn new(context: &NativeContext, may_connect: bool) -> Self {
+        Self {
+            agency: context.extension(),
+            arango: context.extension(),
+            clusters: context.extension(),
+            deadline: context.deadline.clone(),
+            may_connect,
+        }
+    }
+
+    /// Returns a client of the agency with this timeout; `None` if there is no agency, or it has not been started.
+    pub fn client(&self, timeout: Duration) -> Option<AgencyClient> {
+        let client = match self.agency.existing_client() {
+            Some(client) => client,
+            // Scripts will get this client, too. It needs their deadline, or else Ctrl-C would not end their requests.
+            None if self.is_running() => self.agency.client(&self.deadline).ok()??,
+            None => return None,
+        };
+        Some(client.probe(timeout))
+    }
+
+    fn is_running(&self) -> bool {
+        self.may_connect || self.arango.existing().is_some() && !self.arango.has_reconnected()
+    }
+
+    /// Returns the connection of `arango` and `db`; `None` if there is no server, or it has not been started.
+    pub fn connection(&self) -> Option<Arc<Connection>> {
+        let connect = || self.may_connect.then(|| self.arango.current(&self.deadline).ok())?;
+        self.arango.existing().or_else(connect)
+    }
+
+    /// Returns whether a script has connected `arango` and `db` to a server of its own choice.
+    pub fn has_reconnected(&self) -> bool {
+        self.arango.has_reconnected()
+    }
+
+    /// Returns the body of the response to `GET path` on [`Self::connection`], if there is one in time.
+    pub fn get(&self, path: &str, timeout: Duration) -> Option<Value> {
+        let deadline = self.deadline.independent_after(timeout);
+        let request = ServerRequest::new("GET", path);
+        let response = self
+            .connection()?
+            .send(request, SharedConnectionSettings::default(), &deadline);
+        Some(response.ok()?.parsed?.into())
+    }
+
+    /// Returns the names that the session's own cluster has for its servers, such as `dbserver1`.
+    pub fn server_names(&self, timeout: Duration) -> Vec<String> {
+        let cluster = self.clusters.current().ok().filter(|_| self.client(timeout).is_some());
+        let cluster = cluster.map(|cluster| cluster.with_deadline(self.deadline.independent_after(timeout)));
+        let servers = cluster.and_then(|cluster| cluster.servers().ok());
+        servers.into_iter().flatten().map(|server| server.name).collect()
+    }
+}

@@ -1,0 +1,165 @@
+//! Asks the cluster about the handles that the REPL shows. `src/cli/repl/show.rs` lays out the answers.
+//!
+//! A `kind` is the type of a handle, such as `Server`, or the module that has its methods, such as `db/collection`.
+
+import "agency/log" as log;
+import "agency/support/readiness" as readiness;
+import "agency/support/specs" as specs;
+import "agency/support/store" as store;
+
+// Showing a value must not hang on a server that is down, nor take long for a list of thousands.
+const ROW_SECONDS = 2;
+const TOTAL_SECONDS = 4;
+
+const EDGE_TYPE = 3;
+
+/// Returns the rows that a cursor has at hand, without moving it; `()` for a handle of another kind.
+///
+/// `display::cursor(kind: string, handle: any) -> map | ()`
+///
+/// The map has `rows`, `has_more`, `warnings`, and `reader`: the method that returns all remaining rows.
+fn cursor(kind, handle) {
+    let cursor = switch kind {
+        "arangosh/cursor" => handle,
+        "db/cursor" => handle._handle,
+        "arangosh/example_cursor" => {
+            // This runs the query.
+            handle.hasNext();
+            handle._cursor
+        }
+        _ => return,
+    };
+
+    // This fetches the next batch if the script has read all of the last one.
+    cursor.hasNext();
+    #{
+        rows: js::plain(js::drop(cursor.data.result, cursor._position)),
+        has_more: cursor.data.hasMore == true,
+        warnings: (js::plain(cursor.getExtra().warnings) ?? []).map(|warning| warning.message),
+        reader: if kind == "db/cursor" { "rest" } else { "toArray" },
+    }
+}
+
+/// Returns the present state of handles of one kind; `()` if the kind has none.
+///
+/// `display::states(kind: string, handles: array) -> map | ()`
+///
+/// The map has `rows`, and the keys of their members: `names` identify a handle, `columns` describe its state.
+fn states(kind, handles) {
+    switch kind {
+        "Server" => servers(handles),
+        "arangosh/server" => servers(handles.map(|server| cluster::current().find(server.name))),
+        "Shard" => shards(handles),
+        "agency/log" => logs(handles),
+        "arangosh/replicated_log" => logs(handles.map(|of| log::of(cluster::current(), of._dbName, of._id))),
+        "agency/jobs" => jobs(handles),
+        "arangosh/collection" => collections(handles),
+        "db/collection" => collections(handles.map(|collection| collection._handle)),
+    }
+}
+
+private fn servers(handles) {
+    let identify = |server| #{ name: server.name, endpoint: server.endpoint, state: server.state };
+    let read = |server| #{ short_name: server.short_name, health: server.health() };
+    table(handles, ["name"], ["state", "health", "short_name", "endpoint"], identify, read)
+}
+
+private fn shards(handles) {
+    let identify = |shard| #{ shard: shard.name, collection: `${shard.database}/${shard.collection}` };
+    table(handles, ["shard", "collection"], ["state", "leader", "followers"], identify, |shard| shard_state(shard))
+}
+
+private fn logs(handles) {
+    let identify = |log| #{ log: `${log.database}/${log.id}` };
+    table(handles, ["log"], ["state", "term", "leader", "followers"], identify, |log| log_state(log))
+}
+
+private fn jobs(handles) {
+    let columns = ["state", "type", "server", "shard", "reason"];
+    table(handles, ["job"], columns, |job| #{ job: job.id }, |job| job_state(job))
+}
+
+private fn collections(handles) {
+    let identify = |collection| #{
+        name: collection._name,
+        type: if collection._type == global::EDGE_TYPE { "edge" } else { "document" },
+    };
+    let columns = ["type", "shards", "replicas", "documents"];
+    table(handles, ["name"], columns, identify, |collection| collection_state(collection))
+}
+
+/// Builds a row from what `identify` knows by itself and what `read` learns from the cluster in time.
+private fn table(handles, names, columns, identify, read) {
+    let end = time::monotonic() + global::TOTAL_SECONDS;
+    let rows = [];
+    for handle in handles {
+        let row = identify.call(handle);
+        let start = time::monotonic();
+        let seconds = min(end - start, global::ROW_SECONDS);
+        try {
+            row += if seconds > 0 { time::with_deadline(seconds, read.curry(handle)) } else { #{ note: "not asked" } };
+        } catch (error) {
+            row.note = if time::monotonic() - start >= seconds { "no response" } else { error.message };
+        }
+        rows.push(row);
+    }
+    #{ names: names, columns: columns + ["note"], rows: rows }
+}
+
+private fn shard_state(shard) {
+    let sections = ["Plan/Databases", "Plan/Collections", "Plan/CollectionGroups", "Current/Collections"];
+    let model = model::read(shard.cluster.agency(), sections.map(|section| `${section}/${shard.database}`));
+    let planned = model.shards().find(|planned| planned.name == shard.name);
+    if planned == () {
+        return #{ state: "dropped" };
+    }
+    if planned.log != () {
+        return log_state(log::of(shard.cluster, shard.database, parse_int(planned.log)));
+    }
+
+    let problems = [];
+    for id in planned.planned {
+        let server = shard.cluster.find(id);
+        let health = server.health();
+        if server.state != "running" {
+            problems.push(`${server} is ${server.state}`);
+        } else if health != "GOOD" {
+            problems.push(`${server} is ${health}`);
+        } else if id !in planned.in_sync {
+            problems.push(`${server} is not in sync`);
+        }
+    }
+    if planned.job != () {
+        problems.push(`job ${planned.job} is running`);
+    }
+
+    let state = if problems.is_empty() { "in sync" } else { problems.join(", ") };
+    #{ state: state } + replicas(shard, planned.leader, planned.planned)
+}
+
+private fn log_state(log) {
+    let parts = store::read_parts(log);
+    if parts.target == () && parts.plan == () {
+        return #{ state: "dropped" };
+    }
+
+    let state = #{ state: readiness::problem(log, parts) ?? "ready", term: parts.plan?.currentTerm?.term };
+    state + replicas(log, specs::leader_of(parts.plan), specs::participants_of(parts.plan).keys())
+}
+
+/// Returns the names of the leader and of the other servers of a shard or log.
+private fn replicas(owner, leader, servers) {
+    let followers = servers.filter(|id| id != leader).map(|id| store::server_name(owner, id));
+    #{ leader: if leader != () { store::server_name(owner, leader) }, followers: followers.join(" ") }
+}
+
+private fn job_state(job) {
+    let record = job.read();
+    let server = record.server ?? record.fromServer;
+    record + #{ server: if server != () { store::server_name(job, server) } }
+}
+
+private fn collection_state(collection) {
+    let properties = collection.properties();
+    #{ shards: properties.numberOfShards, replicas: properties.replicationFactor, documents: collection.count() }
+}

@@ -1,0 +1,150 @@
+//! The REPL as a user of arangosh meets it: JavaScript, and values that stand for parts of the cluster.
+
+use crate::repl::{READY, Repl};
+use crate::support::{Folder, assert_contains};
+
+/// Sent to the terminal when the REPL has read a line: bracketed paste off.
+const HAS_READ: &str = "\u{1b}[?2004l\r\n";
+
+/// Enters each line, and checks that its output contains a text.
+#[track_caller]
+fn check(repl: &mut Repl, lines: &[(&str, &str)]) {
+    for (line, expected) in lines {
+        let shown = repl.run(line);
+        let output = shown.rsplit_once(HAS_READ).map_or(&*shown, |(_, output)| output);
+        assert!(output.replace("\r\n", "\n").contains(expected), "{line}: {output}");
+    }
+}
+
+#[test]
+fn javascript_is_translated_and_shares_its_variables_with_rhai() {
+    let folder = Folder::new();
+    let saved = folder.path().join("saved.rhai");
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    check(
+        &mut repl,
+        &[
+            ("let base = 1000; fn half(x) { x / 2 }", ""),
+            (
+                "var point = {x: base + 7}",
+                "rhai> let point = js::object(#{ x: js::add(base, 7) });\n",
+            ),
+            ("point.x / 2", "503\n"),
+            (
+                "function shifted(n) {\rreturn base + half(n)\r}",
+                "rhai> let shifted = |n| {\n",
+            ),
+            ("var base = 2000", "rhai> base = 2000;\n"),
+            ("shifted(6)", "2003\n"),
+            ("function Point(x) { this.x = x }", ""),
+            ("new Point(4004).x", "4004\n"),
+            ("let list = [4000];", ""),
+            ("list.forEach(n => print(n + 5))", "4005\n"),
+            ("require('fs').exists('/no/such/file') || 4006", "4006\n"),
+            ("fs::SEPARATOR", "\"/\"\n"),
+            (
+                "base++; new Proxy({}, {})",
+                "help: it is built into JavaScript; rewrite the code without it",
+            ),
+            ("base", "2000\n"),
+            ("_ === 2000 ? 4007 : 0", "4007\n"),
+            ("bsae", "unknown variable 'bsae'"),
+            (&format!(":save {}", saved.display()), "saved"),
+        ],
+    );
+
+    let mut other = Repl::start_with(&["--endpoint", "none"]);
+    check(
+        &mut other,
+        &[(&format!(":load {}", saved.display()), ""), ("shifted(8)", "2004\n")],
+    );
+}
+
+#[test]
+fn pasted_lines_each_show_their_value_and_go_on_after_an_error() {
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    repl.enter("\u{1b}[200~arangosh> 7 / 2\narangosh> null.x;\narangosh> [1,\n........> 2].join('-')\u{1b}[201~");
+
+    for output in ["3.5\r\n", "cannot read property 'x' of null", "\"1-2\"\r\n", READY] {
+        repl.expect(output);
+    }
+}
+
+#[test]
+fn cursors_show_their_rows_without_moving() {
+    let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+    check(
+        &mut repl,
+        &[
+            (
+                "db._query('FOR n IN 1..2 RETURN {n}')",
+                "{ \"n\" : 1 }\n{ \"n\" : 2 }\n(2 rows)\n",
+            ),
+            (
+                "db._query('FOR n IN 1..99 RETURN n')",
+                "\n20\n(20 of 99 rows; `_.toArray()` returns all",
+            ),
+            ("_.toArray().length", "99\n"),
+            (
+                "db::cursor(\"FOR n IN 1..9 RETURN n\", #{}, #{ batch_size: 2 })",
+                "(2 of more than 2 rows; `_.rest()`",
+            ),
+            (
+                "db._query('RETURN 1 / 0')",
+                "null\nwarning: division by zero\n(1 row)\n",
+            ),
+            ("db._create('orders').all()", "(0 rows)\n"),
+            ("db.orders.document(\"x\")", "1 | db.orders.document(\"x\")"),
+        ],
+    );
+}
+
+#[test]
+fn handles_show_their_state_and_lists_of_them_are_tables() {
+    let mut repl = Repl::start_with(&["--simulated=1,2,1", "--seed", "1"]);
+    check(
+        &mut repl,
+        &[
+            ("import \"agency/jobs\" as jobs; import \"agency/logs\" as logs;", ""),
+            (
+                "db._create('orders', {replicationFactor: 2})",
+                "[collection orders] type: document, shards: 1, replicas: 2, documents: 0\n",
+            ),
+            (
+                "[db::collection(\"orders\")]",
+                "NAME    TYPE      SHARDS  REPLICAS  DOCUMENTS\norders  document  ",
+            ),
+            (
+                "#{ a: db.orders, b: db::collection(\"orders\") }",
+                "[collection orders], \n  \"b\" : [collection orders]",
+            ),
+            (
+                "let shard = cluster.shards(\"orders\")[0]; shard",
+                "/orders] state: in sync, leader: dbserver",
+            ),
+            (
+                "cluster.servers(\"coordinator\")",
+                "coordinator1  running  GOOD    Coordinator0001  tcp://",
+            ),
+            (
+                "jobs::resign_leadership(shard.leader())",
+                "] state: ToDo, type: resignLeadership, server: dbserver",
+            ),
+            (
+                "_.wait_until_finished(); db._createDatabase('ledger', {replicationVersion: '2'})",
+                "true",
+            ),
+            ("db._useDatabase('ledger')", "true"),
+            (
+                "logs::create(#{ replicationFactor: 2 })",
+                "] state: ready, term: 2, leader: dbserver",
+            ),
+            ("shard.leader().suspend(); [shard]", " is suspended  dbserver"),
+            (
+                "db._useDatabase('_system'); db.orders",
+                "[collection orders] type: document, note: no response\n",
+            ),
+        ],
+    );
+    assert_contains(&repl.run(":vars"), "db: Object = [module arangosh/db]");
+}
