@@ -59,7 +59,8 @@ pub enum EventKind {
     JobFinished,
     /// Jobs have failed, were aborted, or were deleted before their end.
     JobFailed,
-    /// Shards or replicated logs have another planned leader.
+    /// Shards or replicated logs have another planned leader, or a log that belongs to no collection has a leader
+    /// for a new term.
     LeaderChanged,
     /// Shards or replicated logs cannot be read, or cannot be written.
     Unavailable,
@@ -79,6 +80,12 @@ pub enum EventKind {
     CollectionDropped,
     /// Collections have other settings or indexes.
     CollectionChanged,
+    /// Replicated logs that belong to no collection are in the Plan.
+    LogCreated,
+    /// Such logs are gone.
+    LogDropped,
+    /// Such logs have other participants, flags, or another effective write concern.
+    LogChanged,
     /// The maintenance of the supervision or of a server, or the read-only mode, has begun or has another end.
     MaintenanceOn,
     /// It has ended.

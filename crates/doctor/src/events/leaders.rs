@@ -2,12 +2,12 @@
 
 use std::collections::HashMap;
 
-use agencysh_model::{Job, Shard};
+use agencysh_model::{Job, Log, Shard};
 
 use super::entry::LogEntry;
 use super::occurrence::{Affected, Occurrence};
 use super::timeline::Timeline;
-use super::{EventKind, collections, jobs};
+use super::{EventKind, collections, jobs, logs};
 
 #[derive(Debug, Default)]
 pub(super) struct Leaders {
@@ -41,11 +41,17 @@ impl Leaders {
                 continue;
             };
             let before = entry.before.log(database, plan.key.into());
+            let is_new_term = before
+                .as_ref()
+                .is_none_or(|old| (old.term(), old.leader()) != (log.term(), log.leader()));
             let former = before.and_then(|log| log.leader()).map(str::to_owned).or(remembered);
 
             match (former, log.leader()) {
                 (Some(former), None) => {
                     self.former_log_leaders.insert(key, former);
+                }
+                (former, Some(leader)) if is_new_term && logs::is_standalone(&log) => {
+                    timeline.add(new_log_term(entry, &log, former.as_deref(), leader));
                 }
                 (Some(former), Some(leader)) if former != leader => {
                     for shard in log.shards() {
@@ -74,6 +80,22 @@ fn new_shard_leader(entry: &LogEntry<'_>, shard: &Shard<'_>, former: &str, leade
     let job = responsible_job(shard, jobs);
     let job = job.as_ref().map(|job| jobs::reported_id(entry.after, job));
     new_leader(entry, Affected::shard(shard), former, leader, job)
+}
+
+/// Clients of a log see its terms, so each one is told, even if the leader stays.
+fn new_log_term(entry: &LogEntry<'_>, log: &Log<'_>, former: Option<&str>, leader: &str) -> Occurrence {
+    let term = log.term().unwrap_or_default();
+    let end = match former {
+        None => format!(" for term {term}"),
+        Some(former) if former == leader => format!(" again, for term {term}"),
+        Some(former) => format!(" for term {term}, in place of {}", entry.before.server(former).name()),
+    };
+
+    let name = entry.after.server(leader).name();
+    Occurrence::notice(EventKind::LeaderChanged, format!("{name} became the leader of "))
+        .of(Affected::log(log), end)
+        .servers([leader])
+        .servers(former)
 }
 
 fn new_leader(entry: &LogEntry<'_>, affected: Affected, former: &str, leader: &str, job: Option<&str>) -> Occurrence {

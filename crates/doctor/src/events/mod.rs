@@ -13,6 +13,7 @@ mod harm;
 mod jobs;
 mod leaders;
 mod locks;
+mod logs;
 mod maintenance;
 mod occurrence;
 mod servers;
@@ -82,6 +83,7 @@ impl EventRecorder {
         let servers = self.servers.observe(&entry, timeline);
         maintenance::observe(&entry, timeline);
         let reconfigured = collections::observe(&entry, timeline);
+        logs::observe(&entry, timeline);
         let jobs = self.jobs.observe(&entry, timeline);
         self.leaders.observe(&entry, &jobs, timeline);
         self.availability.observe(&entry, &servers, &reconfigured, timeline);

@@ -135,8 +135,8 @@ fn bursts(mut rest: &[Recorded]) -> impl Iterator<Item = &[Recorded]> {
 
 /// Returns whether an event says that something is over, which is true only with the last of its occurrences.
 fn is_ending(kind: EventKind) -> bool {
-    use EventKind::{Available, CollectionDropped, InSync, JobFinished};
-    matches!(kind, Available | InSync | JobFinished | CollectionDropped)
+    use EventKind::{Available, CollectionDropped, InSync, JobFinished, LogDropped};
+    matches!(kind, Available | InSync | JobFinished | CollectionDropped | LogDropped)
 }
 
 /// The events of one burst. Occurrences with the same words make one.
@@ -264,13 +264,13 @@ impl<'a> OrderGuard<'a> {
     fn needs_new_groups(&mut self, kind: EventKind, affected: &'a Affected) -> bool {
         use EventKind::{
             Available, CollectionChanged, CollectionCreated, CollectionDropped, Degraded, InSync, LeaderChanged,
-            Unavailable,
+            LogChanged, LogCreated, LogDropped, Unavailable,
         };
 
         let must_be_later = match kind {
             CollectionCreated if self.has_new_database => true,
-            Unavailable | Degraded | CollectionCreated => self.ended.contains(affected.name()),
-            LeaderChanged | CollectionChanged => self.changed.contains(&(kind, affected)),
+            Unavailable | Degraded | CollectionCreated | LogCreated => self.ended.contains(affected.name()),
+            LeaderChanged | CollectionChanged | LogChanged => self.changed.contains(&(kind, affected)),
             _ => false,
         };
         if must_be_later {
@@ -279,8 +279,8 @@ impl<'a> OrderGuard<'a> {
 
         self.has_new_database |= kind == EventKind::DatabaseCreated;
         match kind {
-            Available | InSync | CollectionDropped => self.ended.insert(affected.name()),
-            LeaderChanged | CollectionChanged => self.changed.insert((kind, affected)),
+            Available | InSync | CollectionDropped | LogDropped => self.ended.insert(affected.name()),
+            LeaderChanged | CollectionChanged | LogChanged => self.changed.insert((kind, affected)),
             _ => false,
         };
         must_be_later

@@ -270,6 +270,42 @@ fn the_election_of_a_log_is_an_outage_and_a_change_of_its_leader() {
     );
 }
 
+#[test]
+fn a_log_without_a_collection_is_told_from_its_creation_to_its_end() {
+    let mut story = Story::new(TestCluster::replication2);
+    let plan = "Plan/ReplicatedLogs/r/60";
+    let (term, participants) = (
+        format!("{plan}/currentTerm"),
+        format!("{plan}/participantsConfig/participants"),
+    );
+    let led_by = |term: u64, id: &str| json!({"term": term, "leader": {"serverId": id, "rebootId": 1}});
+    story
+        .set(10, json!({&participants: {"PRMR-A": {}, "PRMR-B": {}}}))
+        .set(10, json!({&term: led_by(1, "PRMR-A")}))
+        .set(10, json!({&term: led_by(2, "PRMR-A")}))
+        .set(10, json!({&term: led_by(3, "PRMR-B")}))
+        .set(10, json!({&participants: {"PRMR-B": {"forced": true}, "PRMR-C": {}}}))
+        .set(10, json!({plan: null}));
+
+    let mut events = story.recorder().events();
+    events.retain(|event| {
+        use EventKind::{LeaderChanged, LogChanged, LogCreated, LogDropped};
+        matches!(event.kind, LogCreated | LeaderChanged | LogChanged | LogDropped)
+    });
+    assert_eq!(
+        texts(events),
+        [
+            "created replicated log r/60 on DBServer0001 and DBServer0002",
+            "DBServer0001 became the leader of replicated log r/60 for term 1",
+            "DBServer0001 became the leader of replicated log r/60 again, for term 2",
+            "DBServer0002 became the leader of replicated log r/60 for term 3, in place of DBServer0001",
+            "changed replicated log r/60: DBServer0002 has forced true, added the participant DBServer0003, \
+             removed the participant DBServer0001",
+            "dropped replicated log r/60",
+        ]
+    );
+}
+
 /// Servers fail and return, and followers drop out, at random.
 fn random_story(seed: u64) -> Story {
     let mut random = StdRng::seed_from_u64(seed);

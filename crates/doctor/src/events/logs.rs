@@ -1,0 +1,87 @@
+//! Replicated logs that a client has created: their creation, their participants, and their end. The events of a
+//! collection tell the same about the logs of its shards.
+
+use agencysh_model::{Log, ParticipantFlags};
+
+use super::EventKind;
+use super::entry::LogEntry;
+use super::occurrence::{Affected, Occurrence};
+use super::timeline::Timeline;
+use crate::words::listed;
+
+pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+    for (database, plan) in entry.database_entries("Plan", "ReplicatedLogs") {
+        let [before, after] =
+            [entry.before, entry.after].map(|tree| tree.log(database, plan.key.into()).filter(is_standalone));
+
+        let occurrence = match (before, after) {
+            (None, Some(new)) => {
+                let participants = new.participants();
+                let names = listed(participants.iter().map(|id| entry.after.server(id).name()));
+                Occurrence::notice(EventKind::LogCreated, "created ")
+                    .of(Affected::log(&new), format!(" on {names}"))
+                    .servers(participants)
+            }
+            (Some(old), None) => Occurrence::notice(EventKind::LogDropped, "dropped ")
+                .of(Affected::log(&old), "")
+                .servers(old.participants()),
+            (Some(old), Some(new)) => {
+                let Some(occurrence) = changed(&old, &new) else {
+                    continue;
+                };
+                occurrence
+            }
+            (None, None) => continue,
+        };
+        timeline.add(occurrence);
+    }
+}
+
+/// Returns whether a log belongs to no collection group.
+pub(super) fn is_standalone(log: &Log<'_>) -> bool {
+    !log.plan.at("properties/implementation/parameters/groupId").exists()
+}
+
+/// What has changed about the participants and the write concern, if anything has.
+fn changed(old: &Log<'_>, new: &Log<'_>) -> Option<Occurrence> {
+    let (before, after) = (old.participants(), new.participants());
+    let removed = before.iter().filter(|id| !after.contains(id));
+
+    let (mut changes, mut servers) = (Vec::new(), Vec::new());
+    for &id in after.iter().chain(removed) {
+        let name = new.tree().server(id).name();
+        if !before.contains(&id) {
+            changes.push(format!("added the participant {name}"));
+        } else if !after.contains(&id) {
+            changes.push(format!("removed the participant {name}"));
+        } else if old.flags(id) != new.flags(id) {
+            changes.push(format!("{name} has {}", flag_changes(old.flags(id), new.flags(id))));
+        } else {
+            continue;
+        }
+        servers.push(id);
+    }
+
+    if let Some((from, to)) = old.effective_write_concern().zip(new.effective_write_concern())
+        && from != to
+    {
+        changes.push(format!("effectiveWriteConcern from {from} to {to}"));
+    }
+
+    (!changes.is_empty()).then(|| {
+        Occurrence::notice(EventKind::LogChanged, "changed ")
+            .of(Affected::log(new), format!(": {}", changes.join(", ")))
+            .servers(servers)
+    })
+}
+
+/// Such as `allowedInQuorum false and forced true`.
+fn flag_changes(old: ParticipantFlags, new: ParticipantFlags) -> String {
+    let flags = [
+        ("allowedAsLeader", old.allowed_as_leader, new.allowed_as_leader),
+        ("allowedInQuorum", old.allowed_in_quorum, new.allowed_in_quorum),
+        ("forced", old.forced, new.forced),
+    ];
+    let changed = flags.into_iter().filter(|(_, before, after)| before != after);
+    listed(changed.map(|(name, _, value)| format!("{name} {value}")))
+}
