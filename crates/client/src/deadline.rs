@@ -12,6 +12,7 @@ use agencysh_os::detached::run_detached;
 use agencysh_os::memory::MemoryMeter;
 use agencysh_os::{POLL_INTERVAL, lock};
 
+use crate::http::RequestListener;
 use crate::{Environment, unsupported};
 
 /// Maximum time between two calls of the hook of [`Deadline::set_wait_hook`].
@@ -137,6 +138,7 @@ struct DeadlineInner {
     real_limit: OnceLock<Instant>,
     memory: OnceLock<MemoryMeter>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
+    request_listener: OnceLock<RequestListener>,
     /// It is kept here because the deadline is the one thing that all requests of a run have in common.
     unsupported: Mutex<BTreeSet<String>>,
 }
@@ -163,6 +165,16 @@ impl Deadline {
     /// the wait; a second hook is ignored. It is called often and without locks, and must be quick.
     pub fn set_wait_hook(&self, hook: Arc<dyn Fn() + Send + Sync>) {
         self.inner.wait_hook.get_or_init(|| hook);
+    }
+
+    /// Sets the listener for all requests under this deadline; a second one is ignored. An
+    /// [independent](Self::independent) deadline does not inherit it.
+    pub fn set_request_listener(&self, listener: RequestListener) {
+        self.inner.request_listener.get_or_init(|| listener);
+    }
+
+    pub(crate) fn request_listener(&self) -> Option<&RequestListener> {
+        self.inner.request_listener.get()
     }
 
     /// An independent deadline, not set yet, with the same environment and hook.

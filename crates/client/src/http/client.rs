@@ -11,6 +11,7 @@ use ureq::http::{self, HeaderValue, header};
 use ureq::unversioned::transport::Connector;
 
 use super::current_request::CurrentRequest;
+use super::record::recorded;
 use super::{
     AllowedHosts, Auth, Endpoint, HttpError, HttpOptions, HttpPhase, LazyResolver, PollingConnector, Request, Response,
     Result, current_request, tls,
@@ -44,7 +45,7 @@ impl HttpClient {
     pub fn new(options: HttpOptions) -> Result<Self> {
         let config = Config::builder()
             .http_status_as_error(false)
-            // `send_to` follows redirects itself, so that it can check each target
+            // `transfer` follows redirects itself, so that it can check each target
             .max_redirects(0)
             .max_redirects_will_error(false)
             .proxy(None)
@@ -81,10 +82,12 @@ impl HttpClient {
     /// # Errors
     /// [`HttpError`].
     pub fn send(&self, request: Request, deadline: &Deadline) -> Result<Response> {
-        let mut body = Vec::new();
-        let mut response = self.send_to(request, deadline, |_| Some(&mut body as &mut dyn Write))?;
-        response.body = body;
-        Ok(response)
+        recorded(request, deadline, |request| {
+            let mut body = Vec::new();
+            let mut response = self.transfer(request, deadline, |_| Some(&mut body as &mut dyn Write))?;
+            response.body = body;
+            Ok(response)
+        })
     }
 
     /// Sends a request and writes the final response body to the writer that `sink` returns for the status; `None`
@@ -96,11 +99,20 @@ impl HttpClient {
     /// [`HttpError`].
     pub fn send_to<'s>(
         &self,
+        request: Request,
+        deadline: &Deadline,
+        sink: impl FnOnce(u16) -> Option<&'s mut dyn Write>,
+    ) -> Result<Response> {
+        recorded(request, deadline, |request| self.transfer(request, deadline, sink))
+    }
+
+    /// Sends a request, follows its redirects, and receives the last response.
+    fn transfer<'s>(
+        &self,
         mut request: Request,
         deadline: &Deadline,
         sink: impl FnOnce(u16) -> Option<&'s mut dyn Write>,
     ) -> Result<Response> {
-        deadline.check().map_err(HttpError::Stopped)?;
         let timeout = deadline
             .clamp(request.timeout.unwrap_or(self.options.timeout))
             .min(MAX_TIMEOUT);

@@ -13,6 +13,7 @@ mod hosts;
 mod message;
 mod options;
 mod pem;
+mod record;
 mod tls;
 mod transport;
 
@@ -26,6 +27,7 @@ pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use message::{Auth, MAX_BODY_BYTES, Request, Response};
 pub use options::HttpOptions;
+pub use record::{RequestListener, RequestOutcome, RequestRecord, recorded_path};
 pub use tls::{KeyFileError, TlsOptions, read_certified_key};
 
 /// Result of this module's functions, by default with [`HttpError`].

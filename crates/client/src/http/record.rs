@@ -1,0 +1,128 @@
+//! What a listener learns about each request of a run. It gets no headers, query or body, as they may have secrets.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+use std::time::Duration;
+
+use agencysh_agency::vpack;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::{Endpoint, HttpError, Request, Response, Result};
+use crate::Deadline;
+
+/// Longer paths are cut off.
+const MAX_PATH_CHARS: usize = 200;
+
+/// A larger body is not searched for an error number.
+const MAX_ERROR_BODY_BYTES: usize = 64 * 1024;
+
+/// Called at the end of each request; see [`Deadline::set_request_listener`].
+pub type RequestListener = Arc<dyn Fn(RequestRecord) + Send + Sync>;
+
+/// A request that has ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RequestRecord {
+    /// The base URL of the server.
+    pub server: String,
+    /// The HTTP method.
+    pub method: String,
+    /// The path without the query.
+    pub path: String,
+    /// A hash of method, path, query and body. It is the same if the request is sent again, also to another server.
+    pub fingerprint: u64,
+    /// The time from its start to its end.
+    pub duration: Duration,
+    /// How it has ended.
+    pub outcome: RequestOutcome,
+}
+
+/// The end of a request. Unless it was not sent, the server may have executed it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
+#[serde(tag = "outcome", rename_all = "kebab-case")]
+pub enum RequestOutcome {
+    /// The server has responded.
+    Response {
+        /// The HTTP status.
+        status: u16,
+        /// ArangoDB's error number, if the body has one.
+        error_num: Option<i64>,
+    },
+    /// The request has not reached the server, for example because that refused the connection.
+    NotSent,
+    /// The client has stopped waiting for the response.
+    Timeout,
+    /// The connection ended before the response was complete.
+    ConnectionClosed,
+    /// The response could not be used.
+    InvalidResponse,
+}
+
+impl RequestOutcome {
+    /// Returns whether there was no response, or one with an error status.
+    pub fn is_failure(self) -> bool {
+        !matches!(self, Self::Response { status: ..400, .. })
+    }
+
+    fn of(result: &Result<Response>) -> Self {
+        match result {
+            Ok(response) => Self::Response {
+                status: response.status,
+                error_num: error_number(response),
+            },
+            Err(error) if !error.may_have_arrived() => Self::NotSent,
+            Err(HttpError::Timeout { .. } | HttpError::Stopped(_)) => Self::Timeout,
+            Err(HttpError::Closed { .. } | HttpError::Truncated { .. } | HttpError::Broken { .. }) => {
+                Self::ConnectionClosed
+            }
+            Err(_) => Self::InvalidResponse,
+        }
+    }
+}
+
+/// Calls `send` with a request, and tells the listener of `deadline` about it, if there is one.
+pub(super) fn recorded(
+    request: Request,
+    deadline: &Deadline,
+    send: impl FnOnce(Request) -> Result<Response>,
+) -> Result<Response> {
+    deadline.check().map_err(HttpError::Stopped)?;
+    let Some(listener) = deadline.request_listener() else {
+        return send(request);
+    };
+    let Ok((endpoint, target)) = Endpoint::split_url(&request.url) else {
+        return send(request);
+    };
+
+    let mut hasher = DefaultHasher::new();
+    (&request.method, target, &request.body).hash(&mut hasher);
+    let (method, path) = (request.method.clone(), recorded_path(target));
+
+    let start = deadline.environment().now();
+    let result = send(request);
+    listener(RequestRecord {
+        server: endpoint.url(),
+        method,
+        path,
+        fingerprint: hasher.finish(),
+        duration: deadline.environment().since(start),
+        outcome: RequestOutcome::of(&result),
+    });
+    result
+}
+
+/// The part of a request's target that may be recorded: its path, up to a maximum length.
+pub fn recorded_path(target: &str) -> String {
+    let path = target.chars().take_while(|letter| !matches!(letter, '?' | '#'));
+    path.take(MAX_PATH_CHARS).collect()
+}
+
+fn error_number(response: &Response) -> Option<i64> {
+    if response.status < 400 || response.body.len() > MAX_ERROR_BODY_BYTES {
+        return None;
+    }
+
+    let json = serde_json::from_slice::<Value>(&response.body).ok();
+    let body = json.or_else(|| vpack::decode_lenient(&response.body).ok())?;
+    body.get("errorNum")?.as_i64()
+}
