@@ -12,7 +12,7 @@ use agencysh_logging::server_log::ServerLog;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::{Action, ClusterError, Crash, Fault, Result, Role, Server};
+use crate::{Action, ClusterError, Crash, Fault, LostResponse, Result, Role, Server};
 
 /// The place where the servers of a cluster run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -152,6 +152,11 @@ pub trait Backend: Send + Sync {
     /// Changes the network.
     fn inject(&self, _fault: &Fault, _deadline: &Deadline) -> Result<()> {
         Err(no_faults())
+    }
+
+    /// The latest responses that the network has dropped, to clients and to other servers. Sends no request.
+    fn lost_responses(&self) -> Vec<LostResponse> {
+        Vec::new()
     }
 
     /// Adds a DB-server and returns its name.

@@ -430,20 +430,16 @@ impl Cluster {
             };
         }
 
-        let servers: Vec<&mut String> = match &mut fault {
-            Fault::Partition(groups) => groups.iter_mut().flatten().collect(),
-            Fault::Cut { from, to } => vec![from, to],
-            Fault::LoseResponses { probability, .. } if !(0.0..=1.0).contains(probability) => {
-                let message = format!("a probability must be between 0 and 1, not {probability}");
-                return Err(ClusterError::InvalidArgument(message));
-            }
-            Fault::Delay { server, .. } | Fault::LoseResponses { server, .. } => vec![server],
-            Fault::Heal => Vec::new(),
-        };
+        if let Fault::LoseResponses { probability, .. } = &fault
+            && !(0.0..=1.0).contains(probability)
+        {
+            let message = format!("a probability must be between 0 and 1, not {probability}");
+            return Err(ClusterError::InvalidArgument(message));
+        }
 
         // the backend knows servers only by their own names
         let mut named = Vec::new();
-        for server in servers {
+        for server in fault.servers_mut() {
             *server = self.find(server)?.name;
             if named.contains(server) {
                 return Err(ClusterError::InvalidArgument(format!("'{server}' is named twice")));

@@ -21,8 +21,8 @@ use crate::backend::agent_urls;
 use crate::readiness::member_problem;
 use crate::server::FIRST_PSEUDO_PID;
 use crate::{
-    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions, Result, Role, Server,
-    ServerAccess, State,
+    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions, LostResponse, Result,
+    Role, Server, ServerAccess, State,
 };
 
 /// Election timeouts: short, but long enough to prevent elections on a busy machine.
@@ -613,6 +613,26 @@ impl Backend for InProcess {
 
         // as a task, so that the requests that have waited continue in an order that can be repeated
         Ok(running.driver.run(async { change() }, deadline)?)
+    }
+
+    fn lost_responses(&self) -> Vec<LostResponse> {
+        let Phase::Running(running) = &*lock(&self.phase) else {
+            return Vec::new();
+        };
+        let network = running.driver.environment().network();
+
+        let mut lost = Vec::new();
+        for ((role, number), slot) in lock(&running.slots).iter() {
+            let dropped = network.dropped_responses(&slot.address);
+            lost.extend(dropped.into_iter().map(|response| LostResponse {
+                time: response.time,
+                server: format!("{role}{number}"),
+                method: response.method.to_string(),
+                path: response.path,
+                status: response.status,
+            }));
+        }
+        lost
     }
 
     fn add_dbserver(&self, deadline: &Deadline) -> Result<String> {

@@ -3,16 +3,17 @@
 //! Faults apply to whole requests and responses, in the same way over TCP and in a simulation: [`transmit`] is the
 //! sender's part, [`deliver`] the receiver's. A port identifies a server.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
+use agencysh_client::http::recorded_path;
 use axum::body::Bytes;
-use axum::http::{Request, Response, Uri, header};
+use axum::http::{Method, Request, Response, Uri, header};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use super::{Node, latency, random};
+use super::{Node, latency, random, system_now};
 use crate::lock;
 use crate::port_reservation::PortReservation;
 
@@ -24,6 +25,9 @@ const FIRST_SIMULATED_PORT: u16 = 8531;
 
 /// Requests that wait for a suspended server, as in the listen queue of a process. Further ones wait at their senders.
 const BACKLOG: usize = 1024;
+
+/// Number of dropped responses that a network remembers.
+const MAX_DROPPED_RESPONSES: usize = 2000;
 
 /// The address of a server, which it keeps over restarts.
 #[derive(Clone, Debug)]
@@ -62,9 +66,26 @@ impl Faults {
     }
 }
 
+/// A response that was dropped because of [`Network::lose_responses`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DroppedResponse {
+    /// When it was dropped.
+    pub time: SystemTime,
+    /// The method of the request.
+    pub method: Method,
+    /// The path of the request, without the query.
+    pub path: String,
+    /// The status of the response.
+    pub status: u16,
+}
+
 /// The faults of the network between the servers of a cluster; at first there are none. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct Network(watch::Sender<Faults>);
+pub struct Network {
+    faults: watch::Sender<Faults>,
+    /// The latest ones, each with the port of its server.
+    dropped: Arc<Mutex<VecDeque<(u16, DroppedResponse)>>>,
+}
 
 impl Network {
     /// Separates groups of servers from each other, and from all others; replaces an earlier partition.
@@ -73,29 +94,45 @@ impl Network {
             .iter()
             .enumerate()
             .flat_map(|(number, group)| group.iter().map(move |server| (server.port, number)));
-        self.0.send_modify(|faults| faults.groups = groups.collect());
+        self.faults.send_modify(|faults| faults.groups = groups.collect());
     }
 
     /// Drops the requests and responses of one server to another; the opposite direction stays as it is.
     pub fn cut(&self, from: &Address, to: &Address) {
-        self.0.send_modify(|faults| faults.cuts.extend([(from.port, to.port)]));
+        self.faults
+            .send_modify(|faults| faults.cuts.extend([(from.port, to.port)]));
     }
 
     /// Delays every request and response that a server sends.
     pub fn delay(&self, server: &Address, delay: Duration) {
-        self.0
+        self.faults
             .send_modify(|faults| faults.delays.extend([(server.port, delay)]));
     }
 
     /// With this probability, the server executes a request and then closes the connection without a response.
     pub fn lose_responses(&self, server: &Address, probability: f64) {
-        self.0
+        self.faults
             .send_modify(|faults| faults.losses.extend([(server.port, probability)]));
     }
 
     /// Ends all faults.
     pub fn heal(&self) {
-        self.0.send_replace(Faults::default());
+        self.faults.send_replace(Faults::default());
+    }
+
+    /// The responses of a server among the latest ones that were dropped, the oldest first.
+    pub fn dropped_responses(&self, server: &Address) -> Vec<DroppedResponse> {
+        let dropped = lock(&self.dropped);
+        let own = dropped.iter().filter(|(port, _)| *port == server.port);
+        own.map(|(_, response)| response.clone()).collect()
+    }
+
+    fn record_drop(&self, port: u16, response: DroppedResponse) {
+        let mut dropped = lock(&self.dropped);
+        if dropped.len() == MAX_DROPPED_RESPONSES {
+            dropped.pop_front();
+        }
+        dropped.push_back((port, response));
     }
 
     /// The network and the port of the current server; `None` for a client, and in a process with one server.
@@ -105,7 +142,7 @@ impl Network {
 
     /// Waits for the delay of the messages of `sender`, if it has one.
     async fn wait_delay(&self, sender: u16) {
-        let delay = self.0.borrow().delays.get(&sender).copied();
+        let delay = self.faults.borrow().delays.get(&sender).copied();
         if let Some(delay) = delay.filter(|delay| !delay.is_zero()) {
             tokio::time::sleep(delay).await;
         }
@@ -114,7 +151,11 @@ impl Network {
     /// Waits until no fault drops messages in this direction.
     async fn wait_open(&self, from: u16, to: u16) {
         // cannot fail: self holds the sender
-        let _ = self.0.subscribe().wait_for(|faults| faults.is_open(from, to)).await;
+        let _ = self
+            .faults
+            .subscribe()
+            .wait_for(|faults| faults.is_open(from, to))
+            .await;
     }
 }
 
@@ -130,24 +171,38 @@ pub(crate) async fn transmit<T>(receiver: &Uri, exchange: impl Future<Output = T
     network.wait_open(from, to).await;
     let response = exchange.await;
 
-    if network.0.borrow().is_open(to, from) {
+    if network.faults.borrow().is_open(to, from) {
         return Some(response);
     }
     network.wait_open(to, from).await;
     None
 }
 
-/// Runs `respond`, which makes a response of the current server; `None` if that is lost.
-pub(crate) async fn deliver<T>(respond: impl Future<Output = T>) -> Option<T> {
+/// Runs `respond`, which makes the current server's response to a request; `None` if that is lost.
+pub(crate) async fn deliver<B>(
+    method: Method,
+    target: Uri,
+    respond: impl Future<Output = Response<B>>,
+) -> Option<Response<B>> {
     let response = respond.await;
     let Some((network, port)) = Network::current() else {
         return Some(response);
     };
 
     network.wait_delay(port).await;
-    let loss = network.0.borrow().losses.get(&port).copied();
-    let is_lost = loss.is_some_and(happens);
-    (!is_lost).then_some(response)
+    let loss = network.faults.borrow().losses.get(&port).copied();
+    if !loss.is_some_and(happens) {
+        return Some(response);
+    }
+
+    let dropped = DroppedResponse {
+        time: system_now(),
+        method,
+        path: recorded_path(target.path()),
+        status: response.status().as_u16(),
+    };
+    network.record_drop(port, dropped);
+    None
 }
 
 /// Returns true with this probability.
@@ -251,6 +306,11 @@ mod tests {
         (has_arrived, node.spawn(async move { transmit(&url, exchange).await }))
     }
 
+    async fn respond() -> Option<Response<()>> {
+        let target = Uri::from_static("/_api/version?token=secret");
+        deliver(Method::GET, target, async { Response::new(()) }).await
+    }
+
     #[test]
     fn requests_between_the_groups_of_a_partition_wait_for_its_end() {
         simulate(async |environment| {
@@ -297,17 +357,21 @@ mod tests {
             let (node, start) = (Node::new(environment.clone(), a.port), Instant::now());
             environment.network().delay(&a, MINUTE);
             request(&environment, &a, &b).1.await.unwrap();
-            node.spawn(deliver(async {})).await.unwrap();
+            node.spawn(respond()).await.unwrap();
             assert_eq!(start.elapsed(), 2 * MINUTE + Duration::from_secs(1));
 
             for (probability, expected) in [(0.0, 0..=0), (0.25, 200..=300), (1.0, 1000..=1000)] {
                 environment.network().lose_responses(&a, probability);
                 let mut lost = 0;
                 for _ in 0..1000 {
-                    lost += usize::from(node.spawn(deliver(async {})).await.unwrap().is_none());
+                    lost += usize::from(node.spawn(respond()).await.unwrap().is_none());
                 }
                 assert!(expected.contains(&lost), "{lost} at {probability}");
             }
+
+            let dropped = environment.network().dropped_responses(&a);
+            assert_eq!((dropped[0].path.as_str(), dropped[0].status), ("/_api/version", 200));
+            assert!(environment.network().dropped_responses(&b).is_empty());
         });
     }
 }

@@ -130,8 +130,9 @@ async fn receive(mut requests: mpsc::Receiver<Delivery>, config: ListenerConfig,
     while let Some(Some((request, client))) = tasks.shutdown.run_until_cancelled(requests.recv()).await {
         let config = Arc::clone(&config);
         tasks.spawn_graceful(async move {
+            let (method, target) = (request.method().clone(), request.uri().clone());
             let responding = respond(&config, request.map(Body::from), |request| (config.handler)(request));
-            let Some(response) = deliver(responding).await else {
+            let Some(response) = deliver(method, target, responding).await else {
                 return;
             };
             let (head, body) = response.into_parts();
@@ -226,10 +227,11 @@ async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, co
 
     let stall_timeout = config.limits.stall_timeout;
     let tracked = connection.clone();
-    let service = hyper::service::service_fn(move |request| {
+    let service = hyper::service::service_fn(move |request: hyper::Request<hyper::body::Incoming>| {
         let (config, connection) = (config.clone(), tracked.clone());
         async move {
-            let response = deliver(respond_on_connection(&config, &connection, request)).await;
+            let (method, target) = (request.method().clone(), request.uri().clone());
+            let response = deliver(method, target, respond_on_connection(&config, &connection, request)).await;
             response.ok_or_else(|| io::Error::other("the response is lost by an injected fault"))
         }
     });
