@@ -6,6 +6,7 @@
 //! | [`prelude`] | names that most files of built-in functions use |
 //! | [`argument`], [`convert`], [`dispatch`] | arguments, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
+//! | [`activity`] | what a test does to a cluster, for the report of its failure |
 //! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
 //! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
@@ -40,6 +41,7 @@ macro_rules! ensure {
     }};
 }
 
+pub mod activity;
 pub mod argument;
 mod bounded_functions;
 mod client_error;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use agencysh_agency::json::has_too_many_values;
 use agencysh_client::AgencyClient;
 use agencysh_client::http::HttpError;
+use agencysh_runtime::activity::{Activity, ClusterChange};
 use agencysh_runtime::argument::{self, as_float};
 use agencysh_runtime::check_keys;
 use agencysh_runtime::json_path::value_at;
@@ -203,6 +204,12 @@ fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Resul
     Ok(report)
 }
 
+/// Changes the network of a cluster.
+fn inject(run: &Run, cluster: &Cluster, fault: Fault) -> Result<()> {
+    let change = ClusterChange::Network(fault.clone());
+    Ok(Activity::change(run, change, || cluster.inject(fault))?)
+}
+
 #[natives("cluster")]
 pub mod natives {
     /// Returns the agency client of a cluster, whose servers are started on first use.
@@ -389,7 +396,8 @@ pub mod natives {
     /// ```
     fn add_dbserver(run: &Run, cluster: &mut Cluster) -> Result<ServerHandle> {
         run.require(Permission::Processes)?;
-        Ok(ServerHandle::new(cluster, &cluster.add_dbserver()?))
+        let server = Activity::change(run, ClusterChange::ServerAdded, || cluster.add_dbserver())?;
+        Ok(ServerHandle::new(cluster, &server))
     }
 
     /// Partitions the network between groups of servers.
@@ -415,7 +423,7 @@ pub mod natives {
     fn partition(run: &Run, cluster: &mut Cluster, groups: Array) -> Result<()> {
         run.require(Permission::Processes)?;
         let groups = groups.iter().map(server_names).collect::<Result<_>>()?;
-        Ok(cluster.inject(Fault::Partition(groups))?)
+        inject(run, cluster, Fault::Partition(groups))
     }
 
     /// Cuts the network in one direction: nothing that one server sends reaches another.
@@ -437,10 +445,14 @@ pub mod natives {
     /// ```
     fn cut(run: &Run, cluster: &mut Cluster, from: Dynamic, to: Dynamic) -> Result<()> {
         run.require(Permission::Processes)?;
-        Ok(cluster.inject(Fault::Cut {
-            from: identifier(&from)?,
-            to: identifier(&to)?,
-        })?)
+        inject(
+            run,
+            cluster,
+            Fault::Cut {
+                from: identifier(&from)?,
+                to: identifier(&to)?,
+            },
+        )
     }
 
     /// Delays every request and response that a server sends, also its responses to the script.
@@ -461,7 +473,7 @@ pub mod natives {
         run.require(Permission::Processes)?;
         let server = identifier(&server)?;
         let delay = argument::seconds(&seconds, "the delay")?;
-        Ok(cluster.inject(Fault::Delay { server, delay })?)
+        inject(run, cluster, Fault::Delay { server, delay })
     }
 
     /// Lets a server execute requests, and then close the connection without a response.
@@ -480,10 +492,14 @@ pub mod natives {
     fn lose_responses(run: &Run, cluster: &mut Cluster, server: Dynamic, probability: Option<Dynamic>) -> Result<()> {
         run.require(Permission::Processes)?;
         let probability = probability.map_or(Ok(1.0), |given| argument::number(&given, "the probability"))?;
-        Ok(cluster.inject(Fault::LoseResponses {
-            server: identifier(&server)?,
-            probability,
-        })?)
+        inject(
+            run,
+            cluster,
+            Fault::LoseResponses {
+                server: identifier(&server)?,
+                probability,
+            },
+        )
     }
 
     /// Ends all faults of the network: partition, cuts, delays and lost responses.
@@ -502,7 +518,7 @@ pub mod natives {
     /// ```
     fn heal(run: &Run, cluster: &mut Cluster) -> Result<()> {
         run.require(Permission::Processes)?;
-        Ok(cluster.heal()?)
+        inject(run, cluster, Fault::Heal)
     }
 
     /// Lists the crashed servers of a cluster.

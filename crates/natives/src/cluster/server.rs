@@ -1,6 +1,7 @@
 //! Methods of `Server`.
 
 use agencysh_model::paths;
+use agencysh_runtime::activity::{Activity, ClusterChange};
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
@@ -13,7 +14,11 @@ use crate::response::text_response;
 fn act(run: &Run, server: &ServerHandle, action: Action) -> Result<()> {
     run.require(Permission::Processes)?;
     run.deadline.check()?;
-    Ok(server.cluster().act(server.name(), &action)?)
+
+    let change = ClusterChange::Server(server.name().to_owned(), action.clone());
+    Ok(Activity::change(run, change, || {
+        server.cluster().act(server.name(), &action)
+    })?)
 }
 
 /// The id under which the supervision records the health of a server.

@@ -10,7 +10,7 @@ use rhai::{
     Module, Position, Scope, ScriptFuncDef, Shared,
 };
 
-use super::{CLOSURE_PREFIX, Imports};
+use super::{CLOSURE_PREFIX, Imports, Linker};
 use crate::{EngineResult, lock};
 
 /// The keyword in the body of a gateway.
@@ -90,12 +90,18 @@ pub(super) struct Frame {
 }
 
 impl File {
-    pub(super) fn new(engine: &Engine, number: usize, ast: &AST, methods: Module) -> EngineResult<Self> {
+    /// `is_input` is true for an input of a session.
+    pub(super) fn new(
+        engine: &Engine,
+        number: usize,
+        ast: &AST,
+        linker: &Linker,
+        is_input: bool,
+    ) -> EngineResult<Self> {
         let name = ImmutableString::from(ast.source().unwrap_or_default());
-        let mut library = Module::new();
+        let mut library = linker.method_positions.functions(engine, ast, is_input);
         library.set_id(name.clone());
         library.set_var(FILE_NUMBER, number);
-        library.combine(methods);
 
         // only the parser can make the body of a function
         let count = ast.iter_fn_def().count();
@@ -108,6 +114,7 @@ impl File {
         let mut functions = Vec::with_capacity(count);
         let mut overloads = HashMap::<_, Vec<usize>>::new();
         for (index, function) in ast.iter_fn_def().enumerate() {
+            let function = &linker.current_line.tracked(engine, &name, function)?;
             let body = bodies.shared_lib().get_script_fn(format!("f{index}"), 0);
             let gateway = ScriptFuncDef {
                 body: body.ok_or("a gateway is missing")?.body.clone(),

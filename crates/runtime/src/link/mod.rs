@@ -7,8 +7,9 @@
 //!
 //! In a linked file, Rhai's stack of libraries is always: the functions of the file, the gateways of all files, and
 //! the functions of the file again. Rhai takes closures from the first entry, and searches names from the last.
-//! A script that uses neither imports nor `js` is not linked at all.
+//! A script that uses neither imports nor `js` is not linked at all, unless its [`CurrentLine`] is tracked.
 
+mod current_line;
 mod file;
 mod function;
 mod method_positions;
@@ -27,6 +28,7 @@ use crate::{EngineResult, NativeContext, lock};
 use file::{ENTER, FILE_NUMBER};
 use method_positions::MethodPositions;
 
+pub use current_line::{CurrentLine, ScriptLine};
 pub use file::{Export, File, written_name};
 pub use function::{LinkedFunction, call_new_gateway};
 pub use method_positions::take_method_position;
@@ -61,6 +63,7 @@ pub struct Linker {
     /// Set while a file is parsed with [`POINTER_TO`].
     renames_pointers: AtomicBool,
     method_positions: MethodPositions,
+    current_line: Arc<CurrentLine>,
 }
 
 #[derive(Default)]
@@ -140,8 +143,18 @@ enum Event {
 }
 
 impl Linker {
+    /// Creates a linker whose files keep `current_line` up to date, once that is enabled.
+    pub fn new(current_line: Arc<CurrentLine>) -> Self {
+        Self {
+            current_line,
+            ..Self::default()
+        }
+    }
+
     /// Prepares an engine. Its hooks for variables and tokens must call [`Self::variable`] and [`Self::token`].
     pub fn register(self: &Arc<Self>, engine: &mut Engine) {
+        self.current_line.register(engine);
+
         let linker = Arc::clone(self);
         let enter = move |context: &mut EvalContext, numbers: &[Expression]| linker.enter(context, numbers);
         engine
@@ -161,18 +174,13 @@ impl Linker {
     /// Links a script that [`Self::prepare`] has returned. It begins with the constants of its scope as `global::`
     /// constants.
     pub fn link_script(&self, engine: &Engine, ast: &AST) -> EngineResult<AST> {
-        let file = Arc::new(File::new(
-            engine,
-            SCRIPT,
-            ast,
-            self.method_positions.functions(engine, ast, false),
-        )?);
+        let file = Arc::new(File::new(engine, SCRIPT, ast, self, false)?);
         Ok(with_records(ast, &file, Imports::new()))
     }
 
     /// Links the next input of a session like a script. It continues the former input, with the `inherited` imports.
     pub fn link_input(&self, engine: &Engine, ast: &AST, inherited: Imports) -> EngineResult<AST> {
-        let mut file = File::new(engine, SCRIPT, ast, self.method_positions.functions(engine, ast, true))?;
+        let mut file = File::new(engine, SCRIPT, ast, self, true)?;
         if let Some(former) = self.script() {
             file.extension = Arc::clone(&former.extension);
         }
@@ -197,12 +205,7 @@ impl Linker {
     /// Runs a module that [`Self::prepare`] has returned. Returns its exports, for [`Self::view`].
     pub fn load_module(&self, engine: &Engine, ast: &AST) -> EngineResult<Shared<Module>> {
         let number = lock(&self.files).modules.len() + 1;
-        let file = Arc::new(File::new(
-            engine,
-            number,
-            ast,
-            self.method_positions.functions(engine, ast, false),
-        )?);
+        let file = Arc::new(File::new(engine, number, ast, self, false)?);
         {
             let mut files = lock(&self.files);
             files.modules.push(Arc::clone(&file));

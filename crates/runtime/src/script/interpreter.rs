@@ -8,7 +8,7 @@ use super::engine::{self, ReplInput};
 use super::resolver::{ModuleSearch, Resolver};
 use super::sources::Sources;
 use crate::NativeContext;
-use crate::link::{self, Linker};
+use crate::link::{self, CurrentLine, Linker};
 
 /// Result of a compilation.
 pub type CompileResult = Result<AST, Box<EvalAltResult>>;
@@ -48,7 +48,7 @@ impl Interpreter {
     /// Compiles a script and stores its source and functions for error reports.
     pub fn compile(&self, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
         let ast = self.parse(scope, name, text)?;
-        if !Linker::is_needed(&ast) {
+        if !Linker::is_needed(&ast) && !self.context.extension::<CurrentLine>().is_enabled() {
             return Ok(ast);
         }
 

@@ -106,7 +106,7 @@ impl ModuleSource {
 
 impl Resolver {
     pub(super) fn new(search: ModuleSearch, context: Arc<NativeContext>, repl_input: ReplInput) -> Self {
-        let linker = Arc::default();
+        let linker = Arc::new(Linker::new(context.extension()));
         let parser = Parser::new(engine::for_parsing(&context, &linker, repl_input));
         for name in &search.namespaces {
             parser.declare_module(name);

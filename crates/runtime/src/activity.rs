@@ -1,0 +1,216 @@
+//! What a script does to its clusters, and which of its requests go wrong: its part of a failed test's timeline.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
+
+use agencysh_client::http::{RequestOutcome, RequestRecord};
+use agencysh_cluster::{Action, Fault};
+
+use crate::link::{CurrentLine, ScriptLine};
+use crate::{NativeContext, lock};
+
+/// Number of changes, and number of requests, that a recording keeps. The oldest ones are dropped.
+const MAX_STEPS: usize = 2000;
+
+/// Number of failed requests whose repetition is recognized.
+const MAX_FAILED_REQUESTS: usize = 16;
+
+/// Something that a script has done.
+#[derive(Debug, Clone)]
+pub struct Step<T> {
+    /// The start of a change, or the end of a request, on the clock of the run.
+    pub time: SystemTime,
+    /// The line that has caused it.
+    pub line: Option<ScriptLine>,
+    /// The change or request.
+    pub what: T,
+}
+
+/// A change of servers or of their network. A server may be given by any of its names.
+#[derive(Debug, Clone, PartialEq)]
+pub enum ClusterChange {
+    /// The state of this server was changed.
+    Server(String, Action),
+    /// The network got a fault, or was healed.
+    Network(Fault),
+    /// A DB-server was added.
+    ServerAdded,
+}
+
+/// A request that is worth a line in a timeline.
+#[derive(Debug, Clone)]
+pub struct NotableRequest {
+    /// The request with its outcome.
+    pub record: RequestRecord,
+    /// True if the same request has failed before.
+    pub is_repeat: bool,
+}
+
+/// The latest steps of a script, the oldest first.
+#[derive(Debug, Clone, Default)]
+pub struct Recording {
+    /// Its changes of servers and networks.
+    pub changes: VecDeque<Step<ClusterChange>>,
+    /// Its requests that have failed, have followed a failed one, or have administered a server.
+    pub requests: VecDeque<Step<NotableRequest>>,
+    /// The number of earlier steps that were dropped.
+    pub dropped: usize,
+    /// The fingerprints of the requests that have failed, and not succeeded since.
+    failed: VecDeque<u64>,
+    /// The line of the previous request, if that got no response.
+    unanswered_at: Option<ScriptLine>,
+}
+
+impl Recording {
+    fn add_request(&mut self, time: SystemTime, line: Option<ScriptLine>, record: RequestRecord) {
+        // A redirect is only a step on the way to the agency's leader.
+        if matches!(record.outcome, RequestOutcome::Response { status: 300..400, .. }) {
+            return;
+        }
+
+        let is_failure = record.outcome.is_failure();
+        let is_repeat = self.failed.contains(&record.fingerprint);
+        self.failed.retain(|fingerprint| *fingerprint != record.fingerprint);
+        if is_failure {
+            self.failed.push_front(record.fingerprint);
+            self.failed.truncate(MAX_FAILED_REQUESTS);
+        }
+
+        // What a line does after it got no response shows how it recovers, for example by an inquiry.
+        let is_recovery = line.is_some() && self.unanswered_at == line;
+        let has_response = matches!(record.outcome, RequestOutcome::Response { .. });
+        self.unanswered_at = line.clone().filter(|_| !has_response);
+
+        // Failure points, maintenance and jobs are things that the script does to servers, too.
+        let is_administration = record.method != "GET" && record.path.contains("/_admin/");
+        if is_failure || is_repeat || is_recovery || is_administration {
+            let what = NotableRequest { record, is_repeat };
+            self.dropped += push_bounded(&mut self.requests, Step { time, line, what });
+        }
+    }
+}
+
+/// Appends a step, and returns the number of steps that had to make room for it.
+fn push_bounded<T>(steps: &mut VecDeque<T>, step: T) -> usize {
+    steps.push_back(step);
+    let excess = steps.len().saturating_sub(MAX_STEPS);
+    steps.drain(..excess);
+    excess
+}
+
+/// The recording of a run. There is none until [`Self::enable`] is called.
+#[derive(Debug, Default)]
+pub struct Activity(Mutex<Option<Recording>>);
+
+impl Activity {
+    /// Records what the scripts of a run do. Lines are known for the files that are compiled afterwards.
+    pub fn enable(run: &NativeContext) {
+        let (activity, current_line) = (run.extension::<Self>(), run.extension::<CurrentLine>());
+        activity.restart();
+        current_line.enable();
+
+        let environment = run.deadline.environment().clone();
+        run.deadline.set_request_listener(Arc::new(move |record| {
+            if let Some(recording) = &mut *lock(&activity.0) {
+                recording.add_request(environment.system_now(), current_line.get(), record);
+            }
+        }));
+    }
+
+    /// Forgets all steps so far.
+    pub fn restart(&self) {
+        *lock(&self.0) = Some(Recording::default());
+    }
+
+    /// The steps since the last restart.
+    pub fn recording(&self) -> Recording {
+        lock(&self.0).clone().unwrap_or_default()
+    }
+
+    /// Calls `apply`, which makes a change, and records the change if that succeeds.
+    ///
+    /// # Errors
+    /// The error of `apply`.
+    pub fn change<T, E>(
+        run: &NativeContext,
+        mut change: ClusterChange,
+        apply: impl FnOnce() -> Result<T, E>,
+    ) -> Result<T, E> {
+        let time = run.deadline.environment().system_now();
+        let value = apply()?;
+
+        // The arguments of a server may have secrets.
+        if let ClusterChange::Server(_, Action::Restart(arguments)) = &mut change {
+            arguments.clear();
+        }
+        if let Some(recording) = &mut *lock(&run.extension::<Self>().0) {
+            let line = run.extension::<CurrentLine>().get();
+            recording.dropped += push_bounded(
+                &mut recording.changes,
+                Step {
+                    time,
+                    line,
+                    what: change,
+                },
+            );
+        }
+        Ok(value)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    fn status(status: u16) -> RequestOutcome {
+        RequestOutcome::Response {
+            status,
+            error_num: None,
+        }
+    }
+
+    fn recording_of(requests: impl IntoIterator<Item = (u64, RequestOutcome)>) -> Recording {
+        let mut recording = Recording::default();
+        for (fingerprint, outcome) in requests {
+            let record = RequestRecord {
+                server: "http://server".to_owned(),
+                method: "POST".to_owned(),
+                path: "/_api/document/orders".to_owned(),
+                fingerprint,
+                duration: Duration::ZERO,
+                outcome,
+            };
+            recording.add_request(SystemTime::UNIX_EPOCH, None, record);
+        }
+        recording
+    }
+
+    #[test]
+    fn a_successful_request_is_recorded_only_if_it_repeats_a_failed_one() {
+        let recording = recording_of([
+            (1, status(202)),
+            (2, RequestOutcome::Timeout),
+            (3, status(202)),
+            (2, status(307)),
+            (2, status(202)),
+            (2, status(202)),
+        ]);
+
+        let requests = recording.requests.iter().map(|step| &step.what);
+        let recorded: Vec<_> = requests
+            .map(|request| (request.record.outcome, request.is_repeat))
+            .collect();
+        assert_eq!(recorded, [(RequestOutcome::Timeout, false), (status(202), true)]);
+    }
+
+    #[test]
+    fn only_the_latest_requests_are_kept() {
+        let recording = recording_of((0..MAX_STEPS as u64 + 5).map(|number| (number, status(503))));
+
+        assert_eq!((recording.requests.len(), recording.dropped), (MAX_STEPS, 5));
+        assert_eq!(recording.requests[0].what.record.fingerprint, 5);
+    }
+}
