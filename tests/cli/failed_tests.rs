@@ -67,7 +67,7 @@ fn tests_that_check_nothing_fail() {
 }
 
 fn has_failed_server(test: &Value) -> bool {
-    let events = test["events"].as_array().unwrap();
+    let events = test["timeline"].as_array().unwrap();
     events.iter().any(|event| event["kind"] == "server-failed")
 }
 
@@ -99,6 +99,90 @@ fn a_failure_has_its_own_events_and_leaves_no_faults() {
         "{results:?}"
     );
     assert_eq!(results[0]["notes"][1], note);
+}
+
+/// The entries of a timeline that have a line, each as that line and the text.
+fn own_entries(test: &Value) -> Vec<String> {
+    let entries = test["timeline"].as_array().unwrap().iter();
+    let own = entries.filter(|entry| !entry["line"].is_null());
+    own.map(|entry| format!("{} {}", entry["line"], entry["text"].as_str().unwrap()))
+        .collect()
+}
+
+#[test]
+fn the_timeline_has_the_changes_and_failed_requests_of_a_test_with_their_lines() {
+    let script = r#"import "db" as db;
+        fn order() { #{ coins: "secret".len() } }
+        fn test_it() {
+            let orders = db::create("orders");
+            let c = cluster::current();
+            c.lose_responses(c.find("coordinator1"));
+            try { orders.insert(order()); } catch {}
+            c.heal();
+            if true {
+                orders.insert(order());
+            }
+            try { db::create("orders"); } catch {}
+            c.find("dbserver1").kill();
+            try { c.find("dbserver1").request("GET", "/_api/version?token=secret"); } catch {}
+            throw "no";
+        }
+    "#;
+    for backend in ["--simulated", "--embedded"] {
+        let results = results(&format!("{script}{CLUSTER}"), &[backend]);
+
+        // Real time may pass anywhere, and a slow request is shown with its duration.
+        let entries = own_entries(&results[0]);
+        let expected = [
+            ("6 lets the network lose responses of coordinator1", "probability 1"),
+            (
+                "7 POST /_db/_system/_api/document/orders to coordinator1",
+                "202, but the network lost the response",
+            ),
+            ("8 heals the network", ""),
+            (
+                "10 repeated POST /_db/_system/_api/document/orders to coordinator1",
+                "status 202",
+            ),
+            (
+                "12 POST /_db/_system/_api/collection to coordinator1",
+                "error 1207: duplicate name",
+            ),
+            ("13 kills dbserver1", ""),
+            ("14 GET /_api/version to dbserver1", "it was not executed"),
+            ("15 fails", ""),
+        ];
+        assert_eq!(entries.len(), expected.len(), "{backend}: {entries:#?}");
+        for (entry, (start, end)) in entries.iter().zip(expected) {
+            assert!(entry.starts_with(start) && entry.ends_with(end), "{backend}: {entry}");
+        }
+        assert!(!results[0]["timeline"].to_string().contains("secret"));
+    }
+}
+
+#[test]
+fn the_timeline_of_javascript_has_its_lines_and_is_written_beside_the_dump() {
+    let folder = Folder::new();
+    let script = r#"const jsunity = require("jsunity");
+        const db = require("@arangodb").db;
+        jsunity.run(function suite() { return {
+            testIt: function () {
+                db._create("orders");
+
+                try { db._create("orders"); } catch (error) {}
+                assertTrue(false);
+            },
+        }; });
+        return jsunity.done();
+    "#;
+    folder.file("a.js", script);
+
+    let output = agencysh_in(&folder, &["test", "a.js", "--seed", "1"]);
+    let whole = std::fs::read_to_string(folder.path().join("out/a-test_it.timeline.txt")).unwrap();
+    for text in [&output.stdout, &whole] {
+        assert!(text.contains("error 1207: duplicate name (a.js:7)"), "{text}");
+        assert!(text.contains("test     fails (a.js:8)"), "{text}");
+    }
 }
 
 #[test]

@@ -2,11 +2,11 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_doctor::EventRecorder;
+use agencysh_cluster::Role;
+use agencysh_doctor::{Event, EventRecorder};
 use agencysh_dump::source::Source;
 use agencysh_natives::with_causes;
 
-use crate::ClusterEvent;
 use crate::test_host::TestHost;
 
 /// Timeout for the position in the log, which each test has to wait for.
@@ -19,7 +19,7 @@ const LOG_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct LogPosition {
     /// The last committed entry. Times would do only if the clocks of the agents agreed with ours.
     index: Option<u64>,
-    time: SystemTime,
+    pub(crate) time: SystemTime,
 }
 
 impl LogPosition {
@@ -35,7 +35,7 @@ impl LogPosition {
     }
 
     /// The events since this position, and a note if some may be missing.
-    pub(crate) fn events_since(&self, host: &TestHost) -> (Vec<ClusterEvent>, Option<String>) {
+    pub(crate) fn events_since(&self, host: &TestHost) -> (Vec<Event>, Option<String>) {
         let agency = host.probe_agency(LOG_TIMEOUT).filter(|_| !host.is_cancelled());
         let Some(agency) = agency else {
             return (Vec::new(), None);
@@ -67,28 +67,29 @@ impl LogPosition {
             Ok(None) => (!has_begin).then(|| "the agency has compacted its log".to_owned()),
         };
 
-        let events = recorder.events().into_iter().map(|event| {
-            let after = event
-                .time
-                .map(|time| time.duration_since(self.time).unwrap_or_default());
-            ClusterEvent { after, event }
-        });
         let note = problem.map(|problem| format!("events of the cluster may be missing: {problem}"));
-        (events.collect(), note)
+        (recorder.events(), note)
     }
 }
 
 /// A note with both names of the servers in these events: the agency numbers servers as they register, and the runner
 /// as it starts them.
-pub(crate) fn server_names(host: &TestHost, events: &[ClusterEvent]) -> Option<String> {
+pub(crate) fn server_names(host: &TestHost, events: &[Event]) -> Option<String> {
     let cluster = host.cluster().filter(|_| !events.is_empty())?;
     let cluster = cluster.with_deadline(cluster.deadline().independent_after(LOG_TIMEOUT));
-    let is_named = |id: &String| events.iter().any(|entry| entry.event.servers.contains(id));
+    let is_named = |id: &String| events.iter().any(|event| event.servers.contains(id));
 
     let servers = cluster.servers().ok()?;
     let named = servers.iter().filter(|server| server.id.as_ref().is_some_and(is_named));
     let names: Vec<String> = named
-        .filter_map(|server| Some(format!("{} is {}", cluster.short_name(server)?, server.name)))
+        .filter_map(|server| {
+            // Agents have no short names, so events show their ids.
+            let shown = match server.role {
+                Role::Agent => server.id.clone(),
+                _ => cluster.short_name(server),
+            };
+            Some(format!("{} is {}", shown?, server.name))
+        })
         .collect();
     (!names.is_empty()).then(|| names.join(", "))
 }

@@ -1,19 +1,24 @@
-//! Dumps of the agency after failed tests.
+//! The files of a failed test: a dump of the agency, and the timeline.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_client::Stop;
+use agencysh_client::{AgencyClient, Stop};
 use agencysh_dump::{DumpDestination, DumpOptions, discover_agents, dump_agency, failure_dump_timeout};
 use agencysh_natives::NativeError;
+use agencysh_os::atomic_file;
 
 use crate::test_host::TestHost;
+use crate::{TestResult, Timeline};
 
 /// Timeout for the state of the servers.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum length of the name of a file or test in that of a dump; titles of mocha are whole sentences.
 const MAX_NAME_CHARS: usize = 80;
+
+/// Takes the place of `zip` in the name of the dump.
+const TIMELINE_EXTENSION: &str = "timeline.txt";
 
 /// `FILE-TEST`, in characters that need no quotes in a shell.
 fn dump_stem(file: &Path, test: &str) -> String {
@@ -30,13 +35,51 @@ fn plain_name(name: &str) -> String {
     words.join("_").chars().take(MAX_NAME_CHARS).collect()
 }
 
-/// Dumps the agency. Returns a note with the path or the error; `None` without an agency.
-pub(crate) fn dump(host: &TestHost, folder: &Path, file: &Path, test: &str, limit: Duration) -> Option<String> {
-    let client = host.probe_agency(limit)?;
-    let folder = match host.context().permitted_host_path(folder) {
-        Ok(folder) => folder,
-        Err(error) => return Some(format!("cannot dump the agency: {}", error.message())),
-    };
+/// Writes the dump and the timeline of a test in `file` to `folder`, and adds the paths or errors to its result.
+pub(crate) fn write_files(host: &TestHost, folder: &Path, file: &Path, limit: Duration, result: &mut TestResult) {
+    let stem = dump_stem(file, &result.name);
+    let mut timeline_file = folder.join(&stem).with_extension(TIMELINE_EXTENSION);
+    if let Some(client) = host.probe_agency(limit) {
+        let note = match dump(host, &client, folder, stem, &result.name, limit) {
+            Ok(archive) => {
+                // The name of the dump has a number if there is an earlier one.
+                timeline_file = folder
+                    .join(archive.file_name().unwrap_or_default())
+                    .with_extension(TIMELINE_EXTENSION);
+                format!("the agency's dump is {}", archive.display())
+            }
+            Err(error) => format!("cannot dump the agency: {}", error.message()),
+        };
+        result.notes.push(note);
+    }
+
+    if !result.timeline.entries.is_empty() {
+        match write_timeline(host, &timeline_file, &result.timeline) {
+            Ok(()) => result.timeline.file = Some(timeline_file),
+            Err(problem) => result.notes.push(format!("cannot write the timeline: {problem}")),
+        }
+    }
+}
+
+fn write_timeline(host: &TestHost, file: &Path, timeline: &Timeline) -> Result<(), String> {
+    let permitted = host.context().permitted_host_path(file);
+    let file = permitted.map_err(|error| error.message().to_owned())?;
+
+    std::fs::create_dir_all(atomic_file::parent_folder(&file))
+        .and_then(|()| atomic_file::replace(&file, timeline.to_string()))
+        .map_err(|error| error.to_string())
+}
+
+/// Dumps the agency, and returns the path of the archive.
+fn dump(
+    host: &TestHost,
+    client: &AgencyClient,
+    folder: &Path,
+    stem: String,
+    test: &str,
+    limit: Duration,
+) -> Result<PathBuf, NativeError> {
+    let folder = host.context().permitted_host_path(folder)?;
 
     let cluster = host.cluster();
     let number = cluster
@@ -44,7 +87,7 @@ pub(crate) fn dump(host: &TestHost, folder: &Path, file: &Path, test: &str, limi
         .and_then(|cluster| u64::try_from(cluster.number()).ok());
     let destination = DumpDestination::Folder {
         folder: folder.into(),
-        stem: dump_stem(file, test),
+        stem,
     };
     let options = DumpOptions {
         number,
@@ -63,10 +106,6 @@ pub(crate) fn dump(host: &TestHost, folder: &Path, file: &Path, test: &str, limi
     };
 
     let agents = cluster.and_then(|cluster| cluster.dump_targets().ok());
-    let agents = agents.unwrap_or_else(|| discover_agents(&client, PROBE_TIMEOUT));
-    let dump = dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {}).map_err(NativeError::from);
-    Some(match dump {
-        Ok(dump) => format!("the agency's dump is {}", dump.archive.display()),
-        Err(error) => format!("cannot dump the agency: {}", error.message()),
-    })
+    let agents = agents.unwrap_or_else(|| discover_agents(client, PROBE_TIMEOUT));
+    Ok(dump_agency(client, &agents, Vec::new(), &options, &check, &mut |_| {})?.archive)
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use agencysh_cluster::{IncidentKind, IncidentMonitor};
 use agencysh_natives::kill_children;
 use agencysh_natives::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestSuite, sequence};
+use agencysh_runtime::activity::Activity;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::sources::Sources;
 use serde_json::Value;
@@ -387,7 +388,10 @@ impl<'a> FileRun<'a> {
             needs_network: self.runner.settings.keep,
         };
         match self.runner.hosts.create(&self.file.path, Some(request)) {
-            Ok(host) => Ok(TestHost(host.into())),
+            Ok(host) => {
+                Activity::enable(host.context());
+                Ok(TestHost(host.into()))
+            }
             Err(error) if error.kind == SKIPPED_KIND && !self.options.names.is_empty() => {
                 Err(self.options_not_applied(&error.message))
             }

@@ -11,7 +11,7 @@
 //! * `protocols`: `getOptions` and `runSetup` of suites for arangosh
 //! * `false_passes`: tests that have checked nothing
 //! * `cluster_checks`, `isolation`, `healing`: what a file or a failed test leaves behind
-//! * `cluster_events`, `failure_dump`, `crash_analysis`, `test_markers`: what the cluster tells about a failure
+//! * `timeline`, `cluster_events`, `failure_dump`, `crash_analysis`, `test_markers`: what explains a failure
 //! * `settings`, `results`, `results_json`, `reports`: input and output of a run
 //!
 //! Begin with `runner`. It calls `file_run`, which calls `test_execution`; each reads the state of its caller.
@@ -41,17 +41,20 @@ mod settings;
 mod test_execution;
 mod test_host;
 mod test_markers;
+mod timeline;
 
+pub use agencysh_client::http::RequestOutcome;
+pub use agencysh_runtime::activity::ClusterChange;
 pub use discovery::{DiscoveryError, TEST_PREFIX, find_files, is_ported_suite};
 pub use file_tags::FileTags;
 pub use host::{Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
 pub use isolation::{CheckNameError, ISOLATION_CHECKS, validate_isolation_check};
 pub use requirements::ClusterRequirements;
 pub use results::{
-    ClusterEvent, Event, Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason, TestResult, TestRun,
-    Verdict,
+    Event, Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason, TestResult, TestRun, Verdict,
 };
 pub use runner::Runner;
 pub use script::tests_of;
 pub use selection::{Glob, ParseShardError, Selection, TestShard};
 pub use settings::TestSettings;
+pub use timeline::{EntryKind, SourceLine, TestRequest, Timeline, TimelineEntry};

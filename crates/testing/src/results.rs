@@ -7,6 +7,8 @@ use std::time::{Duration, SystemTime};
 use agencysh_cluster::Cluster;
 use agencysh_runtime::script::ScriptError;
 
+use crate::Timeline;
+
 /// Verdict of a test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
@@ -120,22 +122,6 @@ impl fmt::Display for Section {
     }
 }
 
-/// An event in the cluster during a test. It is displayed as one line.
-#[derive(Debug, Clone, PartialEq)]
-pub struct ClusterEvent {
-    /// Time since the begin of the test, on the clock of the cluster; `None` if the log has no times.
-    pub after: Option<Duration>,
-    /// The event as `agencysh events` shows it.
-    pub event: agencysh_doctor::Event,
-}
-
-impl fmt::Display for ClusterEvent {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let after = self.after.map(|after| format!("+{:.1} s", after.as_secs_f64()));
-        write!(formatter, "{:>9}  {}", after.unwrap_or_default(), self.event.text)
-    }
-}
-
 /// The cluster of a failed file. Its servers run until the last clone of this is dropped.
 #[derive(Debug, Clone)]
 pub struct KeptCluster {
@@ -175,8 +161,8 @@ pub struct TestResult {
     pub output: String,
     /// Additional information, such as the path of a dump.
     pub notes: Vec<String>,
-    /// Events of the cluster from `set_up` until the failure, the oldest first; empty if the test has never failed.
-    pub events: Vec<ClusterEvent>,
+    /// What has happened from `set_up` until the failure; empty if the test has never failed.
+    pub timeline: Timeline,
 }
 
 impl TestResult {
@@ -195,7 +181,7 @@ impl TestResult {
             tear_down: Duration::ZERO,
             output: String::new(),
             notes: Vec::new(),
-            events: Vec::new(),
+            timeline: Timeline::default(),
         }
     }
 

@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::results::{ClusterEvent, Event, Failure, FileResult, StopReason, TestResult, TestRun, Verdict};
+use super::results::{Event, Failure, FileResult, StopReason, TestResult, TestRun, Verdict};
+use crate::TimelineEntry;
 
 impl TestRun {
     /// An object with the numbers `passed`, `flaky`, `failed`, `unsupported`, `skipped` and `failures`; `success`;
@@ -52,9 +53,8 @@ impl FileResult {
 impl TestResult {
     /// An object with the name as `test`; `verdict`; `attempts`; `duration`, `set_up` and `tear_down` in seconds;
     /// `failures`, an array of [`ScriptError::to_json`](agencysh_runtime::script::ScriptError::to_json) with an
-    /// additional `phase` and `sections` (each with `title` and `text`); `skip_reason`, `output`, `notes`; `events` as
-    /// of `agencysh events`, each with `after`, the seconds since the begin of the test; `unsupported`, an array of
-    /// what the emulator lacks.
+    /// additional `phase` and `sections` (each with `title` and `text`); `skip_reason`, `output`, `notes`; `timeline`,
+    /// an array of [`TimelineEntry::to_json`]; `unsupported`, an array of what the emulator lacks.
     pub fn to_json(&self) -> Value {
         json!({
             "test": self.name,
@@ -68,16 +68,8 @@ impl TestResult {
             "skip_reason": self.skip_reason,
             "output": self.output,
             "notes": self.notes,
-            "events": self.events.iter().map(ClusterEvent::to_json).collect::<Vec<_>>(),
+            "timeline": self.timeline.entries.iter().map(TimelineEntry::to_json).collect::<Vec<_>>(),
         })
-    }
-}
-
-impl ClusterEvent {
-    fn to_json(&self) -> Value {
-        let mut event = json!(self.event);
-        event["after"] = json!(self.after.map(|after| after.as_secs_f64()));
-        event
     }
 }
 

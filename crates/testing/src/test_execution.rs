@@ -8,9 +8,9 @@ use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
 use agencysh_natives::with_causes;
 use rhai::{Dynamic, FnPtr};
 
-use crate::cluster_events::{self, LogPosition};
 use crate::file_run::FileHost;
 use crate::host::Code;
+use crate::timeline::TestStart;
 use crate::{Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers};
 
 impl FileHost<'_> {
@@ -19,7 +19,7 @@ impl FileHost<'_> {
     pub(crate) fn run_test(&mut self, name: &str, inherited: &BTreeSet<String>) -> TestResult {
         let mut result = TestResult::new(name, Verdict::Passed);
         loop {
-            let begin = LogPosition::now(&self.host);
+            let begin = TestStart::now(&self.host);
             let mut unsupported = inherited.clone();
             // a failure point of an earlier test counts even if this one clears it
             unsupported.extend(self.host.context().take_unsupported());
@@ -45,7 +45,7 @@ impl FileHost<'_> {
             let incidents = self.new_incidents();
             if !incidents.is_empty() {
                 if passed {
-                    self.record_events(&begin, &mut result);
+                    self.record_timeline(&begin, None, &mut result);
                 }
                 result.failures.extend(incidents);
                 result.verdict = Verdict::Failed;
@@ -88,7 +88,7 @@ impl FileHost<'_> {
     }
 
     /// Runs a test once, between its hooks. Returns whether all passed.
-    fn attempt(&self, name: &str, begin: &LogPosition, result: &mut TestResult) -> bool {
+    fn attempt(&self, name: &str, begin: &TestStart, result: &mut TestResult) -> bool {
         let (host, settings) = (&self.host, self.settings);
         if settings.marks {
             let written = test_markers::write_begin_marker(host, name);
@@ -136,10 +136,10 @@ impl FileHost<'_> {
     }
 
     /// Records the cluster after a failure, before `tear_down` changes it. Returns whether the hook has passed.
-    fn tear_down(&self, begin: &LogPosition, failures: &mut Vec<Failure>, result: &mut TestResult) -> bool {
+    fn tear_down(&self, begin: &TestStart, failures: &mut Vec<Failure>, result: &mut TestResult) -> bool {
         let has_failed = !failures.is_empty() || self.host.test_registry().has_failures();
         if has_failed {
-            self.record_cluster(begin, result);
+            self.record_cluster(begin, failures.first(), result);
         }
 
         // the attempt that is running has not been counted yet
@@ -160,27 +160,25 @@ impl FileHost<'_> {
 
         let Some(failure) = failure else { return true };
         if !has_failed {
-            self.record_cluster(begin, result);
+            self.record_cluster(begin, Some(&failure), result);
         }
         failures.push(failure);
         false
     }
 
-    fn record_cluster(&self, begin: &LogPosition, result: &mut TestResult) {
-        self.record_events(begin, result);
+    /// Records the timeline, and writes it and a dump of the agency to files if the settings ask for that.
+    fn record_cluster(&self, begin: &TestStart, failure: Option<&Failure>, result: &mut TestResult) {
+        self.record_timeline(begin, failure, result);
         if let Some(folder) = &self.settings.dumps {
-            let limit = self.settings.timeout;
-            result
-                .notes
-                .extend(failure_dump::dump(&self.host, folder, self.path, &result.name, limit));
+            failure_dump::write_files(&self.host, folder, self.path, self.settings.timeout, result);
         }
     }
 
-    fn record_events(&self, begin: &LogPosition, result: &mut TestResult) {
-        let (events, note) = begin.events_since(&self.host);
-        result.notes.extend(note);
-        result.notes.extend(cluster_events::server_names(&self.host, &events));
-        result.events = events;
+    fn record_timeline(&self, begin: &TestStart, failure: Option<&Failure>, result: &mut TestResult) {
+        let location = failure.and_then(|failure| failure.error.location.as_ref());
+        let (timeline, notes) = begin.timeline(&self.host, location);
+        result.timeline = timeline;
+        result.notes.extend(notes);
     }
 
     /// Calls the hook of a phase if the file has it, with the name of the test if it takes one.

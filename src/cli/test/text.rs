@@ -14,9 +14,7 @@ use super::progress::Progress;
 use super::repeat::RepeatCommand;
 use crate::cli::output::{ansi, plural};
 use crate::cli::{GlobalOptions, Reporter, output};
-use crate::host::testing::{
-    ClusterEvent, Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Verdict,
-};
+use crate::host::testing::{Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Timeline, Verdict};
 
 /// Minimum duration of a test in the list of slow tests.
 const MIN_SLOW_DURATION: Duration = Duration::from_secs(1);
@@ -26,9 +24,6 @@ const MAX_SLOW_TESTS: usize = 5;
 
 /// Maximum number of failures shown per test; the other reports have all.
 const MAX_FAILURES: usize = 8;
-
-/// Number of events shown at either end of a long list; the other reports have all.
-const SHOWN_EVENTS: usize = 12;
 
 /// Interval at which the line with the progress is drawn.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
@@ -131,7 +126,7 @@ impl TextReport {
         let unsupported = result.unsupported_message().unwrap_or_default();
         let mut text = indented(&escape_control_characters(&unsupported));
         text += &self.failures(&result.failures);
-        text += &events(&result.events);
+        text += &timeline(&result.timeline);
         if self.show_output || result.ended_with_failure() {
             text += &printed(&result.output);
         }
@@ -347,22 +342,13 @@ fn slow_tests(run: &TestRun) -> String {
     format!("\nslowest:\n{}", lines.collect::<String>())
 }
 
-/// The events of the cluster, with a heading; empty if there are none.
-fn events(events: &[ClusterEvent]) -> String {
-    if events.is_empty() {
-        return String::new();
+/// The summary of a timeline, with a heading; empty if it has no entries.
+fn timeline(timeline: &Timeline) -> String {
+    if timeline.entries.is_empty() {
+        String::new()
+    } else {
+        format!("  timeline:\n{}", indented(&timeline.summary()))
     }
-
-    let mut lines: Vec<String> = events
-        .iter()
-        .map(|event| escape_control_characters(&event.to_string()))
-        .collect();
-    if lines.len() > 2 * SHOWN_EVENTS + 1 {
-        let omitted = SHOWN_EVENTS..lines.len() - SHOWN_EVENTS;
-        let note = format!("… {} more events …", omitted.len());
-        lines.splice(omitted, [note]);
-    }
-    format!("  events in the cluster:\n{}", indented(&lines.join("\n")))
 }
 
 /// The output of a script, with a heading.

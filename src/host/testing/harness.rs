@@ -219,7 +219,9 @@ impl HarnessReporter<'_> {
             ));
         }
         text.extend(result.failures.iter().map(failure_text));
-        text.extend(result.events.iter().map(|event| format!("    event: {event}\n")));
+        if !result.timeline.entries.is_empty() {
+            text += &indented(&format!("timeline:\n{}", result.timeline.summary()));
+        }
         if self.show_output || result.ended_with_failure() {
             text += &indented(&result.output);
         }

@@ -15,9 +15,10 @@ mod launch_overrides;
 mod runner;
 
 pub use agencysh_testing::{
-    CheckNameError, ClusterEvent, DiscoveryError, Event, Failure, FileResult, FileTags, Glob, KeptCluster, Observer,
-    ParseShardError, Phase, Section, Selection, StopReason, TestResult, TestRun, TestSettings, TestShard, Verdict,
-    find_files, validate_isolation_check,
+    CheckNameError, ClusterChange, DiscoveryError, EntryKind, Event, Failure, FileResult, FileTags, Glob, KeptCluster,
+    Observer, ParseShardError, Phase, RequestOutcome, Section, Selection, SourceLine, StopReason, TestRequest,
+    TestResult, TestRun, TestSettings, TestShard, Timeline, TimelineEntry, Verdict, find_files,
+    validate_isolation_check,
 };
 pub use cluster_source::TestTarget;
 pub use harness::Harness;

@@ -8,8 +8,6 @@ pub mod junit;
 pub mod legacy;
 pub mod tap;
 
-use std::fmt::Write;
-
 use agencysh_runtime::script::ScriptError;
 
 use crate::{Failure, TestResult};
@@ -44,14 +42,11 @@ fn unsupported_line(test: &TestResult) -> String {
     format!("unsupported: {}", test.unsupported_message().unwrap_or_default())
 }
 
-/// The failures of a test, and what happened in the cluster meanwhile.
+/// The failures of a test, and its whole timeline.
 fn test_text(test: &TestResult, render: RenderError) -> String {
     let mut text = failures_text(&test.failures, render);
-    if !test.events.is_empty() {
-        text = format!("{}\nevents of the cluster during the test:\n", text.trim_end());
-        for event in &test.events {
-            let _ = writeln!(text, "  {event}");
-        }
+    if !test.timeline.entries.is_empty() {
+        text = format!("{}\ntimeline:\n{}", text.trim_end(), test.timeline);
     }
     text
 }

@@ -1,0 +1,188 @@
+//! Gathers a timeline from its three sources: the script, the network, and the agency's log.
+
+use std::time::{Duration, SystemTime};
+
+use agencysh_client::http::{RequestOutcome, RequestRecord};
+use agencysh_cluster::{LostResponse, Server};
+use agencysh_runtime::activity::{Activity, ClusterChange, NotableRequest, Step};
+use agencysh_runtime::link::ScriptLine;
+use agencysh_runtime::script::Location;
+use agencysh_runtime::script::sources::Sources;
+
+use super::{EntryKind, SourceLine, TestRequest, Timeline, TimelineEntry};
+use crate::cluster_checks::PROBE_TIMEOUT;
+use crate::cluster_events::{self, LogPosition};
+use crate::test_host::TestHost;
+
+/// The moment at which a timeline begins.
+pub(crate) struct TestStart(LogPosition);
+
+impl TestStart {
+    pub(crate) fn now(host: &TestHost) -> Self {
+        let position = LogPosition::now(host);
+        host.context().extension::<Activity>().restart();
+        Self(position)
+    }
+
+    /// The timeline of a test that has just failed, if known at `failure`, and the notes that belong to it.
+    pub(crate) fn timeline(&self, host: &TestHost, failure: Option<&Location>) -> (Timeline, Vec<String>) {
+        // These come first, because time passes while the agency is asked.
+        let (start, end) = (self.0.time, host.context().deadline.environment().system_now());
+        let recording = host.context().extension::<Activity>().recording();
+        let clusters = host.clusters();
+        let lost = clusters.iter().flat_map(|cluster| cluster.backend().lost_responses());
+        let mut lost: Vec<LostResponse> = lost.filter(|response| response.time > start).collect();
+
+        let (events, note) = self.0.events_since(host);
+        let notes = note.into_iter().chain(cluster_events::server_names(host, &events));
+        let has_steps = !recording.changes.is_empty() || !recording.requests.is_empty();
+        let names = if has_steps {
+            ServerNames::of(host)
+        } else {
+            ServerNames::default()
+        };
+
+        let sources = host.context().extension::<Sources>();
+        let entry = |time: Option<SystemTime>, line: Option<ScriptLine>, kind| TimelineEntry {
+            after: time.map(|time| time.duration_since(start).unwrap_or_default()),
+            line: line.and_then(|line| original_line(&sources, &line)),
+            kind,
+        };
+
+        // Within one instant, a request has ended before the script goes on to make a change, and the cluster has
+        // done something before a response tells of it.
+        let mut entries = Vec::new();
+        entries.extend(
+            events
+                .into_iter()
+                .map(|event| entry(event.time, None, EntryKind::Event(event))),
+        );
+        for Step { time, line, what } in recording.requests {
+            let request = test_request(what, time, &names, &mut lost);
+            entries.push(entry(Some(time), line, EntryKind::Request(request)));
+        }
+        for Step { time, line, what } in recording.changes {
+            entries.push(entry(Some(time), line, EntryKind::Change(names.in_change(what))));
+        }
+        entries.extend(lost.into_iter().map(|response| {
+            let LostResponse {
+                time,
+                server,
+                method,
+                path,
+                status,
+            } = response;
+            entry(
+                Some(time),
+                None,
+                EntryKind::LostResponse {
+                    server,
+                    method,
+                    path,
+                    status,
+                },
+            )
+        }));
+
+        // A failure alone needs no timeline.
+        if !entries.is_empty() {
+            entries.push(TimelineEntry {
+                line: failure.map(SourceLine::from),
+                ..entry(Some(end), None, EntryKind::Failure)
+            });
+        }
+        entries.sort_by_key(|entry| entry.after);
+
+        let timeline = Timeline {
+            entries,
+            dropped: recording.dropped,
+            file: None,
+        };
+        (timeline, notes.collect())
+    }
+}
+
+impl From<&Location> for SourceLine {
+    fn from(location: &Location) -> Self {
+        Self {
+            file: location.source.clone().into(),
+            number: location.line,
+        }
+    }
+}
+
+/// The line in the file that the user has, which may be JavaScript.
+fn original_line(sources: &Sources, line: &ScriptLine) -> Option<SourceLine> {
+    let location = sources.location(&line.source, line.position)?;
+    Some(SourceLine::from(&sources.original_location(location)))
+}
+
+/// Describes a request that has ended at `end`. If its response is among the `lost` ones, it is taken from there.
+fn test_request(
+    request: NotableRequest,
+    end: SystemTime,
+    names: &ServerNames,
+    lost: &mut Vec<LostResponse>,
+) -> TestRequest {
+    let RequestRecord {
+        server,
+        method,
+        path,
+        duration,
+        outcome,
+        ..
+    } = request.record;
+    let server = names.name(&server);
+
+    let is_own = |response: &LostResponse| {
+        let age = end.duration_since(response.time).unwrap_or(Duration::MAX);
+        outcome == RequestOutcome::ConnectionClosed
+            && age <= duration
+            && (&response.server, &response.method, &response.path) == (&server, &method, &path)
+    };
+    let lost_status = lost.iter().rposition(is_own).map(|index| lost.remove(index).status);
+
+    TestRequest {
+        server,
+        method,
+        path,
+        duration,
+        outcome,
+        is_repeat: request.is_repeat,
+        lost_status,
+    }
+}
+
+/// The servers of all clusters of a test.
+#[derive(Default)]
+struct ServerNames(Vec<Server>);
+
+impl ServerNames {
+    fn of(host: &TestHost) -> Self {
+        let mut clusters = host.clusters();
+        clusters.extend(host.deployment().filter(|deployment| !clusters.contains(deployment)));
+        clusters.retain(|cluster| !host.is_cancelled() && cluster.backend().is_started());
+
+        let servers = clusters.iter().flat_map(|cluster| {
+            let deadline = cluster.deadline().independent_after(PROBE_TIMEOUT);
+            cluster.with_deadline(deadline).servers().unwrap_or_default()
+        });
+        Self(servers.collect())
+    }
+
+    /// The name of the server with an id or URL; any other text is returned as it is.
+    fn name(&self, given: &str) -> String {
+        let mut servers = self.0.iter();
+        let server = servers.find(|server| server.url == given || server.id.as_deref() == Some(given));
+        server.map_or(given, |server| &server.name).to_owned()
+    }
+
+    fn in_change(&self, mut change: ClusterChange) -> ClusterChange {
+        if let ClusterChange::Network(fault) = &mut change {
+            for server in fault.servers_mut() {
+                *server = self.name(server);
+            }
+        }
+        change
+    }
+}

@@ -1,0 +1,98 @@
+//! The timeline of a failed test: what it did, which of its requests went wrong, and what the cluster did.
+//!
+//! This file has the data. `collect` gathers it after a failure; `text` and `json` write it.
+
+mod collect;
+mod json;
+mod text;
+
+use std::fmt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use agencysh_client::http::RequestOutcome;
+use agencysh_runtime::activity::ClusterChange;
+
+pub(crate) use collect::TestStart;
+
+/// What has happened from `set_up` until a failure. It is displayed with a line for each entry.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Timeline {
+    /// The entries, the oldest first.
+    pub entries: Vec<TimelineEntry>,
+    /// The number of the test's earliest changes and requests that are missing, because there were too many.
+    pub dropped: usize,
+    /// The file that it was written to.
+    pub file: Option<PathBuf>,
+}
+
+/// One thing that has happened. It is displayed as one line.
+#[derive(Debug, Clone, PartialEq)]
+pub struct TimelineEntry {
+    /// Time since the start of the test, on the clock of the cluster; `None` if the agency's log has no times.
+    pub after: Option<Duration>,
+    /// The line of the test that has caused it.
+    pub line: Option<SourceLine>,
+    /// What has happened.
+    pub kind: EntryKind,
+}
+
+/// A line in a file of Rhai or JavaScript. It is displayed with the name of the file, without its folder.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct SourceLine {
+    /// The file as it was named or found.
+    pub file: PathBuf,
+    /// The number of the line, from 1.
+    pub number: usize,
+}
+
+impl fmt::Display for SourceLine {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = self.file.file_name().unwrap_or_default();
+        write!(formatter, "{}:{}", name.display(), self.number)
+    }
+}
+
+/// The subject of a [`TimelineEntry`]. Servers have their own names, such as `dbserver1`, except in events.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub enum EntryKind {
+    /// The test has begun to change a server or the network.
+    Change(ClusterChange),
+    /// A request of the test has ended.
+    Request(TestRequest),
+    /// The network has dropped a response to another server, or to a writer in the background.
+    LostResponse {
+        /// The server that has sent the response.
+        server: String,
+        /// The method of the request.
+        method: String,
+        /// The path of the request.
+        path: String,
+        /// The status of the response.
+        status: u16,
+    },
+    /// An event as `agencysh events` shows it.
+    Event(agencysh_doctor::Event),
+    /// The test has ended with a failure.
+    Failure,
+}
+
+/// A request that has failed, has followed a failed one, or has administered a server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TestRequest {
+    /// The name of the server, or its URL if it belongs to no cluster.
+    pub server: String,
+    /// The HTTP method.
+    pub method: String,
+    /// The path without the query.
+    pub path: String,
+    /// The time from its start to its end.
+    pub duration: Duration,
+    /// Its end, as the test has seen it.
+    pub outcome: RequestOutcome,
+    /// True if the same request has failed before.
+    pub is_repeat: bool,
+    /// The status of the response, if the network is known to have dropped one.
+    pub lost_status: Option<u16>,
+}
