@@ -84,7 +84,7 @@ pub enum EventKind {
     LogCreated,
     /// Such logs are gone.
     LogDropped,
-    /// Such logs have other participants, flags, or another effective write concern.
+    /// Such logs have other participants or flags, another effective write concern, or a requested leader.
     LogChanged,
     /// The maintenance of the supervision or of a server, or the read-only mode, has begun or has another end.
     MaintenanceOn,

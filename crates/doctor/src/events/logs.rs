@@ -1,6 +1,7 @@
 //! Replicated logs that a client has created: their creation, their participants, and their end. The events of a
 //! collection tell the same about the logs of its shards.
 
+use agencysh_agency::Value;
 use agencysh_model::{Log, ParticipantFlags};
 
 use super::EventKind;
@@ -10,6 +11,18 @@ use super::timeline::Timeline;
 use crate::words::listed;
 
 pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+    for (database, target) in entry.database_entries("Target", "ReplicatedLogs") {
+        let leader = target.child("leader");
+        if leader.before != leader.after
+            && let Some(id) = leader.after.and_then(Value::as_str)
+            && let Some(log) = entry.after.log(database, target.key.into()).filter(is_standalone)
+        {
+            let start = format!("a client requested {} as the leader of ", entry.after.server(id).name());
+            let request = Occurrence::notice(EventKind::LogChanged, start);
+            timeline.add(request.of(Affected::log(&log), "").servers([id]));
+        }
+    }
+
     for (database, plan) in entry.database_entries("Plan", "ReplicatedLogs") {
         let [before, after] =
             [entry.before, entry.after].map(|tree| tree.log(database, plan.key.into()).filter(is_standalone));

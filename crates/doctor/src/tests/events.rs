@@ -283,6 +283,7 @@ fn a_log_without_a_collection_is_told_from_its_creation_to_its_end() {
         .set(10, json!({&participants: {"PRMR-A": {}, "PRMR-B": {}}}))
         .set(10, json!({&term: led_by(1, "PRMR-A")}))
         .set(10, json!({&term: led_by(2, "PRMR-A")}))
+        .set(10, json!({"Target/ReplicatedLogs/r/60/leader": "PRMR-B"}))
         .set(10, json!({&term: led_by(3, "PRMR-B")}))
         .set(10, json!({&participants: {"PRMR-B": {"forced": true}, "PRMR-C": {}}}))
         .set(10, json!({plan: null}));
@@ -298,6 +299,7 @@ fn a_log_without_a_collection_is_told_from_its_creation_to_its_end() {
             "created replicated log r/60 on DBServer0001 and DBServer0002",
             "DBServer0001 became the leader of replicated log r/60 for term 1",
             "DBServer0001 became the leader of replicated log r/60 again, for term 2",
+            "a client requested DBServer0002 as the leader of replicated log r/60",
             "DBServer0002 became the leader of replicated log r/60 for term 3, in place of DBServer0001",
             "changed replicated log r/60: DBServer0002 has forced true, added the participant DBServer0003, \
              removed the participant DBServer0001",
