@@ -32,7 +32,7 @@ const REVIEWED: &[(&str, usize, &str)] = &[
     ("settings/mod.rs", 2, "settings of the host"),
     ("target.rs", 1, "options of the host, or after `restrict_launch`"),
     ("discovery.rs", 3, "the user names the tests"),
-    ("failure_dump.rs", 1, "`permitted_host_path`"),
+    ("failure_dump.rs", 2, "`permitted_host_path`"),
 ];
 
 fn root() -> &'static Path {

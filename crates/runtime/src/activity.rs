@@ -21,6 +21,8 @@ const MAX_FAILED_REQUESTS: usize = 16;
 pub struct Step<T> {
     /// The start of a change, or the end of a request, on the clock of the run.
     pub time: SystemTime,
+    /// The number of steps before it. In a simulation, many steps have the same time.
+    pub number: usize,
     /// The line that has caused it.
     pub line: Option<ScriptLine>,
     /// The change or request.
@@ -63,6 +65,16 @@ pub struct Recording {
 }
 
 impl Recording {
+    fn next_step<T>(&self, time: SystemTime, line: Option<ScriptLine>, what: T) -> Step<T> {
+        let number = self.dropped + self.changes.len() + self.requests.len();
+        Step {
+            time,
+            number,
+            line,
+            what,
+        }
+    }
+
     fn add_request(&mut self, time: SystemTime, line: Option<ScriptLine>, record: RequestRecord) {
         // A redirect is only a step on the way to the agency's leader.
         if matches!(record.outcome, RequestOutcome::Response { status: 300..400, .. }) {
@@ -85,8 +97,8 @@ impl Recording {
         // Failure points, maintenance and jobs are things that the script does to servers, too.
         let is_administration = record.method != "GET" && record.path.contains("/_admin/");
         if is_failure || is_repeat || is_recovery || is_administration {
-            let what = NotableRequest { record, is_repeat };
-            self.dropped += push_bounded(&mut self.requests, Step { time, line, what });
+            let step = self.next_step(time, line, NotableRequest { record, is_repeat });
+            self.dropped += push_bounded(&mut self.requests, step);
         }
     }
 }
@@ -145,15 +157,8 @@ impl Activity {
             arguments.clear();
         }
         if let Some(recording) = &mut *lock(&run.extension::<Self>().0) {
-            let line = run.extension::<CurrentLine>().get();
-            recording.dropped += push_bounded(
-                &mut recording.changes,
-                Step {
-                    time,
-                    line,
-                    what: change,
-                },
-            );
+            let step = recording.next_step(time, run.extension::<CurrentLine>().get(), change);
+            recording.dropped += push_bounded(&mut recording.changes, step);
         }
         Ok(value)
     }

@@ -49,21 +49,36 @@ impl TestStart {
             kind,
         };
 
-        // Within one instant, a request has ended before the script goes on to make a change, and the cluster has
-        // done something before a response tells of it.
-        let mut entries = Vec::new();
-        entries.extend(
-            events
-                .into_iter()
-                .map(|event| entry(event.time, None, EntryKind::Event(event))),
-        );
-        for Step { time, line, what } in recording.requests {
+        let mut steps = Vec::new();
+        for Step {
+            time,
+            number,
+            line,
+            what,
+        } in recording.requests
+        {
             let request = test_request(what, time, &names, &mut lost);
-            entries.push(entry(Some(time), line, EntryKind::Request(request)));
+            steps.push((number, entry(Some(time), line, EntryKind::Request(request))));
         }
-        for Step { time, line, what } in recording.changes {
-            entries.push(entry(Some(time), line, EntryKind::Change(names.in_change(what))));
+        for Step {
+            time,
+            number,
+            line,
+            what,
+        } in recording.changes
+        {
+            steps.push((
+                number,
+                entry(Some(time), line, EntryKind::Change(names.in_change(what))),
+            ));
         }
+        steps.sort_by_key(|(number, _)| *number);
+
+        // Within one instant, the cluster has done something before a response tells of it.
+        let events = events
+            .into_iter()
+            .map(|event| entry(event.time, None, EntryKind::Event(event)));
+        let mut entries: Vec<_> = events.chain(steps.into_iter().map(|(_, step)| step)).collect();
         entries.extend(lost.into_iter().map(|response| {
             let LostResponse {
                 time,
@@ -141,6 +156,13 @@ fn test_request(
             && (&response.server, &response.method, &response.path) == (&server, &method, &path)
     };
     let lost_status = lost.iter().rposition(is_own).map(|index| lost.remove(index).status);
+
+    // Other services than ArangoDB may have a token in their paths, as webhooks do.
+    let path = if path.starts_with("/_") {
+        path
+    } else {
+        "/…".to_owned()
+    };
 
     TestRequest {
         server,
