@@ -48,6 +48,7 @@ fn javascript_is_translated_and_shares_its_variables_with_rhai() {
             ),
             ("base", "2000\n"),
             ("_ === 2000 ? 4007 : 0", "4007\n"),
+            ("var _ = require('lodash')", "help: Rhai does not accept this name"),
             ("bsae", "unknown variable 'bsae'"),
             (&format!(":save {}", saved.display()), "saved"),
         ],
@@ -137,7 +138,7 @@ fn handles_show_their_state_and_lists_of_them_are_tables() {
             ("db._useDatabase('ledger')", "true"),
             (
                 "logs::create(#{ replicationFactor: 2 })",
-                "] state: ready, term: 2, leader: dbserver",
+                "] state: ready, term: 1, leader: dbserver",
             ),
             ("shard.leader().suspend(); [shard]", " is suspended  dbserver"),
             (

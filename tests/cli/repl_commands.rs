@@ -190,6 +190,7 @@ fn the_history_file_is_private_and_contains_no_secrets() {
         "11 * 11",
         "let x = \"my correct-horse\"",
         "let Token = 1",
+        "require('@arangodb/users').save('eve', 'battery')",
         "jwt::algorithm_name(\"none\")",
     ] {
         repl.run(line);
@@ -200,7 +201,7 @@ fn the_history_file_is_private_and_contains_no_secrets() {
     let history = std::fs::read_to_string(&file).unwrap();
     assert!(history.contains("11 * 11"), "{history}");
 
-    for word in ["horse", "Token", "jwt"] {
+    for word in ["horse", "Token", "jwt", "battery"] {
         assert!(!history.contains(word), "{word}: {history}");
     }
 

@@ -11,19 +11,32 @@ use crate::paths::Path;
 use crate::scopes::Scopes;
 use crate::source::{Edit, Source};
 use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind};
-use crate::{SessionNames, TranslateError, parser, wrapper};
+use crate::{Finding, SessionNames, TranslateError, parser, wrapper};
 
 impl SessionNames {
-    /// Returns whether a name in JavaScript refers to a variable of the session.
     pub(crate) fn has_variable(&self, name: &str) -> bool {
-        self.variables.contains(&rhai_name(name))
+        self.variables.iter().any(|variable| variable == name)
     }
+}
+
+/// Reports the variables that would get another name in Rhai, under which later entries would not find them.
+pub(crate) fn renamed_variables(source: &Source, scopes: &Scopes<'_>) -> Vec<Finding> {
+    let bindings = scopes.bindings.iter().enumerate();
+    let shared = bindings.filter(|(id, _)| scopes.session.is_some() && scopes.is_top_level(*id));
+    let renamed = shared.filter(|(_, binding)| rhai_name(&binding.name) != binding.name);
+    renamed
+        .map(|(_, binding)| Finding {
+            line: source.line_of(binding.at),
+            construct: format!("the variable {}", binding.name),
+            advice: "Rhai does not accept this name; give the variable another one".to_owned(),
+        })
+        .collect()
 }
 
 /// Returns an entry as a file that returns its value, and that declares the variables which it shares.
 pub(crate) fn as_file(text: &str, session: Option<&SessionNames>) -> Result<Source, TranslateError> {
     let mut source = Source::parse(text)?;
-    if session.is_some_and(|session| !session.has_variable("_")) {
+    if session.is_some() {
         source = with_last_value(&source)?;
     }
 
@@ -43,8 +56,8 @@ pub(crate) fn as_file(text: &str, session: Option<&SessionNames>) -> Result<Sour
     source.edited(edits)
 }
 
-/// Splits text after each line that ends an expression statement, since a shell shows the values of these. Text that
-/// is not JavaScript stays whole.
+/// Splits text after each line that ends a statement, as a shell reads it. Functions stay with the statement that
+/// follows them, since they may call each other. Text that is not JavaScript stays whole.
 pub fn split_entries(text: &str) -> Vec<&str> {
     let body = as_written(text).body;
 
@@ -52,7 +65,7 @@ pub fn split_entries(text: &str) -> Vec<&str> {
     let mut start = 0;
     for (stmt, next) in body.iter().zip(body.iter().skip(1)) {
         let line_end = text[stmt.span.end..next.span.start].rfind('\n');
-        if let (StmtKind::Expr(_), Some(line_end)) = (&stmt.kind, line_end) {
+        if let Some(line_end) = line_end.filter(|_| !declares_function(stmt)) {
             let end = stmt.span.end + line_end;
             entries.push(text[start..end].trim());
             start = end;
@@ -61,6 +74,17 @@ pub fn split_entries(text: &str) -> Vec<&str> {
 
     entries.push(text[start..].trim());
     entries
+}
+
+fn declares_function(stmt: &Stmt) -> bool {
+    match &stmt.kind {
+        StmtKind::Function(_) | StmtKind::Class(_) => true,
+        StmtKind::Declare(_, declarators) => {
+            let mut values = declarators.iter().filter_map(|declarator| declarator.init.as_ref());
+            values.any(|value| value.function().is_some())
+        }
+        _ => false,
+    }
 }
 
 /// Lets `_` mean the last value, as it does in the session's Rhai. In a file it would be lodash.

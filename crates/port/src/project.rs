@@ -343,7 +343,11 @@ impl Project<'_> {
     fn translate(&self, id: FileId) -> Option<Translation> {
         let (unit, scopes) = self.scopes(id)?;
         Some(emit::script(Analysis {
-            findings: self.enumerations(id, unit),
+            findings: [
+                self.enumerations(id, unit),
+                entry::renamed_variables(&unit.source, &scopes),
+            ]
+            .concat(),
             source: &unit.source,
             scopes: &scopes,
             types: &Types::of(&scopes),

@@ -329,11 +329,11 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
 }
 
 #[test]
-fn pasted_text_is_split_after_the_lines_that_have_a_value() {
-    let text = "function f() {}\nf(); f() // why\nlist\n  .map(f)\nvar a = 1\n";
+fn pasted_text_is_split_after_each_statement_but_a_function() {
+    let text = "function f() {}\nf(); f() // why\nvar a = 1\nlist\n  .map(f)\n";
     assert_eq!(
         split_entries(text),
-        ["function f() {}\nf(); f() // why", "list\n  .map(f)", "var a = 1"]
+        ["function f() {}\nf(); f() // why", "var a = 1", "list\n  .map(f)"]
     );
     assert_eq!(split_entries("fn f() {}\nf()"), ["fn f() {}\nf()"]);
 }

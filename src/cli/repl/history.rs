@@ -57,6 +57,7 @@ impl History {
     pub(super) fn add(&mut self, editor: &mut Editor<LineHelper, FileHistory>, entry: &str) {
         let lower = entry.to_lowercase();
         let is_secret = SECRET_WORDS.iter().any(|word| lower.contains(word))
+            || has_password_argument(entry)
             || self.secrets.iter().any(|secret| entry.contains(secret.as_str()));
         let is_exit = ReplCommand::parse(entry).is_some_and(|command| command.is_exit());
         if is_secret || is_exit || entry.trim().is_empty() {
@@ -75,4 +76,14 @@ impl History {
             self.file = None;
         }
     }
+}
+
+/// Returns whether an entry calls one of arangosh's functions that take a password as a plain argument.
+fn has_password_argument(entry: &str) -> bool {
+    // `db.users` is an ordinary collection, unlike the module `@arangodb/users`.
+    let has_users_module = entry.replace("db.users", "").contains("users");
+    let changes_user = [".save(", ".update(", ".replace("]
+        .iter()
+        .any(|call| entry.contains(call));
+    entry.contains("reconnect(") || entry.contains("create_user(") || has_users_module && changes_user
 }

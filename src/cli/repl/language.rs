@@ -8,22 +8,35 @@ use rhai::ParseErrorType;
 use super::tokens::{KEYWORDS, TokenKind, tokenize};
 use crate::host::{HostError, Session, TranslatedEntry};
 
+/// The language of an entry.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Language {
+    /// Also if neither language accepts the entry, since Rhai's errors say more.
+    Rhai,
+    JavaScript,
+    /// Rhai, but with JavaScript's `{}` as a value.
+    Mixed,
+}
+
 /// Why an entry cannot be meant as Rhai.
 enum Objection {
     Syntax,
     UnknownName(String),
+    EmptyBlock,
 }
 
-/// Returns whether an entry is to be translated. If neither language accepts it, it is Rhai, whose errors say more.
-pub(super) fn is_javascript(session: &Session, text: &str) -> bool {
+/// Returns the language in which an entry is meant.
+pub(super) fn language_of(session: &Session, text: &str) -> Language {
     let Some(objection) = objection(session, text) else {
-        return false;
+        return Language::Rhai;
     };
-    translate(session, text).is_ok_and(|translated| match objection {
-        Objection::Syntax => true,
+    match (translate(session, text), objection) {
         // A name that JavaScript does not know either is a typo.
-        Objection::UnknownName(name) => !translated.undeclared_names.contains(&name),
-    })
+        (Ok(translated), Objection::UnknownName(name)) if translated.undeclared_names.contains(&name) => Language::Rhai,
+        (Ok(_), _) => Language::JavaScript,
+        (Err(_), Objection::EmptyBlock) => Language::Mixed,
+        (Err(_), _) => Language::Rhai,
+    }
 }
 
 /// Translates the next input of a session.
@@ -70,15 +83,22 @@ fn objection(session: &Session, text: &str) -> Option<Objection> {
     let words: Vec<_> = [(TokenKind::Operator, ";")].into_iter().chain(words).collect();
     words.windows(3).find_map(|window| match *window {
         // In `orders.insert({})` it would read an empty block, whose value is `()`.
-        [(_, "(" | "[" | "," | "="), (_, "{"), (_, "}")] => Some(Objection::Syntax),
+        [(_, "(" | "[" | "," | "=" | ":"), (_, "{"), (_, "}")] => Some(Objection::EmptyBlock),
         // It looks for a function such as `require` only when the call is run.
         [(_, before), (TokenKind::Word, name), (_, "(")]
-            if ![".", "?.", "::"].contains(&before) && !KEYWORDS.contains(&name) && !session.has_function(name) =>
+            if ![".", "?.", "::"].contains(&before)
+                && !KEYWORDS.contains(&name)
+                && !is_rhai_function(session, name) =>
         {
             Some(Objection::UnknownName(name.to_owned()))
         }
         _ => None,
     })
+}
+
+/// A function of JavaScript is a closure in a variable. It hides a function of Rhai with its name, such as `max`.
+fn is_rhai_function(session: &Session, name: &str) -> bool {
+    !session.variable(name).is_some_and(|value| value.is_fnptr()) && session.has_function(name)
 }
 
 #[cfg(test)]
@@ -89,7 +109,7 @@ mod tests {
     fn session() -> Session {
         let mut session = Session::new(Host::builder().build().unwrap());
         session
-            .eval("let count = 1; let twice = |x| x * 2; fn half(x) { x / 2 }")
+            .eval("let count = 1; let max = |x| x * 2; fn half(x) { x / 2 }")
             .unwrap();
         session
     }
@@ -101,25 +121,26 @@ mod tests {
             "7 / 2",
             "half(count)",
             "db._databases()",
-            "cuont + 1",
+            "cuont += 1",
             "hlaf(1)",
             "let x = ;",
             "if true {}",
         ] {
-            assert!(!is_javascript(&session, rhai), "{rhai}");
+            assert_eq!(language_of(&session, rhai), Language::Rhai, "{rhai}");
         }
         for javascript in [
             "var x = 1",
             "count++",
             "x = half(4)",
-            "twice(2)",
+            "max(2)",
             "JSON.stringify(count)",
             "require(\"no such module\")",
             "db.orders.insert({})",
             "db._create('orders', { numberOfShards: 3 })",
         ] {
-            assert!(is_javascript(&session, javascript), "{javascript}");
+            assert_eq!(language_of(&session, javascript), Language::JavaScript, "{javascript}");
         }
+        assert_eq!(language_of(&session, "#{ a: {} }"), Language::Mixed);
     }
 
     #[test]

@@ -157,8 +157,12 @@ fn in_home(name: &str) -> Option<PathBuf> {
     Some(PathBuf::from(home).join(name))
 }
 
-/// Removes prompts from pasted sessions.
+/// Removes the prompts from a pasted session, which is a text that begins with one.
 fn without_prompts(text: &str) -> String {
+    // In other text, a line of a long string could look like a prompt.
+    if without_prompt(text) == text {
+        return text.to_owned();
+    }
     text.split('\n').map(without_prompt).collect::<Vec<_>>().join("\n")
 }
 
@@ -169,7 +173,10 @@ fn without_prompt(line: &str) -> &str {
     };
 
     let is_ours = prompt.split(' ').next() == Some("agencysh") || line.starts_with(runner::TRANSLATION_PROMPT);
-    let is_of_arangosh = prompt.contains('@') && !prompt.contains([' ', '"', '\'', '`']);
+    let is_of_arangosh = prompt.split_once('@').is_some_and(|(address, database)| {
+        let port = address.rsplit_once(':').map(|(_, port)| port);
+        port.is_some_and(|port| port.parse::<u16>().is_ok()) && !database.is_empty() && !prompt.contains([' ', '\n'])
+    });
     let is_of_manual = prompt == "arangosh" || prompt.starts_with("...") && prompt.trim_matches('.').is_empty();
     if is_ours || is_of_arangosh || is_of_manual {
         code
@@ -189,6 +196,9 @@ mod tests {
 
         let pasted = "127.0.0.1:8529@_system> f(\n........> \"a@b> c\")\narangosh> 1\n\"a@b> c\"";
         assert_eq!(without_prompts(pasted), "f(\n\"a@b> c\")\n1\n\"a@b> c\"");
+
+        let query = "`FILTER\n@limit> 1\narangosh> 2`";
+        assert_eq!(without_prompts(query), query);
     }
 
     proptest::proptest! {

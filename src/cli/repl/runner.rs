@@ -11,9 +11,10 @@ use agencysh_natives as natives;
 use rhai::Dynamic;
 
 use super::command::{self, Action, ReplCommand, expand_path, save_entries};
+use super::language::{self, Language};
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
-use super::{has_typed_ahead, language, pager, tokens};
+use super::{has_typed_ahead, pager, tokens};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, output, script_commands, session};
 use crate::host::{RunResult, Session, Target, TargetProbe, stdlib};
@@ -189,8 +190,14 @@ impl<'o> EntryRunner<'o> {
 
     /// Runs code in either language, and passes its value to `show`.
     fn run_code(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
-        if !language::is_javascript(&self.session.borrow(), code) {
-            return self.run_rhai(code, &show);
+        let language = language::language_of(&self.session.borrow(), code);
+        match language {
+            Language::Rhai => return self.run_rhai(code, &show),
+            Language::Mixed => {
+                self.fail("in Rhai, `{}` is an empty block", Some("write `#{}` for an empty map"));
+                return ControlFlow::Continue(());
+            }
+            Language::JavaScript => {}
         }
 
         // arangosh shows the value of each pasted line, and goes on after an error.

@@ -138,7 +138,9 @@ fn cursor_text(cursor: CursorRows) -> ShownValue {
     } else {
         let more = if cursor.has_more { "more than " } else { "" };
         let (shown, reader) = (lines.len(), cursor.reader);
-        format!("({shown} of {more}{at_hand} rows; `_.{reader}()` returns all of them, `_.next()` one at a time)")
+        format!(
+            "({shown} of {more}{at_hand} rows; `_.{reader}()` returns all of them, `let rows = _` keeps the cursor)"
+        )
     };
 
     let warnings = cursor.warnings.iter().map(|warning| format!("warning: {warning}"));

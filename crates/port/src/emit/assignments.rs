@@ -155,6 +155,8 @@ impl<'a> Emitter<'a> {
         }
 
         let (object, key) = match self.scopes.global_name(target) {
+            // A session has declared all of its globals, so this reports a typo.
+            Some(_) if self.scopes.session.is_some() => return Some(self.operand(target)),
             Some(name) if Path::global(name).is_none() => (js("globals", []), rhai::Expr::string(name)),
             _ => self.object_and_key(target)?,
         };
