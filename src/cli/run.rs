@@ -284,7 +284,7 @@ fn read_and_run(
 }
 
 /// Says what the emulator has lacked during a run, since the script may have caught the error, or have got none.
-fn note_unsupported(host: &Host) {
+pub(super) fn note_unsupported(host: &Host) {
     let entries = host.take_unsupported();
     if !entries.is_empty() {
         output::note(&format!(

@@ -217,9 +217,9 @@ mod tests {
                 tokens::highlight(&line, tokens::bracket_pair(&line, cursor), &["fs"]);
                 command::file_argument(before);
                 command::help_argument(before);
-                arguments::expected(&format!(":get {before}"));
             }
             let _ = command::ReplCommand::parse(&line);
+            arguments::expected(&format!(":shards {line}"));
             without_prompts(&line);
             show::highlight_json(&line);
         }

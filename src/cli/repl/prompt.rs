@@ -4,7 +4,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh_client::{AgencyClient, Agent};
+use agencysh_client::{AgencyClient, Agent, ClientError};
 use agencysh_natives::escape_control_characters;
 use agencysh_os::lock;
 
@@ -180,6 +180,8 @@ fn fetch_status(probe: &TargetProbe, target: &TargetSummary) -> AgencyStatus {
         return AgencyStatus::NotConnected;
     };
     match client.leader_and_term() {
+        // A coordinator or a single server has responded, but has no leader to show.
+        Err(ClientError::NotAnAgent { .. }) => AgencyStatus::NotConnected,
         Err(_) => AgencyStatus::NoResponse,
         Ok((None, _)) => AgencyStatus::NoLeader,
         Ok((Some(leader), term)) => AgencyStatus::Leader {

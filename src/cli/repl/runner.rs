@@ -16,7 +16,9 @@ use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
 use super::{has_typed_ahead, pager, tokens};
 use crate::cli::connection::TargetSummary;
-use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, output, script_commands, session};
+use crate::cli::{
+    ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, output, run, script_commands, session,
+};
 use crate::host::{RunResult, Session, Target, TargetProbe, stdlib};
 
 const HELP: &str = "\
@@ -97,6 +99,7 @@ impl<'o> EntryRunner<'o> {
             None => self.run_code(text, Self::show),
         };
         self.last = begin.elapsed();
+        run::note_unsupported(self.session.borrow().host());
         next
     }
 
