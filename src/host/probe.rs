@@ -66,7 +66,7 @@ impl TargetProbe {
         let response = self
             .connection()?
             .send(request, SharedConnectionSettings::default(), &deadline);
-        Some(response.ok()?.parsed?.into())
+        response.ok()?.parsed
     }
 
     /// Returns the names that the session's own cluster has for its servers, such as `dbserver1`.
