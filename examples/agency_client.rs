@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use agencysh::client::{ClientError, Deadline, Endpoint, Outcome, Transaction};
+use agencysh::client::{ClientError, Endpoint, Outcome, RunControl, Transaction};
 use agencysh::store::{self, Store, Value as AgencyValue};
 use agencysh::{AgencyClient, Cluster, LaunchOptions};
 use serde_json::json;
@@ -22,7 +22,7 @@ fn connect(endpoints: &[String]) -> Result<AgencyClient, AnyError> {
         options = options.endpoint(Endpoint::parse(endpoint)?);
     }
     // requests fail after the deadline, or after `interrupt` was called on it
-    Ok(options.build(Deadline::after(Some(Duration::from_secs(60))))?)
+    Ok(options.build(RunControl::after(Some(Duration::from_secs(60))))?)
 }
 
 /// Reads, writes and preconditions.

@@ -34,7 +34,7 @@ fn module(stock: &Stock) -> Module {
 
 /// Waits a moment, but not beyond the deadline of the script; then takes the pieces from stock.
 fn take(run: &NativeContext, shelf: &Stock, article: &str, number: i64) -> NativeResult<i64> {
-    run.deadline.sleep(Duration::from_millis(1))?;
+    run.control.sleep(Duration::from_millis(1))?;
 
     let mut shelf = shelf.lock().unwrap_or_else(PoisonError::into_inner);
     let in_stock = shelf.get_mut(article).filter(|pieces| **pieces >= number);

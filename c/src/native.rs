@@ -6,7 +6,7 @@ use std::ptr::null;
 use std::sync::{Mutex, PoisonError};
 
 use agencysh_rs::HostError;
-use agencysh_rs::client::Deadline;
+use agencysh_rs::client::RunControl;
 use agencysh_rs::host::ErrorName;
 use agencysh_rs::natives::{NativeContext, NativeError, NativeResult, from_json, to_json};
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc};
@@ -27,7 +27,7 @@ pub type NativeFunction = Option<unsafe extern "C" fn(call: *mut NativeCall, use
 pub struct NativeCall {
     name: String,
     arguments: CString,
-    deadline: Deadline,
+    control: RunControl,
     result: Mutex<NativeResult<Value>>,
 }
 
@@ -119,9 +119,9 @@ impl Native {
         arguments: &[&mut Dynamic],
         host: HostId,
     ) -> NativeResult<Dynamic> {
-        let deadline = match context {
-            Some(context) => NativeContext::of(context)?.deadline.clone(),
-            None => Deadline::default(),
+        let control = match context {
+            Some(context) => NativeContext::of(context)?.control.clone(),
+            None => RunControl::default(),
         };
         let arguments = arguments.iter().enumerate().map(|(index, argument)| {
             to_json(argument)
@@ -131,7 +131,7 @@ impl Native {
         let call = NativeCall {
             name: self.full_name(),
             arguments: to_c(&arguments.to_string()),
-            deadline,
+            control,
             result: Mutex::new(Ok(Value::Null)),
         };
 
@@ -176,7 +176,7 @@ pub unsafe extern "C" fn agencysh_native_arguments(call: *const NativeCall) -> *
 pub unsafe extern "C" fn agencysh_native_should_stop(call: *const NativeCall) -> bool {
     // SAFETY: the caller passes NULL or a call that has not ended
     let call = unsafe { call.as_ref() };
-    catch_panic(true, || call.is_none_or(|call| call.deadline.check().is_err()))
+    catch_panic(true, || call.is_none_or(|call| call.control.check().is_err()))
 }
 
 /// Sets the result to this JSON value; NULL stands for (). The string is copied.

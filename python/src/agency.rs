@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use agencysh::AgencyClient;
-use agencysh::client::{Agent, ClientError, Deadline};
+use agencysh::client::{Agent, ClientError, RunControl};
 use agencysh_agency::path::{absolute_path, segments};
 use agencysh_client::json_excerpt;
 use pyo3::exceptions::PyValueError;
@@ -73,7 +73,7 @@ impl Agency {
     ) -> PyResult<T> {
         let lease = self.lease(py)?;
         let client = &lease.client;
-        let deadline = client.deadline().clone();
+        let deadline = client.control().clone();
         if self.deadline.is_some() {
             deadline.set_run_timeout(remaining(self.clients.environment(), self.deadline));
         }
@@ -253,8 +253,8 @@ impl Agency {
 
         // the watch outlives this call and the lease, so it needs a deadline of its own
         let lease = self.lease(py)?;
-        let environment = lease.client.deadline().environment().clone();
-        let client = lease.client.with_deadline(Deadline::in_environment(environment));
+        let environment = lease.client.control().environment().clone();
+        let client = lease.client.with_control(RunControl::in_environment(environment));
         Changes::start(Arc::clone(&self.clients), client, self.path(path), timeout)
     }
 

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use agencysh::client::Deadline;
+use agencysh::client::RunControl;
 use agencysh::host::{HostError, InterruptHandle, Stop, on_caller_stack};
 use agencysh::natives::NativeError;
 use pyo3::prelude::*;
@@ -109,7 +109,7 @@ impl Callbacks {
     /// subclass of `Exception`, such as `KeyboardInterrupt`, and those of test frameworks end the run.
     pub(crate) fn call_function<T>(
         &self,
-        run: &Deadline,
+        run: &RunControl,
         function: impl FnOnce(Python<'_>) -> PyResult<T> + Send,
     ) -> Result<T, NativeError> {
         // the script may have caught the error that ended the run

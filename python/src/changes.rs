@@ -7,7 +7,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientError, Deadline};
+use agencysh::client::{ClientError, RunControl};
 use agencysh::host::Stop;
 use agencysh_os::OwnerProcess;
 use pyo3::prelude::*;
@@ -64,7 +64,7 @@ enum Next {
 /// Thread that watches the agency.
 struct Watcher {
     owner: OwnerProcess,
-    deadline: Deadline,
+    control: RunControl,
     updates: Mutex<Option<Receiver<Update>>>,
     thread: Mutex<Option<JoinHandle<()>>>,
 }
@@ -78,7 +78,7 @@ impl Drop for Watcher {
             return;
         }
 
-        self.deadline.interrupt();
+        self.control.interrupt();
         // the thread may be blocked in `send`
         drop(updates);
         let thread = self.thread.get_mut().unwrap_or_else(PoisonError::into_inner).take();
@@ -111,7 +111,7 @@ impl Changes {
     ) -> PyResult<Self> {
         // without a buffer, changes during a blocked `send` are reported as one
         let (sender, updates) = sync_channel(0);
-        let deadline = client.deadline().clone();
+        let control = client.control().clone();
         let watched = path.clone();
         let thread = std::thread::Builder::new()
             .name("agencysh-watch".to_owned())
@@ -119,7 +119,7 @@ impl Changes {
 
         let watcher = Arc::new(Watcher {
             owner: OwnerProcess::default(),
-            deadline,
+            control,
             updates: Mutex::new(Some(updates)),
             thread: Mutex::new(Some(thread)),
         });
@@ -158,7 +158,7 @@ impl Changes {
 /// Sends each change until the receiver is dropped.
 fn watch(client: &AgencyClient, path: &str, timeout: Duration, sender: &SyncSender<Update>) {
     // a wait lets simulated time pass, so that it may only take place while the program waits for the next change
-    let is_simulated = client.deadline().environment().simulation().is_some();
+    let is_simulated = client.control().environment().simulation().is_some();
     let may_continue = || !is_simulated || sender.send(Update::Paused).is_ok();
     if !may_continue() {
         return;

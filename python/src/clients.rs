@@ -3,9 +3,9 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use agencysh::client::Deadline;
+use agencysh::client::RunControl;
 use agencysh::{AgencyClient, Cluster};
-use agencysh_client::Environment;
+use agencysh_control::Environment;
 use agencysh_os::OwnerProcess;
 
 use crate::signals::drop_detached;
@@ -25,7 +25,7 @@ struct PoolState {
     idle: Vec<AgencyClient>,
     next_lease_number: u64,
     /// Deadlines of running operations, by the number of their lease.
-    active: Vec<(u64, Deadline)>,
+    active: Vec<(u64, RunControl)>,
     /// Number of interrupts so far.
     interrupts: u64,
 }
@@ -50,7 +50,7 @@ impl ClientPool {
 
     /// Clock and network of the clients.
     pub(crate) fn environment(&self) -> &Environment {
-        self.base.deadline().environment()
+        self.base.control().environment()
     }
 
     fn take_servers(&self) -> Option<Cluster> {
@@ -72,11 +72,11 @@ impl ClientPool {
         let client = state
             .idle
             .pop()
-            .unwrap_or_else(|| self.base.with_deadline(self.base.deadline().independent()));
+            .unwrap_or_else(|| self.base.with_control(self.base.control().independent()));
 
         let number = state.next_lease_number;
         state.next_lease_number += 1;
-        state.active.push((number, client.deadline().clone()));
+        state.active.push((number, client.control().clone()));
         Some(Lease {
             clients: self,
             client,
@@ -88,7 +88,7 @@ impl ClientPool {
     pub(crate) fn interrupt(&self) {
         let mut state = self.state();
         state.interrupts += 1;
-        state.active.iter().for_each(|(_, deadline)| deadline.interrupt());
+        state.active.iter().for_each(|(_, control)| control.interrupt());
     }
 
     /// Number of interrupts so far.
@@ -103,7 +103,7 @@ impl ClientPool {
         // under the lock, so that each lease is either interrupted or rejected
         let mut state = self.state();
         self.closed.store(true, Ordering::Relaxed);
-        state.active.iter().for_each(|(_, deadline)| deadline.interrupt());
+        state.active.iter().for_each(|(_, control)| control.interrupt());
         state.idle.clear();
     }
 
@@ -129,7 +129,7 @@ impl Drop for Lease<'_> {
         state.active.retain(|(number, _)| *number != self.number);
 
         // an interrupt was meant for this operation, not for the client's next one
-        self.client.deadline().clear_interrupt();
+        self.client.control().clear_interrupt();
         if !self.clients.is_closed() {
             state.idle.push(self.client.clone());
         }

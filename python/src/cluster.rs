@@ -86,7 +86,7 @@ impl Cluster {
         work: impl FnOnce(&Servers) -> Result<T, ClusterError> + Send + 'static,
     ) -> PyResult<T> {
         let servers = self.handle(py)?;
-        let deadline = servers.deadline().independent();
+        let deadline = servers.control().independent();
         deadline.set_wait_hook(Arc::new(check_signals));
         deadline.set_run_timeout(remaining(deadline.environment(), self.deadline));
 
@@ -95,7 +95,7 @@ impl Cluster {
             py,
             move || handle.interrupt(),
             || {
-                let servers = servers.with_deadline(deadline.clone());
+                let servers = servers.with_control(deadline.clone());
                 deadline.run_detached(move || work(&servers))
             },
         )?;
@@ -179,9 +179,9 @@ impl Cluster {
         if self.clients.get().is_none() {
             let client = self.run(py, Servers::agency)?;
             // the deadlines of all operations are copies of this one, which checks for signals
-            let deadline = client.deadline().independent();
+            let deadline = client.control().independent();
             deadline.set_wait_hook(Arc::new(check_signals));
-            let client = client.with_deadline(deadline);
+            let client = client.with_control(deadline);
 
             // objects of `within` are not closed with their shell, which has to stop the servers
             let servers = match self.owner {
@@ -329,7 +329,7 @@ impl Cluster {
     ///     cluster.sleep(0.1)
     fn sleep(&self, py: Python<'_>, seconds: f64) -> PyResult<()> {
         let duration = timeouts::seconds("seconds", seconds)?;
-        self.run(py, move |servers| Ok(servers.deadline().sleep(duration)?))
+        self.run(py, move |servers| Ok(servers.control().sleep(duration)?))
     }
 
     /// Ends all faults of the network; does nothing with servers in other processes::
@@ -374,7 +374,7 @@ impl Cluster {
     ///     cluster.within(10).agency.wait_until("Current/Version", 3)
     fn within(&self, py: Python<'_>, seconds: f64) -> PyResult<Self> {
         let servers = self.handle(py)?;
-        let deadline = deadline_within(servers.deadline().environment(), self.deadline, seconds)?;
+        let deadline = deadline_within(servers.control().environment(), self.deadline, seconds)?;
         let mut same = Self::of(servers, Owner::Other);
         same.deadline = deadline;
         Ok(same)

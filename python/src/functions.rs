@@ -78,9 +78,9 @@ fn call(
     arguments: &mut [&mut Dynamic],
 ) -> Result<Dynamic, Box<EvalAltResult>> {
     let run = context.and_then(|context| NativeContext::of(context).ok());
-    let deadline = run.map(|run| run.deadline.clone()).unwrap_or_default();
+    let control = run.map(|run| run.control.clone()).unwrap_or_default();
 
-    let result = callbacks.call_function(&deadline, |py| {
+    let result = callbacks.call_function(&control, |py| {
         let arguments = arguments.iter().map(|argument| from_dynamic(py, argument));
         let arguments = PyTuple::new(py, arguments.collect::<PyResult<Vec<_>>>()?)?;
         let result = function.bind(py).call1(arguments)?;

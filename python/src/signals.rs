@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use agencysh::client::Deadline;
+use agencysh::client::RunControl;
 use agencysh::host::on_caller_stack;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
@@ -163,11 +163,11 @@ pub(crate) fn run_detached<T: Send + 'static>(
     py: Python<'_>,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> PyResult<Option<T>> {
-    let deadline = Deadline::default();
-    deadline.set_wait_hook(Arc::new(check_signals));
+    let control = RunControl::default();
+    control.set_wait_hook(Arc::new(check_signals));
 
-    let handle = deadline.clone();
-    let result = run_interruptible(py, move || handle.interrupt(), move || deadline.run_detached(work))?;
+    let handle = control.clone();
+    let result = run_interruptible(py, move || handle.interrupt(), move || control.run_detached(work))?;
     Ok(result.ok())
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh_client::Environment;
+use agencysh_control::Environment;
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 

@@ -4,12 +4,12 @@ use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_client::{Deadline, Stop};
 use agencysh_cluster::processes::{
     ClusterOptions, ControlRequest, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit, WatchedCluster,
     rename_servers, send_request,
 };
 use agencysh_cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, ServerOption, State};
+use agencysh_control::{RunControl, Stop};
 use agencysh_dump::replay::read_tree;
 use agencysh_natives::with_causes;
 use clap::builder::RangedU64ValueParser;
@@ -202,10 +202,10 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
     let contents = contents.map(|tree| rename_servers(tree, &up.rename)).transpose();
     let contents = contents.map_err(|error| usage(format!("--rename: {error}")))?;
 
-    let deadline = Deadline::after(options.deadline);
-    let handle = deadline.clone();
+    let control = RunControl::after(options.deadline);
+    let handle = control.clone();
     super::interrupt::on_signal(move |_| handle.interrupt());
-    let is_expired = || deadline.check() == Err(Stop::Deadline);
+    let is_expired = || control.check() == Err(Stop::Deadline);
 
     // a temporary folder is removed at the end
     let (data, _temporary) = launch.create_root().map_err(failure)?;
@@ -219,7 +219,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
         ..launch.cluster_options(&data).map_err(failure)?
     };
 
-    let started = WatchedCluster::start(cluster_options, &|| deadline.check().is_err(), Box::new(report_exit));
+    let started = WatchedCluster::start(cluster_options, &|| control.check().is_err(), Box::new(report_exit));
     let cluster = started.map_err(|error| match error {
         ProcessClusterError::Interrupted if is_expired() => {
             let message = "the deadline has passed while the cluster was starting";
@@ -235,7 +235,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
         return Ok(code);
     }
 
-    while !cluster.is_down() && deadline.sleep(POLL_INTERVAL).is_ok() {}
+    while !cluster.is_down() && control.sleep(POLL_INTERVAL).is_ok() {}
     Ok(if is_expired() { ExitCode::DEADLINE } else { ExitCode::OK })
 }
 
@@ -305,7 +305,7 @@ fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Resul
             server: server.name,
             action: action.clone(),
         };
-        send_request(&topology, &request, cluster.deadline()).map_err(cluster_failure)?;
+        send_request(&topology, &request, cluster.control()).map_err(cluster_failure)?;
     }
     Ok(ExitCode::OK)
 }

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::sync::{Once, OnceLock};
 use std::time::Duration;
 
-use agencysh_client::environment::random_seed;
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
+use agencysh_control::random_seed;
 use agencysh_natives::with_causes;
 use clap::Args;
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};

@@ -1,7 +1,7 @@
 //! Exit codes.
 
-use agencysh_client::Stop;
 use agencysh_client::http::HttpError;
+use agencysh_control::Stop;
 
 use crate::host::{HostError, ScriptError, ScriptOutcome};
 

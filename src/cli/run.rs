@@ -357,7 +357,7 @@ fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostErr
             output::note(&gap.to_string());
         }
 
-        let client = AgencyClient::of_snapshot(snapshot, run.deadline.clone())?;
+        let client = AgencyClient::of_snapshot(snapshot, run.control.clone())?;
         run.extension::<AgencyTarget>().replace(client);
         Ok(())
     })

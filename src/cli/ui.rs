@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::{Deadline, Stop};
+use agencysh_control::{RunControl, Stop};
 use agencysh_dump::source::Source;
 use agencysh_natives::{self as natives, NativeResult};
 use agencysh_os::atomic_file;
@@ -45,9 +45,9 @@ pub(super) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
 }
 
 fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode, Failure> {
-    let deadline = Deadline::after(options.deadline);
+    let control = RunControl::after(options.deadline);
     let handle = host.interrupt_handle();
-    let interrupted = deadline.clone();
+    let interrupted = control.clone();
     interrupt::on_first_ctrl_c(move || {
         interrupted.interrupt();
         handle.interrupt();
@@ -58,7 +58,7 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
             run,
             format: options.format,
         };
-        let (source, model) = read(&session, &args.dumps, &deadline)?;
+        let (source, model) = read(&session, &args.dumps, &control)?;
         let code = session.report_gaps(model.gaps(), ExitCode::OK);
         Ok((source, model, code))
     });
@@ -81,9 +81,9 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     }
 
     let stop = if source.is_live() {
-        Some(feed.follow(&source, &deadline))
+        Some(feed.follow(&source, &control))
     } else {
-        deadline.sleep(Duration::MAX).err()
+        control.sleep(Duration::MAX).err()
     };
     Ok(if stop == Some(Stop::Interrupted) {
         code
@@ -93,10 +93,10 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
 }
 
 /// Reads the running agency, or the last dump since the first one.
-fn read(session: &Session<'_>, dumps: &[PathBuf], deadline: &Deadline) -> NativeResult<(Source, Model)> {
+fn read(session: &Session<'_>, dumps: &[PathBuf], control: &RunControl) -> NativeResult<(Source, Model)> {
     let Some((last, earlier)) = dumps.split_last() else {
         // The page outlives the run that has opened it.
-        let client = session.client()?.with_deadline(deadline.clone());
+        let client = session.client()?.with_control(control.clone());
         let name = client.endpoints().join(", ");
         let source = Source::Live(client);
         let model = Model::read(name, &source)?;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::Deadline;
+use agencysh_control::RunControl;
 use agencysh_natives::ChildShell;
 use agencysh_natives::env::HostOptions;
 use agencysh_natives::fs::TempDirectory;
@@ -258,7 +258,7 @@ impl HostBuilder {
     /// let mut module = rhai::Module::new();
     /// module.set_native_fn("half", |call: rhai::NativeCallContext, number: i64| {
     ///     natives::call(&call, "math::half", |run| {
-    ///         run.deadline.sleep(Duration::from_millis(1))?;
+    ///         run.control.sleep(Duration::from_millis(1))?;
     ///         match number % 2 {
     ///             0 => Ok(number / 2),
     ///             _ => Err(NativeError::bad_parameter(format!("{number} is odd"))),
@@ -292,7 +292,7 @@ impl HostBuilder {
     }
 
     /// Called regularly on threads that wait for this host, at least each
-    /// [`WAIT_HOOK_INTERVAL`](agencysh_client::deadline::WAIT_HOOK_INTERVAL), so that it can check for reasons to
+    /// [`WAIT_HOOK_INTERVAL`](agencysh_control::WAIT_HOOK_INTERVAL), so that it can check for reasons to
     /// interrupt a run. These are the threads that call the host, run scripts or wait in built-in functions, and those
     /// of clients from [`Host::agency`] and [`Host::cluster`]. It must return quickly.
     pub fn while_waiting(mut self, hook: impl Fn() + Send + Sync + 'static) -> Self {
@@ -345,9 +345,9 @@ impl HostBuilder {
         // the host keeps its configuration for the hosts of its test runs
         let builder = self.clone().permissions(permissions.clone());
         let exit = ExitRequest::default();
-        let deadline = Deadline::in_environment(self.target.environment(self.context.seed)?);
+        let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
         if let Some(hook) = self.while_waiting {
-            deadline.set_wait_hook(hook);
+            control.set_wait_hook(hook);
         }
 
         let adapt_message: Option<fn(&str, &mut String)> = if self.uses_cli_option_names {
@@ -357,7 +357,7 @@ impl HostBuilder {
         };
         let server_log = Arc::downgrade(self.log_levels.server_log());
         let mut context = NativeContextBuilder {
-            deadline,
+            control,
             permissions: Some(permissions.clone()),
             extensions: vec![
                 Arc::new(LogSink(self.log)),
@@ -406,7 +406,7 @@ impl HostBuilder {
             interpreter.engine.register_static_module(name, module);
         }
 
-        let interrupt_handle = InterruptHandle::new(context.deadline.clone());
+        let interrupt_handle = InterruptHandle::new(context.control.clone());
         Ok(Host {
             builder,
             stack: ScriptStack::default(),

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use agencysh_client::Deadline;
 use agencysh_client::connection::ConnectionOptions;
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_cluster::{
     Attachment, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Server, program_from_environment,
 };
+use agencysh_control::RunControl;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
@@ -23,13 +23,13 @@ impl SharedTargetSettings {
         &self,
         mut options: LaunchOptions,
         emulator: EmulatorSettings,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<Cluster, ClusterError> {
         if options.program.is_none() && program_from_environment().is_none() {
             options.program.clone_from(&self.server_program);
         }
 
-        let cluster = Cluster::prepare(options, emulator, deadline.clone())?;
+        let cluster = Cluster::prepare(options, emulator, control.clone())?;
         cluster.backend().add_host_log(self.server_log.clone());
         Ok(cluster.with_operation_timeout(self.operation_timeout))
     }
@@ -39,18 +39,18 @@ impl ClusterLauncher for SharedTargetSettings {
     fn launch(&self, run: &NativeContext, given: &JsonMap<String, Value>) -> NativeResult<Cluster> {
         let mut options = LaunchOptions::from_map(given).map_err(ClusterError::from)?;
         let has_backend = given.get("backend").is_some_and(|backend| !backend.is_null());
-        if !has_backend && run.deadline.environment().simulation().is_some() {
+        if !has_backend && run.control.environment().simulation().is_some() {
             options.backend = BackendKind::Simulated;
         }
 
         restrict_launch(run, &mut options)?;
-        Ok(self.create_cluster(options, EmulatorSettings::default(), &run.deadline)?)
+        Ok(self.create_cluster(options, EmulatorSettings::default(), &run.control)?)
     }
 
     fn adopt(&self, run: &NativeContext, source: &ClusterSource) -> NativeResult<Cluster> {
         let mut attachment = match source {
             ClusterSource::Map(map) if map.contains_key("arangods") => {
-                let cluster = Cluster::from_snapshot(map, run.deadline.clone())?;
+                let cluster = Cluster::from_snapshot(map, run.control.clone())?;
                 check_servers(run, &cluster.servers()?)?;
                 return Ok(cluster.with_operation_timeout(self.operation_timeout));
             }
@@ -76,7 +76,7 @@ impl ClusterLauncher for SharedTargetSettings {
         }
 
         Ok(attachment
-            .attach(run.deadline.clone())?
+            .attach(run.control.clone())?
             .with_operation_timeout(self.operation_timeout))
     }
 }
@@ -164,13 +164,13 @@ pub(super) fn attached_clusters(
     topology: &Path,
     tls: &TlsOptions,
     settings: &SharedTargetSettings,
-    deadline: &Deadline,
+    control: &RunControl,
 ) -> Clusters {
     // without the file the agents can still be used, but not the cluster
     let attached = Attachment::from_topology(topology)
         .and_then(|mut attachment| {
             attachment.tls = tls.clone();
-            attachment.attach(deadline.clone())
+            attachment.attach(control.clone())
         })
         .ok();
     clusters_of_run(
@@ -207,7 +207,7 @@ pub(super) fn register(
 
 /// The connection to the [frontend](Cluster::frontend).
 fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
-    cluster.backend().start_deferred_members(cluster.deadline())?;
+    cluster.backend().start_deferred_members(cluster.control())?;
     let endpoint = Endpoint::parse(&cluster.frontend()?.url)?;
     Ok(ConnectionOptions {
         auth: cluster.backend().access()?.auth,

@@ -4,10 +4,10 @@ use std::borrow::Cow;
 use std::path::PathBuf;
 
 use agencysh_client::JwtSecretError;
-use agencysh_client::deadline::Stop;
 use agencysh_client::http::EndpointError;
 #[cfg(feature = "emulator")]
 use agencysh_cluster::LaunchError;
+use agencysh_control::Stop;
 use agencysh_natives::{NativeError, PermissionError, causes};
 use agencysh_os::ForkedError;
 use agencysh_runtime::script::{Cause, Frame, Location, ScriptError, ScriptFileError};

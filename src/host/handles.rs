@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 
 use agencysh_client::AgencyClient;
-use agencysh_client::deadline::WAIT_HOOK_INTERVAL;
 #[cfg(feature = "emulator")]
 use agencysh_cluster::Cluster;
 use agencysh_cluster::Crash;
+use agencysh_control::WAIT_HOOK_INTERVAL;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 
@@ -24,7 +24,7 @@ impl Host {
     /// The unsupported features requested from the emulator since the last call, such as `POST /_api/view`. An
     /// option or a failure point without effect is returned for as long as a server has it.
     pub fn take_unsupported(&self) -> Vec<String> {
-        self.context.take_unsupported()
+        Clusters::take_unsupported(&self.context)
     }
 
     /// Returns whether something has failed in a suite that a script has run itself, as those of jsunity do.
@@ -74,14 +74,14 @@ impl Host {
             None => {
                 let _running = self.lock_run()?;
                 self.start_run(None, self.timeout);
-                let client = target.client(&self.context.deadline);
+                let client = target.client(&self.context.control);
                 client
                     .map_err(|error| self.native_error(error))?
                     .ok_or(HostError::NoTarget)?
             }
         };
 
-        let own = shared.with_deadline(self.context.deadline.independent());
+        let own = shared.with_control(self.context.control.independent());
         Ok(self.client.get_or_init(|| own).clone())
     }
 
@@ -95,7 +95,7 @@ impl Host {
         let clusters = self.context.extension::<Clusters>();
         let cluster = clusters.current().map_err(|error| self.native_error(error))?;
         Ok(cluster
-            .with_deadline(self.context.deadline.independent())
+            .with_control(self.context.control.independent())
             .restrict_hosts(None))
     }
 
@@ -159,7 +159,7 @@ impl Host {
             })?;
             while ended.recv_timeout(WAIT_HOOK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 if hook_panic.is_none()
-                    && let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.context.deadline.run_wait_hook()))
+                    && let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.context.control.run_wait_hook()))
                 {
                     cancel.cancel();
                     hook_panic = Some(panic);

@@ -5,22 +5,22 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_client::Deadline;
+use agencysh_control::RunControl;
 #[cfg(feature = "cli")]
-use agencysh_client::Stop;
+use agencysh_control::Stop;
 use agencysh_os::lock;
 
 /// Interrupts a host from any thread. Does not keep the host alive.
 #[derive(Debug, Clone)]
 pub struct InterruptHandle {
-    deadline: Deadline,
+    control: RunControl,
     test_runs: Arc<Mutex<Vec<TestRunCancelHandle>>>,
 }
 
 impl InterruptHandle {
-    pub(super) fn new(deadline: Deadline) -> Self {
+    pub(super) fn new(control: RunControl) -> Self {
         Self {
-            deadline,
+            control,
             test_runs: Arc::default(),
         }
     }
@@ -32,13 +32,13 @@ impl InterruptHandle {
     /// Clients from [`Host::agency`](super::Host::agency) have their own deadlines and continue.
     pub fn interrupt(&self) {
         lock(&self.test_runs).iter().for_each(TestRunCancelHandle::cancel);
-        self.deadline.interrupt();
+        self.control.interrupt();
     }
 
     /// Like [`Self::interrupt`], but also ends a script that catches interrupts.
     #[cfg(feature = "cli")]
     pub(crate) fn abort(&self) {
-        self.deadline.stop_run(Stop::Interrupted);
+        self.control.stop_run(Stop::Interrupted);
     }
 
     /// Lets [`Self::interrupt`] cancel a test run, too.
@@ -53,7 +53,7 @@ impl InterruptHandle {
     /// Why the current run has to end, if it has to.
     #[cfg(feature = "cli")]
     pub(crate) fn stop_reason(&self) -> Option<Stop> {
-        self.deadline.check_run().err()
+        self.control.check_run().err()
     }
 }
 

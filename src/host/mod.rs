@@ -65,7 +65,7 @@ use agencysh_natives::{Invocation, NativeContext};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
 
-pub use agencysh_client::deadline::Stop;
+pub use agencysh_control::Stop;
 pub use agencysh_natives::log::{LogLevel, LogRecord};
 pub use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
 pub use agencysh_runtime::script::{
@@ -186,10 +186,10 @@ impl Host {
     fn reset_limits(&self, timeout: Option<Duration>) {
         self.exit.clear();
         self.context.reset_output_count();
-        self.context.deadline.start_run(timeout);
+        self.context.control.start_run(timeout);
         // a test run is marked as cancelled before its hosts are interrupted, so one of both takes effect
         if self.cancel.is_set() || future::is_dropped() {
-            self.context.deadline.interrupt();
+            self.context.control.interrupt();
         }
     }
 

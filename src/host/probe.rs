@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::AgencyClient;
 use agencysh_client::connection::{Connection, ServerRequest, SharedConnectionSettings};
-use agencysh_client::{AgencyClient, Deadline};
+use agencysh_control::RunControl;
 use agencysh_natives::NativeContext;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
@@ -18,7 +19,7 @@ pub struct TargetProbe {
     arango: Arc<ArangoTarget>,
     clusters: Arc<Clusters>,
     /// That of the session's runs.
-    deadline: Deadline,
+    control: RunControl,
     may_connect: bool,
 }
 
@@ -28,7 +29,7 @@ impl TargetProbe {
             agency: context.extension(),
             arango: context.extension(),
             clusters: context.extension(),
-            deadline: context.deadline.clone(),
+            control: context.control.clone(),
             may_connect,
         }
     }
@@ -38,7 +39,7 @@ impl TargetProbe {
         let client = match self.agency.existing_client() {
             Some(client) => client,
             // Scripts will get this client, too. It needs their deadline, or else Ctrl-C would not end their requests.
-            None if self.is_running() => self.agency.client(&self.deadline).ok()??,
+            None if self.is_running() => self.agency.client(&self.control).ok()??,
             None => return None,
         };
         Some(client.probe(timeout))
@@ -50,7 +51,7 @@ impl TargetProbe {
 
     /// Returns the connection of `arango` and `db`; `None` if there is no server, or it has not been started.
     pub fn connection(&self) -> Option<Arc<Connection>> {
-        let connect = || self.may_connect.then(|| self.arango.current(&self.deadline).ok())?;
+        let connect = || self.may_connect.then(|| self.arango.current(&self.control).ok())?;
         self.arango.existing().or_else(connect)
     }
 
@@ -61,18 +62,18 @@ impl TargetProbe {
 
     /// Returns the body of the response to `GET path` on [`Self::connection`], if there is one in time.
     pub fn get(&self, path: &str, timeout: Duration) -> Option<Value> {
-        let deadline = self.deadline.independent_after(timeout);
+        let control = self.control.independent_after(timeout);
         let request = ServerRequest::new("GET", path);
         let response = self
             .connection()?
-            .send(request, SharedConnectionSettings::default(), &deadline);
+            .send(request, SharedConnectionSettings::default(), &control);
         response.ok()?.parsed
     }
 
     /// Returns the names that the session's own cluster has for its servers, such as `dbserver1`.
     pub fn server_names(&self, timeout: Duration) -> Vec<String> {
         let cluster = self.clusters.current().ok().filter(|_| self.client(timeout).is_some());
-        let cluster = cluster.map(|cluster| cluster.with_deadline(self.deadline.independent_after(timeout)));
+        let cluster = cluster.map(|cluster| cluster.with_control(self.control.independent_after(timeout)));
         let servers = cluster.and_then(|cluster| cluster.servers().ok());
         servers.into_iter().flatten().map(|server| server.name).collect()
     }

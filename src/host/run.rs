@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::Stop;
+use agencysh_control::Stop;
 use agencysh_lint::{Diagnostic, Linter, stop_error};
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
@@ -545,11 +545,11 @@ impl Host {
     pub(super) fn to_outcome(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
         // the last statement may have exceeded the output limit, also just before `exit`, or the deadline, in an added
         // function
-        let deadline = &self.context.deadline;
-        let is_over = deadline.is_stopped() || deadline.run_remaining() == Some(Duration::ZERO);
+        let control = &self.context.control;
+        let is_over = control.is_stopped() || control.run_remaining() == Some(Duration::ZERO);
         if is_over
             && (result.is_ok() || self.exit.exit_code().is_some())
-            && let Err(stop) = deadline.check_run()
+            && let Err(stop) = control.check_run()
             && (result.is_ok() || matches!(stop, Stop::TooMuchOutput { .. }))
         {
             return Err(self.script_error(stop_error(stop)));

@@ -104,7 +104,7 @@ impl Session {
     pub fn connect(&mut self, agency: ClientOptions) -> Result<(), HostError> {
         let context = &self.host.context;
         let connection = first_connection(&agency, None);
-        let client = AgencyClient::new(agency, context.deadline.clone()).map_err(NativeError::from)?;
+        let client = AgencyClient::new(agency, context.control.clone()).map_err(NativeError::from)?;
 
         if let Some(connection) = connection {
             context.extension::<ArangoTarget>().replace(connection)?;

@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, Environment};
+use agencysh_client::{AgencyClient, ClientAuth, ClientOptions};
 #[cfg(feature = "emulator")]
 use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
+use agencysh_control::{Environment, RunControl};
 use agencysh_natives::NativeContextBuilder;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
@@ -94,7 +95,7 @@ impl Target {
                 Ok(seeded.environment()?)
             }
             #[cfg(feature = "emulator")]
-            Self::Shared(cluster) => Ok(cluster.deadline().environment().clone()),
+            Self::Shared(cluster) => Ok(cluster.control().environment().clone()),
             _ => Ok(Environment::default()),
         }
     }
@@ -112,7 +113,7 @@ impl Target {
                 agency,
                 ..
             } => {
-                let clusters = clusters::attached_clusters(topology, &agency.tls, &settings, &context.deadline);
+                let clusters = clusters::attached_clusters(topology, &agency.tls, &settings, &context.control);
                 context.extension(Arc::new(clusters))
             }
             Self::None | Self::Running { .. } => {
@@ -135,12 +136,12 @@ impl Target {
                     on_start: settings.on_start.clone(),
                     ..EmulatorSettings::default()
                 };
-                let cluster = settings.create_cluster(*options, emulator, &context.deadline)?;
+                let cluster = settings.create_cluster(*options, emulator, &context.control)?;
                 clusters::register(context, settings, cluster)
             }
             #[cfg(feature = "emulator")]
             Self::Shared(cluster) => {
-                let cluster = cluster.with_deadline(context.deadline.clone());
+                let cluster = cluster.with_control(context.control.clone());
                 cluster.backend().add_host_log(settings.server_log.clone());
                 clusters::register(context, settings, cluster)
             }
@@ -194,11 +195,11 @@ fn register_running(
     };
 
     let on_start = settings.on_start.clone();
-    let connector = move |deadline: &Deadline| {
+    let connector = move |control: &RunControl| {
         if let Some(on_start) = &on_start {
             on_start();
         }
-        Ok(AgencyClient::new(options.clone(), deadline.clone())?)
+        Ok(AgencyClient::new(options.clone(), control.clone())?)
     };
     context
         .extension(Arc::new(AgencyTarget::lazy(Arc::new(connector))))

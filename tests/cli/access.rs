@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use agencysh::client::{ClientError, Deadline, Endpoint, Request};
+use agencysh::client::{ClientError, Endpoint, Request, RunControl};
 use agencysh::cluster::Role;
 use agencysh::{AgencyClient, Cluster};
 use agencysh_client::http::{HttpClient, HttpOptions};
@@ -31,7 +31,7 @@ fn forward(url: &str) -> MockServer {
     MockServer::start(move |received| {
         let request = Request::new(&received.method, format!("{url}{}", received.target));
         let request = request.body(received.bytes.clone()).max_redirects(0);
-        let Ok(response) = http.send(request, &Deadline::default()) else {
+        let Ok(response) = http.send(request, &RunControl::default()) else {
             return MockResponse::Reset;
         };
 
@@ -210,7 +210,7 @@ fn a_coordinator_without_a_leader_is_not_asked_until_the_timeout() {
         _ => respond(503, &[], r#"{"message":"No leader"}"#),
     });
     let options = AgencyClient::builder().endpoint(Endpoint::parse(&coordinator.url).unwrap());
-    let client = options.build(Deadline::default()).unwrap();
+    let client = options.build(RunControl::default()).unwrap();
 
     let error = Source::Live(client.clone()).snapshot().unwrap_err();
     assert!(
@@ -228,8 +228,8 @@ fn following_continues_the_history_at_every_kind_of_server() {
     for (url, has_gap) in [(&urls[0], false), (&urls[1], true), (&coordinator, false)] {
         let port = forward(url);
         let options = AgencyClient::builder().endpoint(Endpoint::parse(&port.url).unwrap());
-        let deadline = Deadline::after(Some(std::time::Duration::from_secs(60)));
-        let source = Source::Live(options.build(deadline).unwrap());
+        let control = RunControl::after(Some(std::time::Duration::from_secs(60)));
+        let source = Source::Live(options.build(control).unwrap());
 
         let mut last = Revision::default();
         let gap = source.history(&mut |revision| last = revision.clone()).unwrap();

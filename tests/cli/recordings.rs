@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use agencysh::client::Deadline;
+use agencysh::client::RunControl;
 use agencysh_doctor::{Impact, Problem, Severity, diagnose, overview};
 use agencysh_dump::Dump;
 use agencysh_dump::source::Source;
@@ -70,7 +70,7 @@ fn check_each(faults_of: fn(&Path, &Truth) -> Vec<String>) {
 
 fn open(dump: &Path) -> Source {
     let dump = Dump::open(dump, &|| ControlFlow::Continue(())).unwrap();
-    Source::of_dump(dump, None, Deadline::after(None))
+    Source::of_dump(dump, None, RunControl::after(None))
 }
 
 fn wrong_verdicts(dump: &Path, truth: &Truth) -> Vec<String> {

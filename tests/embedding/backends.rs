@@ -108,12 +108,12 @@ impl TestCluster {
     }
 
     fn sleep(&self, duration: Duration) {
-        self.cluster.deadline().sleep(duration).unwrap();
+        self.cluster.control().sleep(duration).unwrap();
     }
 
     /// Time that `work` takes on the clock of the cluster.
     fn measure(&self, work: impl FnOnce()) -> Duration {
-        let environment = self.cluster.deadline().environment();
+        let environment = self.cluster.control().environment();
         let start = environment.now();
         work();
         environment.since(start)
@@ -121,7 +121,7 @@ impl TestCluster {
 
     #[track_caller]
     fn wait_for<T>(&self, condition: &str, mut poll: impl FnMut() -> Option<T>) -> T {
-        let environment = self.cluster.deadline().environment();
+        let environment = self.cluster.control().environment();
         let start = environment.now();
         loop {
             if let Some(value) = poll() {
@@ -147,7 +147,7 @@ impl TestCluster {
     #[track_caller]
     fn send(&self, server: &str, method: &str, path: &str, body: &str) -> (u16, Value) {
         let request = self.request(server, method, path, body);
-        let response = http().send(request, self.cluster.deadline()).unwrap();
+        let response = http().send(request, self.cluster.control()).unwrap();
         (
             response.status,
             serde_json::from_slice(&response.body).unwrap_or_default(),
@@ -165,12 +165,12 @@ impl TestCluster {
     /// Sends a request beside the test.
     fn send_in_background(&self, request: Request) -> mpsc::Receiver<Result<Response, HttpError>> {
         let (sender, result) = mpsc::channel();
-        let deadline = self.cluster.deadline().clone();
-        if let Some(simulation) = Simulation::of(&deadline) {
+        let control = self.cluster.control().clone();
+        if let Some(simulation) = Simulation::of(&control) {
             let transport = simulation.transport();
             simulation.spawn(async move { drop(sender.send(transport.send(request).await)) });
         } else {
-            std::thread::spawn(move || drop(sender.send(http().send(request, &deadline))));
+            std::thread::spawn(move || drop(sender.send(http().send(request, &control))));
         }
         result
     }
@@ -476,7 +476,7 @@ fn a_member_supports_async_jobs() {
         if is_async {
             request = request.header("x-arango-async", "store");
         }
-        http.send(request, test.cluster.deadline()).unwrap()
+        http.send(request, test.cluster.control()).unwrap()
     };
 
     let accepted = send("GET", "/_admin/server/role", true);
@@ -496,14 +496,14 @@ fn web_pages_of_all_origins_may_read_but_not_write() {
     let http = http();
     for (method, max_age) in [("OPTIONS", Some("1800")), ("GET", None)] {
         let request = Request::new(method, url.clone()).header("origin", "http://page");
-        let response = http.send(request, test.cluster.deadline()).unwrap();
+        let response = http.send(request, test.cluster.control()).unwrap();
         assert_eq!(response.header("access-control-allow-origin"), Some("http://page"));
         assert_eq!(response.header("access-control-max-age"), max_age);
         assert_eq!(response.status, 200);
     }
 
     let shutdown = Request::new("DELETE", test.url("coordinator1") + "/_admin/shutdown");
-    let response = http.send(shutdown.header("origin", "http://page"), test.cluster.deadline());
+    let response = http.send(shutdown.header("origin", "http://page"), test.cluster.control());
     assert_eq!(response.unwrap().status, 403);
 }
 
@@ -511,9 +511,9 @@ fn web_pages_of_all_origins_may_read_but_not_write() {
 #[test]
 fn s2_ids_are_unique_across_clients() {
     let test = TestCluster::start(BackendKind::Embedded, 1, 1, 1);
-    let deadline = test.cluster.deadline();
-    let drawn = deadline.environment().map_concurrently(0..4, |_| {
-        let client = test.cluster.with_deadline(deadline.clone()).agency().unwrap();
+    let control = test.cluster.control();
+    let drawn = control.environment().map_concurrently(0..4, |_| {
+        let client = test.cluster.with_control(control.clone()).agency().unwrap();
         (0..20).map(|_| client.unique_id(3).unwrap()).collect::<Vec<_>>()
     });
 
@@ -899,13 +899,13 @@ fn an_interrupted_restart_leaves_no_server_behind() {
     cluster.kill("dbserver1").unwrap();
     cluster.suspend("agent1").unwrap();
 
-    let impatient = cluster.with_deadline(cluster.deadline().independent_after(Duration::from_secs(1)));
+    let impatient = cluster.with_control(cluster.control().independent_after(Duration::from_secs(1)));
     impatient.restart("dbserver1").unwrap_err();
     cluster.resume("agent1").unwrap();
-    cluster.deadline().sleep(Duration::from_secs(30)).unwrap();
+    cluster.control().sleep(Duration::from_secs(30)).unwrap();
 
     let request = Request::new("GET", format!("{url}/_api/version"));
-    let response = http().send(request, cluster.deadline());
+    let response = http().send(request, cluster.control());
     assert!(matches!(response, Err(HttpError::Unreachable { .. })), "{response:?}");
     cluster.restart("dbserver1").unwrap();
 }

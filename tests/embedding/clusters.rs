@@ -68,7 +68,7 @@ fn the_record_and_the_responses_name_what_is_unsupported() {
         cluster.send("coordinator1", request).unwrap();
         assert_eq!(Vec::from_iter(cluster.unsupported_since(start)), expected.as_slice());
         assert_eq!(
-            Vec::from_iter(cluster.deadline().take_unsupported()),
+            Vec::from_iter(agencysh_client::unsupported::take(cluster.control())),
             expected.as_slice()
         );
     }
@@ -128,7 +128,7 @@ fn an_agent_can_be_suspended_killed_and_restarted() {
     cluster.kill("agent3").unwrap();
     agency.increment("Test/Number", 1).unwrap();
     cluster.restart("agent3").unwrap();
-    cluster.deadline().sleep(CATCH_UP).unwrap();
+    cluster.control().sleep(CATCH_UP).unwrap();
     assert!(agency.health().unwrap().healthy);
     assert_eq!(agency.get("Test/Number").unwrap(), Some(json!(3)));
     assert!(cluster.crashes().unwrap().is_empty(), "an intended kill is not a crash");
@@ -159,7 +159,7 @@ fn a_partitioned_leader_is_replaced_and_catches_up() {
     assert_ne!(agency.leader().unwrap().id, old);
 
     cluster.heal().unwrap();
-    cluster.deadline().sleep(CATCH_UP).unwrap();
+    cluster.control().sleep(CATCH_UP).unwrap();
     assert!(agency.health().unwrap().healthy);
     assert!(agency.state(Some(&old)).unwrap().to_string().contains("Test/Number"));
     assert_eq!(

@@ -88,7 +88,7 @@ fn an_interrupt_ends_a_blocking_function() {
     module.set_native_fn("wait", move |call: NativeCallContext| {
         natives::call(&call, "own::wait", |run| {
             let _ = begins.send(());
-            Ok(run.deadline.sleep(TIMEOUT * 10)?)
+            Ok(run.control.sleep(TIMEOUT * 10)?)
         })
     });
 

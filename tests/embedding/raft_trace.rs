@@ -120,7 +120,7 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
 
 #[test]
 fn debug_shows_compactions_and_snapshots() {
-    use agencysh::client::Deadline;
+    use agencysh::client::RunControl;
     use agencysh_cluster::EmulatorSettings;
     use agencysh_emulator::agent::{AgentConfig, CompactionRule};
 
@@ -133,8 +133,8 @@ fn debug_shows_compactions_and_snapshots() {
         seed: Some(43),
         ..LaunchOptions::simulated(3, 0, 0)
     };
-    let deadline = Deadline::in_environment(options.environment().unwrap());
-    let cluster = agencysh::Cluster::prepare(options, settings, deadline).unwrap();
+    let control = RunControl::in_environment(options.environment().unwrap());
+    let cluster = agencysh::Cluster::prepare(options, settings, control).unwrap();
 
     let test = LoggingHost::new(Target::Shared(cluster), "agency=debug");
     let script = r#"

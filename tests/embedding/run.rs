@@ -62,7 +62,7 @@ fn hosts_with_the_same_seed_have_the_same_random_numbers() {
 fn a_sleep_of_a_simulated_host_takes_no_real_time() {
     let builder = Host::builder().target(LaunchOptions::simulated(1, 0, 0));
     let host = builder.deadline(Duration::from_secs(10 * 3600)).build().unwrap();
-    let environment = host.cluster().unwrap().deadline().environment().clone();
+    let environment = host.cluster().unwrap().control().environment().clone();
     let before = environment.now();
 
     let waited = "let began = time::now(); sleep(3 * 3600); time::now() - began";

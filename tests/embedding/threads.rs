@@ -97,7 +97,7 @@ fn a_client_is_usable_after_the_deadline_of_a_run() {
     let agency = host.agency().unwrap();
     assert_eq!(agency.get("Test/Number").unwrap(), Some(json!(1)));
     assert_eq!(
-        agency.deadline().remaining(),
+        agency.control().remaining(),
         None,
         "it does not have the deadline of the run"
     );

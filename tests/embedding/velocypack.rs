@@ -3,11 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh::client::{Deadline, HttpError};
+use agencysh::client::{HttpError, RunControl};
 use agencysh::{Host, LaunchOptions, Permissions, Target};
 use agencysh_agency::vpack;
-use agencysh_client::Environment;
-use agencysh_client::environment::Simulation;
+use agencysh_client::simulation::SimulatedNetwork;
+use agencysh_control::Simulation;
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request, Response};
 
@@ -57,7 +57,7 @@ impl Message {
 
 /// Records the messages between a client and a simulation, by path.
 struct Wiretap {
-    simulation: Arc<dyn Simulation>,
+    simulation: Arc<dyn SimulatedNetwork>,
     messages: Mutex<Vec<(String, Message)>>,
 }
 
@@ -78,19 +78,21 @@ impl Simulation for Wiretap {
         self.simulation.random()
     }
 
-    fn sleep(&self, duration: Duration, deadline: &Deadline) {
-        self.simulation.sleep(duration, deadline);
+    fn sleep(&self, duration: Duration, control: &RunControl) {
+        self.simulation.sleep(duration, control);
     }
+}
 
+impl SimulatedNetwork for Wiretap {
     fn send(
         &self,
         request: Request<Vec<u8>>,
         timeout: Duration,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<Response<Vec<u8>>, HttpError> {
         let path = request.uri().path().to_owned();
         let sent = Message::new(request.headers(), request.body());
-        let response = self.simulation.send(request, timeout, deadline)?;
+        let response = self.simulation.send(request, timeout, control)?;
 
         let received = Message::new(response.headers(), response.body());
         self.messages
@@ -113,14 +115,14 @@ fn run(client: &str) -> (Value, Vec<(String, Message)>) {
     // starts the servers, which the host does only on first use
     cluster.servers().unwrap();
 
-    let simulation = Arc::clone(cluster.deadline().environment().simulation().unwrap());
+    let simulation = Arc::clone(agencysh_client::simulation::network(cluster.control()).unwrap());
     let tap = Arc::new(Wiretap {
         simulation,
         messages: Mutex::default(),
     });
-    let deadline = Deadline::in_environment(Environment::simulated(tap.clone()));
+    let control = RunControl::in_environment(agencysh_client::simulation::environment(tap.clone()));
     let host = builder()
-        .target(Target::Shared(cluster.with_deadline(deadline)))
+        .target(Target::Shared(cluster.with_control(control)))
         .build()
         .unwrap();
     let results = eval_json(&host, &format!("let a = {client}; {OPERATIONS}"));

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::thread::ThreadId;
 use std::time::Duration;
 
-use agencysh::client::Deadline;
+use agencysh::client::RunControl;
 use agencysh::host::{InterruptHandle, Stop};
 use agencysh::{Host, LaunchOptions};
 
@@ -41,19 +41,19 @@ fn a_hook_can_end_a_waiting_run() {
 
 #[test]
 fn a_hook_can_end_a_waiting_client() {
-    let deadline: Arc<OnceLock<Deadline>> = Arc::default();
-    let shared = Arc::clone(&deadline);
+    let control: Arc<OnceLock<RunControl>> = Arc::default();
+    let shared = Arc::clone(&control);
     let host = Host::builder()
         .target(LaunchOptions::embedded(1, 0, 0))
-        .while_waiting(move || shared.get().into_iter().for_each(Deadline::interrupt))
+        .while_waiting(move || shared.get().into_iter().for_each(RunControl::interrupt))
         .build()
         .unwrap();
 
     let agency = host.agency().unwrap();
     let index = agency.poll(0, Duration::ZERO).unwrap().commit_index;
-    deadline.set(agency.deadline().clone()).unwrap();
+    control.set(agency.control().clone()).unwrap();
     let error = agency.poll(index + 1000, TIMEOUT * 10).unwrap_err();
-    assert_eq!(agency.deadline().check(), Err(Stop::Interrupted), "{error}");
+    assert_eq!(agency.control().check(), Err(Stop::Interrupted), "{error}");
 }
 
 #[test]

@@ -4,14 +4,14 @@ use std::io::ErrorKind;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh::client::{ClientOptions, Deadline, Endpoint, HttpError};
+use agencysh::client::{ClientOptions, Endpoint, HttpError, RunControl};
 use agencysh::cluster::{Action, ClusterError, Server};
 use agencysh::host::HostBuilder;
 use agencysh::{AgencyClient, Cluster, Host, Permissions, Target};
-use agencysh_client::Environment;
-use agencysh_client::environment::Simulation;
 use agencysh_client::http::HttpPhase;
+use agencysh_client::simulation::SimulatedNetwork;
 use agencysh_cluster::{Backend, Capabilities, ServerAccess};
+use agencysh_control::Simulation;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use ureq::http::{Request, Response};
@@ -82,8 +82,8 @@ impl MockNetwork {
     }
 
     /// A deadline whose waits and requests take place in this network.
-    pub(crate) fn deadline(&self) -> Deadline {
-        Deadline::in_environment(Environment::simulated(Arc::new(self.clone())))
+    pub(crate) fn control(&self) -> RunControl {
+        RunControl::in_environment(agencysh_client::simulation::environment(Arc::new(self.clone())))
     }
 
     /// A client of these agents with a timeout for each operation.
@@ -96,12 +96,12 @@ impl MockNetwork {
             learn_leaders: false,
             ..ClientOptions::default()
         };
-        AgencyClient::new(options, self.deadline()).unwrap()
+        AgencyClient::new(options, self.control()).unwrap()
     }
 
     /// A host with all permissions whose scripts run in this network.
     pub(crate) fn host(&self) -> HostBuilder {
-        let cluster = Cluster::new(Arc::new(NoServers), self.deadline());
+        let cluster = Cluster::new(Arc::new(NoServers), self.control());
         Host::builder()
             .permissions(Permissions::all())
             .target(Target::Shared(cluster))
@@ -125,15 +125,17 @@ impl Simulation for MockNetwork {
         self.random.lock().unwrap().next_u64()
     }
 
-    fn sleep(&self, duration: Duration, _: &Deadline) {
+    fn sleep(&self, duration: Duration, _: &RunControl) {
         *self.elapsed.lock().unwrap() += duration;
     }
+}
 
+impl SimulatedNetwork for MockNetwork {
     fn send(
         &self,
         request: Request<Vec<u8>>,
         timeout: Duration,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<Response<Vec<u8>>, HttpError> {
         let authority = request.uri().authority().unwrap();
         let (url, endpoint) = (format!("http://{authority}"), format!("tcp://{authority}"));
@@ -156,7 +158,7 @@ impl Simulation for MockNetwork {
         match (server.handler)(&request) {
             MockResponse::Raw(bytes) => Ok(parse_response(&bytes)),
             MockResponse::Hang => {
-                self.sleep(timeout, deadline);
+                self.sleep(timeout, control);
                 Err(HttpError::Timeout {
                     endpoint,
                     after: timeout,
@@ -206,18 +208,18 @@ impl Backend for NoServers {
         Ok(ServerAccess::default())
     }
 
-    fn servers(&self, _: &Deadline) -> Result<Vec<Server>, ClusterError> {
+    fn servers(&self, _: &RunControl) -> Result<Vec<Server>, ClusterError> {
         Ok(Vec::new())
     }
 
-    fn act(&self, server: &str, _: &Action, _: &Deadline) -> Result<(), ClusterError> {
+    fn act(&self, server: &str, _: &Action, _: &RunControl) -> Result<(), ClusterError> {
         Err(ClusterError::UnknownServer {
             name: server.to_owned(),
             known: Vec::new(),
         })
     }
 
-    fn shutdown(&self, _: Duration, _: &Deadline) -> Result<(), ClusterError> {
+    fn shutdown(&self, _: Duration, _: &RunControl) -> Result<(), ClusterError> {
         Ok(())
     }
 }

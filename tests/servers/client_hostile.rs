@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions, Deadline, Endpoint, Outcome, Transaction};
+use agencysh::client::{ClientError, ClientOptions, Endpoint, Outcome, RunControl, Transaction};
 use agencysh::host::Stop;
 use serde_json::{Value, json as value};
 
@@ -107,8 +107,8 @@ fn a_deadline_ends_a_read_with_a_slow_response() {
 
     let limit = Duration::from_millis(300);
     let error = returns_after(limit, || {
-        let deadline = Deadline::after(Some(limit));
-        AgencyClient::new(options, deadline).unwrap().get("x").unwrap_err()
+        let control = RunControl::after(Some(limit));
+        AgencyClient::new(options, control).unwrap().get("x").unwrap_err()
     });
     assert!(matches!(error, ClientError::Stopped(Stop::Deadline)), "{error:?}");
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions, Deadline, Endpoint};
+use agencysh::client::{ClientError, ClientOptions, Endpoint, RunControl};
 use agencysh::natives::NativeContext;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::register;
@@ -152,7 +152,7 @@ fn start() -> AgencyClient {
         endpoints: vec![Endpoint::parse(&server.url).unwrap()],
         ..ClientOptions::default()
     };
-    AgencyClient::new(options, Deadline::default()).unwrap()
+    AgencyClient::new(options, RunControl::default()).unwrap()
 }
 
 #[test]

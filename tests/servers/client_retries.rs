@@ -360,7 +360,7 @@ fn a1_requests_carry_a_token_signed_with_the_secret() {
 fn an_interrupt_ends_the_wait_for_a_leader() {
     let server = MockServer::start(|_| json(503, NO_LEADER));
     let client = client(&[&server.url]);
-    let deadline = client.deadline().clone();
+    let control = client.control().clone();
 
     let begin = Instant::now();
     let error = std::thread::scope(|scope| {
@@ -368,7 +368,7 @@ fn an_interrupt_ends_the_wait_for_a_leader() {
             while server.requests().is_empty() {
                 std::thread::yield_now();
             }
-            deadline.interrupt();
+            control.interrupt();
         });
         client.get("x").unwrap_err()
     });

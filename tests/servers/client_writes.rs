@@ -105,7 +105,7 @@ fn a_write_that_may_only_be_late_is_not_sent_again() {
             ..Agent::losing(1, &["[0]"])
         }
         .start();
-        let environment = client.deadline().environment();
+        let environment = client.control().environment();
         let begin = environment.now();
 
         assert_unknown(client.set("x", value!(1)));

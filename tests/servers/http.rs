@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::client::{Deadline, HttpError, Request, Response};
+use agencysh::client::{HttpError, Request, Response, RunControl};
 use agencysh::host::Stop;
 use agencysh_client::http::{Auth, HttpClient, HttpOptions, HttpPhase};
 
@@ -18,7 +18,7 @@ fn client() -> HttpClient {
 }
 
 fn send(request: Request) -> Result<Response, HttpError> {
-    client().send(request, &Deadline::default())
+    client().send(request, &RunControl::default())
 }
 
 /// For requests that are expected to time out.
@@ -269,10 +269,10 @@ fn h20_other_schemes_and_wildcard_addresses_are_bad_urls() {
 fn h24_the_deadline_applies_to_every_request() {
     let server = MockServer::start(|_| MockResponse::Hang);
     let attempt = |timeout: Duration| {
-        let deadline = Deadline::default();
-        deadline.set_script_timeout(Some(timeout));
+        let control = RunControl::default();
+        control.set_script_timeout(Some(timeout));
         let begin = Instant::now();
-        let error = client().send(Request::new("GET", &server.url), &deadline).unwrap_err();
+        let error = client().send(Request::new("GET", &server.url), &control).unwrap_err();
         assert!(begin.elapsed() < timeout + Duration::from_secs(10));
         error
     };
@@ -317,7 +317,7 @@ fn a_response_that_is_not_http_is_a_protocol_error() {
 #[test]
 fn an_interrupt_ends_a_pending_request() {
     let server = MockServer::start(|_| MockResponse::Hang);
-    let deadline = Deadline::default();
+    let control = RunControl::default();
     let begin = Instant::now();
 
     let error = std::thread::scope(|scope| {
@@ -325,9 +325,9 @@ fn an_interrupt_ends_a_pending_request() {
             while server.requests().is_empty() {
                 std::thread::yield_now();
             }
-            deadline.interrupt();
+            control.interrupt();
         });
-        client().send(Request::new("GET", &server.url), &deadline).unwrap_err()
+        client().send(Request::new("GET", &server.url), &control).unwrap_err()
     });
     assert!(matches!(error, HttpError::Stopped(Stop::Interrupted)), "{error:?}");
     assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
@@ -342,7 +342,7 @@ fn connections_are_reused_until_the_server_closes_them() {
     let client = client();
     let get = |path: &str| {
         let request = Request::new("GET", format!("{}{path}", server.url));
-        client.send(request, &Deadline::default()).unwrap();
+        client.send(request, &RunControl::default()).unwrap();
     };
     for path in ["/", "/", "/last"] {
         get(path);

@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions, Deadline, Endpoint, HttpError};
-use agencysh_client::Environment;
-use agencysh_client::environment::Simulation;
+use agencysh::client::{ClientError, ClientOptions, Endpoint, HttpError, RunControl};
 use agencysh_client::http::HttpPhase;
+use agencysh_client::simulation::SimulatedNetwork;
+use agencysh_control::Simulation;
 use ureq::http::{Request, Response};
 
 use crate::server::{MockResponse, ReceivedRequest};
@@ -119,8 +119,8 @@ impl Mocks {
 
     pub(crate) fn client_with(self: &Arc<Self>, urls: &[&str], options: ClientOptions) -> AgencyClient {
         let endpoints = urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
-        let deadline = Deadline::in_environment(Environment::simulated(Arc::<Self>::clone(self)));
-        AgencyClient::new(ClientOptions { endpoints, ..options }, deadline).unwrap()
+        let control = RunControl::in_environment(agencysh_client::simulation::environment(Arc::<Self>::clone(self)));
+        AgencyClient::new(ClientOptions { endpoints, ..options }, control).unwrap()
     }
 
     /// Checks that `operation` takes exactly this time, and returns its result.
@@ -185,11 +185,18 @@ impl Simulation for Mocks {
         self.random.fetch_add(1, Ordering::Relaxed)
     }
 
-    fn sleep(&self, duration: Duration, _: &Deadline) {
+    fn sleep(&self, duration: Duration, _: &RunControl) {
         self.clock.advance(duration);
     }
+}
 
-    fn send(&self, request: Request<Vec<u8>>, timeout: Duration, _: &Deadline) -> Result<Response<Vec<u8>>, HttpError> {
+impl SimulatedNetwork for Mocks {
+    fn send(
+        &self,
+        request: Request<Vec<u8>>,
+        timeout: Duration,
+        _: &RunControl,
+    ) -> Result<Response<Vec<u8>>, HttpError> {
         let endpoint = format!("tcp://{}", request.uri().authority().unwrap());
         let sent = self.clock.elapsed();
         self.clock.advance(LATENCY);

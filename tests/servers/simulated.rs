@@ -6,9 +6,9 @@ use std::sync::mpsc::{self, TryRecvError};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use agencysh::client::Deadline;
+use agencysh::client::RunControl;
 use agencysh::{Cluster, LaunchOptions};
-use agencysh_client::{AsyncTransport, Environment};
+use agencysh_client::AsyncTransport;
 use agencysh_cluster::EmulatorSettings;
 use agencysh_emulator::environment::Simulation;
 
@@ -43,25 +43,25 @@ pub(crate) fn launch(options: LaunchOptions, settings: EmulatorSettings) -> Clus
     let simulation = current().unwrap_or_else(|| Simulation::start(options.seed.unwrap()).unwrap());
     CURRENT.set(Arc::downgrade(&simulation));
 
-    let cluster = Cluster::prepare(options, settings, deadline()).unwrap();
+    let cluster = Cluster::prepare(options, settings, control()).unwrap();
     // a prepared cluster starts on its first use
     cluster.servers().unwrap();
     cluster
 }
 
 /// A deadline without an end, in the environment of this test.
-pub(crate) fn deadline() -> Deadline {
-    let environment = current().map(|simulation| Environment::simulated(simulation));
-    Deadline::in_environment(environment.unwrap_or_default())
+pub(crate) fn control() -> RunControl {
+    let environment = current().map(|simulation| agencysh_client::simulation::environment(simulation));
+    RunControl::in_environment(environment.unwrap_or_default())
 }
 
 pub(crate) fn sleep(duration: Duration) {
-    deadline().sleep(duration).unwrap();
+    control().sleep(duration).unwrap();
 }
 
 /// Returns the result of `work` and the time that it has taken.
 pub(crate) fn timed<T>(work: impl FnOnce() -> T) -> (T, Duration) {
-    let environment = deadline().environment().clone();
+    let environment = control().environment().clone();
     let begin = environment.now();
     (work(), environment.since(begin))
 }
@@ -79,7 +79,7 @@ pub(crate) fn responds_after<T>(expected: Duration, request: impl FnOnce() -> T)
 
 /// Polls in virtual time until the closure returns a value; `None` after the timeout.
 pub(crate) fn try_wait_for<T>(interval: Duration, mut poll: impl FnMut() -> Option<T>) -> Option<T> {
-    let environment = deadline().environment().clone();
+    let environment = control().environment().clone();
     let begin = environment.now();
     while environment.since(begin) < TIMEOUT {
         if let Some(value) = poll() {

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientOptions, Deadline, Endpoint};
+use agencysh::client::{ClientOptions, Endpoint, RunControl};
 
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json, redirect};
 
@@ -36,7 +36,7 @@ pub(crate) fn client_with(urls: &[&str], configure: impl FnOnce(&mut ClientOptio
         ..ClientOptions::default()
     };
     configure(&mut options);
-    AgencyClient::new(options, Deadline::default()).unwrap()
+    AgencyClient::new(options, RunControl::default()).unwrap()
 }
 
 pub(crate) fn client(urls: &[&str]) -> AgencyClient {

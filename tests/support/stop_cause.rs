@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh_client::deadline::Deadline;
+use agencysh_control::RunControl;
 
 const STOP_AFTER: Duration = Duration::from_millis(60);
 /// Accepted delay after the deadline.
@@ -30,30 +30,30 @@ impl StopCause {
 
     /// Checks that `call`, which blocks, returns at most 50 ms after the deadline or interrupt, and not before.
     #[track_caller]
-    pub(crate) fn assert_stops(self, name: &str, deadline: &Deadline, mut call: impl FnMut()) {
+    pub(crate) fn assert_stops(self, name: &str, control: &RunControl, mut call: impl FnMut()) {
         let mut shortest = Duration::MAX;
         for _ in 0..MAX_ATTEMPTS {
-            shortest = shortest.min(self.delay(name, deadline, &mut call));
+            shortest = shortest.min(self.delay(name, control, &mut call));
             if shortest <= TOLERANCE {
                 break;
             }
         }
-        reset(deadline);
+        reset(control);
         assert!(shortest <= TOLERANCE, "{name}: returned {shortest:?} after {self:?}");
     }
 
     /// Time from the deadline or interrupt to the return of `call`.
-    fn delay(self, name: &str, deadline: &Deadline, call: &mut impl FnMut()) -> Duration {
-        reset(deadline);
-        deadline.set_interrupt_expires_script(self == Self::InterruptAsDeadline);
+    fn delay(self, name: &str, control: &RunControl, call: &mut impl FnMut()) -> Duration {
+        reset(control);
+        control.set_interrupt_expires_script(self == Self::InterruptAsDeadline);
         let due = Instant::now() + STOP_AFTER;
         std::thread::scope(|scope| {
             match self {
-                Self::RunDeadline => deadline.set_run_timeout(Some(STOP_AFTER)),
-                Self::ScriptDeadline => drop(deadline.set_script_timeout(Some(STOP_AFTER))),
+                Self::RunDeadline => control.set_run_timeout(Some(STOP_AFTER)),
+                Self::ScriptDeadline => drop(control.set_script_timeout(Some(STOP_AFTER))),
                 Self::Interrupt | Self::InterruptAsDeadline => drop(scope.spawn(|| {
                     std::thread::sleep(due.saturating_duration_since(Instant::now()));
-                    deadline.interrupt();
+                    control.interrupt();
                 })),
             }
             call();
@@ -64,9 +64,9 @@ impl StopCause {
     }
 }
 
-fn reset(deadline: &Deadline) {
-    deadline.set_run_timeout(None);
-    deadline.set_script_timeout(None);
-    deadline.clear_interrupt();
-    deadline.set_interrupt_expires_script(false);
+fn reset(control: &RunControl) {
+    control.set_run_timeout(None);
+    control.set_script_timeout(None);
+    control.clear_interrupt();
+    control.set_interrupt_expires_script(false);
 }

@@ -7,8 +7,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Mutex;
 use std::time::SystemTime;
 
+use agencysh_control::RunControl;
+use agencysh_os::lock;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use ureq::http::{HeaderMap, HeaderValue};
@@ -20,12 +23,30 @@ pub const HEADER: &str = "x-agencysh-unsupported";
 pub const FILE_NAME: &str = "unsupported.json";
 
 /// Limits the memory that a client, or a server, can make the other side use.
-pub(crate) const MAX_ENTRIES: usize = 256;
+const MAX_ENTRIES: usize = 256;
 
 /// Clients limit the number of headers.
 const MAX_HEADERS: usize = 16;
 
 const ENCODED: &AsciiSet = &CONTROLS.add(b'%');
+
+/// The entries that a run has met so far.
+#[derive(Default)]
+struct RunEntries(Mutex<BTreeSet<String>>);
+
+/// Notes that a run has met an unsupported feature.
+pub fn add(control: &RunControl, entry: String) {
+    let entries = control.extension::<RunEntries>();
+    let mut entries = lock(&entries.0);
+    if entries.len() < MAX_ENTRIES {
+        entries.insert(entry);
+    }
+}
+
+/// Takes the entries that a run has met since the last call.
+pub fn take(control: &RunControl) -> BTreeSet<String> {
+    std::mem::take(&mut lock(&control.extension::<RunEntries>().0))
+}
 
 /// The unsupported features that were requested from one server.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::unsupported::UnsupportedRecord;
-use agencysh_client::{ClientAuth, Deadline, JwtSecret};
+use agencysh_client::{ClientAuth, JwtSecret};
+use agencysh_control::RunControl;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -147,7 +148,7 @@ impl Attachment {
     ///
     /// # Errors
     /// The secret cannot be read.
-    pub fn attach(self, deadline: Deadline) -> Result<Cluster> {
+    pub fn attach(self, control: RunControl) -> Result<Cluster> {
         let secret = self.jwt_secret_file.as_deref().map(JwtSecret::from_file).transpose()?;
         let access = ServerAccess {
             auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
@@ -160,7 +161,7 @@ impl Attachment {
             access,
             final_statuses: OnceLock::new(),
         };
-        Ok(Cluster::new(Arc::new(attached), deadline))
+        Ok(Cluster::new(Arc::new(attached), control))
     }
 }
 
@@ -180,14 +181,14 @@ impl Attached {
         })
     }
 
-    fn send(&self, request: &ControlRequest, deadline: &Deadline) -> Result<Vec<ServerStatus>> {
-        send_request(self.control_file()?, request, deadline)
+    fn send(&self, request: &ControlRequest, control: &RunControl) -> Result<Vec<ServerStatus>> {
+        send_request(self.control_file()?, request, control)
     }
 
-    fn statuses(&self, deadline: &Deadline) -> Result<Vec<ServerStatus>> {
+    fn statuses(&self, control: &RunControl) -> Result<Vec<ServerStatus>> {
         match self.final_statuses.get() {
             Some(statuses) => Ok(statuses.clone()),
-            None => self.send(&ControlRequest::Status, deadline),
+            None => self.send(&ControlRequest::Status, control),
         }
     }
 }
@@ -225,19 +226,19 @@ impl Backend for Attached {
         Ok(self.access.clone())
     }
 
-    fn servers(&self, deadline: &Deadline) -> Result<Vec<Server>> {
+    fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
         if self.topology.is_none() {
             return Ok(self.servers.clone());
         }
-        Ok(self.statuses(deadline)?.into_iter().map(Server::from).collect())
+        Ok(self.statuses(control)?.into_iter().map(Server::from).collect())
     }
 
     /// The agents may have outlived their `cluster up`.
-    fn agent_urls(&self, _deadline: &Deadline) -> Result<Vec<String>> {
+    fn agent_urls(&self, _deadline: &RunControl) -> Result<Vec<String>> {
         Ok(agent_urls(&self.servers))
     }
 
-    fn act(&self, server: &str, action: &Action, deadline: &Deadline) -> Result<()> {
+    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
         let server = server.to_owned();
         let request = match action.clone() {
             // `cluster up` would wait without end for a server that survives its signal
@@ -247,16 +248,16 @@ impl Backend for Attached {
             Action::Restart(arguments) => ControlRequest::Restart { server, arguments },
             action => ControlRequest::Act { server, action },
         };
-        self.send(&request, deadline).map(drop)
+        self.send(&request, control).map(drop)
     }
 
-    fn crashes(&self, deadline: &Deadline) -> Result<Vec<Crash>> {
+    fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
         // nothing monitors servers of which only the endpoints are known
         if self.topology.is_none() {
             return Ok(Vec::new());
         }
 
-        let crashes = self.statuses(deadline)?.into_iter().filter_map(|status| {
+        let crashes = self.statuses(control)?.into_iter().filter_map(|status| {
             let log = log_tail(&status.server.log);
             status.into_crash(log)
         });
@@ -268,8 +269,8 @@ impl Backend for Attached {
     }
 
     /// `cluster up` applies its own timeout to the servers.
-    fn shutdown(&self, _timeout: Duration, deadline: &Deadline) -> Result<()> {
-        let statuses = self.send(&ControlRequest::Down, deadline)?;
+    fn shutdown(&self, _timeout: Duration, control: &RunControl) -> Result<()> {
+        let statuses = self.send(&ControlRequest::Down, control)?;
         self.final_statuses.get_or_init(|| statuses);
         Ok(())
     }
@@ -282,19 +283,19 @@ mod tests {
     use super::*;
 
     /// A cluster whose `cluster up` has the socket `control` in `folder`.
-    fn attach(folder: &Path, deadline: Deadline) -> Cluster {
+    fn attach(folder: &Path, control: RunControl) -> Cluster {
         let path = folder.join("topology.json");
         let topology = serde_json::json!({
             "agents": [], "dbservers": [], "coordinators": [], "control": folder.join("control"),
         });
         std::fs::write(&path, topology.to_string()).unwrap();
-        Attachment::from_topology(&path).unwrap().attach(deadline).unwrap()
+        Attachment::from_topology(&path).unwrap().attach(control).unwrap()
     }
 
     #[test]
     fn crashes_are_unknown_without_cluster_up() {
         let folder = tempfile::tempdir().unwrap();
-        let cluster = attach(folder.path(), Deadline::default());
+        let cluster = attach(folder.path(), RunControl::default());
 
         assert_eq!(cluster.crashes().unwrap_err().kind(), "cluster.nobody_there");
     }
@@ -303,7 +304,7 @@ mod tests {
     fn the_deadline_ends_a_request_to_a_stuck_cluster_up() {
         let folder = tempfile::tempdir().unwrap();
         let _never_accepts = UnixListener::bind(folder.path().join("control")).unwrap();
-        let cluster = attach(folder.path(), Deadline::after(Some(Duration::from_millis(10))));
+        let cluster = attach(folder.path(), RunControl::after(Some(Duration::from_millis(10))));
 
         assert_eq!(cluster.servers().unwrap_err().kind(), "deadline.reached");
     }

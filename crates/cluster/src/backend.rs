@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use agencysh_client::http::TlsOptions;
 use agencysh_client::unsupported::UnsupportedRecord;
-use agencysh_client::{AgencyClient, ClientAuth, Deadline};
+use agencysh_client::{AgencyClient, ClientAuth};
+use agencysh_control::RunControl;
 use agencysh_logging::server_log::ServerLog;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -124,7 +125,7 @@ pub trait Backend: Send + Sync {
     fn access(&self) -> Result<ServerAccess>;
 
     /// All servers: agents, DB-servers, coordinators, each in start order.
-    fn servers(&self, deadline: &Deadline) -> Result<Vec<Server>>;
+    fn servers(&self, control: &RunControl) -> Result<Vec<Server>>;
 
     /// A server as it was listed last, for a backend that needs the agency to list them.
     fn cached_server(&self, _name: &str) -> Option<Server> {
@@ -137,20 +138,20 @@ pub trait Backend: Send + Sync {
     }
 
     /// Starts the DB-servers and coordinators if the option `defer_members` has held them back.
-    fn start_deferred_members(&self, _deadline: &Deadline) -> Result<()> {
+    fn start_deferred_members(&self, _deadline: &RunControl) -> Result<()> {
         Ok(())
     }
 
     /// The URLs of all agents, whatever their states.
-    fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
-        Ok(agent_urls(&self.servers(deadline)?))
+    fn agent_urls(&self, control: &RunControl) -> Result<Vec<String>> {
+        Ok(agent_urls(&self.servers(control)?))
     }
 
     /// Changes the state of a server, for which the action is possible.
-    fn act(&self, server: &str, action: &Action, deadline: &Deadline) -> Result<()>;
+    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()>;
 
     /// Changes the network.
-    fn inject(&self, _fault: &Fault, _deadline: &Deadline) -> Result<()> {
+    fn inject(&self, _fault: &Fault, _deadline: &RunControl) -> Result<()> {
         Err(no_faults())
     }
 
@@ -160,7 +161,7 @@ pub trait Backend: Send + Sync {
     }
 
     /// Adds a DB-server and returns its name.
-    fn add_dbserver(&self, _deadline: &Deadline) -> Result<String> {
+    fn add_dbserver(&self, _deadline: &RunControl) -> Result<String> {
         Err(ClusterError::NotOurs(
             "cannot add servers to a cluster that another process has started".to_owned(),
         ))
@@ -170,7 +171,7 @@ pub trait Backend: Send + Sync {
     fn add_host_log(&self, _log: Weak<ServerLog>) {}
 
     /// Servers that have crashed so far.
-    fn crashes(&self, _deadline: &Deadline) -> Result<Vec<Crash>> {
+    fn crashes(&self, _deadline: &RunControl) -> Result<Vec<Crash>> {
         Ok(Vec::new())
     }
 
@@ -185,7 +186,7 @@ pub trait Backend: Send + Sync {
     }
 
     /// Stops all servers, the agents last. Those still running after the timeout are killed.
-    fn shutdown(&self, timeout: Duration, deadline: &Deadline) -> Result<()>;
+    fn shutdown(&self, timeout: Duration, control: &RunControl) -> Result<()>;
 }
 
 pub(crate) fn agent_urls(servers: &[Server]) -> Vec<String> {

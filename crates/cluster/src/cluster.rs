@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
-use agencysh_client::{AgencyClient, ClientOptions, Deadline};
+use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_control::RunControl;
 use agencysh_model::{Role as MemberRole, Tree, is_host_or_pod, paths};
 use agencysh_os::{OwnerProcess, lock};
 use serde_json::Value;
@@ -63,7 +64,7 @@ pub struct Cluster {
     backend: Arc<dyn Backend>,
     number: i64,
     owner: OwnerProcess,
-    deadline: Deadline,
+    control: RunControl,
     /// Timeout of one operation on the agency; by default that of the client.
     operation_timeout: Option<Duration>,
     /// Servers that the agency client may connect to besides the agents; `None` means all.
@@ -90,16 +91,16 @@ impl PartialEq for Cluster {
 
 impl Cluster {
     /// A cluster with the next number, whose servers `backend` runs.
-    pub fn new(backend: Arc<dyn Backend>, deadline: Deadline) -> Self {
-        Self::numbered(backend, deadline, LAST_NUMBER.fetch_add(1, Ordering::Relaxed) + 1)
+    pub fn new(backend: Arc<dyn Backend>, control: RunControl) -> Self {
+        Self::numbered(backend, control, LAST_NUMBER.fetch_add(1, Ordering::Relaxed) + 1)
     }
 
-    pub(crate) fn numbered(backend: Arc<dyn Backend>, deadline: Deadline, number: i64) -> Self {
+    pub(crate) fn numbered(backend: Arc<dyn Backend>, control: RunControl, number: i64) -> Self {
         Self {
             backend,
             number,
             owner: OwnerProcess::default(),
-            deadline,
+            control,
             operation_timeout: None,
             hosts: None,
             agency: Arc::default(),
@@ -109,9 +110,9 @@ impl Cluster {
     /// The same cluster with another deadline, which must have the same environment as [`Self::deadline`]. It has an
     /// agency client of its own.
     #[must_use]
-    pub fn with_deadline(&self, deadline: Deadline) -> Self {
+    pub fn with_control(&self, control: RunControl) -> Self {
         let mut handle = self.clone();
-        handle.deadline = deadline;
+        handle.control = control;
         handle.agency = Arc::default();
         handle
     }
@@ -133,9 +134,9 @@ impl Cluster {
         self
     }
 
-    /// Deadline of all waits of this handle and its clients. [`Deadline::sleep`] lets the time of a simulation pass.
-    pub fn deadline(&self) -> &Deadline {
-        &self.deadline
+    /// Controls all waits of this handle and its clients. [`RunControl::sleep`] lets the time of a simulation pass.
+    pub fn control(&self) -> &RunControl {
+        &self.control
     }
 
     /// Number among the clusters of this process, from 1.
@@ -153,7 +154,7 @@ impl Cluster {
         if self.backend.kind() != BackendKind::Simulated {
             return None;
         }
-        Some(self.deadline.environment().simulation()?.seed())
+        Some(self.control.environment().simulation()?.seed())
     }
 
     /// Fails in a forked child.
@@ -197,7 +198,7 @@ impl Cluster {
             ..defaults
         };
 
-        let mut client = AgencyClient::new(options, self.deadline.clone())?;
+        let mut client = AgencyClient::new(options, self.control.clone())?;
         if let Some(hosts) = &self.hosts {
             client = client.restrict_hosts(hosts);
         }
@@ -210,7 +211,7 @@ impl Cluster {
     /// [`ClusterError::Forked`]; the servers do not start; whoever runs them does not respond; the deadline passes.
     pub fn agent_urls(&self) -> Result<Vec<String>> {
         self.check_owner()?;
-        self.backend.agent_urls(&self.deadline)
+        self.backend.agent_urls(&self.control)
     }
 
     /// All servers: agents, DB-servers and coordinators, each in start order.
@@ -219,7 +220,7 @@ impl Cluster {
     /// [`ClusterError::Forked`]; the servers do not start; whoever runs them does not respond; the deadline passes.
     pub fn servers(&self) -> Result<Vec<Server>> {
         self.check_owner()?;
-        self.backend.servers(&self.deadline)
+        self.backend.servers(&self.control)
     }
 
     /// The servers with one role, in start order.
@@ -349,7 +350,7 @@ impl Cluster {
         if self.backend.capabilities().control {
             action.check(&server.name, server.state)?;
         }
-        self.backend.act(&server.name, action, &self.deadline)
+        self.backend.act(&server.name, action, &self.control)
     }
 
     /// Suspends a server, as SIGSTOP does a process: it sends nothing, and requests wait.
@@ -411,7 +412,7 @@ impl Cluster {
     /// let isolated = agency.leader()?.id;
     ///
     /// cluster.inject(Fault::Partition(vec![vec![isolated.clone()]]))?;
-    /// cluster.deadline().sleep(std::time::Duration::from_secs(5))?;
+    /// cluster.control().sleep(std::time::Duration::from_secs(5))?;
     /// assert_ne!(agency.leader()?.id, isolated);
     /// cluster.heal()?;
     /// # }
@@ -447,7 +448,7 @@ impl Cluster {
             named.push(server.clone());
         }
 
-        self.backend.inject(&fault, &self.deadline)
+        self.backend.inject(&fault, &self.control)
     }
 
     /// Separates groups of servers from each other and from the rest; short for [`Fault::Partition`].
@@ -476,7 +477,7 @@ impl Cluster {
     /// It does not start, or the backend cannot do this.
     pub fn add_dbserver(&self) -> Result<Server> {
         self.check_owner()?;
-        self.find(&self.backend.add_dbserver(&self.deadline)?)
+        self.find(&self.backend.add_dbserver(&self.control)?)
     }
 
     /// Sends an HTTP request to a server, with the cluster's credentials; redirects are not followed.
@@ -519,7 +520,7 @@ impl Cluster {
                 ..HttpOptions::default()
             }),
         };
-        let response = http.and_then(|http| http.send(request, &self.deadline));
+        let response = http.and_then(|http| http.send(request, &self.control));
         response.map_err(|source| ClusterError::Request {
             server: server.name,
             source,
@@ -548,7 +549,7 @@ impl Cluster {
     /// [`ClusterError::Forked`]; the servers belong to a `cluster up` that does not respond.
     pub fn crashes(&self) -> Result<Vec<Crash>> {
         self.check_owner()?;
-        self.backend.crashes(&self.deadline)
+        self.backend.crashes(&self.control)
     }
 
     /// The unsupported features that any client has requested from its servers since `start`, such as
@@ -579,7 +580,7 @@ impl Cluster {
     pub fn shutdown_within(&self, timeout: Duration) -> Result<()> {
         self.check_owner()?;
         self.backend.check_shutdown_allowed()?;
-        self.backend.shutdown(timeout, &self.deadline)?;
+        self.backend.shutdown(timeout, &self.control)?;
 
         // closes the connections, which a run would keep until its end otherwise
         *lock(&self.agency) = None;

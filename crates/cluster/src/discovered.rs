@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientError, Deadline};
+use agencysh_client::{AgencyClient, ClientError};
+use agencysh_control::RunControl;
 use agencysh_model::{Role as MemberRole, Tree, paths};
 use agencysh_os::lock;
 
@@ -32,7 +33,7 @@ impl Cluster {
     /// # Errors
     /// [`ClusterError::NotOurs`] if the server has another role; it does not respond.
     pub fn discover(client: AgencyClient) -> Result<Self> {
-        let deadline = client.deadline().clone();
+        let control = client.control().clone();
         let backend = match client.config(None) {
             Ok(_) => Discovered {
                 agency: client,
@@ -42,7 +43,7 @@ impl Cluster {
             Err(ClientError::NotAnAgent { endpoint, .. }) => Discovered::at_frontend(client, &endpoint)?,
             Err(error) => return Err(error.into()),
         };
-        Ok(Self::new(Arc::new(backend), deadline))
+        Ok(Self::new(Arc::new(backend), control))
     }
 }
 
@@ -131,7 +132,7 @@ fn no_control() -> ClusterError {
 
 impl Backend for Discovered {
     fn capabilities(&self) -> Capabilities {
-        let servers = self.servers(self.agency.deadline()).unwrap_or_default();
+        let servers = self.servers(self.agency.control()).unwrap_or_default();
         Capabilities {
             coordinator_api: servers.iter().any(|server| server.role == Role::Coordinator),
             supervision: !self.is_single() && servers.iter().any(|server| server.role != Role::Agent),
@@ -154,7 +155,7 @@ impl Backend for Discovered {
         })
     }
 
-    fn servers(&self, _deadline: &Deadline) -> Result<Vec<Server>> {
+    fn servers(&self, _deadline: &RunControl) -> Result<Vec<Server>> {
         if let Some(servers) = &self.listed {
             return Ok(servers.clone());
         }
@@ -189,11 +190,11 @@ impl Backend for Discovered {
         lock(&self.seen).values().find(|server| server.name == name).cloned()
     }
 
-    fn agent_urls(&self, _deadline: &Deadline) -> Result<Vec<String>> {
+    fn agent_urls(&self, _deadline: &RunControl) -> Result<Vec<String>> {
         Ok(self.agency.endpoints())
     }
 
-    fn act(&self, _server: &str, _action: &Action, _deadline: &Deadline) -> Result<()> {
+    fn act(&self, _server: &str, _action: &Action, _deadline: &RunControl) -> Result<()> {
         Err(no_control())
     }
 
@@ -201,7 +202,7 @@ impl Backend for Discovered {
         Err(no_control())
     }
 
-    fn shutdown(&self, _timeout: Duration, _deadline: &Deadline) -> Result<()> {
+    fn shutdown(&self, _timeout: Duration, _deadline: &RunControl) -> Result<()> {
         Err(no_control())
     }
 }

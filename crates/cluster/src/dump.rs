@@ -25,7 +25,7 @@ impl Cluster {
 
         let client = self.agency()?;
         let agents = self.dump_targets()?;
-        let check = || self.deadline().check();
+        let check = || self.control().check();
         Ok(dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {})?.archive)
     }
 

@@ -1,9 +1,10 @@
 //! Errors of clusters.
 
 use agencysh_agency::ErrorCode;
+use agencysh_client::ClientError;
 use agencysh_client::auth::{JwtSecretError, TokenError};
 use agencysh_client::http::{EndpointError, HttpError};
-use agencysh_client::{ClientError, Stop};
+use agencysh_control::Stop;
 use agencysh_dump::DumpError;
 use agencysh_os::ForkedError;
 

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
 use agencysh_client::unsupported::UnsupportedRecord;
-use agencysh_client::{AgencyClient, ClientOptions, Deadline};
+use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_control::RunControl;
 use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
@@ -107,7 +108,7 @@ struct Running {
     /// By role and number.
     slots: Mutex<BTreeMap<(Role, usize), Slot>>,
     /// The environment of requests, without a deadline.
-    unlimited: Deadline,
+    unlimited: RunControl,
     /// The first start of the supervision.
     supervision: Once,
 }
@@ -196,7 +197,7 @@ impl Running {
     }
 
     /// Starts a server, which replaces an earlier one with its role and number.
-    fn start(&self, key: (Role, usize), address: Address, config: ServerConfig, deadline: &Deadline) -> Result<()> {
+    fn start(&self, key: (Role, usize), address: Address, config: ServerConfig, control: &RunControl) -> Result<()> {
         let environment = self.driver.environment().clone();
         let (own_address, own_config) = (address.clone(), config.clone());
 
@@ -209,7 +210,7 @@ impl Running {
                 started = InProcessServer::start(&environment, &own_address, own_config) => started,
             }
         };
-        let server = self.driver.run(starting, deadline)??;
+        let server = self.driver.run(starting, control)??;
 
         let mut slots = lock(&self.slots);
         let next_pid = slots.values().map(|slot| slot.pid + 1).max();
@@ -225,19 +226,19 @@ impl Running {
     }
 
     /// Waits until `problem` finds none.
-    fn wait_ready(&self, deadline: &Deadline, problem: impl Fn(&AgencyClient) -> Option<String>) -> Result<()> {
+    fn wait_ready(&self, control: &RunControl, problem: impl Fn(&AgencyClient) -> Option<String>) -> Result<()> {
         let urls = agent_urls(&self.servers());
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
         let options = ClientOptions {
             endpoints,
             ..ClientOptions::default()
         };
-        let agency = AgencyClient::new(options, deadline.clone())?;
+        let agency = AgencyClient::new(options, control.clone())?;
 
-        let start = deadline.environment().now();
+        let start = control.environment().now();
         while let Some(problem) = problem(&agency) {
-            deadline.sleep(READY_POLL_INTERVAL)?;
-            if deadline.environment().since(start) >= READY_TIMEOUT {
+            control.sleep(READY_POLL_INTERVAL)?;
+            if control.environment().since(start) >= READY_TIMEOUT {
                 return Err(ClusterError::NotReady {
                     seconds: READY_TIMEOUT.as_secs(),
                     problem,
@@ -307,21 +308,21 @@ impl InProcess {
     }
 
     /// The servers, which are started now unless they run.
-    fn running(&self, deadline: &Deadline) -> Result<Arc<Running>> {
+    fn running(&self, control: &RunControl) -> Result<Arc<Running>> {
         let mut phase = lock(&self.phase);
         match &*phase {
             Phase::Running(running) => Ok(Arc::clone(running)),
             Phase::Ended(_) => Err(ClusterError::ShutDown),
             Phase::New => {
-                let running = Arc::new(self.start(deadline)?);
+                let running = Arc::new(self.start(control)?);
                 *phase = Phase::Running(Arc::clone(&running));
                 Ok(running)
             }
         }
     }
 
-    fn start(&self, deadline: &Deadline) -> Result<Running> {
-        deadline.check()?;
+    fn start(&self, control: &RunControl) -> Result<Running> {
+        control.check()?;
         if let Some(on_start) = &self.settings.on_start {
             on_start();
         }
@@ -330,7 +331,7 @@ impl InProcess {
             Some(simulation) => Environment::simulated(Arc::clone(simulation)),
             None => Environment::embedded().map_err(ClusterError::Resources)?,
         };
-        let unlimited = Deadline::in_environment(deadline.environment().clone());
+        let unlimited = RunControl::in_environment(control.environment().clone());
         let running = Running {
             driver,
             slots: Mutex::default(),
@@ -338,15 +339,15 @@ impl InProcess {
             supervision: Once::new(),
         };
 
-        self.start_agency(&running, deadline)?;
+        self.start_agency(&running, control)?;
         if !self.options.defer_members {
-            self.complete_cluster(&running, deadline)?;
+            self.complete_cluster(&running, control)?;
         }
         Ok(running)
     }
 
     /// Starts the DB-servers, the coordinators and the supervision, and waits until the cluster can be used.
-    fn complete_cluster(&self, running: &Running, deadline: &Deadline) -> Result<()> {
+    fn complete_cluster(&self, running: &Running, control: &RunControl) -> Result<()> {
         let LaunchOptions {
             dbservers,
             coordinators,
@@ -360,26 +361,26 @@ impl InProcess {
         // An earlier attempt may have been interrupted.
         let mut missing = members.clone();
         missing.retain(|member| !lock(&running.slots).contains_key(member));
-        self.start_members(running, &missing, deadline)?;
+        self.start_members(running, &missing, control)?;
 
         // only now, so that its first round finds the heartbeats of all members
         let supervise = || running.agents().iter().for_each(InProcessServer::supervise);
         running.supervision.call_once(supervise);
-        self.wait_good(running, &members, deadline)?;
+        self.wait_good(running, &members, control)?;
 
         if dbservers > 0 && coordinators > 0 {
-            running.wait_ready(deadline, bootstrap_problem)?;
+            running.wait_ready(control, bootstrap_problem)?;
         }
         Ok(())
     }
 
     /// Returns when the agency has a leader and its initial contents.
-    fn start_agency(&self, running: &Running, deadline: &Deadline) -> Result<()> {
+    fn start_agency(&self, running: &Running, control: &RunControl) -> Result<()> {
         let count = self.options.agents;
         // as a task, so that the ids follow from the seed of a simulation
         let ids = running.driver.run(
             async move { (0..count).map(|_| new_agent_id()).collect::<Vec<_>>() },
-            deadline,
+            control,
         )?;
 
         let addresses = (0..count)
@@ -398,7 +399,7 @@ impl InProcess {
 
         // the first agent of the pool calls the election, so it starts last; the seed decides which one that is
         let first = match self.simulation {
-            Some(_) => deadline.environment().random() as usize % count,
+            Some(_) => control.environment().random() as usize % count,
             None => 0,
         };
         let mut ordered_pool = pool.clone();
@@ -419,14 +420,14 @@ impl InProcess {
 
             (self.settings.configure_agent)(&mut config);
             let config = ServerConfig::Agent(config.into());
-            running.start((Role::Agent, index + 1), addresses[index].clone(), config, deadline)?;
+            running.start((Role::Agent, index + 1), addresses[index].clone(), config, control)?;
         }
 
-        self.initialize_agency(running, deadline)
+        self.initialize_agency(running, control)
     }
 
     /// Waits for the first election, and writes the initial tree unless the agency is to be empty.
-    fn initialize_agency(&self, running: &Running, deadline: &Deadline) -> Result<()> {
+    fn initialize_agency(&self, running: &Running, control: &RunControl) -> Result<()> {
         let agents = running.agents();
         let heartbeat = self.settings.heartbeat;
         let has_initial_tree = !self.options.empty_agency;
@@ -438,7 +439,7 @@ impl InProcess {
         };
         running
             .driver
-            .run(initialize, deadline)?
+            .run(initialize, control)?
             .map_err(|_| ClusterError::NotReady {
                 seconds: READY_TIMEOUT.as_secs(),
                 problem: "the agents have elected no leader".to_owned(),
@@ -446,7 +447,7 @@ impl InProcess {
     }
 
     /// Starts one after the other, so that `dbserver2` gets the short name `DBServer0002`.
-    fn start_members(&self, running: &Running, members: &[(Role, usize)], deadline: &Deadline) -> Result<()> {
+    fn start_members(&self, running: &Running, members: &[(Role, usize)], control: &RunControl) -> Result<()> {
         let agents = agent_urls(&running.servers());
         for &(role, number) in members {
             let address = running.reserve_address()?;
@@ -460,16 +461,16 @@ impl InProcess {
                 system_replication_factor: Some(system_replication_factor(self.options.dbservers)),
                 ..MemberConfig::new(member_role, address.endpoint(), agents.clone())
             };
-            running.start((role, number), address, ServerConfig::Member(config.into()), deadline)?;
+            running.start((role, number), address, ServerConfig::Member(config.into()), control)?;
         }
         Ok(())
     }
 
-    fn wait_good(&self, running: &Running, members: &[(Role, usize)], deadline: &Deadline) -> Result<()> {
+    fn wait_good(&self, running: &Running, members: &[(Role, usize)], control: &RunControl) -> Result<()> {
         for (role, number) in members {
             let name = format!("{role}{number}");
             let server = running.slot(&name)?.1.server;
-            running.wait_ready(deadline, |agency| {
+            running.wait_ready(control, |agency| {
                 let problem = member_problem(agency, *role, server.id(), self.options.supervision)?;
                 Some(format!("{name} {problem}"))
             })?;
@@ -517,29 +518,29 @@ impl Backend for InProcess {
         Ok(ServerAccess::default())
     }
 
-    fn servers(&self, deadline: &Deadline) -> Result<Vec<Server>> {
+    fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
         if let Phase::Ended(servers) = &*lock(&self.phase) {
             return Ok(servers.clone());
         }
-        Ok(self.running(deadline)?.servers())
+        Ok(self.running(control)?.servers())
     }
 
-    fn start_deferred_members(&self, deadline: &Deadline) -> Result<()> {
+    fn start_deferred_members(&self, control: &RunControl) -> Result<()> {
         let mut has_deferred_members = lock(&self.has_deferred_members);
         if *has_deferred_members {
-            let running = self.running(deadline)?;
-            self.complete_cluster(&running, deadline)?;
+            let running = self.running(control)?;
+            self.complete_cluster(&running, control)?;
             *has_deferred_members = false;
         }
         Ok(())
     }
 
-    fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
-        Ok(agent_urls(&self.running(deadline)?.servers()))
+    fn agent_urls(&self, control: &RunControl) -> Result<Vec<String>> {
+        Ok(agent_urls(&self.running(control)?.servers()))
     }
 
-    fn act(&self, name: &str, action: &Action, deadline: &Deadline) -> Result<()> {
-        let running = self.running(deadline)?;
+    fn act(&self, name: &str, action: &Action, control: &RunControl) -> Result<()> {
+        let running = self.running(control)?;
         let (key, slot) = running.slot(name)?;
         let Slot {
             address,
@@ -550,7 +551,10 @@ impl Backend for InProcess {
 
         let signal = match action {
             Action::Restart(arguments) if !arguments.is_empty() => {
-                deadline.add_unsupported("a restart with arguments without --backend processes".to_owned());
+                agencysh_client::unsupported::add(
+                    control,
+                    "a restart with arguments without --backend processes".to_owned(),
+                );
                 return Err(ClusterError::Unsupported(
                     "servers inside this process have no command line",
                 ));
@@ -574,19 +578,19 @@ impl Backend for InProcess {
                 Action::Stop | Action::Restart(_) => server.stop().await,
             }
         };
-        running.driver.run(acting, deadline)?;
+        running.driver.run(acting, control)?;
 
         if matches!(action, Action::Restart(_)) {
             self.record_crashes();
             self.unsupported_recorder(key).deactivate_all();
-            running.start(key, address, config, deadline)?;
+            running.start(key, address, config, control)?;
             running.slot(name)?.1.server.supervise();
         }
         Ok(())
     }
 
-    fn inject(&self, fault: &Fault, deadline: &Deadline) -> Result<()> {
-        let running = self.running(deadline)?;
+    fn inject(&self, fault: &Fault, control: &RunControl) -> Result<()> {
+        let running = self.running(control)?;
         let address = |name: &String| running.slot(name).map(|(_, slot)| slot.address);
         let network = running.driver.environment().network().clone();
 
@@ -612,7 +616,7 @@ impl Backend for InProcess {
         };
 
         // as a task, so that the requests that have waited continue in an order that can be repeated
-        Ok(running.driver.run(async { change() }, deadline)?)
+        Ok(running.driver.run(async { change() }, control)?)
     }
 
     fn lost_responses(&self) -> Vec<LostResponse> {
@@ -635,14 +639,14 @@ impl Backend for InProcess {
         lost
     }
 
-    fn add_dbserver(&self, deadline: &Deadline) -> Result<String> {
-        let running = self.running(deadline)?;
+    fn add_dbserver(&self, control: &RunControl) -> Result<String> {
+        let running = self.running(control)?;
         let servers = running.servers();
         let number = servers.iter().filter(|server| server.role == Role::DbServer).count() + 1;
 
         let new = [(Role::DbServer, number)];
-        self.start_members(&running, &new, deadline)?;
-        self.wait_good(&running, &new, deadline)?;
+        self.start_members(&running, &new, control)?;
+        self.wait_good(&running, &new, control)?;
         Ok(format!("{}{number}", Role::DbServer))
     }
 
@@ -650,7 +654,7 @@ impl Backend for InProcess {
         self.host_logs.add(log);
     }
 
-    fn crashes(&self, _deadline: &Deadline) -> Result<Vec<Crash>> {
+    fn crashes(&self, _deadline: &RunControl) -> Result<Vec<Crash>> {
         self.record_crashes();
         Ok(lock(&self.crashes).clone())
     }
@@ -663,9 +667,9 @@ impl Backend for InProcess {
     }
 
     /// Each agent gets [`STOP_TIMEOUT`], whatever the timeout; the other servers are killed at once.
-    fn shutdown(&self, _timeout: Duration, deadline: &Deadline) -> Result<()> {
+    fn shutdown(&self, _timeout: Duration, control: &RunControl) -> Result<()> {
         self.record_crashes();
-        let mut servers = self.servers(deadline)?;
+        let mut servers = self.servers(control)?;
         for server in &mut servers {
             server.exit.get_or_insert(GRACEFUL_EXIT);
             server.state = State::Stopped;

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use agencysh_client::environment::random_seed;
-use agencysh_client::{Deadline, Environment};
+use agencysh_control::random_seed;
+use agencysh_control::{Environment, RunControl};
 use agencysh_emulator::environment::Simulation;
 
 use crate::in_process::InProcess;
@@ -22,7 +22,7 @@ impl LaunchOptions {
         }
         let seed = self.seed.unwrap_or_else(random_seed);
         let simulation = Simulation::start(seed).map_err(ClusterError::Resources)?;
-        Ok(Environment::simulated(simulation))
+        Ok(agencysh_client::simulation::environment(simulation))
     }
 }
 
@@ -44,21 +44,21 @@ impl Cluster {
     /// As [`Self::launch`].
     #[doc(hidden)]
     pub fn launch_with(options: LaunchOptions, settings: EmulatorSettings) -> Result<Self> {
-        let deadline = Deadline::in_environment(options.environment()?);
-        let cluster = Self::prepare(options, settings, deadline)?;
+        let control = RunControl::in_environment(options.environment()?);
+        let cluster = Self::prepare(options, settings, control)?;
         // the servers are started on first use
         cluster.servers()?;
         Ok(cluster)
     }
 
-    /// Creates a cluster in the environment of `deadline`; its servers are started on first use.
+    /// Creates a cluster in the environment of `control`; its servers are started on first use.
     ///
     /// # Errors
     /// The options are invalid, or only one of backend and environment is simulated.
     #[doc(hidden)]
-    pub fn prepare(options: LaunchOptions, settings: EmulatorSettings, deadline: Deadline) -> Result<Self> {
+    pub fn prepare(options: LaunchOptions, settings: EmulatorSettings, control: RunControl) -> Result<Self> {
         options.check()?;
-        let backend: Arc<dyn Backend> = match (options.backend, Simulation::of(&deadline)) {
+        let backend: Arc<dyn Backend> = match (options.backend, Simulation::of(&control)) {
             (BackendKind::Simulated, simulation @ Some(_)) | (BackendKind::Embedded, simulation @ None) => {
                 Arc::new(InProcess::new(options, settings, simulation))
             }
@@ -70,7 +70,7 @@ impl Cluster {
             (_, Some(_)) => return Err(needs_real_time()),
             (_, None) => Arc::new(Processes::new(options)),
         };
-        Ok(Self::new(backend, deadline))
+        Ok(Self::new(backend, control))
     }
 
     /// Attaches to the cluster of a topology file from `agencysh cluster up`, without any request to its servers. The
@@ -79,7 +79,7 @@ impl Cluster {
     /// # Errors
     /// The file cannot be read.
     pub fn adopt(topology: impl AsRef<Path>) -> Result<Self> {
-        Attachment::from_topology(topology.as_ref())?.attach(Deadline::default())
+        Attachment::from_topology(topology.as_ref())?.attach(RunControl::default())
     }
 }
 

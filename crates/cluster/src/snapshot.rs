@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use agencysh_client::http::TlsOptions;
-use agencysh_client::{ClientAuth, Deadline, JwtSecret};
+use agencysh_client::{ClientAuth, JwtSecret};
+use agencysh_control::RunControl;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -86,7 +87,7 @@ impl Cluster {
     ///
     /// # Errors
     /// The snapshot is invalid.
-    pub fn from_snapshot(snapshot: &Map<String, Value>, deadline: Deadline) -> Result<Self> {
+    pub fn from_snapshot(snapshot: &Map<String, Value>, control: RunControl) -> Result<Self> {
         let snapshot: ClusterSnapshot =
             serde_json::from_value(snapshot.clone().into()).map_err(ClusterError::Description)?;
         let secret = snapshot.arangods.iter().find_map(|instance| instance.jwt.as_deref());
@@ -105,7 +106,7 @@ impl Cluster {
         let number = snapshot.instance_count;
         Ok(Self::numbered(
             Arc::new(SnapshotCluster { snapshot, access }),
-            deadline,
+            control,
             number,
         ))
     }
@@ -165,11 +166,11 @@ impl Backend for SnapshotCluster {
         Ok(self.access.clone())
     }
 
-    fn servers(&self, _deadline: &Deadline) -> Result<Vec<Server>> {
+    fn servers(&self, _deadline: &RunControl) -> Result<Vec<Server>> {
         Ok(self.snapshot.arangods.iter().map(InstanceSnapshot::status).collect())
     }
 
-    fn act(&self, instance: &str, action: &Action, deadline: &Deadline) -> Result<()> {
+    fn act(&self, instance: &str, action: &Action, control: &RunControl) -> Result<()> {
         let pid = self.process(instance)?;
         let (signal, ends_process) = match action {
             Action::Suspend => (Signal::SIGSTOP, false),
@@ -187,7 +188,7 @@ impl Backend for SnapshotCluster {
 
         let begin = Instant::now();
         while ends_process && process.is_some_and(|process| process.status().is_some()) {
-            deadline.check()?;
+            control.check()?;
             if begin.elapsed() >= STOP_TIMEOUT {
                 return Err(ClusterError::NotEnded {
                     name: instance.to_owned(),
@@ -204,7 +205,7 @@ impl Backend for SnapshotCluster {
         Err(not_ours("only the process that started the cluster can shut it down"))
     }
 
-    fn shutdown(&self, _timeout: Duration, _deadline: &Deadline) -> Result<()> {
+    fn shutdown(&self, _timeout: Duration, _deadline: &RunControl) -> Result<()> {
         self.check_shutdown_allowed()
     }
 }

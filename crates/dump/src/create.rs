@@ -8,7 +8,8 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, Stop};
+use agencysh_client::AgencyClient;
+use agencysh_control::Stop;
 use agencysh_os::{POLL_INTERVAL, lock};
 use time::OffsetDateTime;
 use time::macros::format_description;
@@ -72,13 +73,13 @@ pub fn dump_agency(
     let unwritable = |source: io::Error| write_error(&path, source);
 
     let archive = DumpWriter::new_in(folder, options.format).map_err(unwritable)?;
-    let started = utc_time(client.deadline().environment().system_now());
+    let started = utc_time(client.control().environment().system_now());
     let fetcher = Fetcher {
         http: client.http(),
         auth: client.auth(),
         secrets: Arc::new(secrets),
         // the dump has its own timeout, whatever is left of the client's
-        deadline: client.deadline().independent_after(options.total_timeout),
+        control: client.control().independent_after(options.total_timeout),
         request_timeout: options.request_timeout,
         archive: &archive,
     };
@@ -91,7 +92,7 @@ pub fn dump_agency(
         reason: options.reason.clone(),
         test: options.test.clone(),
         started,
-        ended: utc_time(client.deadline().environment().system_now()),
+        ended: utc_time(client.control().environment().system_now()),
         agents: Vec::new(),
     };
 
@@ -148,7 +149,7 @@ fn fetch_all(
     });
 
     // a simulation must be repeatable, which the order of threads is not
-    if fetcher.deadline.environment().simulation().is_some() {
+    if fetcher.control.environment().simulation().is_some() {
         return Ok(sources.map(|source| fetch_or_skip(fetcher, &source)).collect());
     }
 
@@ -182,7 +183,7 @@ fn fetch_all(
                 && let Err(stop) = check()
             {
                 // makes the threads end; they are still awaited
-                fetcher.deadline.stop_run(stop.clone());
+                fetcher.control.stop_run(stop.clone());
                 stopped = Some(stop);
             }
         }

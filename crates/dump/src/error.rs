@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use agencysh_agency::LenientParseError;
-use agencysh_client::{ClientError, Stop};
+use agencysh_client::ClientError;
+use agencysh_control::Stop;
 
 /// A dump that cannot be written or read.
 #[derive(Debug, thiserror::Error)]

@@ -8,7 +8,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use agencysh_client::http::{HttpClient, HttpError, Request, Response};
-use agencysh_client::{ClientAuth, ClientError, Deadline};
+use agencysh_client::{ClientAuth, ClientError};
+use agencysh_control::RunControl;
 use agencysh_os::with_causes;
 use serde_json::{Value, json};
 
@@ -29,7 +30,7 @@ pub(super) struct Fetcher<'a> {
     pub(super) http: &'a HttpClient,
     pub(super) auth: &'a ClientAuth,
     pub(super) secrets: Arc<SecretMasker>,
-    pub(super) deadline: Deadline,
+    pub(super) control: RunControl,
     pub(super) request_timeout: Duration,
     pub(super) archive: &'a DumpWriter,
 }
@@ -250,7 +251,7 @@ impl Fetcher<'_> {
         if !file.body.is_empty() {
             request = request.header("content-type", "application/json").body(file.body);
         }
-        Ok(self.http.send_to(request, &self.deadline, |_| Some(sink))?)
+        Ok(self.http.send_to(request, &self.control, |_| Some(sink))?)
     }
 
     /// Stores a response with another status than 200 as `FILE.error.json`.

@@ -81,7 +81,7 @@ fn start_of_month(months: f64) -> Option<f64> {
 }
 
 pub(crate) fn current_time(ctx: &Call) -> Result<f64> {
-    Ok(from_date_time(run_of(ctx)?.deadline.environment().system_now().into()))
+    Ok(from_date_time(run_of(ctx)?.control.environment().system_now().into()))
 }
 
 /// Converts the arguments of `new Date(year, month, …)` and `Date.UTC(year, month, …)`.

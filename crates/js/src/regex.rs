@@ -143,8 +143,8 @@ impl RegExp {
         let run = run_of(ctx)?;
         let (regex, text) = (Arc::clone(self), text.to_owned());
         let time_left = || {
-            run.deadline.check()?;
-            Ok(run.deadline.remaining().unwrap_or(Duration::MAX))
+            run.control.check()?;
+            Ok(run.control.remaining().unwrap_or(Duration::MAX))
         };
         let found = run_detached("regex", move || regex.search(&text, start), time_left, search_failed);
         found.map_err(|problem: NativeError| problem.into_engine_error(ctx.call_position()))

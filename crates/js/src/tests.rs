@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh_client::deadline::Deadline;
+use agencysh_control::RunControl;
 use agencysh_runtime::{Limits, NativeContextBuilder, compact, to_plain};
 use rhai::{Dynamic, Engine, EvalAltResult};
 
@@ -791,10 +791,10 @@ fn lists_and_objects_obey_the_limits_of_the_run() {
 
 #[test]
 fn a_search_without_end_ends_with_the_run() {
-    let deadline = Deadline::default();
-    deadline.start_run(Some(Duration::from_millis(200)));
+    let control = RunControl::default();
+    control.start_run(Some(Duration::from_millis(200)));
     let engine = engine(NativeContextBuilder {
-        deadline,
+        control,
         ..NativeContextBuilder::default()
     });
     let started = Instant::now();

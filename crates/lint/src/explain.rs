@@ -16,7 +16,7 @@ impl Linter<'_> {
     /// Explains the error that ended a run of the script called `script`.
     pub fn explain_run(&self, error: &EvalAltResult, script: &str) -> ScriptError {
         // the script may have replaced the error that ended the run
-        let stop = self.interpreter.context.deadline.check_run().err();
+        let stop = self.interpreter.context.control.check_run().err();
         self.explain_as(error, script, stop.map(hints::stop_error))
     }
 

@@ -21,7 +21,7 @@ pub(super) mod natives {
     /// assert::equal(arango::send_file("/_api/collection", path).name, "orders");
     /// ```
     fn send_file(run: &Run, path: &str, file: &str, headers: Option<Map>) -> Result<Dynamic> {
-        run.deadline.check()?;
+        run.control.check()?;
         let body = Dynamic::from_blob(fs::read_blob(run, file)?);
         post(run, path, body, headers)
     }

@@ -23,14 +23,14 @@ const TOTP_STEP_SECONDS: INT = 30;
 fn hash(run: &Run, algorithm: &str, value: &Dynamic) -> Result<String> {
     let bytes = bytes(value, "the value")?;
     let algorithm = HashAlgorithm::parse(algorithm)?;
-    let digest = (algorithm.digest)(&bytes, &|| run.deadline.check_run())?;
+    let digest = (algorithm.digest)(&bytes, &|| run.control.check_run())?;
     Ok(hex::encode(digest))
 }
 
 fn hmac(run: &Run, key: &Dynamic, message: &Dynamic, algorithm: &str) -> Result<Vec<u8>> {
     let hash = HashAlgorithm::parse(algorithm)?;
     let (key, message) = (bytes(key, "the key")?, bytes(message, "the message")?);
-    Ok((hash.hmac)(&key, &message, &|| run.deadline.check_run())?)
+    Ok((hash.hmac)(&key, &message, &|| run.control.check_run())?)
 }
 
 /// Encodes a string or blob in chunks, with deadline checks in between.
@@ -42,7 +42,7 @@ fn encode_in_chunks(
 ) -> Result<String> {
     let mut text = String::new();
     for chunk in bytes(value, "the value")?.chunks(chunk_bytes) {
-        run.deadline.check_run()?;
+        run.control.check_run()?;
         text.push_str(&encode(chunk));
     }
     Ok(text)
@@ -204,7 +204,7 @@ pub(super) mod natives {
         let length = integer_in_range(key_length, 1, MAX_KEY_BYTES, "key_length")?;
         let (password, salt) = (bytes(&password, "the password")?, bytes(&salt, "the salt")?);
 
-        let key = (hash.pbkdf2)(&password, &salt, rounds, length, &|| run.deadline.check_run())?;
+        let key = (hash.pbkdf2)(&password, &salt, rounds, length, &|| run.control.check_run())?;
         Ok(hex::encode(key))
     }
 
@@ -335,7 +335,7 @@ pub(super) mod natives {
     /// ```
     fn totp(run: &Run, key: Dynamic, step: Option<INT>) -> Result<String> {
         let step: u64 = integer_in_range(step.unwrap_or(TOTP_STEP_SECONDS), 1, INT::MAX, "step")?;
-        let now = run.deadline.environment().system_now();
+        let now = run.control.environment().system_now();
         let now = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         one_time_password(run, &key, now.as_secs() / step)
     }

@@ -1,6 +1,6 @@
 //! Hash functions by name, with HMAC and PBKDF2.
 
-use agencysh_client::deadline::Stop;
+use agencysh_control::Stop;
 use agencysh_runtime::prelude::*;
 use hmac::{EagerHash, Hmac, KeyInit, Mac};
 use md5::{Digest, Md5};

@@ -88,7 +88,7 @@ pub mod natives {
         let source = if let Some(agency) = source.read_lock::<AgencyClient>() {
             Source::Live(agency.clone())
         } else if let Some(dump) = source.read_lock::<Dump>() {
-            Source::of_dump(dump.clone(), None, run.deadline.clone())
+            Source::of_dump(dump.clone(), None, run.control.clone())
         } else {
             return Err(NativeError::wrong_type("the source must be an Agency or a Dump"));
         };

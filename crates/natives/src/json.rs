@@ -64,7 +64,7 @@ impl std::io::Write for CheckedWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
         if self.text.len() - self.checked >= BYTES_BETWEEN_CHECKS {
             self.checked = self.text.len();
-            self.run.deadline.check_run().map_err(std::io::Error::other)?;
+            self.run.control.check_run().map_err(std::io::Error::other)?;
         }
         self.text.extend_from_slice(bytes);
         Ok(bytes.len())

@@ -14,10 +14,10 @@ const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 /// Parses JSON with an optional byte order mark into maps and arrays.
 pub(crate) fn parse_text(run: &Run, text: &[u8]) -> Result<Dynamic> {
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
-    let parsed = JsonParser::new(&run.deadline, MAX_DEPTH).parse(text);
+    let parsed = JsonParser::new(&run.control, MAX_DEPTH).parse(text);
 
     // the parser also fails when the deadline passes
-    parsed.map_err(|error| match run.deadline.check_run() {
+    parsed.map_err(|error| match run.control.check_run() {
         Err(stop) => stop.into(),
         Ok(()) => malformed(error.to_string()),
     })
@@ -25,7 +25,7 @@ pub(crate) fn parse_text(run: &Run, text: &[u8]) -> Result<Dynamic> {
 
 /// Parses JSON into a read-only tree.
 pub(crate) fn parse_tree(run: &Run, text: &[u8]) -> Result<Dynamic> {
-    match parse_lenient(text, &cancel_check(&run.deadline)) {
+    match parse_lenient(text, &cancel_check(&run.control)) {
         Ok(value) => Ok(to_tree(&value)),
         Err(LenientParseError::Cancelled) => Err(stop_error(run)),
         Err(error) => Err(malformed(error.to_string())),

@@ -58,7 +58,7 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
     };
 
     let dump = open_dump_with(run, path, |error| SourceError::Dump(error).into())?;
-    Ok(Source::of_dump(dump, at, run.deadline.clone()))
+    Ok(Source::of_dump(dump, at, run.control.clone()))
 }
 
 /// Reads the snapshot of a dump.
@@ -130,7 +130,7 @@ fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
     let mut groups: HashMap<&str, (Vec<&str>, bool)> = HashMap::new();
     let mut rows = Array::new();
     for shard in tree.shards() {
-        run.deadline.check()?;
+        run.control.check()?;
         let collection = &shard.collection;
         let prototype = shard.prototype().name;
         let (successors, is_locked) = groups.entry(prototype).or_insert_with(|| {

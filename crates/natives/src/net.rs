@@ -51,9 +51,9 @@ fn run_with_timeout<T: Send + 'static>(
 ) -> Result<Option<T>> {
     let start = Instant::now();
     // the script's deadline may change meanwhile; an error without a stop is the timeout
-    let remaining = || match run.deadline.clamp(timeout.saturating_sub(start.elapsed())) {
+    let remaining = || match run.control.clamp(timeout.saturating_sub(start.elapsed())) {
         Duration::ZERO => Err(None),
-        remaining => run.deadline.check_run().map(|()| remaining).map_err(Some),
+        remaining => run.control.check_run().map(|()| remaining).map_err(Some),
     };
     match run_detached("net", work, remaining, |_| None) {
         Ok(result) => Ok(Some(result)),
@@ -69,7 +69,7 @@ fn resolve(run: &Run, address: &Dynamic) -> Result<SocketAddr> {
         return Ok(address);
     }
 
-    run.deadline.check()?;
+    run.control.check()?;
     // a DNS lookup sends the name to servers
     let (host, port) = name.rsplit_once(':').unwrap_or((&name, ""));
     if !host.eq_ignore_ascii_case("localhost") {
@@ -77,11 +77,11 @@ fn resolve(run: &Run, address: &Dynamic) -> Result<SocketAddr> {
     }
 
     let unknown_host = bad_address(format!("unknown host '{name}'"));
-    let resolved = run_with_timeout(run, run.deadline.clamp(RESOLVE_TIMEOUT), move || {
+    let resolved = run_with_timeout(run, run.control.clamp(RESOLVE_TIMEOUT), move || {
         name.to_socket_addrs().ok()?.next()
     })?;
     // a lookup that the deadline has ended does not mean that the host is unknown
-    run.deadline.check()?;
+    run.control.check()?;
     resolved.flatten().ok_or(unknown_host)
 }
 
@@ -211,13 +211,13 @@ pub(super) mod natives {
         let timeout = timeout.map(|timeout| seconds(&timeout, "timeout")).transpose()?;
         run.require(Permission::Network)?;
         run.require_real_time("the ports of the system")?;
-        run.deadline.check()?;
+        run.control.check()?;
 
         let name = host_and_port(&address)?;
         let (host, port) = name.rsplit_once(':').unwrap_or((&name, ""));
         run.check_connect(host, port.parse().unwrap_or_default())?;
 
-        let timeout = run.deadline.clamp(timeout.unwrap_or(CONNECT_TIMEOUT));
+        let timeout = run.control.clamp(timeout.unwrap_or(CONNECT_TIMEOUT));
         if timeout.is_zero() {
             return Ok(false);
         }

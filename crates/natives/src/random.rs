@@ -189,7 +189,7 @@ pub(super) mod natives {
     /// ```
     fn nonce(run: &Run) -> Result<String> {
         let now = run
-            .deadline
+            .control
             .environment()
             .system_now()
             .duration_since(SystemTime::UNIX_EPOCH)

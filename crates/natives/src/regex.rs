@@ -178,7 +178,7 @@ fn for_each_match(
 
     let (mut end, mut counted, mut characters) = (0, 0, 0);
     for captures in regex.captures_iter(text) {
-        run.deadline.check_run()?;
+        run.control.check_run()?;
         let Some(whole) = captures.get(0) else { break };
 
         // matches are in order: each character is counted once

@@ -45,7 +45,7 @@ pub fn next_line(run: &Run) -> Result<Option<String>> {
     let input = io::stdin();
     let mut bytes = Vec::new();
     loop {
-        run.deadline.check()?;
+        run.control.check()?;
         if !is_ready(&input, POLL_INTERVAL)? {
             continue;
         }

@@ -6,7 +6,7 @@ use std::time::{Instant, SystemTime};
 use ::time::format_description::well_known::Rfc3339;
 use ::time::macros::format_description;
 use ::time::{OffsetDateTime, UtcOffset};
-use agencysh_client::deadline::Stop;
+use agencysh_control::Stop;
 use agencysh_runtime::argument::{duration, number, seconds as in_seconds};
 use agencysh_runtime::prelude::*;
 use rhai::EvalAltResult;
@@ -37,7 +37,7 @@ fn parse_timestamp(text: &str) -> std::result::Result<OffsetDateTime, ::time::er
 )]
 fn date_time(run: &Run, timestamp: Option<Dynamic>) -> Result<OffsetDateTime> {
     let Some(timestamp) = timestamp else {
-        return Ok(run.deadline.environment().system_now().into());
+        return Ok(run.control.environment().system_now().into());
     };
 
     let seconds = number(&timestamp, "timestamp")?;
@@ -61,7 +61,7 @@ fn call_within_deadline(ctx: &Call, run: &Run, action: &FnPtr) -> EngineResult<D
     let value = action.call_within_context(ctx, ())?;
 
     // a pause ends at the deadline without an error
-    run.deadline
+    run.control
         .check()
         .map_err(|stop| NativeError::from(stop).into_engine_error(ctx.call_position()))?;
     Ok(value)
@@ -84,7 +84,7 @@ pub(super) mod natives {
     /// print(`valid until ${time::iso8601(expires)}`);
     /// ```
     fn now(run: &Run) -> Result<FLOAT> {
-        let now = run.deadline.environment().system_now();
+        let now = run.control.environment().system_now();
         let since_epoch = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         Ok(since_epoch.as_secs_f64())
     }
@@ -101,7 +101,7 @@ pub(super) mod natives {
     /// print(`the read took ${time::monotonic() - start} s`);
     /// ```
     fn monotonic(run: &Run) -> Result<FLOAT> {
-        let now = run.deadline.environment().now();
+        let now = run.control.environment().now();
         let start = *run.extension::<MonotonicStart>().0.get_or_init(|| now);
         Ok(now.saturating_duration_since(start).as_secs_f64())
     }
@@ -121,7 +121,7 @@ pub(super) mod natives {
     /// time::sleep(0.02);
     /// ```
     fn sleep(run: &Run, seconds: Dynamic) -> Result<()> {
-        Ok(run.deadline.sleep(in_seconds(&seconds, "seconds")?)?)
+        Ok(run.control.sleep(in_seconds(&seconds, "seconds")?)?)
     }
 
     /// Formats a timestamp as ISO 8601 in UTC, with milliseconds.
@@ -210,7 +210,7 @@ pub(super) mod natives {
     fn set_deadline(run: &Run, seconds: Dynamic) -> Result<bool> {
         let seconds = number(&seconds, "seconds")?;
         let timeout = (seconds > 0.0).then(|| duration(seconds));
-        Ok(run.deadline.set_script_timeout(timeout))
+        Ok(run.control.set_script_timeout(timeout))
     }
 
     /// Clears the script's deadline.
@@ -225,7 +225,7 @@ pub(super) mod natives {
     /// assert::equal(time::clear_deadline(), false);
     /// ```
     fn clear_deadline(run: &Run) -> Result<bool> {
-        Ok(run.deadline.set_script_timeout(None))
+        Ok(run.control.set_script_timeout(None))
     }
 
     /// Calls a function with a deadline of its own, then restores the script's deadline.
@@ -246,7 +246,7 @@ pub(super) mod natives {
         ensure!(seconds > 0.0, "seconds must be more than 0");
 
         let result = run
-            .deadline
+            .control
             .with_script_timeout(duration(seconds), || call_within_deadline(ctx, run, &action));
         result.map_err(|error| match &*error {
             // a loop without variables ends with an error that `try` would not catch
@@ -270,7 +270,7 @@ pub(super) mod natives {
     /// print(`${time::deadline_remaining()} s are left`);
     /// ```
     fn deadline_remaining(run: &Run) -> Result<Dynamic> {
-        let remaining = run.deadline.remaining();
+        let remaining = run.control.remaining();
         Ok(remaining.map_or(Dynamic::UNIT, |remaining| remaining.as_secs_f64().into()))
     }
 
@@ -283,7 +283,7 @@ pub(super) mod natives {
     /// assert::equal(time::deadline_reached(), false);
     /// ```
     fn deadline_reached(run: &Run) -> Result<bool> {
-        Ok(run.deadline.remaining().is_some_and(|remaining| remaining.is_zero()))
+        Ok(run.control.remaining().is_some_and(|remaining| remaining.is_zero()))
     }
 
     /// Returns the reason for the deadline, as errors report it.
@@ -299,7 +299,7 @@ pub(super) mod natives {
     /// }
     /// ```
     fn deadline_reason(run: &Run) -> Result<String> {
-        Ok(run.deadline.reason())
+        Ok(run.control.reason())
     }
 
     /// Makes Ctrl-C (SIGINT) expire the script's deadline instead of ending the run, so that the script can clean up.
@@ -314,7 +314,7 @@ pub(super) mod natives {
     /// time::interrupt_sets_deadline(true);
     /// ```
     fn interrupt_sets_deadline(run: &Run, enabled: bool) -> Result<()> {
-        run.deadline.set_interrupt_expires_script(enabled);
+        run.control.set_interrupt_expires_script(enabled);
         Ok(())
     }
 }

@@ -63,8 +63,8 @@ pub mod natives {
             interval: Duration::from_secs_f64(per_second.recip()),
             timeout,
         };
-        let connection = run.extension::<ArangoTarget>().current(&run.deadline)?;
-        let writer = Writer::start(&connection, options, &run.deadline).map_err(|error| {
+        let connection = run.extension::<ArangoTarget>().current(&run.control)?;
+        let writer = Writer::start(&connection, options, &run.control).map_err(|error| {
             let message = format!("cannot start a writer: {error}");
             NativeError::arango("writer.start", ErrorCode::Internal, message)
         })?;
@@ -91,7 +91,7 @@ pub mod natives {
     /// assert::equal(lost, []);
     /// ```
     fn stop(run: &Run, writer: &mut SharedWriter) -> Result<Dynamic> {
-        let writes = writer.stop(&run.deadline)?;
+        let writes = writer.stop(&run.control)?;
         Ok(from_json(json!({
             "acknowledged": writes.acknowledged,
             "failed": writes.failed,

@@ -148,7 +148,7 @@ fn blob(ctx: &Call, length: INT, value: INT) -> EngineResult<Blob> {
 /// Calls `grow` with chunk lengths that add up to `missing`.
 fn in_chunks(run: &Run, missing: usize, mut grow: impl FnMut(usize) -> Result<()>) -> Result<()> {
     for start in (0..missing).step_by(CHUNK_LENGTH) {
-        run.deadline.check()?;
+        run.control.check()?;
         grow(CHUNK_LENGTH.min(missing - start))?;
     }
     Ok(())
@@ -200,7 +200,7 @@ pub(super) fn replace(ctx: &Call, text: &mut Text, old: &str, new: &str) -> Engi
         let (mut replaced, mut end) = (String::new(), 0);
         for (number, (start, found)) in text.match_indices(old).enumerate() {
             if number.is_multiple_of(CHUNK_LENGTH) {
-                run.deadline.check()?;
+                run.control.check()?;
             }
             check_string(run, replaced.len() + (start - end) + new.len())?;
             replaced.push_str(&text[end..start]);
@@ -219,7 +219,7 @@ fn collect<T: Into<Dynamic>>(ctx: &Call, func: &'static str, parts: impl Iterato
         let mut array = Array::new();
         for part in parts {
             if array.len().is_multiple_of(CHUNK_LENGTH) {
-                run.deadline.check()?;
+                run.control.check()?;
             }
             array.push(part.into());
             check_array(run, array.len())?;
@@ -283,7 +283,7 @@ fn sort(run: &Run, array: &mut Array, descending: bool) -> Result<()> {
     let mut sorted = CHUNK_LENGTH / 2;
     loop {
         for part in array.chunks_mut(sorted * 2) {
-            run.deadline.check()?;
+            run.control.check()?;
             part.sort_by(compare);
         }
         sorted *= 2;

@@ -4,15 +4,13 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
-use std::time::SystemTime;
 
-use agencysh_client::deadline::{Deadline, Stop};
+use agencysh_control::{RunControl, Stop};
 use rhai::{Dynamic, NativeCallContext};
 
 use super::error::{ErrorName, NativeError};
 use super::permissions::Permissions;
 use super::random;
-use crate::cluster::Clusters;
 use crate::limits::Limits;
 use crate::lock;
 use crate::script::resolver::Resolver;
@@ -32,7 +30,7 @@ pub struct Invocation {
 /// State shared by the built-in functions of a run; see [`NativeContext::of`].
 pub struct NativeContext {
     /// Deadline of the run and of the script.
-    pub deadline: Deadline,
+    pub control: RunControl,
     /// Allows escape sequences in the output.
     pub color: bool,
     /// Makes `print` format values on several lines; scripts can change it.
@@ -41,8 +39,6 @@ pub struct NativeContext {
     output: Mutex<OutputSink>,
     notes: OutputSink,
     written: AtomicU64,
-    /// The time of the last call of [`Self::take_unsupported`].
-    unsupported_taken: Mutex<SystemTime>,
     /// Resource limits.
     pub limits: Limits,
     pub(super) permissions: Permissions,
@@ -104,7 +100,7 @@ impl NativeContext {
         let before = self.written.fetch_add(bytes as u64, Ordering::Relaxed);
         let fits = before.saturating_add(bytes as u64) <= max;
         if !fits {
-            self.deadline.stop_run(Stop::TooMuchOutput { max });
+            self.control.stop_run(Stop::TooMuchOutput { max });
         }
         fits
     }
@@ -131,17 +127,6 @@ impl NativeContext {
         std::mem::replace(&mut *lock(&self.output), sink)
     }
 
-    /// The unsupported features requested from the emulator since the last call, as sorted noun phrases such as
-    /// `POST /_api/view`. An option or a failure point without effect is returned for as long as a server has it.
-    pub fn take_unsupported(&self) -> Vec<String> {
-        let start = std::mem::replace(&mut *lock(&self.unsupported_taken), SystemTime::now());
-        let mut entries = self.deadline.take_unsupported();
-        for cluster in self.extension::<Clusters>().started_clusters() {
-            entries.extend(cluster.unsupported_since(start));
-        }
-        entries.into_iter().collect()
-    }
-
     /// Returns the state of one namespace in this run, created on first use.
     ///
     /// `T` is the key: each namespace has its own type.
@@ -162,7 +147,7 @@ impl NativeContext {
 #[derive(Clone, Default)]
 pub struct NativeContextBuilder {
     /// Deadline of the run.
-    pub deadline: Deadline,
+    pub control: RunControl,
     /// Script and arguments; see also [`NativeContext::set_invocation`].
     pub invocation: Invocation,
     /// Allows escape sequences in the output.
@@ -185,8 +170,8 @@ pub struct NativeContextBuilder {
 
 impl NativeContextBuilder {
     /// Sets the deadline.
-    pub fn deadline(mut self, deadline: Deadline) -> Self {
-        self.deadline = deadline;
+    pub fn control(mut self, control: RunControl) -> Self {
+        self.control = control;
         self
     }
 
@@ -206,7 +191,7 @@ impl NativeContextBuilder {
     pub fn build(self) -> Arc<NativeContext> {
         let random = random::RandomSource::default();
         let simulated = self
-            .deadline
+            .control
             .environment()
             .simulation()
             .map(|simulation| simulation.seed());
@@ -216,14 +201,13 @@ impl NativeContextBuilder {
         }
 
         Arc::new(NativeContext {
-            deadline: self.deadline,
+            control: self.control,
             color: self.color,
             pretty: self.pretty,
             invocation: Mutex::new(self.invocation),
             output: Mutex::new(self.output.unwrap_or_else(|| Arc::new(|_: &str| {}))),
             notes: self.notes.unwrap_or_else(|| Arc::new(|_: &str| {})),
             written: AtomicU64::new(0),
-            unsupported_taken: Mutex::new(SystemTime::now()),
             limits: self.limits,
             permissions: self.permissions.unwrap_or_else(Permissions::all),
             random,
@@ -234,8 +218,8 @@ impl NativeContextBuilder {
 }
 
 /// Returns a callback that cancels long operations when the run has to end.
-pub fn cancel_check(deadline: &Deadline) -> impl Fn() -> ControlFlow<()> {
-    || match deadline.check_run() {
+pub fn cancel_check(control: &RunControl) -> impl Fn() -> ControlFlow<()> {
+    || match control.check_run() {
         Ok(()) => ControlFlow::Continue(()),
         Err(_) => ControlFlow::Break(()),
     }
@@ -243,7 +227,7 @@ pub fn cancel_check(deadline: &Deadline) -> impl Fn() -> ControlFlow<()> {
 
 /// Returns the error of an operation that was cancelled.
 pub fn stop_error(run: &NativeContext) -> NativeError {
-    match run.deadline.check() {
+    match run.control.check() {
         Err(stop) => stop.into(),
         Ok(()) => NativeError::without_number("run.stopped", ErrorName::Error, "stopped"),
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use agencysh_agency::ErrorCode;
-use agencysh_client::deadline::Stop;
+use agencysh_control::Stop;
 use rhai::{Dynamic, EvalAltResult, Map, Position};
 
 use super::NativeContext;

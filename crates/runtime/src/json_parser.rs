@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::fmt;
 
-use agencysh_client::deadline::Deadline;
+use agencysh_control::RunControl;
 use rhai::Identifier;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
@@ -23,7 +23,7 @@ const FIBONACCI_HASH: u64 = 0x9e37_79b9_7f4a_7c15;
 ///
 /// `null` becomes `()`, and of duplicate keys the last one counts.
 pub struct JsonParser<'d> {
-    deadline: &'d Deadline,
+    control: &'d RunControl,
     /// Maximum nesting of arrays and objects.
     max_depth: usize,
     containers: Cell<u32>,
@@ -32,10 +32,10 @@ pub struct JsonParser<'d> {
 
 impl<'d> JsonParser<'d> {
     /// Creates a parser that stops at the deadline of the run. `max_depth` limits the nesting of arrays and objects.
-    pub fn new(deadline: &'d Deadline, max_depth: usize) -> Self {
+    pub fn new(control: &'d RunControl, max_depth: usize) -> Self {
         let strings = RefCell::new(vec![None; 1 << CACHE_BITS]);
         Self {
-            deadline,
+            control,
             max_depth,
             containers: Cell::new(0),
             strings,
@@ -88,7 +88,7 @@ impl ValueVisitor<'_> {
     /// The visitor for the parts of an array or object, within the limits of depth and time.
     fn nested<E: Error>(self) -> Result<Self, E> {
         let JsonParser {
-            deadline,
+            control,
             max_depth,
             containers,
             ..
@@ -99,7 +99,7 @@ impl ValueVisitor<'_> {
 
         containers.set(containers.get().wrapping_add(1));
         if containers.get().is_multiple_of(CONTAINERS_BETWEEN_CHECKS) {
-            deadline.check_run().map_err(E::custom)?;
+            control.check_run().map_err(E::custom)?;
         }
 
         Ok(Self {

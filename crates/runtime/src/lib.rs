@@ -6,11 +6,10 @@
 //! | [`prelude`] | names that most files of built-in functions use |
 //! | [`argument`], [`convert`], [`dispatch`] | arguments, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
-//! | [`activity`] | what a test does to a cluster, for the report of its failure |
 //! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
 //! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
-//! | `data_handle`, [`cluster`], `query` | values that refer to shared data, handles of clusters, jq |
+//! | `data_handle`, `query` | values that refer to shared data; jq |
 //!
 //! Begin with [`script`]. The context of a run, its errors and its permissions refer to each other: the context holds
 //! the permissions and the importer, a check of a permission returns an error, and an error takes its trace from the
@@ -41,11 +40,9 @@ macro_rules! ensure {
     }};
 }
 
-pub mod activity;
 pub mod argument;
 mod bounded_functions;
 mod client_error;
-pub mod cluster;
 mod context;
 pub mod convert;
 mod data_handle;

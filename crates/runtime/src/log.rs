@@ -91,7 +91,7 @@ fn write_record(run: &Run, sink: &LogFunction, level: LogLevel, topic: &str, mes
     let message = text.unwrap_or_else(|| compact(message));
     if run.count_output(message.len()) {
         sink(&LogRecord {
-            time: run.deadline.environment().system_now(),
+            time: run.control.environment().system_now(),
             level,
             topic: topic.to_lowercase(),
             message,

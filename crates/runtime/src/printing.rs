@@ -2,14 +2,12 @@
 
 use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_client::connection::Writer;
-use agencysh_client::deadline::Deadline;
-use agencysh_cluster::Cluster;
+use agencysh_control::RunControl;
 
 use super::LargeInteger;
-use super::cluster::{ServerHandle, Shard};
 use super::error::{format_error, is_error_map};
 use super::link::written_name;
 use super::script_handle::label;
@@ -22,6 +20,17 @@ const MAX_DEPTH: usize = 64;
 
 /// `print` truncates longer strings inside arrays and maps.
 const MAX_STRING_CHARS: usize = 256;
+
+/// Returns the label of a value whose type a higher crate defines, such as a server.
+type Labels = fn(&Dynamic) -> Option<String>;
+
+/// It is static because values are also printed without a run, and because it is the same for all hosts.
+static LABELS: OnceLock<Labels> = OnceLock::new();
+
+/// Sets the function that labels the values of higher crates; a second one is ignored.
+pub fn set_labels(labels: Labels) {
+    LABELS.get_or_init(|| labels);
+}
 
 /// Formats a value on one line.
 pub fn compact(value: &Dynamic) -> String {
@@ -78,7 +87,7 @@ struct Printer<'d> {
     indent: Option<&'static str>,
     max_string_chars: Option<usize>,
     /// Checked while printing, since values can be very large.
-    deadline: Option<&'d Deadline>,
+    control: Option<&'d RunControl>,
     /// The handles around the value that is being written.
     open: RefCell<Vec<DataHandle>>,
 }
@@ -87,7 +96,7 @@ impl<'d> Printer<'d> {
     fn of_run(run: &'d Run, over_lines: bool) -> Self {
         Self {
             indent: over_lines.then_some("  "),
-            deadline: Some(&run.deadline),
+            control: Some(&run.control),
             ..Self::default()
         }
     }
@@ -95,7 +104,7 @@ impl<'d> Printer<'d> {
     fn text_until_deadline(&self, value: &Dynamic) -> Result<String> {
         let text = self.text(value);
         // after the deadline the text is incomplete
-        self.deadline.map_or(Ok(()), Deadline::check_run)?;
+        self.control.map_or(Ok(()), RunControl::check_run)?;
         Ok(text)
     }
 
@@ -133,12 +142,8 @@ impl<'d> Printer<'d> {
             self.write(&top_level(&json), depth, out);
         } else if let Some(number) = value.read_lock::<LargeInteger>() {
             out.push_str(&number.0.to_string());
-        } else if let Some(cluster) = value.read_lock::<Cluster>() {
-            out.push_str(&format!("[{:?}]", *cluster));
-        } else if let Some(server) = value.read_lock::<ServerHandle>() {
-            out.push_str(&format!("[{}]", server.label()));
-        } else if let Some(shard) = value.read_lock::<Shard>() {
-            out.push_str(&format!("[{}]", *shard));
+        } else if let Some(label) = LABELS.get().and_then(|label_of| label_of(value)) {
+            out.push_str(&format!("[{label}]"));
         } else if let Some(writer) = value.read_lock::<Arc<Writer>>() {
             out.push_str(&format!("[{}]", *writer));
         } else if let Some(handle) = DataHandle::of(value) {
@@ -174,8 +179,7 @@ impl<'d> Printer<'d> {
 
     /// Checks the deadline at some of the elements.
     fn has_time(&self, index: usize) -> bool {
-        !index.is_multiple_of(ELEMENTS_BETWEEN_CHECKS)
-            || self.deadline.is_none_or(|deadline| deadline.check_run().is_ok())
+        !index.is_multiple_of(ELEMENTS_BETWEEN_CHECKS) || self.control.is_none_or(|control| control.check_run().is_ok())
     }
 
     /// Begins a line at a depth, unless everything is printed on one.

@@ -45,7 +45,7 @@ fn system_generator() -> Result<StdRng> {
 
 /// Creates a generator that `random::seed` does not affect. It is unpredictable, unless the run is simulated.
 pub fn secure_generator(run: &Run) -> Result<StdRng> {
-    match run.deadline.environment().simulation() {
+    match run.control.environment().simulation() {
         Some(simulation) => Ok(StdRng::seed_from_u64(simulation.random())),
         None => system_generator(),
     }

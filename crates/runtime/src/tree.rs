@@ -134,7 +134,7 @@ pub fn script_value(run: &Run, value: &Value) -> Result<Dynamic> {
     expand(value, &mut || {
         containers = containers.wrapping_add(1);
         if containers.is_multiple_of(CONTAINERS_BETWEEN_CHECKS) {
-            run.deadline.check_run()?;
+            run.control.check_run()?;
         }
         Ok(())
     })

@@ -86,7 +86,7 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
         return Some(snapshot);
     };
 
-    let cluster = cluster.with_deadline(cluster.deadline().independent_after(PROBE_TIMEOUT));
+    let cluster = cluster.with_control(cluster.control().independent_after(PROBE_TIMEOUT));
     let servers = if reaches_all {
         cluster.servers()
     } else {
@@ -139,14 +139,14 @@ pub(crate) fn remaining_objects(
     // Without an agency, nothing that the runner sees disappears by itself.
     let may_settle = wait && host.probe_agency(PROBE_TIMEOUT).is_some();
     let timeout = if may_settle { SETTLE_TIMEOUT } else { Duration::ZERO };
-    let deadline = host.context().deadline.independent_after(timeout);
+    let control = host.context().control.independent_after(timeout);
 
     loop {
         let Some(now) = take_snapshot(host) else {
             return StateSnapshot::default();
         };
         let remaining = now.added_since(before).without_checks(skipped_checks);
-        if remaining.is_empty() || host.is_cancelled() || deadline.sleep(POLL_INTERVAL).is_err() {
+        if remaining.is_empty() || host.is_cancelled() || control.sleep(POLL_INTERVAL).is_err() {
             return remaining;
         }
     }
@@ -183,8 +183,9 @@ fn parse_failure_points(server: &str, status: u16, body: &[u8]) -> Result<Vec<St
 mod tests {
     use std::net::TcpListener;
 
+    use agencysh_client::ClientOptions;
     use agencysh_client::http::Endpoint;
-    use agencysh_client::{ClientOptions, Deadline};
+    use agencysh_control::RunControl;
 
     use super::*;
 
@@ -222,7 +223,7 @@ mod tests {
             timeout: Duration::from_millis(50),
             ..ClientOptions::default()
         };
-        let agency = AgencyClient::new(options, Deadline::default()).unwrap();
+        let agency = AgencyClient::new(options, RunControl::default()).unwrap();
 
         count_servers(&agency).unwrap_err();
         count_keys(&agency, paths::CURRENT_DB_SERVERS).unwrap_err();

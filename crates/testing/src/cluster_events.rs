@@ -30,7 +30,7 @@ impl LogPosition {
         let index = config.and_then(|config| config["commitIndex"].as_u64());
         Self {
             index,
-            time: host.context().deadline.environment().system_now(),
+            time: host.context().control.environment().system_now(),
         }
     }
 
@@ -76,7 +76,7 @@ impl LogPosition {
 /// as it starts them.
 pub(crate) fn server_names(host: &TestHost, events: &[Event]) -> Option<String> {
     let cluster = host.cluster().filter(|_| !events.is_empty())?;
-    let cluster = cluster.with_deadline(cluster.deadline().independent_after(LOG_TIMEOUT));
+    let cluster = cluster.with_control(cluster.control().independent_after(LOG_TIMEOUT));
     let is_named = |id: &String| events.iter().any(|event| event.servers.contains(id));
 
     let servers = cluster.servers().ok()?;

@@ -114,7 +114,7 @@ impl Features {
 
 /// The frontend's response to a GET request: null if it has no such resource, and `None` after any other error.
 pub(crate) fn get_json(deployment: &Cluster, path: &str) -> Option<Value> {
-    let deployment = deployment.with_deadline(deployment.deadline().independent_after(PROBE_TIMEOUT));
+    let deployment = deployment.with_control(deployment.control().independent_after(PROBE_TIMEOUT));
     let frontend = deployment.frontend().ok()?;
     let response = deployment
         .request(&frontend.name, "GET", path, None, PROBE_TIMEOUT)

@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, Stop};
+use agencysh_client::AgencyClient;
+use agencysh_control::Stop;
 use agencysh_dump::{DumpDestination, DumpOptions, discover_agents, dump_agency, failure_dump_timeout};
 use agencysh_natives::NativeError;
 use agencysh_os::atomic_file;

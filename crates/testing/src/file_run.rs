@@ -6,9 +6,10 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use agencysh_cluster::{IncidentKind, IncidentMonitor};
+use agencysh_natives::cluster::Clusters;
+use agencysh_natives::cluster::activity::Activity;
 use agencysh_natives::kill_children;
 use agencysh_natives::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestSuite, sequence};
-use agencysh_runtime::activity::Activity;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::sources::Sources;
 use serde_json::Value;
@@ -484,7 +485,7 @@ impl<'a> FileRun<'a> {
         let settings = self.runner.settings;
         let limit = settings.time_limit_from_now();
         self.result.seed = host.cluster().and_then(|cluster| cluster.seed());
-        host.connect(limit.for_host(&host.context().deadline))
+        host.connect(limit.for_host(&host.context().control))
             .map_err(|error| cluster_failure(*error))?;
         if self.runner.hosts.shares_servers()
             && let Some(reason) =
@@ -636,7 +637,7 @@ impl<'a> FileRun<'a> {
 
     /// Notes what the emulator has lacked since the last test or hook.
     fn note_unsupported(&mut self, host: &TestHost) {
-        self.unsupported.extend(host.context().take_unsupported());
+        self.unsupported.extend(Clusters::take_unsupported(host.context()));
     }
 
     /// Reports a phase as unsupported if it has needed something that is in no result, nor among the `earlier` needs.

@@ -43,14 +43,14 @@ pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, Heal
     let Some(cluster) = host.cluster() else {
         return Ok(Vec::new());
     };
-    let cluster = cluster.with_deadline(cluster.deadline().independent_after(HEALING_TIMEOUT));
+    let cluster = cluster.with_control(cluster.control().independent_after(HEALING_TIMEOUT));
 
     let (servers, actions) = end_faults(&cluster, before)?;
     let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
         return Ok(actions);
     };
     while let Err(error) = check_health(&agency, &servers) {
-        if host.is_cancelled() || cluster.deadline().sleep(POLL_INTERVAL).is_err() {
+        if host.is_cancelled() || cluster.control().sleep(POLL_INTERVAL).is_err() {
             return Err(error);
         }
     }

@@ -203,7 +203,7 @@ pub(crate) fn run_setup(
         .cluster()
         .ok_or_else(|| failed_restart("there are none".to_owned()))?;
     // this begins a run, so that the restart has a time limit of its own
-    host.connect(settings.time_limit_from_now().for_host(&host.context().deadline))?;
+    host.connect(settings.time_limit_from_now().for_host(&host.context().control))?;
     restart(&cluster, options, is_recovery).map_err(|error| failed_restart(with_causes(&error)))?;
 
     // this only waits for the health of the servers: failure points from their options stay

@@ -304,7 +304,7 @@ impl<'a> Runner<'a> {
         };
         let host = TestHost(self.hosts.create(path, Some(request)).ok()?.into());
         let limit = self.settings.time_limit_from_now();
-        host.connect(limit.for_host(&host.context().deadline)).ok()?;
+        host.connect(limit.for_host(&host.context().control)).ok()?;
 
         match host.deployment() {
             Some(deployment) => Features::of(&deployment),

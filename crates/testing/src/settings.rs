@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use agencysh_client::Deadline;
+use agencysh_control::RunControl;
 
 /// Settings of test runs.
 #[derive(Debug, Clone)]
@@ -92,19 +92,19 @@ pub(crate) struct TimeLimit {
 impl TimeLimit {
     /// The limit on the clock of a host. The deadline of all tests is in real time, so that it does not limit virtual
     /// time.
-    pub(crate) fn for_host(self, deadline: &Deadline) -> Duration {
-        if deadline.environment().simulation().is_none() {
+    pub(crate) fn for_host(self, control: &RunControl) -> Duration {
+        if control.environment().simulation().is_none() {
             return self.duration;
         }
         if let Some(end) = self.ends_at {
-            deadline.limit_real_time(end);
+            control.limit_real_time(end);
         }
         self.timeout
     }
 
     /// Returns whether a function that has exceeded the limit was ended by the deadline of all tests.
-    pub(crate) fn is_run_deadline(self, deadline: &Deadline) -> bool {
-        match deadline.environment().simulation() {
+    pub(crate) fn is_run_deadline(self, control: &RunControl) -> bool {
+        match control.environment().simulation() {
             Some(_) => self.ends_at.is_some_and(|end| Instant::now() >= end),
             None => self.duration < self.timeout,
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::sequence::{self, Step};
 use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
 use agencysh_natives::with_causes;
@@ -22,9 +23,9 @@ impl FileHost<'_> {
             let begin = TestStart::now(&self.host);
             let mut unsupported = inherited.clone();
             // a failure point of an earlier test counts even if this one clears it
-            unsupported.extend(self.host.context().take_unsupported());
+            unsupported.extend(Clusters::take_unsupported(self.host.context()));
             let passed = self.attempt(name, &begin, &mut result);
-            unsupported.extend(self.host.context().take_unsupported());
+            unsupported.extend(Clusters::take_unsupported(self.host.context()));
 
             // a skip stands unless the test itself has met a limit of the emulator
             if result.skip_reason.is_none() || unsupported != *inherited {

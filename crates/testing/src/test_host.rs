@@ -7,8 +7,8 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use agencysh_client::Stop;
 use agencysh_cluster::{Cluster, IncidentMonitor, Role};
+use agencysh_control::Stop;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::{LoadPhase, SuiteCounts, TestFailure, TestRegistry, TestSuite};
 use agencysh_runtime::Permission;
@@ -61,7 +61,7 @@ impl TestHost {
                 counts
             });
             self.context().extension::<TimeoutTrace>().begin_run();
-            settings.time_limit_from_now().for_host(&self.context().deadline)
+            settings.time_limit_from_now().for_host(&self.context().control)
         };
 
         registry.begin_loading(phase);
@@ -95,7 +95,7 @@ impl TestHost {
         self.test_registry().take_interrupted_wait();
 
         // a panic in an added function or a hook fails one test; the host remains usable
-        let run = AssertUnwindSafe(|| self.run(code, limit.for_host(&context.deadline)));
+        let run = AssertUnwindSafe(|| self.run(code, limit.for_host(&context.control)));
         match catch_unwind(run).map_err(|panic| panic_error(&*panic))? {
             Ok(Completion::Returned(value)) => Ok(value),
             Ok(Completion::Exited(code)) => Err(Box::new(
@@ -109,7 +109,7 @@ impl TestHost {
 
     /// Says which limit was exceeded, and what the code was waiting for.
     fn timeout_error(&self, mut error: Box<ScriptError>, name: &str, limit: TimeLimit) -> Box<ScriptError> {
-        let (kind, mut message, hint) = if limit.is_run_deadline(&self.context().deadline) {
+        let (kind, mut message, hint) = if limit.is_run_deadline(&self.context().control) {
             let message = format!("the deadline of all tests passed before the end of {name}");
             ("test.deadline", message, "--deadline sets the time limit of all tests")
         } else {
@@ -204,7 +204,7 @@ fn endpoints(cluster: &Cluster, role: Role) -> Option<Vec<String>> {
 
 /// A handle that the deadline of the test, which may have passed, does not limit.
 fn detached(cluster: &Cluster) -> Cluster {
-    cluster.with_deadline(cluster.deadline().independent())
+    cluster.with_control(cluster.control().independent())
 }
 
 pub(crate) fn panic_error(panic: &(dyn Any + Send)) -> ScriptError {

@@ -45,12 +45,12 @@ pub(crate) fn write_end_marker(host: &TestHost, test: &str) -> Result<(), Marker
 }
 
 fn now(host: &TestHost) -> String {
-    utc_time(host.context().deadline.environment().system_now())
+    utc_time(host.context().control.environment().system_now())
 }
 
 /// Writes to the agency, if there is one.
 fn write(host: &TestHost, transaction: &Transaction) -> Result<(), MarkerError> {
-    let environment = host.context().deadline.environment();
+    let environment = host.context().control.environment();
     let begin = environment.now();
 
     let written = send(host, transaction);

@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh_client::{Deadline, Stop};
+use agencysh_control::{RunControl, Stop};
 use agencysh_doctor::Event;
 use agencysh_dump::source::{Source, SourceError};
 use agencysh_model::Gap;
@@ -67,22 +67,21 @@ impl Feed {
         }
     }
 
-    /// Adds the changes of a running agency and diagnoses it again and again, until the deadline of the source, which
-    /// is `deadline`, stops.
-    pub fn follow(&self, source: &Source, deadline: &Deadline) -> Stop {
+    /// Adds the changes of a running agency and keeps diagnosing it until `control`, which the source shares, stops.
+    pub fn follow(&self, source: &Source, control: &RunControl) -> Stop {
         std::thread::scope(|scope| {
             scope.spawn(|| {
                 // A source gives up if its credentials are rejected, which may pass, as during a rotation of secrets.
-                while deadline.check().is_ok() {
+                while control.check().is_ok() {
                     self.append_revisions(source);
                     // the condition of the loop notices a stop
-                    let _ = deadline.sleep(DIAGNOSIS_INTERVAL);
+                    let _ = control.sleep(DIAGNOSIS_INTERVAL);
                 }
             });
 
             let mut pause = DIAGNOSIS_INTERVAL;
             loop {
-                if let Err(stop) = deadline.sleep(pause) {
+                if let Err(stop) = control.sleep(pause) {
                     return stop;
                 }
 

@@ -88,7 +88,7 @@ fn document(id: &str, value: &impl Serialize) -> io::Result<String> {
 mod tests {
     use std::ops::ControlFlow;
 
-    use agencysh_client::Deadline;
+    use agencysh_control::RunControl;
     use agencysh_dump::Dump;
     use agencysh_dump::source::Source;
     use serde_json::json;
@@ -113,7 +113,7 @@ mod tests {
         let path = folder.path().join("log.json");
         std::fs::write(&path, json!({ "log": log.collect::<Vec<_>>() }).to_string()).unwrap();
         let dump = Dump::open(&path, &|| ControlFlow::Continue(())).unwrap();
-        let source = Source::of_dump(dump, None, Deadline::after(None));
+        let source = Source::of_dump(dump, None, RunControl::after(None));
         let model = Model::read("log.json".to_owned(), &source).unwrap();
 
         let carried = |budget| {

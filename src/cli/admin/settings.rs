@@ -119,7 +119,7 @@ pub(super) fn wait_for_supervision(
     }
 
     let mut changes = client.subscribe(paths);
-    let environment = client.deadline().environment();
+    let environment = client.control().environment();
     let start = environment.now();
     while !is_in_effect(&Tree::from(client.read(paths)?)) {
         let Some(remaining) = client.timeout().checked_sub(environment.since(start)) else {

@@ -4,8 +4,9 @@ use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use agencysh_client::{AgencyClient, Agent, ClientOptions, Deadline};
+use agencysh_client::{AgencyClient, Agent, ClientOptions};
 use agencysh_cluster::Cluster;
+use agencysh_control::RunControl;
 use agencysh_dump::{
     self as dump, AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget,
     Manifest, discover_agents, dump_agency, timestamped_dump_stem,
@@ -28,11 +29,11 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     options.connection.announce_target();
 
     let dump_options = dump_options(options, args);
-    let deadline = Deadline::default();
-    let handle = deadline.clone();
+    let control = RunControl::default();
+    let handle = control.clone();
     interrupt::on_first_ctrl_c(move || handle.interrupt());
 
-    Ok(match take(options, args, *agency, known, &dump_options, &deadline) {
+    Ok(match take(options, args, *agency, known, &dump_options, &control) {
         Ok((dump, lacks_leader)) => match report(options, &dump) {
             ExitCode::OK if lacks_leader => ExitCode::UNREACHABLE,
             code => code,
@@ -48,9 +49,9 @@ fn take(
     client: ClientOptions,
     known: Vec<DumpTarget>,
     dump_options: &DumpOptions,
-    deadline: &Deadline,
+    control: &RunControl,
 ) -> Result<(CompletedDump, bool), DumpError> {
-    let client = AgencyClient::new(client, deadline.clone())?;
+    let client = AgencyClient::new(client, control.clone())?;
     let is_discovered = known.is_empty();
     let mut agents = if is_discovered {
         discover_agents(&client, dump_options.total_timeout)
@@ -76,7 +77,7 @@ fn take(
         .map(String::into_bytes)
         .collect();
     let mut progress = Progress::new();
-    let check = || deadline.check();
+    let check = || control.check();
     let dump = dump_agency(&client, &agents, secrets, dump_options, &check, &mut |state| {
         progress.show(state)
     });

@@ -179,7 +179,7 @@ fn verdict_of_supervision(
         "not all servers can be asked from here; waiting {:.0} s for the supervision to check them",
         wait.as_secs_f64()
     ));
-    client.deadline().sleep(wait)?;
+    client.control().sleep(wait)?;
 
     let later = Source::Live(client.clone()).snapshot()?;
     Ok(match later.gaps.first() {

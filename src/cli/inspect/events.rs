@@ -147,7 +147,7 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
 /// Prints the events so far, then new ones as they become final, until the run is stopped.
 fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: Printer<'_>) -> NativeResult<ExitCode> {
     let History { mut recorder, last, .. } = history;
-    let environment = printer.session.run.deadline.environment();
+    let environment = printer.session.run.control.environment();
     let mut last_index = last.as_ref().map(|last| last.index);
     let mut changed_at = environment.system_now();
     let age = last
@@ -235,7 +235,7 @@ fn position(moment: Moment, source: &Source, history: &History) -> NativeResult<
             return Err(usage_error("moment", "without a log there are no indexes; give a time"));
         }
         (Moment::Index(_) | Moment::Time(_), _) => None,
-        (_, Source::Live(client)) => Some(client.deadline().environment().system_now()),
+        (_, Source::Live(client)) => Some(client.control().environment().system_now()),
         (_, Source::Dump(_)) => source.snapshot()?.now,
     };
 

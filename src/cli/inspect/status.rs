@@ -76,7 +76,7 @@ fn has_problems(snapshot: &Snapshot, overview: &Overview) -> bool {
 fn record_events(session: &Session<'_>, source: &Source) -> NativeResult<EventRecorder> {
     let mut recorder = EventRecorder::default();
     if !matches!(source.history(&mut |revision| recorder.observe(revision)), Ok(None)) {
-        session.run.deadline.check()?;
+        session.run.control.check()?;
         // A log that breaks off would date a problem by an earlier one.
         return Ok(EventRecorder::default());
     }
@@ -92,7 +92,7 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
             let overview = overview(&snapshot, &[]);
             (snapshot, overview)
         });
-        session.run.deadline.check()?;
+        session.run.control.check()?;
 
         let state = read
             .as_ref()
@@ -121,7 +121,7 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
                 session.report_gaps(&snapshot.gaps, ExitCode::OK);
             }
         }
-        session.run.deadline.sleep(WATCH_INTERVAL)?;
+        session.run.control.sleep(WATCH_INTERVAL)?;
     }
 }
 

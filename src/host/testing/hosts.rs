@@ -149,7 +149,7 @@ impl ScriptHost for RecordingHost {
         let context = &self.host.context;
         let client = match context.extension::<Clusters>().current() {
             Ok(cluster) if cluster.backend().is_single() => cluster.servers().map(|_| None).map_err(NativeError::from),
-            _ => context.extension::<AgencyTarget>().client(&context.deadline),
+            _ => context.extension::<AgencyTarget>().client(&context.control),
         };
         client.map_err(|error| {
             let error = error.into_engine_error(Position::NONE);

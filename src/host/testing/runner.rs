@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
-use agencysh_client::environment::random_seed;
+use agencysh_control::random_seed;
 use agencysh_testing::{Observer, Runner, Selection, TestRun, TestSettings};
 use serde_json::{Map, Value};
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientAuth, ClientOptions, Deadline, Endpoint};
+use agencysh::client::{ClientAuth, ClientOptions, Endpoint, RunControl};
 use agencysh_dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget, dump_agency,
 };
@@ -20,7 +20,7 @@ pub(crate) fn client(url: &str, auth: ClientAuth) -> AgencyClient {
         auth,
         ..ClientOptions::default()
     };
-    AgencyClient::new(options, Deadline::default()).unwrap()
+    AgencyClient::new(options, RunControl::default()).unwrap()
 }
 
 pub(crate) fn agent(name: &str, pid: Option<u32>, url: &str) -> DumpTarget {

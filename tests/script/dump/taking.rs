@@ -35,7 +35,7 @@ fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
     let client = cluster.agency().unwrap();
     client.set("Test/dump", 17.into()).unwrap();
     // followers apply the write after the next heartbeat
-    cluster.deadline().sleep(Duration::from_secs(2)).unwrap();
+    cluster.control().sleep(Duration::from_secs(2)).unwrap();
 
     let leader = client.leader().unwrap().id;
     let agents = discover_agents(&client, Duration::MAX);

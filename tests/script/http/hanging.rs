@@ -4,7 +4,7 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
-use agencysh::client::Deadline;
+use agencysh::client::RunControl;
 use agencysh::natives::NativeContext;
 use agencysh_natives::register;
 use rhai::{Blob, Engine, EvalAltResult, Map, Scope};
@@ -52,18 +52,18 @@ fn silent() -> String {
 /// Runs scripts with one deadline.
 struct Caller {
     engine: Engine,
-    deadline: Deadline,
+    control: RunControl,
     directory: tempfile::TempDir,
 }
 
 impl Caller {
     fn new() -> Self {
-        let deadline = Deadline::default();
+        let control = RunControl::default();
         let mut engine = Engine::new();
-        register(&mut engine, NativeContext::builder().deadline(deadline.clone()).build());
+        register(&mut engine, NativeContext::builder().control(control.clone()).build());
         Self {
             engine,
-            deadline,
+            control,
             directory: tempfile::tempdir().unwrap(),
         }
     }
@@ -82,7 +82,7 @@ impl Caller {
         }
 
         let ast = self.engine.compile_with_scope(&scope, script).unwrap();
-        cause.assert_stops(&format!("{script} at {url}"), &self.deadline, || {
+        cause.assert_stops(&format!("{script} at {url}"), &self.control, || {
             let outcome = self.engine.eval_ast_with_scope::<Map>(&mut scope, &ast);
             match (cause, outcome) {
                 (StopCause::RunDeadline | StopCause::Interrupt, Err(error)) => {

@@ -6,7 +6,7 @@ mod hanging;
 use std::io::{Read as _, Write as _};
 use std::time::{Duration, Instant};
 
-use agencysh::client::Deadline;
+use agencysh::client::RunControl;
 use agencysh::natives::NativeContext;
 use agencysh_natives::register;
 use rhai::{Dynamic, Engine, Map, Scope};
@@ -17,9 +17,9 @@ use crate::tls::start_tls;
 use crate::wait::{assert_eq_with_doubled_timeout, with_doubled_timeout};
 
 /// Evaluates a script with `url` in scope. The error is the map that the script would catch.
-fn run_within(deadline: Deadline, url: &str, script: &str) -> Result<Dynamic, Map> {
+fn run_within(control: RunControl, url: &str, script: &str) -> Result<Dynamic, Map> {
     let mut engine = Engine::new();
-    register(&mut engine, NativeContext::builder().deadline(deadline).build());
+    register(&mut engine, NativeContext::builder().control(control).build());
     let mut scope = Scope::new();
     scope.push("url", url.to_owned());
     engine
@@ -31,7 +31,7 @@ fn run_within(deadline: Deadline, url: &str, script: &str) -> Result<Dynamic, Ma
 }
 
 fn run(url: &str, script: &str) -> Dynamic {
-    run_within(Deadline::default(), url, script).unwrap()
+    run_within(RunControl::default(), url, script).unwrap()
 }
 
 fn eval_response(url: &str, script: &str) -> Map {
@@ -40,7 +40,7 @@ fn eval_response(url: &str, script: &str) -> Map {
 
 /// Runs a script that must fail, and returns the number and the name of its error.
 fn raised(url: &str, script: &str) -> (i64, String) {
-    let error = run_within(Deadline::default(), url, script).unwrap_err();
+    let error = run_within(RunControl::default(), url, script).unwrap_err();
     (error["error_num"].as_int().unwrap_or(0), error["name"].to_string())
 }
 
@@ -54,7 +54,7 @@ fn assert_times_out(url: &str, script: &str, part: &str) {
     let attempt = |limit: Duration| {
         let script = script.replace("LIMIT", &limit.as_secs_f64().to_string());
         let begin = Instant::now();
-        let response = run_within(Deadline::default(), url, &script).map(Dynamic::cast::<Map>);
+        let response = run_within(RunControl::default(), url, &script).map(Dynamic::cast::<Map>);
         (response, limit, begin.elapsed())
     };
 
@@ -386,11 +386,11 @@ fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
 #[test]
 fn h24_d4_the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
     let server = MockServer::start(|_| MockResponse::Hang);
-    let deadline = Deadline::default();
+    let control = RunControl::default();
     let attempt = |timeout: Duration| {
-        deadline.set_script_timeout(Some(timeout));
+        control.set_script_timeout(Some(timeout));
         let begin = Instant::now();
-        let response = run_within(deadline.clone(), &server.url, "http::get(url, #{ timeout: 60 })");
+        let response = run_within(control.clone(), &server.url, "http::get(url, #{ timeout: 60 })");
         assert!(begin.elapsed() < Duration::from_secs(30));
         response
             .ok()
@@ -398,7 +398,7 @@ fn h24_d4_the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
     };
     assert_eq_with_doubled_timeout(200, attempt, Some("timeout".to_owned()));
 
-    let error = run_within(deadline, &server.url, "http::get(url)").unwrap_err();
+    let error = run_within(control, &server.url, "http::get(url)").unwrap_err();
     assert_eq!(error["error_num"].as_int().unwrap(), 36);
 }
 
@@ -452,7 +452,7 @@ fn h26_method_names_ignore_case() {
 
 #[test]
 fn a_run_without_an_agency_suggests_the_options() {
-    let error = run_within(Deadline::default(), "", "agency::current()").unwrap_err();
+    let error = run_within(RunControl::default(), "", "agency::current()").unwrap_err();
     assert_eq!(error["kind"].to_string(), "agency.no_target");
     assert!(text(&error, "message").contains("--embedded"));
 }
@@ -463,7 +463,7 @@ fn agency_errors_have_kind_number_and_status() {
     let server = network.serve(|_| json(503, r#"{"message":"No leader"}"#));
     let script = "agency::connect(#{ endpoints: url }).get(`x`)";
 
-    let error = run_within(network.deadline(), &server.url, script).unwrap_err();
+    let error = run_within(network.control(), &server.url, script).unwrap_err();
     assert_eq!(error["kind"].to_string(), "agency.no_leader");
     assert_eq!(
         (error["error_num"].as_int().unwrap(), error["code"].as_int().unwrap()),
@@ -718,12 +718,12 @@ fn queries_are_percent_encoded() {
 fn a_ca_file_without_certificates_is_reported() {
     for path in ["/none", "/etc/passwd"] {
         let script = format!("http::get(url, #{{ ca_file: `{path}`, verify_certificates: true }})");
-        let error = run_within(Deadline::default(), "https://127.0.0.1:1", &script).unwrap_err();
+        let error = run_within(RunControl::default(), "https://127.0.0.1:1", &script).unwrap_err();
         assert_eq!(error["kind"].to_string(), "http.ca_file");
         assert!(text(&error, "message").contains(path), "{error:?}");
 
         let script = format!("agency::connect(#{{ endpoints: url, ca_file: `{path}` }})");
-        let error = run_within(Deadline::default(), "https://127.0.0.1:1", &script).unwrap_err();
+        let error = run_within(RunControl::default(), "https://127.0.0.1:1", &script).unwrap_err();
         assert_eq!(error["kind"].to_string(), "http.ca_file");
         assert_eq!(error["error_num"].as_int().unwrap(), 10);
     }

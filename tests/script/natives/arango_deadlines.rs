@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::client::Deadline;
+use agencysh::client::RunControl;
 use rhai::EvalAltResult;
 
 use crate::engine::TestEngine;
@@ -60,15 +60,15 @@ fn d4_arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
 /// Runs `script`, which blocks on `hanging`, and returns the time from `cause` to its return.
 fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: StopCause) -> Duration {
     let limit = Duration::from_millis(200);
-    let deadline = Deadline::default();
-    let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
+    let control = RunControl::default();
+    let engine = TestEngine::with(|builder| builder.control(control.clone()));
     engine.exec(&format!("arango::reconnect(`{}`, #{{ jwt: `T` }})", current.url));
 
     let before = hanging.requests().len();
     let start = Instant::now();
     match cause {
-        StopCause::RunDeadline => deadline.set_run_timeout(Some(limit)),
-        StopCause::ScriptDeadline => drop(deadline.set_script_timeout(Some(limit))),
+        StopCause::RunDeadline => control.set_run_timeout(Some(limit)),
+        StopCause::ScriptDeadline => drop(control.set_script_timeout(Some(limit))),
         StopCause::Interrupt | StopCause::InterruptAsDeadline => {}
     }
 
@@ -76,7 +76,7 @@ fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: S
         let interrupted = (cause == StopCause::Interrupt).then(|| {
             scope.spawn(|| {
                 wait_until("the request", || hanging.requests().len() > before);
-                deadline.interrupt();
+                control.interrupt();
                 Instant::now()
             })
         });

@@ -37,7 +37,7 @@ fn a_redirect_from_https_to_http_is_not_followed_with_credentials_or_a_body() {
         get().header("cookie", "session=T"),
         Request::new("POST", &url).max_redirects(5).body(r#"{"password":"pw"}"#),
     ] {
-        let error = http().send(request.clone(), &Deadline::default()).unwrap_err();
+        let error = http().send(request.clone(), &RunControl::default()).unwrap_err();
         assert_eq!(error.kind(), "http.plaintext_auth", "{request:?}: {error}");
 
         // also after a redirect within TLS
@@ -45,12 +45,12 @@ fn a_redirect_from_https_to_http_is_not_followed_with_credentials_or_a_body() {
             url: redirecting_to(&url),
             ..request
         };
-        let error = http().send(request, &Deadline::default()).unwrap_err();
+        let error = http().send(request, &RunControl::default()).unwrap_err();
         assert_eq!(error.kind(), "http.plaintext_auth", "{error}");
     }
 
     assert!(plain.requests().is_empty(), "{:?}", plain.requests());
-    assert_eq!(http().send(get(), &Deadline::default()).unwrap().status, 200);
+    assert_eq!(http().send(get(), &RunControl::default()).unwrap().status, 200);
 }
 
 #[test]
@@ -63,7 +63,7 @@ fn credentials_are_forwarded_to_another_https_server() {
 
     let request = Request::new("GET", redirecting_to(&other)).max_redirects(1);
     let request = request.auth(Some(Auth::Bearer("T".to_owned())));
-    http().send(request, &Deadline::default()).unwrap();
+    http().send(request, &RunControl::default()).unwrap();
     assert_eq!(receiver.recv().unwrap().unwrap(), "bearer T");
 }
 
@@ -75,7 +75,7 @@ fn connect(urls: &[&str]) -> AgencyClient {
         tls: TlsOptions::INSECURE,
         ..ClientOptions::default()
     };
-    AgencyClient::new(options, Deadline::default()).unwrap()
+    AgencyClient::new(options, RunControl::default()).unwrap()
 }
 
 #[test]
@@ -135,7 +135,7 @@ fn redirects_to_unix_sockets_are_rejected() {
     });
 
     let request = Request::new("POST", &server.url).body("x").max_redirects(1);
-    let error = http().send(request, &Deadline::default()).unwrap_err();
+    let error = http().send(request, &RunControl::default()).unwrap_err();
     assert!(matches!(error, HttpError::BadRedirect { .. }), "{error:?}");
 
     let error = client(&server).state(Some("A")).unwrap_err();

@@ -92,7 +92,7 @@ fn every_response_has_limits_for_memory_and_time() {
         let request = Request::new("GET", &server.url)
             .timeout(Duration::from_millis(timeout_millis))
             .max_body_bytes(MAX_BODY_BYTES);
-        let error = client.send(request, &Deadline::default()).unwrap_err();
+        let error = client.send(request, &RunControl::default()).unwrap_err();
         assert_eq!(error.kind(), kind, "{what}: {error}");
     }
 }
@@ -106,7 +106,7 @@ fn the_response_to_a_redirected_request_has_the_same_limits() {
     let request = Request::new("GET", &server.url)
         .max_redirects(3)
         .max_body_bytes(MAX_BODY_BYTES);
-    let error = client.send(request, &Deadline::default()).unwrap_err();
+    let error = client.send(request, &RunControl::default()).unwrap_err();
     assert!(
         matches!(
             error,

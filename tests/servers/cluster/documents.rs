@@ -62,7 +62,7 @@ impl<'a> Collection<'a> {
             .body(body.to_owned());
 
         let http = HttpClient::new(HttpOptions::default()).unwrap();
-        http.send(request.timeout(Duration::from_secs(10)), &simulated::deadline())
+        http.send(request.timeout(Duration::from_secs(10)), &simulated::control())
             .unwrap()
     }
 

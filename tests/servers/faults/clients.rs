@@ -7,7 +7,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions, Deadline, Endpoint, Outcome as WriteOutcome, Transaction};
+use agencysh::client::{ClientError, ClientOptions, Endpoint, Outcome as WriteOutcome, RunControl, Transaction};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
@@ -92,7 +92,7 @@ pub fn connect(endpoints: Vec<Endpoint>, timeout: Duration) -> AgencyClient {
         connect_timeout: timeout,
         ..ClientOptions::default()
     };
-    AgencyClient::new(options, Deadline::default()).unwrap()
+    AgencyClient::new(options, RunControl::default()).unwrap()
 }
 
 /// Returns all keys that several clients use.

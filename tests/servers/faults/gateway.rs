@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::client::{Deadline, Endpoint, Request};
+use agencysh::client::{Endpoint, Request, RunControl};
 use agencysh_client::http::{HttpClient, HttpOptions};
 use rand::RngExt;
 use rand::rngs::StdRng;
@@ -107,7 +107,7 @@ impl Network {
     fn forward(&self, method: &str, target: &str, body: &str) -> MockResponse {
         let send = |url: String| {
             let request = Request::new(method, url).body(body.as_bytes());
-            self.http.send(request, &Deadline::default())
+            self.http.send(request, &RunControl::default())
         };
 
         let response = send(format!("{}{target}", self.agent)).and_then(|response| match response.header("location") {

@@ -104,8 +104,8 @@ pub fn try_send(method: &str, url: &str, headers: &[(&str, &str)], body: &[u8]) 
         request = request.header(*name, *value);
     }
 
-    let deadline = simulated::deadline();
-    if let Some(simulation) = deadline.environment().simulation() {
+    let deadline = simulated::control();
+    if let Some(simulation) = agencysh_client::simulation::network(&deadline) {
         let (head, body) = simulation
             .send(request.body(body.to_vec())?, REQUEST_TIMEOUT, &deadline)?
             .into_parts();

@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::status::{CONFIG_PATH, LEADER_STATE_PATH};
 use super::{AgencyClient, Agent, ClientOptions, PollResult, Result, Transaction, WriteOutcome};
 use crate::http::{HttpError, Request, Response};
-use crate::{Deadline, Stop};
+use agencysh_control::{RunControl, Stop};
 
 pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
@@ -36,28 +36,28 @@ pub trait AsyncTransport: Send + Sync {
 /// The source of time and randomness of a client.
 #[derive(Clone, Copy)]
 pub(super) enum Runtime<'a> {
-    Blocking(&'a Deadline),
+    Blocking(&'a RunControl),
     Async(&'a dyn AsyncTransport),
 }
 
 impl Runtime<'_> {
     pub(super) fn now(self) -> Instant {
         match self {
-            Self::Blocking(deadline) => deadline.environment().now(),
+            Self::Blocking(control) => control.environment().now(),
             Self::Async(transport) => transport.now(),
         }
     }
 
     pub(super) fn random(self) -> u64 {
         match self {
-            Self::Blocking(deadline) => deadline.environment().random(),
+            Self::Blocking(control) => control.environment().random(),
             Self::Async(transport) => transport.random(),
         }
     }
 
     pub(super) async fn sleep(self, duration: Duration) -> Result<(), Stop> {
         match self {
-            Self::Blocking(deadline) => deadline.sleep(duration).and_then(|()| deadline.check()),
+            Self::Blocking(control) => control.sleep(duration).and_then(|()| control.check()),
             Self::Async(transport) => {
                 transport.sleep(duration).await;
                 Ok(())
@@ -75,7 +75,7 @@ pub struct AsyncAgencyClient(AgencyClient);
 impl AsyncAgencyClient {
     /// Creates a client whose requests are sent by `transport`, which is in charge of TLS, too.
     pub fn new(options: ClientOptions, transport: Arc<dyn AsyncTransport>) -> Result<Self> {
-        let client = AgencyClient::new(options, Deadline::default())?;
+        let client = AgencyClient::new(options, RunControl::default())?;
         Ok(Self(AgencyClient {
             transport: Some(transport),
             ..client
@@ -85,7 +85,7 @@ impl AsyncAgencyClient {
     /// A client with another timeout of each operation, and with its own idea of the leader.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Self {
-        Self(self.0.with_deadline(Deadline::default()).with_timeout(timeout))
+        Self(self.0.with_control(RunControl::default()).with_timeout(timeout))
     }
 
     /// See [`AgencyClient::endpoints`].

@@ -6,7 +6,7 @@ use agencysh_agency::absolute_path;
 
 use super::watch::WATCH_GRACE;
 use super::{AgencyClient, ClientError, MAX_POLL_TIMEOUT, Result, finish, may_have_changed};
-use crate::Stop;
+use agencysh_control::Stop;
 
 /// Changes within this time are reported together.
 const DEBOUNCE_TIME: Duration = Duration::from_millis(10);
@@ -31,7 +31,7 @@ impl AgencyClient {
         let redirect_listener = self.redirect_listener.clone();
         let client = Self {
             redirect_listener,
-            ..self.with_deadline(self.deadline().clone())
+            ..self.with_control(self.control().clone())
         };
         ChangeSubscription {
             client,
@@ -52,10 +52,10 @@ impl ChangeSubscription {
     pub fn wait(&mut self, timeout: Duration) -> Result<bool, Stop> {
         // a clone, so that its deadline can be borrowed while `poll` changes `self`
         let client = self.client.clone();
-        let deadline = client.deadline();
-        deadline.check()?;
+        let control = client.control();
+        control.check()?;
 
-        let total = client.budget_for(deadline.clamp(timeout));
+        let total = client.budget_for(control.clamp(timeout));
         loop {
             let pause = match self.poll(total.remaining()) {
                 Ok(true) => return Ok(true),
@@ -64,7 +64,7 @@ impl ChangeSubscription {
                 Err(_) => RETRY_DELAY,
             };
 
-            match deadline.sleep(pause.min(total.remaining())) {
+            match control.sleep(pause.min(total.remaining())) {
                 Err(stop) if stop.ends_run() => return Err(stop),
                 Ok(()) if !total.remaining().is_zero() => {}
                 _ => return Ok(false),

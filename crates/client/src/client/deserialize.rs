@@ -46,7 +46,7 @@ impl AgencyClient {
         seed: impl for<'de> DeserializeSeed<'de, Value = T>,
     ) -> Result<T> {
         response.check_value_count()?;
-        json::deserialize(text, seed).map_err(|error| match self.inner.deadline.check() {
+        json::deserialize(text, seed).map_err(|error| match self.inner.control.check() {
             Err(stop) => stop.into(),
             Ok(()) => response.rejected_or_invalid(&error.to_string()),
         })

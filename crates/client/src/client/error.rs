@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use agencysh_control::Stop;
 use agencysh_os::ForkedError;
 
+use crate::TokenError;
 use crate::http::HttpError;
-use crate::{Stop, TokenError};
 
 /// Error of an agency operation.
 ///

@@ -106,7 +106,7 @@ impl AgencyClient {
         let has_started = bootstrap.is_some_and(|state| state.ends_with(BOOTSTRAP_DONE_SUFFIX));
 
         for chunk in servers.chunks_mut(MAX_PARALLEL_PROBES) {
-            let environment = self.deadline().environment();
+            let environment = self.control().environment();
             let results = environment.map_concurrently(&*chunk, |(server, _)| self.probe_server(server, has_started));
             for ((_, liveness), result) in chunk.iter_mut().zip(results) {
                 *liveness = result?;
@@ -122,7 +122,7 @@ impl AgencyClient {
         };
 
         let request = Request::new("GET", format!("{}/_api/version", endpoint.url())).timeout(PROBE_TIMEOUT);
-        Ok(match self.http.send(request, self.deadline()) {
+        Ok(match self.http.send(request, self.control()) {
             Ok(response) if matches!(response.status, 200 | 401 | 403) => Liveness::Alive,
             // A proxy has this status for an address that it cannot reach, but not ArangoDB's error object.
             Ok(response)

@@ -49,8 +49,8 @@ use std::time::Duration;
 use agencysh_model::Snapshot;
 use agencysh_os::OwnerProcess;
 
-use crate::Deadline;
 use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
+use agencysh_control::RunControl;
 pub(crate) use asynchronous::BoxFuture;
 use asynchronous::Runtime;
 pub(crate) use blocking::finish;
@@ -104,7 +104,7 @@ struct ClientInner {
     endpoints: Endpoints,
     /// `None` before the first write.
     fence: Mutex<Option<once::Fence>>,
-    deadline: Deadline,
+    control: RunControl,
     /// A forked child must not use the connections.
     owner: OwnerProcess,
 }
@@ -115,11 +115,11 @@ impl AgencyClient {
         ClientOptions::default()
     }
 
-    /// Creates a client whose calls also end at `deadline`; connects on first use.
+    /// Creates a client whose calls also end when `control` stops; connects on first use.
     ///
     /// # Errors
     /// [`ClientError::NoEndpoints`]; [`ClientError::Http`] when TLS cannot be set up.
-    pub fn new(options: ClientOptions, deadline: Deadline) -> Result<Self> {
+    pub fn new(options: ClientOptions, control: RunControl) -> Result<Self> {
         if options.endpoints.is_empty() {
             return Err(ClientError::NoEndpoints);
         }
@@ -136,7 +136,7 @@ impl AgencyClient {
             options,
             endpoints,
             fence: Mutex::default(),
-            deadline,
+            control,
             owner: OwnerProcess::default(),
         };
 
@@ -156,12 +156,12 @@ impl AgencyClient {
     ///
     /// # Errors
     /// As [`AgencyClient::new`].
-    pub fn of_snapshot(snapshot: Snapshot, deadline: Deadline) -> Result<Self> {
+    pub fn of_snapshot(snapshot: Snapshot, control: RunControl) -> Result<Self> {
         // Nothing is sent there; the domain is reserved for names that do not exist.
         let endpoint = Endpoint::parse("http://dump.invalid:8531").map_err(|error| ClientError::BadArgument {
             reason: error.to_string(),
         })?;
-        let client = Self::builder().endpoint(endpoint).build(deadline)?;
+        let client = Self::builder().endpoint(endpoint).build(control)?;
         Ok(Self {
             recorded: Some(Arc::new(snapshot)),
             ..client
@@ -233,14 +233,14 @@ impl AgencyClient {
         Self {
             read_only: true,
             timeout: None,
-            ..self.with_options(options, self.inner.endpoints.all(), self.deadline().independent())
+            ..self.with_options(options, self.inner.endpoints.all(), self.control().independent())
         }
     }
 
     /// The same client under another deadline; shares the connections.
     #[must_use]
-    pub fn with_deadline(&self, deadline: Deadline) -> Self {
-        self.with_options(self.inner.options.clone(), self.inner.endpoints.all(), deadline)
+    pub fn with_control(&self, control: RunControl) -> Self {
+        self.with_options(self.inner.options.clone(), self.inner.endpoints.all(), control)
     }
 
     /// A client of the agents that a coordinator has named, with the credentials and the restrictions of this one.
@@ -251,18 +251,18 @@ impl AgencyClient {
         if agents.is_empty() {
             return Err(ClientError::NoEndpoints);
         }
-        Ok(self.with_options(self.inner.options.clone(), agents, self.deadline().clone()))
+        Ok(self.with_options(self.inner.options.clone(), agents, self.control().clone()))
     }
 
     /// Shares the connections, but neither the likely leader nor the redirect listener.
-    fn with_options(&self, options: ClientOptions, endpoints: Vec<Endpoint>, deadline: Deadline) -> Self {
+    fn with_options(&self, options: ClientOptions, endpoints: Vec<Endpoint>, control: RunControl) -> Self {
         let endpoints = Endpoints::new(endpoints);
         Self {
             inner: Arc::new(ClientInner {
                 options,
                 endpoints,
                 fence: Mutex::default(),
-                deadline,
+                control,
                 owner: self.inner.owner,
             }),
             redirect_listener: None,
@@ -292,7 +292,7 @@ impl AgencyClient {
     fn runtime(&self) -> Runtime<'_> {
         self.transport
             .as_deref()
-            .map_or(Runtime::Blocking(self.deadline()), Runtime::Async)
+            .map_or(Runtime::Blocking(self.control()), Runtime::Async)
     }
 
     /// The HTTP client, with its connections and TLS settings.
@@ -306,7 +306,7 @@ impl AgencyClient {
     }
 
     /// The deadline that ends all calls of this client.
-    pub fn deadline(&self) -> &Deadline {
-        &self.inner.deadline
+    pub fn control(&self) -> &RunControl {
+        &self.inner.control
     }
 }

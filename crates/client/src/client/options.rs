@@ -6,7 +6,8 @@ use std::time::Duration;
 use super::{AgencyClient, Result};
 use crate::auth::{TokenError, token_problem};
 use crate::http::{AllowedHosts, Auth, Endpoint, TlsOptions};
-use crate::{Deadline, JwtSecret, TokenSource};
+use crate::{JwtSecret, TokenSource};
+use agencysh_control::RunControl;
 
 /// Credentials for the agents.
 #[derive(Clone, Default, derive_more::Debug)]
@@ -135,8 +136,8 @@ impl ClientOptions {
     ///
     /// # Errors
     /// As [`AgencyClient::new`].
-    pub fn build(self, deadline: Deadline) -> Result<AgencyClient> {
-        AgencyClient::new(self, deadline)
+    pub fn build(self, control: RunControl) -> Result<AgencyClient> {
+        AgencyClient::new(self, control)
     }
 }
 

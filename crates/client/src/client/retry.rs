@@ -10,8 +10,8 @@ use serde_json::Value;
 use super::error::unknown_outcome;
 use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::{AgencyClient, ClientError, Result, Runtime, classify, velocypack};
-use crate::Stop;
 use crate::http::{Endpoint, HttpError, Request, Response};
+use agencysh_control::Stop;
 
 /// Minimum timeout of one attempt, unless less is left of the operation.
 pub(super) const MIN_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -136,7 +136,7 @@ impl AgencyClient {
         let elapsed_before = budget.elapsed();
         let mut previous_error = None;
         loop {
-            self.inner.deadline.check()?;
+            self.inner.control.check()?;
             let endpoint = endpoints.current();
             let follower: Option<Endpoint> = redirected_by.take();
             let is_cut_short = budget.remaining() < self.attempt_timeout(call);
@@ -282,7 +282,7 @@ impl AgencyClient {
 
         let result = match &self.transport {
             Some(transport) => transport.send(request).await,
-            None => self.http.send(request, &self.inner.deadline),
+            None => self.http.send(request, &self.inner.control),
         };
         let result = if self.uses_velocypack {
             result.and_then(velocypack::decode_response)
@@ -437,8 +437,8 @@ mod tests {
 
     #[test]
     fn the_budget_ends() {
-        let deadline = crate::Deadline::in_environment(crate::Environment::virtual_time());
-        let budget = RetryBudget::new(Runtime::Blocking(&deadline), Duration::from_millis(30));
+        let control = agencysh_control::RunControl::in_environment(agencysh_control::Environment::virtual_time());
+        let budget = RetryBudget::new(Runtime::Blocking(&control), Duration::from_millis(30));
         let mut retries = 0;
         while super::super::finish(budget.backoff()).unwrap() {
             retries += 1;

@@ -116,9 +116,9 @@ impl AgencyClient {
 
         let given = &self.inner.options.endpoints;
         let remaining = given.iter().filter(|endpoint| **endpoint != first.endpoint);
-        let environment = self.deadline().environment();
+        let environment = self.control().environment();
         let results = environment.map_concurrently(remaining, |endpoint| self.contact(endpoint, HEALTH_TIMEOUT));
-        self.deadline().check()?;
+        self.control().check()?;
 
         // agents that do not respond are left out
         let mut contacts = vec![first.clone()];

@@ -20,7 +20,7 @@ impl AgencyClient {
         let tree = Tree::new(self.read_value(&CLUSTER_PATHS)?);
         Ok(Snapshot {
             tree,
-            now: Some(self.deadline().environment().system_now()),
+            now: Some(self.control().environment().system_now()),
             ..Snapshot::default()
         })
     }
@@ -46,9 +46,9 @@ impl AgencyClient {
     pub(super) fn parse_value(&self, response: &Response) -> Result<Value> {
         response.check_value_count()?;
 
-        let deadline = self.deadline();
+        let control = self.control();
         let cancel = || {
-            if deadline.is_stopped() {
+            if control.is_stopped() {
                 ControlFlow::Break(())
             } else {
                 ControlFlow::Continue(())
@@ -56,7 +56,7 @@ impl AgencyClient {
         };
         let parsed = json::parse_lenient(&response.body, &cancel);
         if matches!(parsed, Err(LenientParseError::Cancelled)) {
-            deadline.check()?;
+            control.check()?;
         }
         parsed.map_err(|error| response.rejected_or_invalid(&error.to_string()))
     }

@@ -191,7 +191,7 @@ impl AgencyClient {
 
     /// Asks the members at their endpoints in the pool, except for those that have responded at a forwarded port.
     pub(super) fn health_of(&self, members: Vec<Agent>, forwarded: &[Contact]) -> Result<Health> {
-        let environment = self.deadline().environment();
+        let environment = self.control().environment();
         let agents = environment.map_concurrently(members, |agent| self.agent_health(agent, forwarded));
         let mut agents = agents.into_iter().collect::<Result<Vec<_>>>()?;
 

@@ -70,7 +70,7 @@ impl AgencyClient {
     }
 
     pub(super) async fn send_poll<V: DeserializeOwned>(&self, index: u64, timeout: Duration) -> Result<PollResult<V>> {
-        let wait = self.inner.deadline.clamp(timeout.min(MAX_POLL_TIMEOUT));
+        let wait = self.inner.control.clamp(timeout.min(MAX_POLL_TIMEOUT));
         let limit = self.timeout().max(wait + POLL_GRACE);
         self.poll_within(limit, index, wait, POLL_GRACE).await
     }
@@ -142,7 +142,7 @@ impl AgencyClient {
             }
 
             // the last poll gets little extra time, so that the watch ends on time
-            let wait = self.inner.deadline.clamp(left.min(MAX_POLL_TIMEOUT));
+            let wait = self.inner.control.clamp(left.min(MAX_POLL_TIMEOUT));
             let (slack, limit) = if left > wait + POLL_GRACE {
                 (POLL_GRACE, max_timeout.max(wait + POLL_GRACE).min(left))
             } else {
@@ -207,7 +207,7 @@ impl AgencyClient {
             if total.remaining().is_zero() {
                 return Ok(false);
             }
-            self.deadline()
+            self.control()
                 .sleep(READ_INTERVAL.min(total.remaining()))
                 .map_err(ClientError::from)?;
         }

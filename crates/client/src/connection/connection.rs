@@ -14,7 +14,8 @@ use super::settings::SharedConnectionSettings;
 use crate::http::{
     AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions,
 };
-use crate::{ClientAuth, ClientError, Deadline};
+use crate::{ClientAuth, ClientError};
+use agencysh_control::RunControl;
 
 /// `server_id` claim of signed tokens.
 const SERVER_ID: &str = "arangosh";
@@ -113,11 +114,11 @@ impl Connection {
         &self,
         request: ServerRequest,
         settings: SharedConnectionSettings,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<ServerResponse> {
-        deadline.check().map_err(HttpError::Stopped)?;
-        let start = deadline.environment().now();
-        let remaining = || settings.timeout.saturating_sub(deadline.environment().since(start));
+        control.check().map_err(HttpError::Stopped)?;
+        let start = control.environment().now();
+        let remaining = || settings.timeout.saturating_sub(control.environment().since(start));
 
         // a header of the caller replaces the credentials of the connection
         let given = if request.headers.iter().any(|(name, _)| name == "authorization") {
@@ -130,7 +131,7 @@ impl Connection {
                 if self.credentials.current().is_none() {
                     let body = json!({ "username": username, "password": password });
                     let login = ServerRequest::new("POST", LOGIN_PATH).body(RequestBody::Text(body.to_string()));
-                    let response = self.exchange(login, LOGIN_PATH, None, remaining(), settings, deadline)?;
+                    let response = self.exchange(login, LOGIN_PATH, None, remaining(), settings, control)?;
                     if !self.credentials.store_login(&response, user, self.endpoint())? {
                         return Ok(response);
                     }
@@ -142,7 +143,7 @@ impl Connection {
         };
 
         let path = self.full_path(&request.path);
-        let response = self.exchange(request, &path, auth, remaining(), settings, deadline)?;
+        let response = self.exchange(request, &path, auth, remaining(), settings, control)?;
         if response.status == 401 {
             self.credentials.forget();
         }
@@ -158,14 +159,14 @@ impl Connection {
         database: &str,
         timeout: Duration,
         settings: SharedConnectionSettings,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<ServerDetails> {
         let settings = SharedConnectionSettings {
             timeout: timeout.min(settings.timeout),
             ..settings
         };
         let path = with_database(database, VERSION_PATH);
-        let response = self.send(ServerRequest::new("GET", path), settings, deadline)?;
+        let response = self.send(ServerRequest::new("GET", path), settings, control)?;
         if response.status != 200 {
             let (status, text) = (response.status, response.error_message().to_owned());
             return Err(ConnectionError::Rejected { status, text });
@@ -191,7 +192,7 @@ impl Connection {
         auth: Option<Auth>,
         timeout: Duration,
         settings: SharedConnectionSettings,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<ServerResponse> {
         let method = request.method;
         let (headers, body) = request.encode(settings);
@@ -203,13 +204,13 @@ impl Connection {
             .connect_timeout(settings.connect_timeout);
         request.headers = headers;
 
-        let response = self.http.send(request, deadline)?;
+        let response = self.http.send(request, control)?;
 
         // the deadline may pass while a large body is parsed, so that happens on a thread that can be abandoned
         if response.body.len() < LARGE_BODY_BYTES {
             return ServerResponse::new(response);
         }
-        deadline
+        control
             .run_detached(|| ServerResponse::new(response))
             .map_err(HttpError::Stopped)?
     }

@@ -10,7 +10,8 @@ use md5::{Digest, Md5};
 use super::Result;
 use super::connection::{Connection, ConnectionOptions};
 use super::settings::SharedConnectionSettings;
-use crate::{ClientAuth, Deadline};
+use crate::ClientAuth;
+use agencysh_control::RunControl;
 
 /// Timeout of the check of a new connection.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -72,13 +73,13 @@ impl Connections {
     ///
     /// # Errors
     /// [`ConnectionError`](super::ConnectionError); the current connection does not change.
-    pub fn reconnect(&self, options: ConnectionOptions, deadline: &Deadline) -> Result<()> {
+    pub fn reconnect(&self, options: ConnectionOptions, control: &RunControl) -> Result<()> {
         let database = options.database.clone();
         let fresh = Arc::new(Connection::new(options)?);
         let known = lock(&self.state).by_handle.get(&self.handle_of(&fresh)).cloned();
         let connection = known.unwrap_or(fresh);
 
-        connection.details(&database, VERIFY_TIMEOUT, self.settings(), deadline)?;
+        connection.details(&database, VERIFY_TIMEOUT, self.settings(), control)?;
         connection.set_database(&database);
         self.set_current(connection);
         Ok(())

@@ -17,7 +17,8 @@ use super::Connection;
 use super::connection::{PATH_SEGMENT, with_database};
 use crate::client::{BoxFuture, finish};
 use crate::http::{HttpClient, HttpError, Request, Response};
-use crate::{AsyncTransport, ClientAuth, Deadline, Stop};
+use crate::{AsyncTransport, ClientAuth};
+use agencysh_control::{RunControl, Stop};
 
 const STOP_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -114,19 +115,19 @@ pub struct Writer {
     name: String,
     progress: Arc<Mutex<Progress>>,
     /// The deadline of the thread's requests and sleeps.
-    background: Deadline,
+    background: RunControl,
 }
 
 impl Writer {
-    /// Starts to write to the server of a connection, with its credentials, in the environment of `deadline`.
+    /// Starts to write to the server of a connection, with its credentials, in the environment of `control`.
     ///
     /// # Errors
     /// The thread or task cannot be started.
-    pub fn start(connection: &Connection, options: WriterOptions<'_>, deadline: &Deadline) -> io::Result<Self> {
+    pub fn start(connection: &Connection, options: WriterOptions<'_>, control: &RunControl) -> io::Result<Self> {
         let writer = Self {
             name: format!("{}/{}", options.database, options.collection),
             progress: Arc::default(),
-            background: Deadline::default(),
+            background: RunControl::default(),
         };
 
         let collection = utf8_percent_encode(options.collection, PATH_SEGMENT);
@@ -139,12 +140,12 @@ impl Writer {
             progress: Arc::clone(&writer.progress),
         };
 
-        if let Some(simulation) = deadline.environment().simulation() {
+        if let Some(simulation) = crate::simulation::network(control) {
             simulation.spawn_client(Box::new(|transport| Box::pin(workload.run(transport))))?;
         } else {
             let transport = Arc::new(BlockingTransport {
                 http: connection.http.clone(),
-                deadline: writer.background.clone(),
+                control: writer.background.clone(),
             });
             spawn_detached("writer", move || finish(workload.run(transport)))?;
         }
@@ -155,10 +156,10 @@ impl Writer {
     ///
     /// # Errors
     /// The deadline passes first.
-    pub fn stop(&self, deadline: &Deadline) -> Result<Writes, Stop> {
+    pub fn stop(&self, control: &RunControl) -> Result<Writes, Stop> {
         lock(&self.progress).is_stopped = true;
         while lock(&self.progress).is_writing {
-            deadline.sleep(STOP_POLL_INTERVAL)?;
+            control.sleep(STOP_POLL_INTERVAL)?;
         }
         Ok(lock(&self.progress).writes.clone())
     }
@@ -222,26 +223,26 @@ impl Workload {
 /// The clock and network of the system. Its futures block, and so never yield.
 struct BlockingTransport {
     http: HttpClient,
-    deadline: Deadline,
+    control: RunControl,
 }
 
 impl AsyncTransport for BlockingTransport {
     fn now(&self) -> Instant {
-        self.deadline.environment().now()
+        self.control.environment().now()
     }
 
     fn random(&self) -> u64 {
-        self.deadline.environment().random()
+        self.control.environment().random()
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             // Only a writer that has been dropped interrupts this, and then its loop ends.
-            let _ = self.deadline.sleep(duration);
+            let _ = self.control.sleep(duration);
         })
     }
 
     fn send(&self, request: Request) -> BoxFuture<'_, Result<Response, HttpError>> {
-        Box::pin(async move { self.http.send(request, &self.deadline) })
+        Box::pin(async move { self.http.send(request, &self.control) })
     }
 }

@@ -16,7 +16,8 @@ use super::{
     AllowedHosts, Auth, Endpoint, HttpError, HttpOptions, HttpPhase, LazyResolver, PollingConnector, Request, Response,
     Result, current_request, tls,
 };
-use crate::{Deadline, unsupported};
+use crate::unsupported;
+use agencysh_control::RunControl;
 
 /// Longer timeouts could exceed the range of `Instant`.
 const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
@@ -77,14 +78,14 @@ impl HttpClient {
 
     /// Sends a request and returns the response, whatever its status.
     ///
-    /// Ends at the timeout of the request or client, or at `deadline`.
+    /// Ends at the timeout of the request or client, or when `control` stops.
     ///
     /// # Errors
     /// [`HttpError`].
-    pub fn send(&self, request: Request, deadline: &Deadline) -> Result<Response> {
-        recorded(request, deadline, |request| {
+    pub fn send(&self, request: Request, control: &RunControl) -> Result<Response> {
+        recorded(request, control, |request| {
             let mut body = Vec::new();
-            let mut response = self.transfer(request, deadline, |_| Some(&mut body as &mut dyn Write))?;
+            let mut response = self.transfer(request, control, |_| Some(&mut body as &mut dyn Write))?;
             response.body = body;
             Ok(response)
         })
@@ -100,27 +101,27 @@ impl HttpClient {
     pub fn send_to<'s>(
         &self,
         request: Request,
-        deadline: &Deadline,
+        control: &RunControl,
         sink: impl FnOnce(u16) -> Option<&'s mut dyn Write>,
     ) -> Result<Response> {
-        recorded(request, deadline, |request| self.transfer(request, deadline, sink))
+        recorded(request, control, |request| self.transfer(request, control, sink))
     }
 
     /// Sends a request, follows its redirects, and receives the last response.
     fn transfer<'s>(
         &self,
         mut request: Request,
-        deadline: &Deadline,
+        control: &RunControl,
         sink: impl FnOnce(u16) -> Option<&'s mut dyn Write>,
     ) -> Result<Response> {
-        let timeout = deadline
+        let timeout = control
             .clamp(request.timeout.unwrap_or(self.options.timeout))
             .min(MAX_TIMEOUT);
         if timeout.is_zero() {
             return Err(HttpError::NoTimeLeft { url: request.url });
         }
 
-        let mut start = deadline.environment().now();
+        let mut start = control.environment().now();
         let end = start + timeout;
         let mut followed = 0;
         let is_confidential = request.is_confidential();
@@ -138,7 +139,7 @@ impl HttpClient {
 
             let connect_timeout = request.connect_timeout.unwrap_or(timeout).min(timeout);
             let _current = current_request::enter(CurrentRequest {
-                deadline: deadline.clone(),
+                control: control.clone(),
                 endpoint: endpoint.clone(),
                 start,
                 end,
@@ -146,8 +147,8 @@ impl HttpClient {
                 first_byte: None,
             });
 
-            let response = self.exchange(&request, &endpoint, deadline)?;
-            unsupported::from_headers(response.headers()).for_each(|entry| deadline.add_unsupported(entry));
+            let response = self.exchange(&request, &endpoint, control)?;
+            unsupported::from_headers(response.headers()).for_each(|entry| unsupported::add(control, entry));
             let status = response.status().as_u16();
             if !matches!(status, 301 | 302 | 307) || request.max_redirects == 0 {
                 let (url, limit) = (request.url, request.max_body_bytes);
@@ -166,7 +167,7 @@ impl HttpClient {
 
             followed += 1;
             // each redirect has its own connect timeout
-            start = deadline.environment().now();
+            start = control.environment().now();
             redirected_by = Some(endpoint);
             request.url = location;
 
@@ -205,7 +206,7 @@ impl HttpClient {
         &self,
         request: &Request,
         endpoint: &Endpoint,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<http::Response<ureq::Body>> {
         let invalid = |reason: http::Error| translate(ureq::Error::Http(reason), request.url.as_str());
         let mut builder = http::Request::builder()
@@ -230,9 +231,9 @@ impl HttpClient {
                 .or_insert(HeaderValue::from_static("localhost"));
         }
 
-        if let Some(simulation) = deadline.environment().simulation() {
+        if let Some(simulation) = crate::simulation::network(control) {
             let timeout = current_request::remaining(HttpPhase::Read)?;
-            let response = simulation.send(message.map(|()| request.body.clone()), timeout, deadline)?;
+            let response = simulation.send(message.map(|()| request.body.clone()), timeout, control)?;
             return Ok(response.map(|body| ureq::Body::builder().data(body)));
         }
 

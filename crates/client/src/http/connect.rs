@@ -133,16 +133,16 @@ mod tests {
     use std::time::{Duration, Instant};
 
     use super::*;
-    use crate::deadline::Deadline;
+    use agencysh_control::RunControl;
 
     /// The system's resolver may take minutes.
     #[test]
     fn h24_resolving_a_name_ends_at_the_deadline_and_at_an_interrupt() {
         let hour = Duration::from_secs(3600);
-        let outcome = |deadline: &Deadline, timeout: Duration| {
+        let outcome = |control: &RunControl, timeout: Duration| {
             let start = Instant::now();
             let _current = current_request::enter(current_request::CurrentRequest {
-                deadline: deadline.clone(),
+                control: control.clone(),
                 endpoint: Endpoint::parse("tcp://never.invalid:1").unwrap(),
                 start,
                 end: start + timeout,
@@ -153,7 +153,7 @@ mod tests {
         };
 
         let begin = Instant::now();
-        let error = outcome(&Deadline::default(), Duration::from_millis(50)).unwrap_err();
+        let error = outcome(&RunControl::default(), Duration::from_millis(50)).unwrap_err();
         assert!(
             matches!(
                 error,
@@ -165,18 +165,18 @@ mod tests {
             "{error:?}"
         );
 
-        let deadline = Deadline::after(Some(Duration::from_millis(50)));
-        let error = outcome(&deadline, hour).unwrap_err();
+        let control = RunControl::after(Some(Duration::from_millis(50)));
+        let error = outcome(&control, hour).unwrap_err();
         assert!(matches!(error, HttpError::Stopped(_)), "{error:?}");
 
-        let deadline = Deadline::default();
-        deadline.set_script_timeout(Some(Duration::from_millis(50)));
-        let error = outcome(&deadline, hour).unwrap_err();
+        let control = RunControl::default();
+        control.set_script_timeout(Some(Duration::from_millis(50)));
+        let error = outcome(&control, hour).unwrap_err();
         assert!(matches!(error, HttpError::Timeout { .. }), "{error:?}");
 
-        let deadline = Deadline::default();
-        deadline.interrupt();
-        let error = outcome(&deadline, hour).unwrap_err();
+        let control = RunControl::default();
+        control.interrupt();
+        let error = outcome(&control, hour).unwrap_err();
         assert!(matches!(error, HttpError::Stopped(_)), "{error:?}");
         assert!(begin.elapsed() < Duration::from_secs(30), "{:?}", begin.elapsed());
     }

@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
 use super::{Endpoint, HttpError, HttpPhase, Result, tls};
-use crate::{Deadline, Stop};
+use agencysh_control::{RunControl, Stop};
 
 thread_local! {
     static CURRENT: RefCell<Option<CurrentRequest>> = const { RefCell::new(None) };
@@ -16,7 +16,7 @@ thread_local! {
 /// The request that a thread sends.
 #[derive(Debug)]
 pub(super) struct CurrentRequest {
-    pub(super) deadline: Deadline,
+    pub(super) control: RunControl,
     pub(super) endpoint: Endpoint,
     pub(super) start: Instant,
     /// End of the timeout.
@@ -89,18 +89,18 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
             HttpPhase::Connect => request.connect_end,
             HttpPhase::Write | HttpPhase::Read => request.end,
         };
-        (request.deadline.clone(), request.start, end)
+        (request.control.clone(), request.start, end)
     });
-    let Some((deadline, start, end)) = request else {
+    let Some((control, start, end)) = request else {
         return Ok(Duration::from_secs(1));
     };
 
-    let now = deadline.environment().now();
+    let now = control.environment().now();
     // the script's deadline may have changed since the request began
-    let remaining = deadline.clamp(end.saturating_duration_since(now));
+    let remaining = control.clamp(end.saturating_duration_since(now));
 
     // checked last: a deadline that left no time must be reported as such
-    if let Some(stop) = deadline.check().err().filter(Stop::ends_run) {
+    if let Some(stop) = control.check().err().filter(Stop::ends_run) {
         return Err(HttpError::Stopped(stop));
     }
 

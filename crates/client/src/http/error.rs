@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agencysh_agency::json::MAX_VALUES;
 
-use crate::Stop;
+use agencysh_control::Stop;
 
 /// Phase of a request that timed out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

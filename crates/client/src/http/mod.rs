@@ -1,7 +1,7 @@
 //! Outgoing blocking HTTP: the only place that builds a client for scripts and tools.
 //!
 //! [`HttpClient::send`] sends one [`Request`] over a pool of kept-alive connections and returns the [`Response`],
-//! whatever its status. Every wait checks the run's [`Deadline`](crate::deadline::Deadline) every few milliseconds.
+//! whatever its status. Every wait checks the run's [`RunControl`](agencysh_control::RunControl) every few milliseconds.
 //! The protocol is ureq's; the sockets are ours (`transport`), so that a request costs one write and one read.
 
 mod client;
@@ -27,7 +27,7 @@ pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use message::{Auth, MAX_BODY_BYTES, Request, Response};
 pub use options::HttpOptions;
-pub use record::{RequestListener, RequestOutcome, RequestRecord, recorded_path};
+pub use record::{RequestOutcome, RequestRecord, recorded_path, set_request_listener};
 pub use tls::{KeyFileError, TlsOptions, read_certified_key};
 
 /// Result of this module's functions, by default with [`HttpError`].

@@ -1,7 +1,7 @@
 //! What a listener learns about each request of a run. It gets no headers, query or body, as they may have secrets.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::Arc;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use agencysh_agency::vpack;
@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{Endpoint, HttpError, Request, Response, Result};
-use crate::Deadline;
+use agencysh_control::RunControl;
 
 /// Longer paths are cut off.
 const MAX_PATH_CHARS: usize = 200;
@@ -17,8 +17,14 @@ const MAX_PATH_CHARS: usize = 200;
 /// A larger body is not searched for an error number.
 const MAX_ERROR_BODY_BYTES: usize = 64 * 1024;
 
-/// Called at the end of each request; see [`Deadline::set_request_listener`].
-pub type RequestListener = Arc<dyn Fn(RequestRecord) + Send + Sync>;
+/// Called at the end of each request of a run.
+#[derive(Default)]
+struct Listener(OnceLock<Box<dyn Fn(RequestRecord) + Send + Sync>>);
+
+/// Sets the function that is called at the end of each request of a run; a second one is ignored.
+pub fn set_request_listener(control: &RunControl, listener: impl Fn(RequestRecord) + Send + Sync + 'static) {
+    control.extension::<Listener>().0.get_or_init(|| Box::new(listener));
+}
 
 /// A request that has ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -80,14 +86,15 @@ impl RequestOutcome {
     }
 }
 
-/// Calls `send` with a request, and tells the listener of `deadline` about it, if there is one.
+/// Calls `send` with a request, and tells the listener of `control` about it, if there is one.
 pub(super) fn recorded(
     request: Request,
-    deadline: &Deadline,
+    control: &RunControl,
     send: impl FnOnce(Request) -> Result<Response>,
 ) -> Result<Response> {
-    deadline.check().map_err(HttpError::Stopped)?;
-    let Some(listener) = deadline.request_listener() else {
+    control.check().map_err(HttpError::Stopped)?;
+    let listener = control.extension::<Listener>();
+    let Some(listener) = listener.0.get() else {
         return send(request);
     };
     let Ok((endpoint, target)) = Endpoint::split_url(&request.url) else {
@@ -98,14 +105,14 @@ pub(super) fn recorded(
     (&request.method, target, &request.body).hash(&mut hasher);
     let (method, path) = (request.method.clone(), recorded_path(target));
 
-    let start = deadline.environment().now();
+    let start = control.environment().now();
     let result = send(request);
     listener(RequestRecord {
         server: endpoint.url(),
         method,
         path,
         fingerprint: hasher.finish(),
-        duration: deadline.environment().since(start),
+        duration: control.environment().since(start),
         outcome: RequestOutcome::of(&result),
     });
     result

@@ -323,7 +323,7 @@ fn settled_processes(cluster: &Cluster, limit: TimeLimit<'_>) -> Vec<Server> {
 
 /// The cluster under a new deadline, as that of the test may have passed.
 fn with_own_deadline(cluster: &Cluster) -> Cluster {
-    cluster.with_deadline(cluster.deadline().independent_after(PROBE_TIMEOUT * 2))
+    cluster.with_control(cluster.control().independent_after(PROBE_TIMEOUT * 2))
 }
 
 fn responds(cluster: &Cluster, server: &Server) -> bool {

@@ -5,7 +5,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::TlsOptions;
-use agencysh_client::{ClientAuth, Deadline, JwtSecret};
+use agencysh_client::{ClientAuth, JwtSecret};
+use agencysh_control::RunControl;
 use agencysh_emulator::temporary_folder;
 use agencysh_os::lock;
 use serde_json::{Map, Value};
@@ -42,7 +43,7 @@ impl Processes {
     }
 
     /// The servers, which are started now unless they run.
-    fn start(&self, deadline: &Deadline) -> Result<Arc<WatchedCluster>> {
+    fn start(&self, control: &RunControl) -> Result<Arc<WatchedCluster>> {
         let mut state = lock(&self.state);
         if let Some(running) = &state.running {
             return Ok(Arc::clone(running));
@@ -61,15 +62,15 @@ impl Processes {
         };
 
         let options = self.options.cluster_options(&root)?;
-        let on_exit = self.on_exit(deadline);
-        let started = WatchedCluster::start(options, &|| deadline.check().is_err(), on_exit);
+        let on_exit = self.on_exit(control);
+        let started = WatchedCluster::start(options, &|| control.check().is_err(), on_exit);
 
         if let Err(ProcessClusterError::Interrupted) = started {
             // the next start would take the incomplete data for that of an initialized cluster
             if state.temporary.take().is_some() {
                 state.root = None;
             }
-            deadline.check()?;
+            control.check()?;
         }
 
         let running = Arc::new(started?);
@@ -77,14 +78,14 @@ impl Processes {
     }
 
     /// Ends the script after a crash if the options say so.
-    fn on_exit(&self, deadline: &Deadline) -> Box<dyn Fn(&UnexpectedExit) + Send + Sync> {
+    fn on_exit(&self, control: &RunControl) -> Box<dyn Fn(&UnexpectedExit) + Send + Sync> {
         if self.options.on_crash == OnCrash::Report {
             return Box::new(|_| {});
         }
-        let deadline = deadline.clone();
+        let control = control.clone();
         Box::new(move |exit| {
             if let Some(crash) = exit.status.clone().into_crash(exit.log.clone()) {
-                deadline.expire_script(crash.to_string());
+                control.expire_script(crash.to_string());
             }
         })
     }
@@ -181,8 +182,8 @@ impl Backend for Processes {
         self.options.jwt_secret_file.clone()
     }
 
-    fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
-        let topology = self.start(deadline)?.cluster().topology();
+    fn agent_urls(&self, control: &RunControl) -> Result<Vec<String>> {
+        let topology = self.start(control)?.cluster().topology();
         Ok(topology.agents.into_iter().map(|agent| agent.url).collect())
     }
 
@@ -202,36 +203,36 @@ impl Backend for Processes {
         })
     }
 
-    fn servers(&self, deadline: &Deadline) -> Result<Vec<Server>> {
+    fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
         if let Some((servers, _)) = &lock(&self.state).ended {
             return Ok(servers.clone());
         }
-        Ok(servers(&*self.start(deadline)?))
+        Ok(servers(&*self.start(control)?))
     }
 
-    fn act(&self, server: &str, action: &Action, deadline: &Deadline) -> Result<()> {
-        let running = self.start(deadline)?;
+    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
+        let running = self.start(control)?;
         let mut cluster = running.cluster();
         let Action::Restart(arguments) = action else {
             return cluster.act(server, action);
         };
 
-        Ok(cluster.restart(server, arguments, &|| deadline.check().is_err())?)
+        Ok(cluster.restart(server, arguments, &|| control.check().is_err())?)
     }
 
-    fn add_dbserver(&self, deadline: &Deadline) -> Result<String> {
+    fn add_dbserver(&self, control: &RunControl) -> Result<String> {
         if self.options.single {
             return Err(ClusterError::Unsupported(
                 "a single server cannot have DB-servers: use a cluster",
             ));
         }
 
-        let running = self.start(deadline)?;
-        let added = running.cluster().add_dbserver(&|| deadline.check().is_err());
+        let running = self.start(control)?;
+        let added = running.cluster().add_dbserver(&|| control.check().is_err());
         Ok(added?)
     }
 
-    fn crashes(&self, _deadline: &Deadline) -> Result<Vec<Crash>> {
+    fn crashes(&self, _deadline: &RunControl) -> Result<Vec<Crash>> {
         Ok(self.recorded_crashes())
     }
 
@@ -239,12 +240,12 @@ impl Backend for Processes {
         lock(&self.state).ended.is_some()
     }
 
-    fn shutdown(&self, timeout: Duration, deadline: &Deadline) -> Result<()> {
+    fn shutdown(&self, timeout: Duration, control: &RunControl) -> Result<()> {
         if self.is_shut_down() {
             return Ok(());
         }
 
-        let running = self.start(deadline)?;
+        let running = self.start(control)?;
         running.cluster().shutdown(timeout);
 
         let (servers, crashes) = (servers(&running), crashes(&running));

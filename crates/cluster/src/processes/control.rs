@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use agencysh_client::Deadline;
+use agencysh_control::RunControl;
 use agencysh_emulator::temporary_folder;
 use agencysh_os::detached::spawn_detached;
 use agencysh_os::lock;
@@ -220,7 +220,7 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
 pub fn send_request(
     topology: &Path,
     request: &ControlRequest,
-    deadline: &Deadline,
+    control: &RunControl,
 ) -> crate::Result<Vec<ServerStatus>> {
     let known = Topology::read(topology)?;
     let not_running = |source| ProcessClusterError::NotRunning {
@@ -242,7 +242,7 @@ pub fn send_request(
             return Err(not_running(error).into());
         }
         if sent.elapsed() >= GRACE_PERIOD {
-            deadline.check()?;
+            control.check()?;
         }
         if sent.elapsed() >= REQUEST_TIMEOUT {
             let seconds = REQUEST_TIMEOUT.as_secs();

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response, TlsOptions};
-use agencysh_client::{AgencyClient, ClientAuth, Deadline};
+use agencysh_client::{AgencyClient, ClientAuth};
+use agencysh_control::RunControl;
 use agencysh_emulator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader};
 use agencysh_model::{Tree, paths};
 use serde_json::Value;
@@ -90,6 +91,6 @@ impl ReadinessProbe {
         let request = Request::new("GET", format!("{}{path}", process.status.server.url))
             .auth(self.auth.header().ok().flatten())
             .max_body_bytes(MAX_PROBE_BYTES);
-        self.http.send(request, &Deadline::default())
+        self.http.send(request, &RunControl::default())
     }
 }

@@ -6,7 +6,8 @@ use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 use agencysh_client::http::{Endpoint, TlsOptions};
-use agencysh_client::{AgencyClient, ClientAuth, ClientError, ClientOptions, Deadline, JwtSecret};
+use agencysh_client::{AgencyClient, ClientAuth, ClientError, ClientOptions, JwtSecret};
+use agencysh_control::RunControl;
 use agencysh_emulator::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
 use agencysh_emulator::port_reservation::PortReservation;
 use agencysh_model::paths;
@@ -394,7 +395,7 @@ impl ProcessCluster {
             connect_timeout: CONNECT_TIMEOUT,
             ..ClientOptions::default()
         };
-        Ok(AgencyClient::new(options, Deadline::default())?)
+        Ok(AgencyClient::new(options, RunControl::default())?)
     }
 
     /// Certificate of the authority that signed the server certificates.

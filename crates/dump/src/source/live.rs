@@ -47,7 +47,7 @@ pub(super) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot
     // An agent that has just started has an empty copy.
     let is_whole = paths.is_empty() && !matches!(route, Route::Copy(..));
     let tree = if is_whole { Tree::new(root) } else { Tree::excerpt(root) };
-    let now = Some(client.deadline().environment().system_now());
+    let now = Some(client.control().environment().system_now());
     Ok(Snapshot {
         tree,
         now,
@@ -120,7 +120,7 @@ fn invalid_state(client: &AgencyClient, problem: &ReplayProblem) -> ClientError 
 pub(super) fn history(client: &AgencyClient, visit: &mut dyn FnMut(&Revision)) -> Result<Option<Gap>, SourceError> {
     let route = client.find_route()?;
     let gap = match RecordedLog::from_value("", &client.state_by(&route)?) {
-        Ok(log) => visit_log(&log, None, client.deadline(), visit)?,
+        Ok(log) => visit_log(&log, None, client.control(), visit)?,
         Err(error) => Some(log_gap(&error)),
     };
     Ok(gap.or_else(|| route.gap().cloned()))
@@ -168,7 +168,7 @@ pub(super) fn follow(
         }
 
         if !is_leader_known {
-            client.deadline().sleep(READ_INTERVAL)?;
+            client.control().sleep(READ_INTERVAL)?;
         }
     }
 }
@@ -215,7 +215,7 @@ fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientE
         poll = client.poll(0, POLL_TIMEOUT)?;
     }
 
-    let time = Some(client.deadline().environment().system_now());
+    let time = Some(client.control().environment().system_now());
     if let Some(tree) = poll.snapshot {
         return Ok(vec![polled_revision(poll.commit_index, tree.into(), last, time)]);
     }
@@ -249,7 +249,7 @@ fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<V
 
     // without the entry after `last` nothing can be replayed, so this skips to the present tree
     if last.index == 0 || log.entry(last.index.saturating_add(1)).is_none() {
-        let time = Some(client.deadline().environment().system_now());
+        let time = Some(client.control().environment().system_now());
         let Some(index) = log.index.filter(|index| *index > last.index) else {
             return Ok(Vec::new());
         };

@@ -12,7 +12,8 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use agencysh_agency::{LenientParseError, Value};
-use agencysh_client::{AgencyClient, ClientError, Deadline, Stop};
+use agencysh_client::{AgencyClient, ClientError};
+use agencysh_control::{RunControl, Stop};
 use agencysh_model::{Gap, Revision, Snapshot};
 
 pub use moment::{LogPosition, Moment, ParseMomentError};
@@ -46,8 +47,8 @@ impl From<Stop> for SourceError {
 
 impl SourceError {
     /// Reports cancelled reading as the stop of the run that has caused it.
-    fn of_dump(error: DumpError, deadline: &Deadline) -> Self {
-        match (&error, deadline.check()) {
+    fn of_dump(error: DumpError, control: &RunControl) -> Self {
+        match (&error, control.check()) {
             (
                 DumpError::Malformed {
                     source: LenientParseError::Cancelled,
@@ -70,9 +71,9 @@ pub enum Source {
 }
 
 impl Source {
-    /// A dump at its end, or at a moment of its log. Reading ends at `deadline`.
-    pub fn of_dump(dump: Dump, at: Option<Moment>, deadline: Deadline) -> Self {
-        Self::Dump(Arc::new(DumpAt::new(dump, at, deadline)))
+    /// A dump at its end, or at a moment of its log. Reading ends when `control` stops.
+    pub fn of_dump(dump: Dump, at: Option<Moment>, control: RunControl) -> Self {
+        Self::Dump(Arc::new(DumpAt::new(dump, at, control)))
     }
 
     /// Returns whether the source can change.

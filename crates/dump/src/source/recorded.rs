@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use std::time::SystemTime;
 
 use agencysh_agency::{CancelCheck, Value};
-use agencysh_client::Deadline;
+use agencysh_control::RunControl;
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Agents, Gap, Revision, Snapshot};
 
@@ -19,17 +19,17 @@ use crate::{Dump, DumpError};
 pub struct DumpAt {
     dump: Dump,
     at: Option<Moment>,
-    deadline: Deadline,
+    control: RunControl,
     /// Parsed on first use.
     log: OnceLock<RecordedLog>,
 }
 
 impl DumpAt {
-    pub(super) fn new(dump: Dump, at: Option<Moment>, deadline: Deadline) -> Self {
+    pub(super) fn new(dump: Dump, at: Option<Moment>, control: RunControl) -> Self {
         Self {
             dump,
             at,
-            deadline,
+            control,
             log: OnceLock::new(),
         }
     }
@@ -91,7 +91,7 @@ impl DumpAt {
             None => None,
         };
         match self.log() {
-            Ok(log) => visit_log(log, end, &self.deadline, visit),
+            Ok(log) => visit_log(log, end, &self.control, visit),
             Err(SourceError::Replay(error)) => Ok(Some(log_gap(&error))),
             Err(error) => Err(error),
         }
@@ -100,13 +100,13 @@ impl DumpAt {
     /// Calls `read` with a cancellation at the deadline.
     fn read<T>(&self, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T, SourceError> {
         let cancel = || {
-            if self.deadline.is_stopped() {
+            if self.control.is_stopped() {
                 ControlFlow::Break(())
             } else {
                 ControlFlow::Continue(())
             }
         };
-        read(&cancel).map_err(|error| SourceError::of_dump(error, &self.deadline))
+        read(&cancel).map_err(|error| SourceError::of_dump(error, &self.control))
     }
 
     fn log(&self) -> Result<&RecordedLog, SourceError> {
@@ -164,7 +164,7 @@ fn tree_at(log: &RecordedLog, index: u64) -> Result<Value, SourceError> {
 pub(super) fn visit_log(
     log: &RecordedLog,
     end: Option<u64>,
-    deadline: &Deadline,
+    control: &RunControl,
     visit: &mut dyn FnMut(&Revision),
 ) -> Result<Option<Gap>, SourceError> {
     let first = log.first_index();
@@ -176,14 +176,14 @@ pub(super) fn visit_log(
 
     let replayed = log.replay_with(end, |store, entry| {
         // a replay cannot be ended early, so the remaining entries are skipped
-        if deadline.is_stopped() {
+        if control.is_stopped() {
             return Ok(());
         }
         let applied = store.apply_legacy(&entry.operations);
         visit(&revision_of(entry.index, Some(entry), store.root()));
         applied
     });
-    deadline.check()?;
+    control.check()?;
 
     match replayed {
         Ok(_) => Ok(None),

@@ -30,7 +30,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError, SendError};
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::{Deadline, Stop};
+use agencysh_control::{RunControl, Stop};
 use agencysh_os::POLL_INTERVAL;
 use agencysh_os::detached::spawn_detached;
 use nix::sys::signal::{Signal, raise};
@@ -249,7 +249,7 @@ impl Driver {
     pub fn run<T: Send + 'static>(
         &self,
         task: impl Future<Output = T> + Send + 'static,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<T, Stop> {
         let node = Node::outside(self.environment.clone());
         let (sender, result) = mpsc::channel();
@@ -257,18 +257,18 @@ impl Driver {
 
         // a simulation runs only while it is driven
         if let Threads::Simulation(simulation) = &self.threads {
-            simulation.drive(async { drop(task.await) }, deadline)?;
+            simulation.drive(async { drop(task.await) }, control)?;
         }
-        receive(&result, deadline)
+        receive(&result, control)
     }
 }
 
 /// Waits for the result of another thread.
-fn receive<T>(result: &mpsc::Receiver<T>, deadline: &Deadline) -> Result<T, Stop> {
+fn receive<T>(result: &mpsc::Receiver<T>, control: &RunControl) -> Result<T, Stop> {
     loop {
         match result.recv_timeout(POLL_INTERVAL) {
             Ok(result) => return Ok(result),
-            Err(RecvTimeoutError::Timeout) => deadline.check_run()?,
+            Err(RecvTimeoutError::Timeout) => control.check_run()?,
             // the other thread has panicked, and has reported that
             Err(RecvTimeoutError::Disconnected) => return Err(Stop::Interrupted),
         }

@@ -10,9 +10,10 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::task::{Wake, Waker};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh_client::environment::SimulatedClient;
+use agencysh_client::AsyncTransport;
 use agencysh_client::http::{HttpError, HttpPhase};
-use agencysh_client::{AsyncTransport, Deadline, Stop};
+use agencysh_client::simulation::{SimulatedClient, SimulatedNetwork};
+use agencysh_control::{RunControl, Stop};
 use agencysh_os::detached::spawn_detached_with;
 use axum::http;
 use rand::rngs::StdRng;
@@ -140,7 +141,7 @@ impl Turn {
 /// Virtual time, a network in memory and seeded randomness, for any number of clusters and one script. With the same
 /// seed, the same calls have the same effects.
 ///
-/// It is the [environment](agencysh_client::Environment) of that script, too.
+/// It is the [environment](agencysh_control::Environment) of that script, too.
 #[derive(derive_more::Debug)]
 #[debug("Simulation(seed: {seed})")]
 pub struct Simulation {
@@ -200,8 +201,8 @@ impl Simulation {
     }
 
     /// The simulation in which the waits under a deadline take place, if there is one.
-    pub fn of(deadline: &Deadline) -> Option<Arc<Self>> {
-        let simulation: Arc<dyn Any + Send + Sync> = Arc::clone(deadline.environment().simulation()?) as _;
+    pub fn of(control: &RunControl) -> Option<Arc<Self>> {
+        let simulation: Arc<dyn Any + Send + Sync> = Arc::clone(control.environment().simulation()?) as _;
         simulation.downcast().ok()
     }
 
@@ -229,7 +230,7 @@ impl Simulation {
     pub(super) fn drive(
         &self,
         until: impl Future<Output = ()> + Send + 'static,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<(), Stop> {
         let (wanted, is_wanted) = oneshot::channel();
         let (ended, has_ended) = mpsc::channel();
@@ -240,7 +241,7 @@ impl Simulation {
             ended,
         });
 
-        let result = receive(&has_ended, deadline);
+        let result = receive(&has_ended, control);
         if result.is_err() {
             // ends the turn and waits for that, so that no server runs after the return
             drop(wanted);
@@ -250,7 +251,7 @@ impl Simulation {
     }
 }
 
-impl agencysh_client::environment::Simulation for Simulation {
+impl agencysh_control::Simulation for Simulation {
     fn seed(&self) -> u64 {
         self.seed
     }
@@ -267,11 +268,13 @@ impl agencysh_client::environment::Simulation for Simulation {
         self.world.random()
     }
 
-    fn sleep(&self, duration: Duration, deadline: &Deadline) {
+    fn sleep(&self, duration: Duration, control: &RunControl) {
         // the caller checks the deadline again
-        let _ = self.drive(async move { tokio::time::sleep(duration).await }, deadline);
+        let _ = self.drive(async move { tokio::time::sleep(duration).await }, control);
     }
+}
 
+impl SimulatedNetwork for Simulation {
     fn spawn_client(&self, client: SimulatedClient) -> io::Result<()> {
         self.spawn(client(self.transport()));
         Ok(())
@@ -281,7 +284,7 @@ impl agencysh_client::environment::Simulation for Simulation {
         &self,
         request: http::Request<Vec<u8>>,
         timeout: Duration,
-        deadline: &Deadline,
+        control: &RunControl,
     ) -> Result<http::Response<Vec<u8>>, HttpError> {
         let authority = request.uri().authority().map_or("", |authority| authority.as_str());
         let scheme = if request.uri().scheme_str() == Some("https") {
@@ -296,10 +299,10 @@ impl agencysh_client::environment::Simulation for Simulation {
             let response = tokio::time::timeout(timeout, Ports::request(request.map(Into::into)));
             drop(sender.send(response.await));
         });
-        self.drive(async { drop(exchange.await) }, deadline)
+        self.drive(async { drop(exchange.await) }, control)
             .map_err(HttpError::Stopped)?;
 
-        match receive(&result, deadline).map_err(HttpError::Stopped)? {
+        match receive(&result, control).map_err(HttpError::Stopped)? {
             Ok(Ok(response)) => Ok(response.map(Into::into)),
             Ok(Err(SimulatedError::Outside)) => Err(HttpError::OutsideSimulation { endpoint }),
             Ok(Err(SimulatedError::Refused)) => Err(HttpError::Unreachable {
@@ -321,7 +324,7 @@ impl agencysh_client::environment::Simulation for Simulation {
 pub(crate) fn simulate<F: Future<Output = ()> + Send + 'static>(test: impl FnOnce(Environment) -> F) {
     let driver = Environment::simulated(Simulation::start(1).unwrap());
     let test = test(driver.environment().clone());
-    let result = driver.run(async { super::spawn(test).await }, &Deadline::default());
+    let result = driver.run(async { super::spawn(test).await }, &RunControl::default());
     if let Err(error) = result.unwrap() {
         std::panic::resume_unwind(error.into_panic());
     }
@@ -356,13 +359,13 @@ mod tests {
 
     #[test]
     fn time_passes_only_while_a_caller_waits() {
-        let environment = agencysh_client::Environment::simulated(Simulation::start(1).unwrap());
-        let deadline = Deadline::in_environment(environment.clone());
+        let environment = agencysh_client::simulation::environment(Simulation::start(1).unwrap());
+        let control = RunControl::in_environment(environment.clone());
         let start = environment.now();
         assert_eq!(environment.system_now(), SystemTime::UNIX_EPOCH + START_TIME);
 
         let week = Duration::from_secs(7 * 24 * 3600);
-        deadline.sleep(week).unwrap();
+        control.sleep(week).unwrap();
         assert_eq!(environment.since(start), week);
         assert_eq!(environment.system_now(), SystemTime::UNIX_EPOCH + START_TIME + week);
     }

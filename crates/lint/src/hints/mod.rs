@@ -10,7 +10,7 @@ pub(crate) mod thrown;
 mod values;
 pub(crate) mod variables;
 
-use agencysh_client::deadline::Stop;
+use agencysh_control::Stop;
 use agencysh_runtime::script::ScriptError;
 use rhai::{EvalAltResult, ParseErrorType, Position};
 

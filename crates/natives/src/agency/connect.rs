@@ -3,8 +3,9 @@
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret, JwtSecretError};
+use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, JwtSecret, JwtSecretError};
 use agencysh_cluster::Cluster;
+use agencysh_control::RunControl;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::{NativeContext, resolve};
@@ -41,7 +42,7 @@ pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<
 /// # Errors
 /// `agency.no_target`; the agency does not start.
 pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
-    let client = run.extension::<AgencyTarget>().client(&run.deadline)?.ok_or_else(|| {
+    let client = run.extension::<AgencyTarget>().client(&run.control)?.ok_or_else(|| {
         let message = "this run has no agency: start it with --endpoint or --embedded, \
             or use agency::connect(#{ endpoints: [...] })";
         NativeError::arango("agency.no_target", ErrorCode::SimpleClientCouldNotConnect, message)
@@ -53,7 +54,7 @@ pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
 pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
     let run = NativeContext::of(ctx)?;
     let target = run.extension::<AgencyTarget>();
-    let Some(client) = target.client(&run.deadline)? else {
+    let Some(client) = target.client(&run.control)? else {
         return Ok(None);
     };
 
@@ -101,7 +102,7 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
         ..defaults
     };
 
-    let client = AgencyClient::new(client_options, run.deadline.clone())?;
+    let client = AgencyClient::new(client_options, run.control.clone())?;
     Ok(client.with_velocypack(options.bool("velocypack", false)?))
 }
 
@@ -153,7 +154,7 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
 }
 
 /// Creates the run's client when a script first uses it.
-pub type AgencyConnector = Arc<dyn Fn(&Deadline) -> Result<AgencyClient> + Send + Sync>;
+pub type AgencyConnector = Arc<dyn Fn(&RunControl) -> Result<AgencyClient> + Send + Sync>;
 
 /// The agency that a run was started with, whose client `agency::current()` returns.
 ///
@@ -191,10 +192,10 @@ impl AgencyTarget {
     ///
     /// # Errors
     /// Those of the connector.
-    pub fn client(&self, deadline: &Deadline) -> Result<Option<AgencyClient>> {
+    pub fn client(&self, control: &RunControl) -> Result<Option<AgencyClient>> {
         let mut client = lock(&self.client);
         if let (None, Some(connector)) = (&*client, &self.connector) {
-            *client = Some(connector(deadline)?);
+            *client = Some(connector(control)?);
         }
         Ok(client.clone())
     }

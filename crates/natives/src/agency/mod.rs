@@ -67,7 +67,7 @@ fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
 
 /// Parses responses directly into values of scripts, until the deadline.
 fn response_parser(run: &Run) -> JsonParser<'_> {
-    JsonParser::new(&run.deadline, MAX_RESPONSE_DEPTH)
+    JsonParser::new(&run.control, MAX_RESPONSE_DEPTH)
 }
 
 /// Converts a log index or id.

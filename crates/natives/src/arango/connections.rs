@@ -22,8 +22,8 @@ fn target(run: &Run) -> Arc<ArangoTarget> {
 
 /// The current connection, unless a deadline has passed.
 fn connection(run: &Run) -> Result<Arc<Connection>> {
-    run.deadline.check()?;
-    target(run).current(&run.deadline)
+    run.control.check()?;
+    target(run).current(&run.control)
 }
 
 /// # Errors
@@ -38,7 +38,7 @@ fn details(run: &Run) -> Result<ServerDetails> {
     let connection = connection(run)?;
     let settings = target(run).connections.settings();
     let database = connection.database();
-    let details = connection.details(&database, settings.timeout, settings, &run.deadline);
+    let details = connection.details(&database, settings.timeout, settings, &run.control);
     details.map_err(|error| transport_error(error, connection.configured_address(), None))
 }
 
@@ -122,7 +122,7 @@ pub mod natives {
     /// assert::equal(arango::user(), "");
     /// ```
     fn user(run: &Run) -> Result<String> {
-        Ok(target(run).current(&run.deadline)?.user().to_owned())
+        Ok(target(run).current(&run.control)?.user().to_owned())
     }
 
     /// Returns whether the current connection has a user, a token or a secret.
@@ -136,7 +136,7 @@ pub mod natives {
     /// assert(arango::has_credentials());
     /// ```
     fn has_credentials(run: &Run) -> Result<bool> {
-        Ok(!matches!(target(run).current(&run.deadline)?.auth(), ClientAuth::None))
+        Ok(!matches!(target(run).current(&run.control)?.auth(), ClientAuth::None))
     }
 
     /// Checks whether the current server responds within 5 seconds and accepts the credentials.
@@ -151,16 +151,16 @@ pub mod natives {
     /// assert(arango::is_connected());
     /// ```
     fn is_connected(run: &Run) -> Result<bool> {
-        run.deadline.check()?;
+        run.control.check()?;
         let target = target(run);
         if !target.has_server() {
             return Ok(false);
         }
 
         let settings = target.connections.settings();
-        let connection = target.current(&run.deadline)?;
+        let connection = target.current(&run.control)?;
         let database = connection.database();
-        match connection.details(&database, PROBE_TIMEOUT, settings, &run.deadline) {
+        match connection.details(&database, PROBE_TIMEOUT, settings, &run.control) {
             Ok(_) => Ok(true),
             Err(ConnectionError::Rejected { .. }) => Ok(false),
             // a transport error means "not connected"; the end of the run is still raised
@@ -239,7 +239,7 @@ pub mod natives {
     /// arango::set_timeout(before);
     /// ```
     fn timeout(run: &Run) -> Result<FLOAT> {
-        run.deadline.check()?;
+        run.control.check()?;
         Ok(target(run).connections.settings().timeout.as_secs_f64())
     }
 
@@ -256,7 +256,7 @@ pub mod natives {
     /// assert::equal(arango::timeout(), 2.5);
     /// ```
     fn set_timeout(run: &Run, seconds: Dynamic) -> Result<()> {
-        run.deadline.check()?;
+        run.control.check()?;
         let seconds = argument::number(&seconds, "seconds")?;
         ensure!(seconds >= 0.0, "seconds must not be negative");
 
@@ -283,7 +283,7 @@ pub mod natives {
     /// assert::equal(json::parse(arango::get_raw("/_api/version").body).server, "arango");
     /// ```
     fn set_force_json(run: &Run, on: bool) -> Result<()> {
-        run.deadline.check()?;
+        run.control.check()?;
         target(run)
             .connections
             .change_settings(|settings| settings.force_json = on);
@@ -368,7 +368,7 @@ pub mod natives {
     fn reconnect(run: &Run, endpoint: &str, options: CallOptions) -> Result<bool> {
         let hosts = run.hosts()?;
         let warn = options.bool("warn", true)?;
-        run.deadline.check()?;
+        run.control.check()?;
 
         let target = target(run);
         let mut server = ConnectionOptions::parse(endpoint).map_err(|error| {
@@ -384,7 +384,7 @@ pub mod natives {
         }
 
         let endpoint = server.configured_address.clone();
-        if let Err(error) = target.connections.reconnect(server, &run.deadline) {
+        if let Err(error) = target.connections.reconnect(server, &run.control) {
             let error = transport_error(error, &endpoint, Some(ErrorCode::BadParameter));
             // a deadline or an interrupt says nothing about the server
             if warn && error.stop().is_none() {
@@ -416,7 +416,7 @@ pub mod natives {
     /// ```
     fn handle(run: &Run) -> Result<String> {
         let target = target(run);
-        let connection = target.current(&run.deadline)?;
+        let connection = target.current(&run.control)?;
         Ok(target.connections.handle_of(&connection))
     }
 

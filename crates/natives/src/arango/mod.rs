@@ -12,14 +12,14 @@ pub mod requests;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-use agencysh_client::Deadline;
 use agencysh_client::connection::{Connection, ConnectionOptions, Connections, SharedConnectionSettings};
 use agencysh_client::http::TlsOptions;
+use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 use error::{transport_error, transport_failure};
 
 /// Returns the options of the run's first connection when a script first uses it.
-pub type ArangoConnector = Arc<dyn Fn(&Deadline) -> Result<ConnectionOptions> + Send + Sync>;
+pub type ArangoConnector = Arc<dyn Fn(&RunControl) -> Result<ConnectionOptions> + Send + Sync>;
 
 /// The connections of `arango::` functions.
 ///
@@ -99,7 +99,7 @@ impl ArangoTarget {
     /// # Errors
     /// `arango.no_connection`, and those of the connector.
     #[doc(hidden)]
-    pub fn current(&self, deadline: &Deadline) -> Result<Arc<Connection>> {
+    pub fn current(&self, control: &RunControl) -> Result<Arc<Connection>> {
         if let Some(current) = self.connections.current() {
             return Ok(current);
         }
@@ -120,7 +120,7 @@ impl ArangoTarget {
             ));
         };
 
-        let connection = Connection::new(connector(deadline)?);
+        let connection = Connection::new(connector(control)?);
         let connection = Arc::new(connection.map_err(|error| transport_error(error, "arango", None))?);
 
         self.connections.set_current(Arc::clone(&connection));

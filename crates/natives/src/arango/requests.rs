@@ -32,13 +32,13 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
     }
 
     run.check_send_to_arangodb(method, path)?;
-    run.deadline.check()?;
+    run.control.check()?;
     let target = run.extension::<ArangoTarget>();
-    let connection = target.current(&run.deadline)?;
+    let connection = target.current(&run.control)?;
 
-    match connection.send(request, target.connections.settings(), &run.deadline) {
+    match connection.send(request, target.connections.settings(), &run.control) {
         // the deadline may pass while a large response is converted
-        Ok(response) if response.is_large() => Ok(run.deadline.run_detached(move || to_map(response))?),
+        Ok(response) if response.is_large() => Ok(run.control.run_detached(move || to_map(response))?),
         Ok(response) => Ok(to_map(response)),
         Err(error) => {
             let kind = tls_kind(&error);

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use crate::cluster::activity::{Activity, ClusterChange};
 use agencysh_agency::json::has_too_many_values;
 use agencysh_client::AgencyClient;
 use agencysh_client::http::HttpError;
-use agencysh_runtime::activity::{Activity, ClusterChange};
 use agencysh_runtime::argument::{self, as_float};
 use agencysh_runtime::check_keys;
 use agencysh_runtime::json_path::value_at;
@@ -98,7 +98,7 @@ fn change_all(
             Ok(result) => previous.insert(server.name().into(), result),
             Err(error) => failures.insert(server.name().into(), error.message().to_owned().into()),
         };
-        run.deadline.check()?;
+        run.control.check()?;
     }
 
     if failures.is_empty() {
@@ -162,7 +162,7 @@ fn enable_maintenance(cluster: &Cluster, run: &Run) -> Result<bool> {
         if send(&coordinator, "PUT", path, Some(&json!("on")), run).is_ok() {
             return Ok(true);
         }
-        run.deadline.check()?;
+        run.control.check()?;
     }
     Ok(false)
 }
@@ -578,8 +578,8 @@ pub mod natives {
             Dynamic::UNIT
         };
 
-        run.deadline.check_run()?;
-        cluster.shutdown_within(run.deadline.clamp(timeout))?;
+        run.control.check_run()?;
+        cluster.shutdown_within(run.control.clamp(timeout))?;
         shutdown_report(cluster, maintenance, dump)
     }
 

@@ -1,10 +1,14 @@
 //! `cluster`: the cluster that a run was started with, and clusters that its scripts launch or adopt.
 //!
-//! * `properties`, `methods`, `server`, `shard`: members of the values that scripts hold
+//! * `handles`: the values that scripts hold, and the clusters of a run
+//! * `activity`: what a test does to its clusters, for its timeline
+//! * `properties`, `methods`, `server`, `shard`: members of these values
 //! * `snapshot`: a cluster as a map
 //! * `wait`: the waits of these values
 //! * `tools`: ArangoDB's client tools
 
+pub mod activity;
+mod handles;
 #[doc(hidden)]
 pub mod methods;
 mod properties;
@@ -24,7 +28,7 @@ use serde_json::Value;
 
 use crate::agency::discovered_cluster;
 
-pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
+pub use handles::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
 #[doc(hidden)]
 pub use properties::register;
 pub(crate) use wait::DEFAULT_TIMEOUT as DEFAULT_WAIT_TIMEOUT;
@@ -103,7 +107,7 @@ pub mod natives {
     #[required_options(LAUNCH_OPTIONS)]
     fn launch(run: &Run, options: CallOptions) -> Result<Cluster> {
         run.require(Permission::Processes)?;
-        run.deadline.check()?;
+        run.control.check()?;
         let Value::Object(options) = to_json(&options.into_map().into())? else {
             bail!("options must be a map");
         };
@@ -168,10 +172,10 @@ pub mod natives {
     /// assert::equal(cluster::current().find("agent1").role, "agent");
     /// ```
     fn current(ctx: &Call, run: &Run) -> Result<Cluster> {
-        run.deadline.check()?;
+        run.control.check()?;
         let own = run.extension::<Clusters>().current().cloned();
         let cluster = own.or_else(|error| discovered_cluster(ctx)?.ok_or(error))?;
-        cluster.backend().start_deferred_members(cluster.deadline())?;
+        cluster.backend().start_deferred_members(cluster.control())?;
         Ok(cluster)
     }
 }

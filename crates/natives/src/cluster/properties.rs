@@ -11,6 +11,8 @@ use super::{Cluster, Crash, Exit, Server, ServerHandle, Shard, State};
 
 /// Registers the types, their properties and operators.
 pub fn register(module: &mut Module) {
+    agencysh_runtime::printing::set_labels(super::handles::label);
+
     module.set_custom_type::<Cluster>("Cluster");
     // Rhai reads a property that has no getter through the indexer, which can suggest a name for an unknown one
     module.set_native_fn("index$get$", |ctx: Call, cluster: &mut Cluster, key: &str| {

@@ -1,7 +1,7 @@
 //! Methods of `Server`.
 
+use crate::cluster::activity::{Activity, ClusterChange};
 use agencysh_model::paths;
-use agencysh_runtime::activity::{Activity, ClusterChange};
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
@@ -13,7 +13,7 @@ use crate::response::text_response;
 /// Changes the state of a server, if the run may.
 fn act(run: &Run, server: &ServerHandle, action: Action) -> Result<()> {
     run.require(Permission::Processes)?;
-    run.deadline.check()?;
+    run.control.check()?;
 
     let change = ClusterChange::Server(server.name().to_owned(), action.clone());
     Ok(Activity::change(run, change, || {

@@ -53,7 +53,7 @@ fn io_error(error: io::Error) -> NativeError {
 
 impl RunningTool {
     fn start(run: &Run, cluster: &Cluster, name: &str, arguments: &Dynamic, options: &CallOptions) -> Result<Self> {
-        run.deadline.check()?;
+        run.control.check()?;
         let call = ToolCall {
             tool: name.to_owned(),
             arguments: argument_strings(arguments)?,
@@ -98,7 +98,7 @@ impl RunningTool {
             if exit.is_some() || timeout.is_some_and(|timeout| begin.elapsed() >= timeout) {
                 return Ok(exit);
             }
-            run.deadline.sleep(POLL_INTERVAL)?;
+            run.control.sleep(POLL_INTERVAL)?;
         }
     }
 

@@ -282,7 +282,7 @@ pub(super) fn wait_in_scope<T>(
 ) -> Result<T> {
     let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
     let agency = cluster.agency()?.with_timeout(READ_TIMEOUT);
-    let clock = run.deadline.environment();
+    let clock = run.control.environment();
     let start = clock.now();
     let mut heartbeats = Heartbeats::default();
     let mut cache = CachedTree::default();
@@ -315,7 +315,7 @@ pub(super) fn wait_in_scope<T>(
         let pause = (elapsed / 10)
             .clamp(MIN_PAUSE, MAX_PAUSE)
             .min(timeout.saturating_sub(elapsed));
-        match run.deadline.check().and_then(|()| run.deadline.sleep(pause)) {
+        match run.control.check().and_then(|()| run.control.sleep(pause)) {
             Err(stop) if stop.ends_run() => return Err(stop.into()),
             Err(stop) => break ("deadline.reached", stop.to_string()),
             Ok(()) if elapsed >= timeout => break ("wait.timeout", "timeout".to_owned()),

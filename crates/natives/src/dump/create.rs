@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use crate::cluster::Clusters;
 use agencysh_client::AgencyClient;
-use agencysh_client::deadline::{Deadline, Stop};
 use agencysh_cluster::Cluster;
+use agencysh_control::{RunControl, Stop};
 use agencysh_dump::{
     CompletedDump, DumpDeduplicator, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget,
     cluster_dump_stem, discover_agents, dump_agency, failure_dump_timeout,
 };
-use agencysh_runtime::cluster::Clusters;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
 use serde_json::{Map as JsonMap, Value, json};
@@ -33,7 +33,7 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
     let mut dump = dump_options(run, options, &source, options.string("reason")?)?;
     dump.total_timeout = options.duration("timeout")?.unwrap_or(dump.total_timeout);
 
-    let (client, mut agents) = source.agents(&run.deadline)?;
+    let (client, mut agents) = source.agents(&run.control)?;
     if let Some(agent) = agent {
         let known = agents.iter().map(|known| &*known.name).collect::<Vec<_>>().join(", ");
         agents.retain(|known| known.name == agent || known.id.as_deref() == Some(&*agent) || known.url == agent);
@@ -47,7 +47,7 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
         &agents,
         secrets(options)?,
         &dump,
-        &|| run.deadline.check(),
+        &|| run.control.check(),
         &mut |_| {},
     )?;
     Ok(to_map(&completed))
@@ -185,13 +185,13 @@ impl DumpSource {
         &self,
         secrets: Vec<Vec<u8>>,
         options: &DumpOptions,
-        deadline: &Deadline,
+        control: &RunControl,
         check: &dyn Fn() -> Result<(), Stop>,
     ) -> Result<CompletedDump> {
-        let (client, agents) = self.agents(deadline)?;
+        let (client, agents) = self.agents(control)?;
 
         // finding the agents may have taken a part of the time
-        let total_timeout = deadline.clamp(options.total_timeout);
+        let total_timeout = control.clamp(options.total_timeout);
         let options = DumpOptions {
             total_timeout,
             ..options.clone()
@@ -200,13 +200,13 @@ impl DumpSource {
     }
 
     /// Returns the client of the agency, and its agents.
-    fn agents(&self, deadline: &Deadline) -> Result<(AgencyClient, Vec<DumpTarget>)> {
+    fn agents(&self, control: &RunControl) -> Result<(AgencyClient, Vec<DumpTarget>)> {
         let (client, mut agents) = match self {
             Self::Agency(client) => (client.clone(), Vec::new()),
             Self::Cluster(cluster) => (cluster.agency()?, cluster.dump_targets()?),
         };
         if agents.is_empty() {
-            agents = discover_agents(&client, deadline.remaining().unwrap_or(Duration::MAX));
+            agents = discover_agents(&client, control.remaining().unwrap_or(Duration::MAX));
         }
         Ok((client, agents))
     }
@@ -271,18 +271,18 @@ pub mod natives {
         dump.total_timeout = failure_dump_timeout(test_timeout);
 
         // the script's deadline is often the reason for the dump: only that of the run applies
-        run.deadline.check_run()?;
+        run.control.check_run()?;
         let timeout = run
-            .deadline
+            .control
             .run_remaining()
             .unwrap_or(Duration::MAX)
             .min(dump.total_timeout);
-        let deadline = run.deadline.independent_after(timeout);
+        let control = run.control.independent_after(timeout);
 
         let completed = run
             .extension::<DumpDeduplicator>()
             .dump_once([&source.key(), reason, &test], || {
-                source.dump(secrets(&options)?, &dump, &deadline, &|| run.deadline.check_run())
+                source.dump(secrets(&options)?, &dump, &control, &|| run.control.check_run())
             })?;
         Ok(completed.map_or(Dynamic::UNIT, |result| to_map(&result).into()))
     }

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind, Read};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
-use agencysh_client::{Deadline, Stop};
+use agencysh_control::{RunControl, Stop};
 use agencysh_os::atomic_file::parent_folder;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::temp_directory;
@@ -47,16 +47,16 @@ fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> 
         _ => failed(error),
     })?;
 
-    copy_content(&source, &copy, &run.deadline).map_err(|error| {
+    copy_content(&source, &copy, &run.control).map_err(|error| {
         // a partial file could be mistaken for a complete one
         let _ = target.remove_file();
         failed(error)
     })
 }
 
-fn copy_content(source: &File, mut copy: &File, deadline: &Deadline) -> io::Result<()> {
+fn copy_content(source: &File, mut copy: &File, control: &RunControl) -> io::Result<()> {
     loop {
-        deadline.check_run().map_err(io::Error::other)?;
+        control.check_run().map_err(io::Error::other)?;
         if io::copy(&mut source.take(CHUNK_BYTES as u64), &mut copy)? == 0 {
             break;
         }
@@ -69,7 +69,7 @@ fn copy_content(source: &File, mut copy: &File, deadline: &Deadline) -> io::Resu
 
 /// Copies a file, or a directory recursively; the target must not exist.
 fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
-    run.deadline.check_run()?;
+    run.control.check_run()?;
     let metadata = fs::symlink_metadata(from).map_err(io_error("copying", from))?;
     if to.symlink_metadata().is_ok() {
         return Err(target_exists("copying to", to, "already exists"));
@@ -90,7 +90,7 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     }
 
     to.create_dir().map_err(io_error("creating directory", to))?;
-    for name in entry_names(from, &run.deadline)? {
+    for name in entry_names(from, &run.control)? {
         copy_dir(&entry(run, from, &name)?, &entry(run, to, &name)?, run)?;
     }
 
@@ -136,7 +136,7 @@ fn remove_dir_all(path: &Path, within: Option<&Path>, run: &Run) -> Result<()> {
     }
 
     let real = run.permitted_path(&real, FinalSymlink::Keep)?;
-    run_until_deadline(&run.deadline, "fs-remove", move || real.remove_dir_all()).map_err(failed)
+    run_until_deadline(&run.control, "fs-remove", move || real.remove_dir_all()).map_err(failed)
 }
 
 /// # Errors

@@ -6,7 +6,7 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::{FileTypeExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use agencysh_client::Deadline;
+use agencysh_control::RunControl;
 use agencysh_os::POLL_INTERVAL;
 use agencysh_os::atomic_file::{self, parent_folder};
 use agencysh_os::detached::run_detached;
@@ -20,18 +20,18 @@ use crate::poll_files;
 /// Checks the run's deadline before each read of at most [`CHUNK_BYTES`].
 pub(crate) struct DeadlineReader<'d, R> {
     inner: R,
-    deadline: &'d Deadline,
+    control: &'d RunControl,
 }
 
 impl<'d, R: Read> DeadlineReader<'d, R> {
-    pub(crate) fn new(inner: R, deadline: &'d Deadline) -> Self {
-        Self { inner, deadline }
+    pub(crate) fn new(inner: R, control: &'d RunControl) -> Self {
+        Self { inner, control }
     }
 }
 
 impl<R: Read> Read for DeadlineReader<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.deadline.check_run().map_err(io::Error::other)?;
+        self.control.check_run().map_err(io::Error::other)?;
         let length = buffer.len().min(CHUNK_BYTES);
         self.inner.read(&mut buffer[..length])
     }
@@ -45,11 +45,11 @@ impl<R: Seek> Seek for DeadlineReader<'_, R> {
 
 /// Runs a blocking operation, which goes on in its thread when the run's deadline passes.
 pub(super) fn run_until_deadline(
-    deadline: &Deadline,
+    control: &RunControl,
     thread_name: &str,
     work: impl FnOnce() -> io::Result<()> + Send + 'static,
 ) -> io::Result<()> {
-    let remaining = || deadline.check_run().map(|()| POLL_INTERVAL).map_err(io::Error::other);
+    let remaining = || control.check_run().map(|()| POLL_INTERVAL).map_err(io::Error::other);
     // no work begins after the deadline
     remaining()?;
     run_detached(thread_name, work, remaining, |error| error)?
@@ -68,14 +68,14 @@ pub(crate) struct DeadlineFile<'d> {
 }
 
 impl<'d> DeadlineFile<'d> {
-    pub(crate) fn open(path: &PermittedPath, deadline: &'d Deadline) -> Result<Self> {
+    pub(crate) fn open(path: &PermittedPath, control: &'d RunControl) -> Result<Self> {
         let failed = io_error("reading", path);
         let file = open_non_blocking(path).map_err(&failed)?;
         let metadata = file.metadata().map_err(&failed)?;
 
         let can_block = !metadata.is_file() && !metadata.is_dir();
         Ok(Self {
-            file: DeadlineReader::new(file, deadline),
+            file: DeadlineReader::new(file, control),
             can_block,
             len: metadata.len(),
         })
@@ -91,7 +91,7 @@ impl Read for DeadlineFile<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         loop {
             if self.can_block {
-                wait_until_ready(&self.file.inner, PollFlags::POLLIN, self.file.deadline)?;
+                wait_until_ready(&self.file.inner, PollFlags::POLLIN, self.file.control)?;
             }
             match self.file.read(buffer) {
                 Err(error) if self.can_block && is_retryable(&error) => {}
@@ -102,9 +102,9 @@ impl Read for DeadlineFile<'_> {
 }
 
 /// Waits until a pipe or device is ready.
-fn wait_until_ready(file: &File, events: PollFlags, deadline: &Deadline) -> io::Result<()> {
+fn wait_until_ready(file: &File, events: PollFlags, control: &RunControl) -> io::Result<()> {
     loop {
-        deadline.check().map_err(io::Error::other)?;
+        control.check().map_err(io::Error::other)?;
         if poll_files(&mut [PollFd::new(file.as_fd(), events)], POLL_INTERVAL)? {
             return Ok(());
         }
@@ -121,10 +121,10 @@ pub(super) fn is_named_pipe(path: &Path) -> bool {
 }
 
 /// Waits for a reader and until it has taken all bytes.
-pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], deadline: &Deadline) -> Result<()> {
+pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], control: &RunControl) -> Result<()> {
     let failed = io_error("writing", path);
     let mut pipe = loop {
-        deadline.check()?;
+        control.check()?;
         match path.open(OpenOptions::new().write(true).custom_flags(nix::libc::O_NONBLOCK)) {
             // no reader yet
             Err(error) if error.raw_os_error() == Some(Errno::ENXIO as i32) => {
@@ -136,7 +136,7 @@ pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], deadline: &Dea
 
     let mut remaining = content;
     while !remaining.is_empty() {
-        wait_until_ready(&pipe, PollFlags::POLLOUT, deadline).map_err(&failed)?;
+        wait_until_ready(&pipe, PollFlags::POLLOUT, control).map_err(&failed)?;
         match pipe.write(remaining) {
             Ok(count) => remaining = &remaining[count..],
             Err(error) if is_retryable(&error) => {}

@@ -6,13 +6,13 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-use agencysh_client::Deadline;
+use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
 use super::{fs_error, io_error, not_a_directory, resolve, resolve_no_follow};
 
 /// The sorted names in a directory.
-pub(super) fn entry_names(path: &PermittedPath, deadline: &Deadline) -> Result<Vec<OsString>> {
+pub(super) fn entry_names(path: &PermittedPath, control: &RunControl) -> Result<Vec<OsString>> {
     let entries = path.read_dir().map_err(|error| match error.kind() {
         ErrorKind::NotADirectory => not_a_directory("listing", path),
         _ => io_error("listing", path)(error),
@@ -20,7 +20,7 @@ pub(super) fn entry_names(path: &PermittedPath, deadline: &Deadline) -> Result<V
 
     let mut names = Vec::new();
     for entry in entries {
-        deadline.check_run()?;
+        control.check_run()?;
         names.push(entry.map_err(io_error("listing", path))?.file_name());
     }
 
@@ -166,7 +166,7 @@ pub(crate) mod natives {
             return Ok(Array::new());
         }
 
-        let names = entry_names(path, &run.deadline)?;
+        let names = entry_names(path, &run.control)?;
         Ok(names
             .iter()
             .map(|name| name.to_string_lossy().into_owned().into())
@@ -194,7 +194,7 @@ pub(crate) mod natives {
 
         while let Some(directory) = pending.pop() {
             let listed = run.permitted_path(&root.join(&directory), FinalSymlink::Follow)?;
-            for name in entry_names(&listed, &run.deadline)? {
+            for name in entry_names(&listed, &run.control)? {
                 let path = directory.join(name);
                 paths.push(path.to_string_lossy().into_owned());
                 if fs::symlink_metadata(root.join(&path)).is_ok_and(|metadata| metadata.is_dir()) {

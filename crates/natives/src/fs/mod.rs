@@ -22,7 +22,7 @@ use std::path::Path;
 
 use nix::errno::Errno;
 
-use agencysh_client::Stop;
+use agencysh_control::Stop;
 use agencysh_runtime::prelude::*;
 
 pub use agencysh_runtime::TempDirectory;

@@ -72,7 +72,7 @@ pub(crate) mod natives {
     /// ```
     fn read_blob(run: &Run, path: &str) -> Result<Blob> {
         let path = &resolve(run, path)?;
-        let reader = DeadlineFile::open(path, &run.deadline)?;
+        let reader = DeadlineFile::open(path, &run.control)?;
         match reader.len() {
             len if len > MAX_FILE_BYTES => Err(too_large("reading", path)),
             len => read_all("reading", path, reader, len),
@@ -110,9 +110,9 @@ pub(crate) mod natives {
     /// ```
     fn read_gzip(run: &Run, path: &str) -> Result<String> {
         let path = &resolve(run, path)?;
-        let compressed = DeadlineFile::open(path, &run.deadline)?;
+        let compressed = DeadlineFile::open(path, &run.control)?;
         // a small file can unpack to much, so the output checks the deadline as well
-        let reader = DeadlineReader::new(flate2::read::MultiGzDecoder::new(compressed), &run.deadline);
+        let reader = DeadlineReader::new(flate2::read::MultiGzDecoder::new(compressed), &run.control);
         read_all("unpacking", path, reader, 0).map(lossy_string)
     }
 
@@ -130,7 +130,7 @@ pub(crate) mod natives {
     /// ```
     fn adler32(run: &Run, path: &str) -> Result<INT> {
         let path = &resolve(run, path)?;
-        let reader = BufReader::with_capacity(BUFFER_BYTES, DeadlineFile::open(path, &run.deadline)?);
+        let reader = BufReader::with_capacity(BUFFER_BYTES, DeadlineFile::open(path, &run.control)?);
         adler2::adler32(reader)
             .map(INT::from)
             .map_err(io_error("reading", path))

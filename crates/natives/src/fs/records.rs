@@ -113,7 +113,7 @@ pub(crate) mod natives {
     fn each_csv_row(ctx: &Call, run: &Run, path: &str, f: FnPtr, options: CallOptions) -> Result<()> {
         let builder = reader_builder(&options)?;
         let path = &resolve(run, path)?;
-        let file = DeadlineFile::open(path, &run.deadline)?;
+        let file = DeadlineFile::open(path, &run.control)?;
         let mut reader = builder.from_reader(RecordReader { file, record_bytes: 0 });
 
         let mut record = ByteRecord::new();
@@ -122,7 +122,7 @@ pub(crate) mod natives {
             .read_byte_record(&mut record)
             .map_err(|error| csv_error(path, error))?
         {
-            run.deadline.check_run()?;
+            run.control.check_run()?;
             reader.get_mut().record_bytes = 0;
 
             let fields = record.iter().map(|field| String::from_utf8_lossy(field).into_owned());
@@ -152,7 +152,7 @@ pub(crate) mod natives {
     /// ```
     fn each_json_line(ctx: &Call, run: &Run, path: &str, f: FnPtr) -> Result<()> {
         let path = &resolve(run, path)?;
-        let file = DeadlineFile::open(path, &run.deadline)?;
+        let file = DeadlineFile::open(path, &run.control)?;
         let reader = RecordReader { file, record_bytes: 0 };
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, reader);
 
@@ -166,7 +166,7 @@ pub(crate) mod natives {
             }
 
             line_number += 1;
-            run.deadline.check_run()?;
+            run.control.check_run()?;
             if line.trim_ascii().is_empty() {
                 continue;
             }

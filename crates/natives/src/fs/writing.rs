@@ -3,7 +3,7 @@
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 
-use agencysh_client::Deadline;
+use agencysh_control::RunControl;
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
@@ -29,31 +29,31 @@ fn write_staged(
     content: &[u8],
     sync: bool,
     overwrite: bool,
-    deadline: &Deadline,
+    control: &RunControl,
 ) -> io::Result<()> {
     let mut staged = StagedFile::create_for(path)?;
-    write_to(staged.file(), content, sync, deadline)?;
+    write_to(staged.file(), content, sync, control)?;
 
     // the rename is on disk only once its directory has been synced
     let directory = if sync { Some(staged.open_directory()?) } else { None };
     staged.persist(overwrite)?;
-    directory.map_or(Ok(()), |directory| sync_to_disk(directory, deadline))
+    directory.map_or(Ok(()), |directory| sync_to_disk(directory, control))
 }
 
-fn write_to(mut file: &File, content: &[u8], sync: bool, deadline: &Deadline) -> io::Result<()> {
+fn write_to(mut file: &File, content: &[u8], sync: bool, control: &RunControl) -> io::Result<()> {
     for chunk in content.chunks(CHUNK_BYTES) {
-        deadline.check_run().map_err(io::Error::other)?;
+        control.check_run().map_err(io::Error::other)?;
         file.write_all(chunk)?;
     }
 
     if sync {
-        sync_to_disk(file.try_clone()?, deadline)?;
+        sync_to_disk(file.try_clone()?, control)?;
     }
     Ok(())
 }
 
-fn sync_to_disk(file: File, deadline: &Deadline) -> io::Result<()> {
-    run_until_deadline(deadline, "fs-sync", move || file.sync_all())
+fn sync_to_disk(file: File, control: &RunControl) -> io::Result<()> {
+    run_until_deadline(control, "fs-sync", move || file.sync_all())
 }
 
 #[natives("fs")]
@@ -86,17 +86,17 @@ pub(crate) mod natives {
 
         let path = &resolve_non_empty(run, path)?;
         let content = &bytes(&content, "content")?;
-        let deadline = &run.deadline;
+        let control = &run.control;
 
         if is_named_pipe(path) {
-            return write_to_pipe(path, content, deadline);
+            return write_to_pipe(path, content, control);
         }
 
         let written = if atomic || !overwrite {
-            write_staged(path, content, sync, overwrite, deadline)
+            write_staged(path, content, sync, overwrite, control)
         } else {
             let file = path.open(OpenOptions::new().write(true).create(true).truncate(true));
-            file.and_then(|file| write_to(&file, content, sync, deadline))
+            file.and_then(|file| write_to(&file, content, sync, control))
         };
         written.map_err(io_error("writing", path))
     }
@@ -119,11 +119,11 @@ pub(crate) mod natives {
         let path = &resolve_non_empty(run, path)?;
         let content = &bytes(&content, "content")?;
         if is_named_pipe(path) {
-            return write_to_pipe(path, content, &run.deadline);
+            return write_to_pipe(path, content, &run.control);
         }
 
         let file = path.open(OpenOptions::new().append(true).create(true));
-        file.and_then(|file| write_to(&file, content, false, &run.deadline))
+        file.and_then(|file| write_to(&file, content, false, &run.control))
             .map_err(io_error("appending to", path))
     }
 }

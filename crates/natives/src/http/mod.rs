@@ -181,13 +181,13 @@ pub(super) mod natives {
         let mut keep_file = false;
         let url = request.url.clone();
 
-        let sent = client.send_to(request, &run.deadline, |status| {
+        let sent = client.send_to(request, &run.control, |status| {
             keep_file = keep_errors || (200..300).contains(&status);
             keep_file.then_some(staged.file() as &mut dyn Write)
         });
         let sent = sent.and_then(|response| {
             if keep_file {
-                velocypack::file_to_json(&response, staged.file(), &run.deadline)?;
+                velocypack::file_to_json(&response, staged.file(), &run.control)?;
             }
             Ok(response)
         });

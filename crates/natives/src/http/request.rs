@@ -139,7 +139,7 @@ fn bad_url(url: &str, reason: &str) -> NativeError {
 /// Validates a URL and removes its credentials.
 fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
     if url.starts_with('/') {
-        let current = run.extension::<ArangoTarget>().current(&run.deadline)?;
+        let current = run.extension::<ArangoTarget>().current(&run.control)?;
         return Ok((format!("{}{url}", current.endpoint().url()), None));
     }
 
@@ -261,12 +261,12 @@ pub(super) fn request(
     let as_blob = options.bool("as_blob", false)?;
     let url = request.url.clone();
 
-    let sent = client.send(request, &run.deadline).and_then(|mut response| {
+    let sent = client.send(request, &run.control).and_then(|mut response| {
         let body = std::mem::take(&mut response.body);
         if !body_on_error && !(200..300).contains(&response.status) {
             return Ok((response, Dynamic::UNIT));
         }
-        let body = velocypack::to_json(&response, body, &run.deadline)?;
+        let body = velocypack::to_json(&response, body, &run.control)?;
         let body = if as_blob {
             Dynamic::from_blob(body)
         } else {

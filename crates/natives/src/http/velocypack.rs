@@ -5,8 +5,8 @@ use std::io::{Read, Seek, Write};
 use std::time::Duration;
 
 use agencysh_agency::vpack;
-use agencysh_client::Deadline;
 use agencysh_client::http::{HttpError, HttpPhase, Response};
+use agencysh_control::RunControl;
 
 /// Checks the content type.
 fn is_velocypack(response: &Response) -> bool {
@@ -20,13 +20,13 @@ fn is_velocypack(response: &Response) -> bool {
 ///
 /// # Errors
 /// [`HttpError::Protocol`] for invalid VelocyPack; the run's deadline passes.
-pub(super) fn to_json(response: &Response, body: Vec<u8>, deadline: &Deadline) -> Result<Vec<u8>, HttpError> {
+pub(super) fn to_json(response: &Response, body: Vec<u8>, control: &RunControl) -> Result<Vec<u8>, HttpError> {
     if body.is_empty() || !is_velocypack(response) {
         return Ok(body);
     }
 
     let endpoint = response.url.clone();
-    let converted = deadline.run_detached(move || {
+    let converted = control.run_detached(move || {
         let value = vpack::decode_lenient(&body).map_err(|error| error.to_string())?;
         serde_json::to_vec(&value).map_err(|error| error.to_string())
     });
@@ -43,7 +43,7 @@ pub(super) fn to_json(response: &Response, body: Vec<u8>, deadline: &Deadline) -
 }
 
 /// [`to_json`] for a body that was written to a file.
-pub(super) fn file_to_json(response: &Response, file: &mut File, deadline: &Deadline) -> Result<(), HttpError> {
+pub(super) fn file_to_json(response: &Response, file: &mut File, control: &RunControl) -> Result<(), HttpError> {
     if !is_velocypack(response) {
         return Ok(());
     }
@@ -57,7 +57,7 @@ pub(super) fn file_to_json(response: &Response, file: &mut File, deadline: &Dead
         .and_then(|()| file.read_to_end(&mut body))
         .map_err(failed)?;
 
-    let json = to_json(response, body, deadline)?;
+    let json = to_json(response, body, control)?;
     let emptied = file.rewind().and_then(|()| file.set_len(0));
     emptied.and_then(|()| file.write_all(&json)).map_err(failed)
 }

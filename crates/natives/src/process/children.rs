@@ -9,7 +9,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use agencysh_client::Deadline;
+use agencysh_control::RunControl;
 use agencysh_os::POLL_INTERVAL;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
@@ -55,7 +55,7 @@ pub(super) struct Child {
     /// Set when the script has received the final status.
     pub(super) is_reported: bool,
     /// The script's deadline, which expires when the child ends.
-    pub(super) monitor: Option<Deadline>,
+    pub(super) monitor: Option<RunControl>,
     pub(super) stdin: Option<Arc<PipeWriter>>,
     pub(super) output: Option<Arc<Mutex<OutputPipe>>>,
     /// Pipes without a reader in the script, kept open so that the child and its own children can go on writing.
@@ -103,8 +103,8 @@ impl Child {
         if !had_ended {
             self.close_pipes();
         }
-        if let Some(deadline) = self.monitor.take() {
-            deadline.expire_script(format!("{MONITOR_REASON} - {}", self.pid));
+        if let Some(control) = self.monitor.take() {
+            control.expire_script(format!("{MONITOR_REASON} - {}", self.pid));
         }
     }
 }
@@ -206,7 +206,7 @@ impl Children {
 
     /// Sets the deadline that expires when the child ends, or now if it has ended. Returns false when there is no such
     /// child.
-    pub(super) fn set_monitor(&self, pid: INT, monitor: Option<Deadline>) -> bool {
+    pub(super) fn set_monitor(&self, pid: INT, monitor: Option<RunControl>) -> bool {
         // does not update the state first: that could trigger the previous monitor
         let child = self.lock().children.get_mut(&pid).map(|child| child.monitor = monitor);
         self.shared.changed.notify_all();

@@ -132,7 +132,7 @@ pub(super) mod natives {
         run.require(Permission::Processes)?;
         let timeout = options.duration("timeout")?;
         let waits = timeout.is_some() || options.bool("wait", false)?;
-        run.deadline.check().map_err(with_pid(pid))?;
+        run.control.check().map_err(with_pid(pid))?;
 
         if waits {
             let ended = Communication::default().wait_for_end(run, pid, timeout);
@@ -204,7 +204,7 @@ pub(super) mod natives {
     /// ```
     fn set_priority(run: &Run, pid: INT, nice: INT) -> Result<()> {
         run.require(Permission::Processes)?;
-        run.deadline.check()?;
+        run.control.check()?;
         let target = parse_pid(pid)?.and_then(|target| Pid::from_raw(target.as_raw()));
         let nice = integer_in_range(nice, -20, 19, "nice")?;
         let Some(target) = target else {
@@ -240,10 +240,10 @@ pub(super) mod natives {
     /// ```
     fn monitor(run: &Run, pid: INT) -> Result<()> {
         run.require(Permission::Processes)?;
-        run.deadline.check()?;
+        run.control.check()?;
         // rejects process groups
         parse_pid(pid)?;
-        let is_child = run.extension::<Children>().set_monitor(pid, Some(run.deadline.clone()));
+        let is_child = run.extension::<Children>().set_monitor(pid, Some(run.control.clone()));
         if is_child { Ok(()) } else { Err(unknown_process(pid)) }
     }
 
@@ -264,7 +264,7 @@ pub(super) mod natives {
     /// ```
     fn unmonitor(run: &Run, pid: INT) -> Result<()> {
         run.require(Permission::Processes)?;
-        run.deadline.check()?;
+        run.control.check()?;
         // rejects process groups
         parse_pid(pid)?;
         run.extension::<Children>().set_monitor(pid, None);

@@ -135,7 +135,7 @@ pub(crate) mod natives {
     /// ```
     fn read_pipe(run: &Run, pid: INT, max: Option<INT>) -> Result<String> {
         run.require(Permission::Processes)?;
-        run.deadline.check().map_err(with_pid(pid))?;
+        run.control.check().map_err(with_pid(pid))?;
         let max = integer_in_range(max.unwrap_or(DEFAULT_READ_BYTES), 1, MAX_READ_BYTES, "max")?;
         let children = run.extension::<Children>();
         let output = children.with_child(pid, |child| child.output.clone()).flatten();
@@ -146,7 +146,7 @@ pub(crate) mod natives {
             if let Some(text) = output.take(max) {
                 return Ok(text);
             }
-            run.deadline.check().map_err(with_pid(pid))?;
+            run.control.check().map_err(with_pid(pid))?;
             output.fill(max);
         }
     }
@@ -169,7 +169,7 @@ pub(crate) mod natives {
     /// ```
     fn write_pipe(run: &Run, pid: INT, text: Dynamic) -> Result<bool> {
         run.require(Permission::Processes)?;
-        run.deadline.check().map_err(with_pid(pid))?;
+        run.control.check().map_err(with_pid(pid))?;
         let bytes = bytes(&text, "text")?;
 
         let children = run.extension::<Children>();
@@ -182,7 +182,7 @@ pub(crate) mod natives {
 
         let mut remaining = bytes.as_slice();
         while !remaining.is_empty() {
-            run.deadline.check().map_err(with_pid(pid))?;
+            run.control.check().map_err(with_pid(pid))?;
             match write_available(&stdin, remaining) {
                 Some(0) => poll_pipe(&*stdin, PollFlags::POLLOUT),
                 Some(count) => remaining = &remaining[count..],

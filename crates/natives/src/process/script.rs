@@ -48,10 +48,10 @@ pub(super) fn program(run: &Run) -> Result<String> {
 /// Adds the arguments and variables with which agencysh runs `file` on the current connection.
 pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Result<()> {
     let target = run.extension::<ArangoTarget>();
-    let connection = target.current(&run.deadline)?;
-    if run.deadline.environment().simulation().is_some() {
-        run.deadline
-            .add_unsupported("a shell in the background without --backend embedded".to_owned());
+    let connection = target.current(&run.control)?;
+    if run.control.environment().simulation().is_some() {
+        let entry = "a shell in the background without --backend embedded";
+        agencysh_client::unsupported::add(&run.control, entry.to_owned());
         let message = "another process cannot reach simulated servers: use embedded servers or processes";
         return Err(NativeError::arango(
             "process.simulated",

@@ -146,7 +146,7 @@ impl SignalTarget {
     fn wait_for_end(&self, run: &Run, mut grace: Option<Duration>, timeout: Duration) -> Result<()> {
         let started = Instant::now();
         while !self.has_ended() {
-            run.deadline.check_run()?;
+            run.control.check_run()?;
             let elapsed = started.elapsed();
             if grace.take_if(|grace| elapsed >= *grace).is_some() {
                 self.send(Some(Signal::SIGKILL))?;

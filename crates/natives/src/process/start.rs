@@ -287,7 +287,7 @@ pub(crate) mod natives {
     #[options(START_OPTIONS)]
     fn start(run: &Run, program: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
-        run.deadline.check()?;
+        run.control.check()?;
         let request = spawn_request(run, program, argument_strings(&args)?, &options)?;
         start_in_background(run, request, &options)
     }
@@ -311,7 +311,7 @@ pub(crate) mod natives {
     #[options(START_OPTIONS)]
     fn start_script(run: &Run, file: &str, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
-        run.deadline.check()?;
+        run.control.check()?;
         let mut request = spawn_request(run, &script::program(run)?, Vec::new(), &options)?;
         script::configure(run, &mut request, file)?;
         start_in_background(run, request, &options)
@@ -339,7 +339,7 @@ pub(crate) mod natives {
     #[options(START_OPTIONS, "timeout", "capture", "input")]
     fn run(run: &Run, program: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
-        run.deadline.check()?;
+        run.control.check()?;
 
         let capture = options.bool("capture", false)?;
         let timeout = options.duration("timeout")?;

@@ -95,19 +95,17 @@ impl Communication {
             }
 
             let remaining = timeout.map(|timeout| timeout.saturating_sub(started.elapsed()));
-            match run.deadline.check() {
+            match run.control.check() {
                 // with a timeout, the script's own deadline counts as one; the next call raises it
                 Err(stop) if stop.ends_run() || timeout.is_none() => return Err(stop.into()),
                 Ok(()) if remaining != Some(Duration::ZERO) => {}
                 _ => return Ok(status_map(pid, "TIMEOUT", None)),
             }
 
-            let wait = run
-                .deadline
-                .clamp(remaining.unwrap_or(POLL_INTERVAL).min(POLL_INTERVAL));
+            let wait = run.control.clamp(remaining.unwrap_or(POLL_INTERVAL).min(POLL_INTERVAL));
             if !self.poll_pipes(wait) {
                 // an expired deadline is noticed by the next check
-                let _ = run.deadline.sleep(wait.min(poll_interval(started)));
+                let _ = run.control.sleep(wait.min(poll_interval(started)));
             }
         }
     }

@@ -71,13 +71,13 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             return (None, 0.0);
         }
 
-        let environment = self.run.deadline.environment();
+        let environment = self.run.control.environment();
         let begin = environment.now();
         let result = function.call_within_context::<Dynamic>(self.ctx, arguments);
         let seconds = environment.since(begin).as_secs_f64();
         let Err(error) = result else { return (None, seconds) };
 
-        let has_ended = self.run.deadline.is_stopped() || self.run.extension::<ExitRequest>().is_set();
+        let has_ended = self.run.control.is_stopped() || self.run.extension::<ExitRequest>().is_set();
         if has_ended || !error.unwrap_inner().is_catchable() {
             self.fatal = Some(error);
             return (None, seconds);

@@ -267,8 +267,8 @@ fn c1_published_test_vectors_pass_for_every_algorithm() {
 #[test]
 fn c1_a_long_key_derivation_ends_with_the_run() {
     let limit = std::time::Duration::from_millis(100);
-    let deadline = agencysh_client::deadline::Deadline::after(Some(limit));
-    let engine = TestEngine::with(|builder| builder.deadline(deadline));
+    let control = agencysh_control::RunControl::after(Some(limit));
+    let engine = TestEngine::with(|builder| builder.control(control));
 
     let begin = std::time::Instant::now();
     let error = engine

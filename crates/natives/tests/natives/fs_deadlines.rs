@@ -2,7 +2,7 @@
 
 use std::io::Write as _;
 
-use agencysh_client::deadline::Deadline;
+use agencysh_control::RunControl;
 
 use crate::engine::TestEngine;
 use crate::stop_cause::StopCause;
@@ -31,8 +31,8 @@ const LONG_CALLS: &[&str] = &[
     r#"fs::zip(dir + "/archive", dir, ["big"])"#,
 ];
 
-fn engine_with(deadline: &Deadline) -> TestEngine {
-    TestEngine::with(|builder| builder.deadline(deadline.clone()))
+fn engine_with(control: &RunControl) -> TestEngine {
+    TestEngine::with(|builder| builder.control(control.clone()))
 }
 
 /// Checks that a call ends with the error of a deadline or interrupt.
@@ -49,8 +49,8 @@ fn assert_stopped(engine: &TestEngine, call: &str) {
 
 #[test]
 fn d4_blocked_pipes_end_at_deadlines_and_interrupts() {
-    let deadline = Deadline::default();
-    let engine = engine_with(&deadline);
+    let control = RunControl::default();
+    let engine = engine_with(&control);
     let pipe = engine.directory.path().join("pipe");
     let create = || nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
     create();
@@ -60,14 +60,14 @@ fn d4_blocked_pipes_end_at_deadlines_and_interrupts() {
             // a new pipe each time, as the previous call may still be closing its end
             std::fs::remove_file(&pipe).unwrap();
             create();
-            cause.assert_stops(call, &deadline, || assert_stopped(&engine, call));
+            cause.assert_stops(call, &control, || assert_stopped(&engine, call));
         }
     }
 
     // a writer that keeps the pipe open and writes nothing
     let writer = std::fs::OpenOptions::new().read(true).write(true).open(&pipe).unwrap();
     for cause in StopCause::ALL {
-        cause.assert_stops("a silent writer", &deadline, || {
+        cause.assert_stops("a silent writer", &control, || {
             assert_stopped(&engine, "fs::read(PIPE)")
         });
     }
@@ -95,8 +95,8 @@ fn d4_pipes_are_rejected_where_a_regular_file_is_needed() {
 
 #[test]
 fn d4_long_operations_end_with_the_run_and_leave_no_partial_file() {
-    let deadline = Deadline::default();
-    let engine = engine_with(&deadline);
+    let control = RunControl::default();
+    let engine = engine_with(&control);
     for (name, size) in [("big", 1 << 40), ("large", 1 << 30)] {
         let file = std::fs::File::create(engine.directory.path().join(name)).unwrap();
         file.set_len(size).unwrap();
@@ -109,7 +109,7 @@ fn d4_long_operations_end_with_the_run_and_leave_no_partial_file() {
 
     for call in LONG_CALLS {
         for cause in [StopCause::RunDeadline, StopCause::Interrupt] {
-            cause.assert_stops(call, &deadline, || assert_stopped(&engine, call));
+            cause.assert_stops(call, &control, || assert_stopped(&engine, call));
         }
         engine.assert_true(r#"fs::list(dir) == ["big", "gzip", "large"]"#);
     }
@@ -117,8 +117,8 @@ fn d4_long_operations_end_with_the_run_and_leave_no_partial_file() {
 
 #[test]
 fn d4_directory_operations_end_with_the_run() {
-    let deadline = Deadline::default();
-    let engine = engine_with(&deadline);
+    let control = RunControl::default();
+    let engine = engine_with(&control);
     engine.exec(
         r#"
             fs::create_dir_all(dir + "/t/a/b");
@@ -126,7 +126,7 @@ fn d4_directory_operations_end_with_the_run() {
             fs::zip(dir + "/y", dir, ["t/a"])
         "#,
     );
-    deadline.interrupt();
+    control.interrupt();
 
     for call in [
         r#"fs::list(dir + "/t")"#,
@@ -139,7 +139,7 @@ fn d4_directory_operations_end_with_the_run() {
         assert_stopped(&engine, call);
     }
 
-    deadline.clear_interrupt();
+    control.clear_interrupt();
     engine.assert_true(r#"fs::list_tree(dir) == ["t", "t/a", "t/a/b", "t/a/b/x", "y"]"#);
 }
 

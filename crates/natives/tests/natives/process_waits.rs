@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use std::sync::{Arc, Barrier};
 use std::time::{Duration, Instant};
 
-use agencysh_client::deadline::Deadline;
+use agencysh_control::RunControl;
 use rhai::EvalAltResult;
 
 use crate::engine::TestEngine;
@@ -103,11 +103,11 @@ fn the_deadline_of_the_run_ends_every_wait() {
         "process::kill(pid, process::SIGCONT, #{ wait: true, grace: 60, timeout: 60 })",
         "process::kill(process::id(), 0, #{ wait: true, grace: 60, timeout: 60 })",
     ]) {
-        let deadline = Deadline::default();
-        let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
+        let control = RunControl::default();
+        let engine = TestEngine::with(|builder| builder.control(control.clone()));
         let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
 
-        deadline.set_run_timeout(Some(Duration::from_millis(100)));
+        control.set_run_timeout(Some(Duration::from_millis(100)));
         let begin = Instant::now();
         let error = engine
             .try_eval(&format!("let pid = {pid}; {LONG_TEXT} try {{ {hanging} }} catch {{ }}"))
@@ -118,7 +118,7 @@ fn the_deadline_of_the_run_ends_every_wait() {
         );
         assert!(begin.elapsed() < MAX_DURATION, "{hanging}: {:?}", begin.elapsed());
 
-        deadline.set_run_timeout(None);
+        control.set_run_timeout(None);
         kill_all(&engine);
     }
 }
@@ -126,17 +126,17 @@ fn the_deadline_of_the_run_ends_every_wait() {
 #[test]
 fn an_interrupt_ends_every_wait() {
     for hanging in BLOCKING_CALLS {
-        let deadline = Deadline::default();
-        let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
+        let control = RunControl::default();
+        let engine = TestEngine::with(|builder| builder.control(control.clone()));
         let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
 
         let barrier = Arc::new(Barrier::new(2));
         let begin = Instant::now();
         let interrupter = std::thread::spawn({
-            let (barrier, deadline) = (Arc::clone(&barrier), deadline.clone());
+            let (barrier, control) = (Arc::clone(&barrier), control.clone());
             move || {
                 barrier.wait();
-                deadline.interrupt();
+                control.interrupt();
             }
         });
 
@@ -151,7 +151,7 @@ fn an_interrupt_ends_every_wait() {
         assert!(begin.elapsed() < MAX_DURATION, "{hanging}");
 
         interrupter.join().unwrap();
-        deadline.clear_interrupt();
+        control.clear_interrupt();
         kill_all(&engine);
     }
 }

@@ -2,23 +2,23 @@
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use agencysh_client::{Deadline, Environment};
+use agencysh_control::RunControl;
 use agencysh_emulator::environment::Simulation;
 use rhai::EvalAltResult;
 
 use crate::engine::TestEngine;
 
 /// An engine in virtual time, and its deadline.
-fn simulated() -> (TestEngine, Deadline) {
-    let deadline = Deadline::in_environment(Environment::simulated(Simulation::start(1).unwrap()));
-    (TestEngine::with(|builder| builder.deadline(deadline.clone())), deadline)
+fn simulated() -> (TestEngine, RunControl) {
+    let control = RunControl::in_environment(agencysh_client::simulation::environment(Simulation::start(1).unwrap()));
+    (TestEngine::with(|builder| builder.control(control.clone())), control)
 }
 
 /// The virtual time that `work` takes.
-fn duration_of(deadline: &Deadline, work: impl FnOnce()) -> Duration {
-    let start = deadline.environment().now();
+fn duration_of(control: &RunControl, work: impl FnOnce()) -> Duration {
+    let start = control.environment().now();
     work();
-    deadline.environment().since(start)
+    control.environment().since(start)
 }
 
 /// The time of the system clock in Unix seconds.
@@ -35,10 +35,10 @@ fn d1_now_is_the_system_clock() {
 
 #[test]
 fn d2_sleep_takes_integers_floats_and_negatives() {
-    let (engine, deadline) = simulated();
+    let (engine, control) = simulated();
     let script = "sleep(2); sleep(0.25); time::sleep(-5); time::sleep(-0.5); sleep(0);";
     assert_eq!(
-        duration_of(&deadline, || engine.exec(script)),
+        duration_of(&control, || engine.exec(script)),
         Duration::from_millis(2250)
     );
 }
@@ -56,8 +56,8 @@ fn d2_d3_a_real_sleep_lasts_for_its_duration_or_until_the_deadline() {
 
 #[test]
 fn d3_a_sleep_returns_normally_at_the_deadline_and_the_next_call_raises() {
-    let (engine, deadline) = simulated();
-    let slept = duration_of(&deadline, || engine.exec("time::set_deadline(7); sleep(60);"));
+    let (engine, control) = simulated();
+    let slept = duration_of(&control, || engine.exec("time::set_deadline(7); sleep(60);"));
     assert_eq!(slept, Duration::from_secs(7));
     assert_eq!(engine.error_num("sleep(60)"), 36);
 }
@@ -117,16 +117,13 @@ fn d7_an_expired_deadline_can_be_caught() {
 
 #[test]
 fn d11_an_interrupt_can_expire_the_script_deadline() {
-    let deadline = Deadline::default();
-    let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
+    let control = RunControl::default();
+    let engine = TestEngine::with(|builder| builder.control(control.clone()));
     engine.exec("time::interrupt_sets_deadline(true)");
-    deadline.interrupt();
+    control.interrupt();
     let error = engine.error("sleep(1)");
     assert_eq!(error["error_num"].as_int(), Ok(36));
-    assert_eq!(
-        error["message"].to_string(),
-        agencysh_client::deadline::INTERRUPT_REASON
-    );
+    assert_eq!(error["message"].to_string(), agencysh_control::INTERRUPT_REASON);
     engine.assert_true(r#"time::clear_deadline() && time::deadline_reason() == "execution deadline reached""#);
 }
 
@@ -145,10 +142,10 @@ fn d13_remaining_is_unit_without_a_deadline_and_never_negative() {
 
 #[test]
 fn d14_the_run_deadline_cannot_be_caught_or_cleared() {
-    let (engine, deadline) = simulated();
-    deadline.set_run_timeout(Some(Duration::from_secs(12)));
+    let (engine, control) = simulated();
+    control.set_run_timeout(Some(Duration::from_secs(12)));
 
-    let elapsed = duration_of(&deadline, || {
+    let elapsed = duration_of(&control, || {
         let script = "loop { try { time::clear_deadline(); sleep(5); } catch (e) { } }";
         let error = engine.try_eval(script).unwrap_err();
         assert!(matches!(*error, EvalAltResult::ErrorTerminated(..)), "{error}");
@@ -158,12 +155,12 @@ fn d14_the_run_deadline_cannot_be_caught_or_cleared() {
 
 #[test]
 fn an_interrupt_ends_a_sleep() {
-    let deadline = Deadline::default();
-    let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
+    let control = RunControl::default();
+    let engine = TestEngine::with(|builder| builder.control(control.clone()));
     let start = Instant::now();
     let interrupter = std::thread::spawn(move || {
         std::thread::sleep(Duration::from_millis(100));
-        deadline.interrupt();
+        control.interrupt();
     });
 
     assert!(matches!(
@@ -209,13 +206,13 @@ fn d1_now_has_a_precision_below_one_millisecond() {
 
 #[test]
 fn d2_invalid_durations_return_immediately() {
-    let (engine, deadline) = simulated();
+    let (engine, control) = simulated();
     let script = "sleep(0.0 / 0.0); sleep(-1.0 / 0.0); time::sleep(-9223372036854775807 - 1)";
-    assert_eq!(duration_of(&deadline, || engine.exec(script)), Duration::ZERO);
+    assert_eq!(duration_of(&control, || engine.exec(script)), Duration::ZERO);
 
     for endless in ["1.0 / 0.0", "9223372036854775807", "1e300"] {
         let script = format!("time::set_deadline(5); sleep({endless}); sleep(0)");
-        let elapsed = duration_of(&deadline, || assert_eq!(engine.error_num(&script), 36));
+        let elapsed = duration_of(&control, || assert_eq!(engine.error_num(&script), 36));
         assert_eq!(elapsed, Duration::from_secs(5), "{endless}");
     }
 }
@@ -268,11 +265,11 @@ fn d6_nan_and_infinity_are_handled() {
 
 #[test]
 fn d12_setting_and_clearing_reset_the_reason() {
-    let deadline = Deadline::default();
-    let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
+    let control = RunControl::default();
+    let engine = TestEngine::with(|builder| builder.control(control.clone()));
     for reset in ["time::set_deadline(60)", "time::clear_deadline()"] {
         engine.exec("time::interrupt_sets_deadline(true)");
-        deadline.interrupt();
+        control.interrupt();
         engine.assert_true(r#"time::deadline_reason() == "interrupted by a signal""#);
         engine.assert_true(&format!(
             r#"{reset}; time::deadline_reason() == "execution deadline reached""#

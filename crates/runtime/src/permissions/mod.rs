@@ -272,7 +272,7 @@ impl NativeContext {
 
     /// Fails with number 9 in a simulated run, whose time would stand still while the system works on `what`.
     pub fn require_real_time(&self, what: &str) -> Result<()> {
-        if self.deadline.environment().simulation().is_none() {
+        if self.control.environment().simulation().is_none() {
             return Ok(());
         }
         let message = format!("a simulated run cannot use {what}: choose the backend embedded or processes");

@@ -4,7 +4,7 @@
 
 use std::cell::RefCell;
 
-use agencysh_client::deadline::Deadline;
+use agencysh_control::RunControl;
 
 use super::{STACK_BYTES, failed};
 use crate::limits::Limits;
@@ -18,7 +18,7 @@ const STACK_RESERVE: usize = 4 << 20;
 
 #[derive(Default)]
 struct Budget {
-    deadline: Deadline,
+    control: RunControl,
     limits: Limits,
     /// Address of the stack when the query begins.
     stack_top: usize,
@@ -31,9 +31,9 @@ thread_local! {
 }
 
 /// Sets the limits of this thread, whose stack is nearly empty.
-pub(super) fn begin(limits: &Limits, deadline: &Deadline) {
+pub(super) fn begin(limits: &Limits, control: &RunControl) {
     BUDGET.set(Budget {
-        deadline: deadline.clone(),
+        control: control.clone(),
         limits: limits.clone(),
         stack_top: stack_pointer(),
         error: None,
@@ -51,9 +51,9 @@ fn stack_pointer() -> usize {
 pub(super) fn count_step() -> bool {
     let stack_pointer = stack_pointer();
     BUDGET.with_borrow_mut(|budget| {
-        let steps = budget.deadline.count_operation();
-        if (budget.deadline.is_stopped() || steps.is_multiple_of(STEPS_BETWEEN_CHECKS))
-            && let Err(stop) = budget.deadline.check()
+        let steps = budget.control.count_operation();
+        if (budget.control.is_stopped() || steps.is_multiple_of(STEPS_BETWEEN_CHECKS))
+            && let Err(stop) = budget.control.check()
         {
             budget.error.get_or_insert_with(|| stop.into());
         }
@@ -80,8 +80,8 @@ pub(super) fn check() -> NativeResult<()> {
 }
 
 /// Returns the deadline of the query.
-pub(super) fn current_deadline() -> Deadline {
-    BUDGET.with_borrow(|budget| budget.deadline.clone())
+pub(super) fn current_deadline() -> RunControl {
+    BUDGET.with_borrow(|budget| budget.control.clone())
 }
 
 /// Returns the maximum length of arrays.

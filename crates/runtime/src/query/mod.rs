@@ -44,9 +44,9 @@ pub fn query(run: &NativeContext, value: &Dynamic, program: &str) -> NativeResul
             .name("query".to_owned())
             .stack_size(STACK_BYTES);
         let thread = thread.spawn_scoped(scope, || {
-            budget::begin(&run.limits, &run.deadline);
+            budget::begin(&run.limits, &run.control);
             let results = program::run(value, program);
-            run.deadline.count_memory();
+            run.control.count_memory();
             results
         });
         let thread = thread.map_err(|error| failed(error.to_string()))?;

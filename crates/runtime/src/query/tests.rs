@@ -2,20 +2,20 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh_client::deadline::Deadline;
+use agencysh_control::RunControl;
 use serde_json::{Value, json};
 
 use super::*;
 use crate::{JsonParser, to_json};
 
 fn parsed(text: &str) -> Dynamic {
-    let deadline = Deadline::default();
-    JsonParser::new(&deadline, 500).parse(text.as_bytes()).unwrap()
+    let control = RunControl::default();
+    JsonParser::new(&control, 500).parse(text.as_bytes()).unwrap()
 }
 
 /// Returns all results in one array, or kind and message of the error.
-fn results(input: &str, program: &str, deadline: &Deadline) -> Result<Value, (String, String)> {
-    let run = NativeContext::builder().deadline(deadline.clone()).build();
+fn results(input: &str, program: &str, control: &RunControl) -> Result<Value, (String, String)> {
+    let run = NativeContext::builder().control(control.clone()).build();
     let results = query(&run, &parsed(input), program);
     results
         .map(|values| to_json(&values.into()).unwrap())
@@ -23,7 +23,7 @@ fn results(input: &str, program: &str, deadline: &Deadline) -> Result<Value, (St
 }
 
 fn run(input: &str, program: &str) -> Result<Value, (String, String)> {
-    results(input, program, &Deadline::default())
+    results(input, program, &RunControl::default())
 }
 
 /// Returns the message of an error.
@@ -283,8 +283,8 @@ fn halt_ends_the_results() {
 fn overtime(input: &str, program: &str) -> Duration {
     let limit = Duration::from_millis(60);
     let begin = Instant::now();
-    let deadline = Deadline::after(Some(limit));
-    let (kind, _) = results(input, program, &deadline).unwrap_err();
+    let control = RunControl::after(Some(limit));
+    let (kind, _) = results(input, program, &control).unwrap_err();
     assert_eq!(kind, "deadline.reached", "{program}");
     begin.elapsed().saturating_sub(limit)
 }
@@ -324,10 +324,10 @@ fn infinite_programs_stop_at_the_deadline() {
 
 #[test]
 fn an_interrupt_ends_a_program() {
-    let deadline = Deadline::default();
+    let control = RunControl::default();
     std::thread::scope(|scope| {
-        scope.spawn(|| deadline.interrupt());
-        let (kind, _) = results("null", "1, last(range(1e15))", &deadline).unwrap_err();
+        scope.spawn(|| control.interrupt());
+        let (kind, _) = results("null", "1, last(range(1e15))", &control).unwrap_err();
         assert_eq!(kind, "run.interrupted");
     });
 }

@@ -76,14 +76,14 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
     resolver.linker.register(&mut engine);
 
     if let Some(max) = context.limits.operations {
-        context.deadline.limit_operations(max);
+        context.control.limit_operations(max);
     }
     if context.limits.memory > 0 {
-        context.deadline.limit_memory(context.limits.memory);
+        context.control.limit_memory(context.limits.memory);
     }
 
     let exit = ExitRequest::clone(&context.extension());
-    let checks = RuntimeChecks::new(context.deadline.clone(), exit, context.extension(), &context.limits);
+    let checks = RuntimeChecks::new(context.control.clone(), exit, context.extension(), &context.limits);
     register_run_hooks(&mut engine, context, Arc::new(checks), Arc::clone(&resolver.linker));
 
     let output = Arc::clone(context);
@@ -146,15 +146,15 @@ fn register_run_hooks(
 /// Stops the compilation at the deadline, replaces `_` in REPL input, and lets `linker` and [`Operands`] see all
 /// other tokens.
 fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_input: ReplInput, linker: Arc<Linker>) {
-    let deadline = context.deadline.clone();
+    let control = context.control.clone();
     let operands = context.extension::<Operands>();
     let tokens = AtomicU32::new(0);
 
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_parse_token(move |token, position, _| {
         let number = tokens.fetch_add(1, Ordering::Relaxed);
-        let is_due = deadline.is_stopped() || number.is_multiple_of(TOKENS_BETWEEN_CHECKS);
-        if is_due && deadline.check_run().is_err() {
+        let is_due = control.is_stopped() || number.is_multiple_of(TOKENS_BETWEEN_CHECKS);
+        if is_due && control.check_run().is_err() {
             // the hook cannot fail, but an invalid token ends the parsing
             Token::LexError(LexError::Runtime("the run has ended".to_owned()).into())
         } else if token == Token::Underscore && repl_input.is_last_value(position) {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use agencysh_client::deadline::Stop;
+use agencysh_control::Stop;
 use serde_json::{Map, Value, json};
 
 use super::stdlib::SOURCE_PREFIX;

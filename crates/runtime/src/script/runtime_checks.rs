@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh_client::deadline::{Deadline, Stop};
+use agencysh_control::{RunControl, Stop};
 use agencysh_os::lock;
 use nix::time::{ClockId, clock_gettime};
 use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
@@ -45,7 +45,7 @@ const WATCHED_OPERATIONS: u32 = 64;
 
 /// Checks of one engine. One thread of a run computes at a time, so its counters need no atomic additions.
 pub(crate) struct RuntimeChecks {
-    deadline: Deadline,
+    control: RunControl,
     exit: ExitRequest,
     timeout_trace: Arc<TimeoutTrace>,
     counts_operations: bool,
@@ -67,13 +67,13 @@ pub(crate) struct RuntimeChecks {
 
 impl RuntimeChecks {
     pub(crate) fn new(
-        deadline: Deadline,
+        control: RunControl,
         exit: ExitRequest,
         timeout_trace: Arc<TimeoutTrace>,
         limits: &Limits,
     ) -> Self {
         Self {
-            deadline,
+            control,
             exit,
             timeout_trace,
             counts_operations: limits.operations.is_some(),
@@ -97,7 +97,7 @@ impl RuntimeChecks {
         }
         // Rhai's own counter is reset after each function that a built-in function calls back
         if self.counts_operations {
-            self.deadline.count_operation();
+            self.control.count_operation();
         }
 
         let total = self.total_operations.load(Ordering::Relaxed).wrapping_add(1);
@@ -111,7 +111,7 @@ impl RuntimeChecks {
         let operations = self.operations.load(Ordering::Relaxed).wrapping_add(1);
         self.operations.store(operations, Ordering::Relaxed);
         let is_watched = operations <= WATCHED_OPERATIONS || operations.is_multiple_of(OPERATIONS_BETWEEN_READINGS);
-        if self.deadline.is_stopped() || is_watched && self.has_ticked() {
+        if self.control.is_stopped() || is_watched && self.has_ticked() {
             return self.check_run().err().and_then(|stop| self.terminate(stop));
         }
         None
@@ -131,17 +131,17 @@ impl RuntimeChecks {
     /// of a script that waits now and then stay exact: time passes only if it has stood still since the last call.
     #[cold]
     fn pass_virtual_time(&self) -> Result<(), Stop> {
-        let Some(simulation) = self.deadline.environment().simulation() else {
+        let Some(simulation) = self.control.environment().simulation() else {
             return Ok(());
         };
         let has_stood_still = *lock(&self.virtual_time) == Some(simulation.now());
         if has_stood_still {
-            simulation.sleep(Duration::from_millis(1), &self.deadline);
+            simulation.sleep(Duration::from_millis(1), &self.control);
         }
         *lock(&self.virtual_time) = Some(simulation.now());
 
         // here, because the ticks of the real clock could not be repeated
-        self.deadline.check_run()?;
+        self.control.check_run()?;
         self.check_deadline()
     }
 
@@ -178,7 +178,7 @@ impl RuntimeChecks {
 
     #[cold]
     fn check_run(&self) -> Result<(), Stop> {
-        self.deadline.check_run()?;
+        self.control.check_run()?;
         self.check_memory();
         // a simulation checks in `pass_virtual_time`, at points that a seed repeats
         if self.is_simulated() {
@@ -189,7 +189,7 @@ impl RuntimeChecks {
     }
 
     fn is_simulated(&self) -> bool {
-        self.deadline.environment().simulation().is_some()
+        self.control.environment().simulation().is_some()
     }
 
     /// Checks the script's own deadline. Fails if the script has ignored it without using a variable.
@@ -197,7 +197,7 @@ impl RuntimeChecks {
         let Some(used) = self.used_grace() else { return Ok(()) };
         if used > MAX_OVERRUN && self.is_due.load(Ordering::Relaxed) {
             return Err(Stop::ScriptDeadline {
-                reason: self.deadline.reason(),
+                reason: self.control.reason(),
             });
         }
         if used >= GRACE_PERIOD {
@@ -210,7 +210,7 @@ impl RuntimeChecks {
     ///
     /// `None` before the deadline.
     fn used_grace(&self) -> Option<Duration> {
-        if self.deadline.script_overdue().is_none() {
+        if self.control.script_overdue().is_none() {
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
             return None;
         }
@@ -226,7 +226,7 @@ impl RuntimeChecks {
 
     /// Asks for a check of the variables once the script holds a considerable part of its limit.
     fn check_memory(&self) {
-        if self.deadline.memory_in_use() > self.memory_limit / STRING_MEMORY_DIVISOR * 2 {
+        if self.control.memory_in_use() > self.memory_limit / STRING_MEMORY_DIVISOR * 2 {
             self.is_due.store(true, Ordering::Relaxed);
         }
     }
@@ -236,9 +236,9 @@ impl RuntimeChecks {
     fn check_variables(&self, context: &EvalContext) -> Result<(), Box<EvalAltResult>> {
         self.is_due.store(false, Ordering::Relaxed);
 
-        if self.deadline.is_stopped()
+        if self.control.is_stopped()
             && self
-                .deadline
+                .control
                 .check_run()
                 .is_err_and(|stop| self.timeout_trace.traces(&stop))
         {
@@ -249,12 +249,12 @@ impl RuntimeChecks {
             // a script that catches the error gets a new grace period
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
             let stop = Stop::ScriptDeadline {
-                reason: self.deadline.reason(),
+                reason: self.control.reason(),
             };
             return Err(NativeError::from(stop).into_engine_error(Position::NONE));
         }
 
-        if self.deadline.take_memory_excess() {
+        if self.control.take_memory_excess() {
             return Err(out_of_memory(format!(
                 "the script takes more than {} bytes",
                 self.memory_limit

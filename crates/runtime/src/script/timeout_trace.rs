@@ -7,7 +7,7 @@
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
-use agencysh_client::deadline::Stop;
+use agencysh_control::Stop;
 use rhai::{EvalAltResult, Position};
 
 use super::Location;

@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{RequestOutcome, RequestRecord};
 use agencysh_cluster::{LostResponse, Server};
-use agencysh_runtime::activity::{Activity, ClusterChange, NotableRequest, Step};
+use agencysh_natives::cluster::activity::{Activity, ClusterChange, NotableRequest, Step};
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::Location;
 use agencysh_runtime::script::sources::Sources;
@@ -27,7 +27,7 @@ impl TestStart {
     /// The timeline of a test that has just failed, if known at `failure`, and the notes that belong to it.
     pub(crate) fn timeline(&self, host: &TestHost, failure: Option<&Location>) -> (Timeline, Vec<String>) {
         // These come first, because time passes while the agency is asked.
-        let (start, end) = (self.0.time, host.context().deadline.environment().system_now());
+        let (start, end) = (self.0.time, host.context().control.environment().system_now());
         let recording = host.context().extension::<Activity>().recording();
         let clusters = host.clusters();
         let lost = clusters.iter().flat_map(|cluster| cluster.backend().lost_responses());
@@ -186,8 +186,8 @@ impl ServerNames {
         clusters.retain(|cluster| !host.is_cancelled() && cluster.backend().is_started());
 
         let servers = clusters.iter().flat_map(|cluster| {
-            let deadline = cluster.deadline().independent_after(PROBE_TIMEOUT);
-            cluster.with_deadline(deadline).servers().unwrap_or_default()
+            let control = cluster.control().independent_after(PROBE_TIMEOUT);
+            cluster.with_control(control).servers().unwrap_or_default()
         });
         Self(servers.collect())
     }

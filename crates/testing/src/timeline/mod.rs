@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use agencysh_client::http::RequestOutcome;
-use agencysh_runtime::activity::ClusterChange;
+use agencysh_natives::cluster::activity::ClusterChange;
 
 pub(crate) use collect::TestStart;
 

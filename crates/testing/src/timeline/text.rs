@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use agencysh_client::http::RequestOutcome;
 use agencysh_cluster::{Action, Fault};
+use agencysh_natives::cluster::activity::ClusterChange;
 use agencysh_runtime::ErrorCode;
-use agencysh_runtime::activity::ClusterChange;
 use agencysh_runtime::printing::escape_control_characters;
 
 use super::{EntryKind, SourceLine, TestRequest, Timeline, TimelineEntry};

@@ -178,7 +178,7 @@ pub fn wait_recovered(cluster: &Cluster) -> Option<String> {
     let mut problem = None;
     for _ in 0..RECOVERY_SECONDS {
         problem = Some(remaining_problem(&agency.read(&["/arango"]).unwrap())?);
-        cluster.deadline().sleep(Duration::from_secs(1)).unwrap();
+        cluster.control().sleep(Duration::from_secs(1)).unwrap();
     }
     problem.map(|problem| format!("no recovery within {RECOVERY_SECONDS} s: {problem}"))
 }

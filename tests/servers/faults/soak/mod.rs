@@ -63,12 +63,12 @@ fn run(seed: u64) -> Result<Value, String> {
     }
 
     nemesis.repair_all();
-    cluster.deadline().sleep(Duration::from_secs(1)).unwrap();
+    cluster.control().sleep(Duration::from_secs(1)).unwrap();
     workload.stop(&cluster);
 
     let mut violations = Vec::from_iter(invariants::wait_recovered(&cluster));
     // followers learn of the last commit
-    cluster.deadline().sleep(Duration::from_secs(1)).unwrap();
+    cluster.control().sleep(Duration::from_secs(1)).unwrap();
     let mut states = invariants::states(&cluster);
     violations.extend(invariants::violations(
         &cluster,

@@ -95,7 +95,7 @@ impl<'a> Nemesis<'a> {
 
         let max_pause_millis = if self.random.random_bool(0.3) { 2500 } else { 400 };
         let pause = Duration::from_millis(self.random.random_range(0..max_pause_millis));
-        self.cluster.deadline().sleep(pause).unwrap();
+        self.cluster.control().sleep(pause).unwrap();
     }
 
     /// Ends all faults; the agents come first, because members need them to start.
@@ -271,7 +271,7 @@ impl<'a> Nemesis<'a> {
     }
 
     fn note(&mut self, text: String) {
-        let now = agencysh_dump::utc_time(self.cluster.deadline().environment().system_now());
+        let now = agencysh_dump::utc_time(self.cluster.control().environment().system_now());
         self.journal.push(format!("{now}  {text}"));
     }
 }

@@ -92,7 +92,7 @@ impl Workload {
         documents::create_collections(cluster, &mut seeds::rng(seed, 1000));
 
         let workload = Arc::<Self>::default();
-        let simulation = Simulation::of(cluster.deadline()).unwrap();
+        let simulation = Simulation::of(cluster.control()).unwrap();
         let agents = cluster.agent_urls().unwrap();
         let mut count = 0;
         let mut client = || {
@@ -124,7 +124,7 @@ impl Workload {
     pub fn stop(&self, cluster: &Cluster) {
         self.is_stopping.store(true, Ordering::Relaxed);
         while self.running.load(Ordering::Relaxed) > 0 {
-            cluster.deadline().sleep(Duration::from_millis(100)).unwrap();
+            cluster.control().sleep(Duration::from_millis(100)).unwrap();
         }
     }
 }
@@ -164,7 +164,7 @@ fn create_logs(cluster: &Cluster) {
     for log in LOGS {
         let version = format!("{}/supervision/targetVersion", log_path("Current", log.id));
         while agency.get(&version).unwrap() != Some(json!(1)) {
-            cluster.deadline().sleep(Duration::from_millis(50)).unwrap();
+            cluster.control().sleep(Duration::from_millis(50)).unwrap();
         }
     }
 }

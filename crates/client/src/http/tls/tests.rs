@@ -11,8 +11,8 @@ use rustls::{ALL_VERSIONS, RootCertStore, ServerConfig, ServerConnection, Stream
 use tempfile::NamedTempFile;
 
 use super::*;
-use crate::Deadline;
 use crate::http::{HttpClient, HttpOptions, Request};
+use agencysh_control::RunControl;
 
 /// A self-signed certificate and its key.
 struct Identity {
@@ -83,7 +83,7 @@ fn assert_outcome(server: &CertifiedKey, client: Option<&Identity>, tls: &TlsOpt
             tls: tls.clone(),
             ..HttpOptions::default()
         });
-        let result = http.unwrap().send(Request::new("GET", url), &Deadline::default());
+        let result = http.unwrap().send(Request::new("GET", url), &RunControl::default());
         let outcome = result.map_or_else(|error| error.to_string(), |response| response.message);
         assert!(outcome.contains(expected), "{version:?}: {outcome}");
         serving.join().unwrap();

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, AsyncAgencyClient, ClientOptions, Deadline, JwtSecret, Outcome};
+use agencysh_client::{AgencyClient, AsyncAgencyClient, ClientOptions, JwtSecret, Outcome};
+use agencysh_control::RunControl;
 use agencysh_model::{Transaction, Tree};
 use serde_json::{Value as Json, json};
 use tokio::task::JoinSet;
@@ -70,7 +71,7 @@ fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
 
     let simulation = Simulation::start(1).unwrap();
     let driver = Environment::simulated(Arc::clone(&simulation));
-    let deadline = Deadline::in_environment(agencysh_client::Environment::simulated(simulation));
+    let control = RunControl::in_environment(agencysh_client::simulation::environment(simulation));
     let environment = driver.environment().clone();
 
     let start_drawing = async move {
@@ -88,21 +89,21 @@ fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
         }
         (Endpoint::parse(&client.endpoints()[0]).unwrap(), drawing)
     };
-    let (endpoint, drawing) = driver.run(start_drawing, &deadline).unwrap();
+    let (endpoint, drawing) = driver.run(start_drawing, &control).unwrap();
 
     // the coordinator runs while the script waits for responses
     let options = ClientOptions {
         endpoints: vec![endpoint],
         ..ClientOptions::default()
     };
-    let script = AgencyClient::new(options, deadline.clone()).unwrap();
+    let script = AgencyClient::new(options, control.clone()).unwrap();
     let mut script_ids = Vec::new();
     for _ in 0..20 {
         script.increment("Sync/LatestID", 1).unwrap();
         script_ids.push(script.unique_id(1).unwrap());
     }
 
-    let mut firsts = driver.run(drawing.join_all(), &deadline).unwrap();
+    let mut firsts = driver.run(drawing.join_all(), &control).unwrap();
     firsts.sort_unstable();
     assert!(firsts.windows(2).all(|pair| pair[1] - pair[0] >= IDS_PER_DRAW));
     let is_free = |id: &u64| !firsts.iter().any(|first| (*first..first + IDS_PER_DRAW).contains(id));

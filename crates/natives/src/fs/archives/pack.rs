@@ -29,7 +29,7 @@ fn add(
     path: &PermittedPath,
     password: Option<&str>,
 ) -> Result<()> {
-    run.deadline.check_run()?;
+    run.control.check_run()?;
     let file = open_non_blocking(path).map_err(io_error(PACKING, path))?;
     let metadata = file.metadata().map_err(io_error(PACKING, path))?;
 
@@ -55,7 +55,7 @@ fn add(
     };
     started.map_err(|error| write_error(archive, error))?;
 
-    io::copy(&mut DeadlineReader::new(file, &run.deadline), writer)
+    io::copy(&mut DeadlineReader::new(file, &run.control), writer)
         .map(|_| ())
         .map_err(cannot_write(PACKING, archive))
 }

@@ -45,7 +45,7 @@ fn members(run: &Run, archive: &mut Archive<'_>, source: &Path, flatten: bool) -
 
     let mut members = Vec::with_capacity(archive.len());
     for index in 0..archive.len() {
-        run.deadline.check_run()?;
+        run.control.check_run()?;
         let entry = archive.by_index_data(index).map_err(failed)?;
         let name = entry.name().map_err(failed)?.into_owned();
 
@@ -174,7 +174,7 @@ fn unpack_file(
 
     // one byte more shows that the member is larger than stated
     let entry = entry.take(member.size.saturating_add(1));
-    let size = io::copy(&mut DeadlineReader::new(entry, &run.deadline), staged.file())
+    let size = io::copy(&mut DeadlineReader::new(entry, &run.control), staged.file())
         .map_err(|error| bad_content(UNPACKING, source, error))?;
 
     if size != member.size {
@@ -235,7 +235,7 @@ pub(crate) mod natives {
             return Err(not_a_file(UNPACKING, source));
         }
 
-        let reader = BufReader::with_capacity(BUFFER_BYTES, DeadlineReader::new(file, &run.deadline));
+        let reader = BufReader::with_capacity(BUFFER_BYTES, DeadlineReader::new(file, &run.control));
         let mut archive = ZipArchive::new(reader).map_err(|error| zip_error(UNPACKING, source, error))?;
         let members = members(run, &mut archive, source, flatten)?;
 
@@ -250,7 +250,7 @@ pub(crate) mod natives {
             .create_dir_all()
             .map_err(io_error("creating directory", target))?;
         for member in &members {
-            run.deadline.check_run()?;
+            run.control.check_run()?;
             let path = &resolve(run, &format!("{out_dir}/{}", member.path))?;
             create_directories(run, target, member)?;
             if !member.is_directory {

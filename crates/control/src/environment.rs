@@ -1,21 +1,13 @@
 //! The surroundings of a run: the clock, the randomness and the network of the system, or those of a simulation.
 
 use std::any::Any;
-use std::io;
 use std::panic::resume_unwind;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-use ureq::http;
+use crate::RunControl;
 
-use crate::client::BoxFuture;
-use crate::http::HttpError;
-use crate::{AsyncTransport, Deadline};
-
-/// Creates the task of a client, given the clock and network of its simulation.
-pub type SimulatedClient = Box<dyn FnOnce(Arc<dyn AsyncTransport>) -> BoxFuture<'static, ()>>;
-
-/// Servers in virtual time, as a client sees them. The clock advances only during the methods that wait.
+/// The clock and the randomness of a simulation. The clock advances only during the methods that wait.
 pub trait Simulation: Any + Send + Sync {
     /// The number that determines everything that happens.
     fn seed(&self) -> u64;
@@ -29,27 +21,8 @@ pub trait Simulation: Any + Send + Sync {
     /// The next random number.
     fn random(&self) -> u64;
 
-    /// Lets the servers run for `duration`, or until the run of `deadline` must end.
-    fn sleep(&self, duration: Duration, deadline: &Deadline);
-
-    /// Sends a request to a simulated server and lets the servers run until it responds.
-    ///
-    /// # Errors
-    /// [`HttpError::OutsideSimulation`] for other servers, and the errors of a real network.
-    fn send(
-        &self,
-        request: http::Request<Vec<u8>>,
-        timeout: Duration,
-        deadline: &Deadline,
-    ) -> Result<http::Response<Vec<u8>>, HttpError>;
-
-    /// Starts a client that runs beside the caller, whenever that lets time pass.
-    ///
-    /// # Errors
-    /// The simulation has no tasks, like a mock that only responds to requests.
-    fn spawn_client(&self, _client: SimulatedClient) -> io::Result<()> {
-        Err(io::ErrorKind::Unsupported.into())
-    }
+    /// Lets the servers run for `duration`, or until the run of `control` must end.
+    fn sleep(&self, duration: Duration, control: &RunControl);
 }
 
 /// A seed for a new simulation, which is short enough to be typed.
@@ -57,21 +30,35 @@ pub fn random_seed() -> u64 {
     rand::random_range(0..1_000_000)
 }
 
-/// Clock, randomness and network of a run; by default those of the system. Every [`Deadline`] has one, and all waits
-/// and requests under that deadline take place in it.
+/// Clock, randomness and network of a run; by default those of the system. Every [`RunControl`] has one, and all waits
+/// and requests of that run take place in it.
 #[derive(Clone, Default, derive_more::Debug)]
 #[debug("Environment(seed: {:?})", self.simulation().map(|simulation| simulation.seed()))]
-pub struct Environment(Option<Arc<dyn Simulation>>);
+pub struct Environment(Option<Simulated>);
+
+#[derive(Clone)]
+struct Simulated {
+    simulation: Arc<dyn Simulation>,
+    /// Only the HTTP client knows its type.
+    network: Arc<dyn Any + Send + Sync>,
+}
 
 impl Environment {
-    /// The environment in a simulation.
-    pub fn simulated(simulation: Arc<dyn Simulation>) -> Self {
-        Self(Some(simulation))
+    /// The environment in a simulation. Most callers want `agencysh_client::simulation::environment`, which supplies
+    /// the `network`.
+    pub fn simulated(simulation: Arc<dyn Simulation>, network: impl Any + Send + Sync) -> Self {
+        let network = Arc::new(network);
+        Self(Some(Simulated { simulation, network }))
     }
 
     /// The simulation, unless this is the environment of the system.
     pub fn simulation(&self) -> Option<&Arc<dyn Simulation>> {
-        self.0.as_ref()
+        Some(&self.0.as_ref()?.simulation)
+    }
+
+    /// The network of the simulation, if it has this type.
+    pub fn network<T: Any>(&self) -> Option<&T> {
+        self.0.as_ref()?.network.downcast_ref()
     }
 
     /// Monotonic time.
@@ -119,10 +106,10 @@ impl Environment {
     }
 }
 
-#[cfg(test)]
 impl Environment {
-    /// Virtual time without servers.
-    pub(crate) fn virtual_time() -> Self {
+    /// Virtual time without servers, for tests that send no requests.
+    #[doc(hidden)]
+    pub fn virtual_time() -> Self {
         struct VirtualTime(std::sync::Mutex<Instant>);
 
         impl Simulation for VirtualTime {
@@ -142,22 +129,11 @@ impl Environment {
                 0
             }
 
-            fn sleep(&self, duration: Duration, _: &Deadline) {
+            fn sleep(&self, duration: Duration, _: &RunControl) {
                 *agencysh_os::lock(&self.0) += duration;
-            }
-
-            fn send(
-                &self,
-                request: http::Request<Vec<u8>>,
-                _: Duration,
-                _: &Deadline,
-            ) -> Result<http::Response<Vec<u8>>, HttpError> {
-                Err(HttpError::OutsideSimulation {
-                    endpoint: request.uri().to_string(),
-                })
             }
         }
 
-        Self::simulated(Arc::new(VirtualTime(Instant::now().into())))
+        Self::simulated(Arc::new(VirtualTime(Instant::now().into())), ())
     }
 }

@@ -3,12 +3,12 @@
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
 
-use agencysh_client::http::HttpError;
-use agencysh_cluster::{Cluster, ClusterError, Crash, Server};
+use agencysh_cluster::{Cluster, Crash, Server};
+use agencysh_runtime::NativeContext;
+use agencysh_runtime::prelude::*;
 use serde_json::{Map as JsonMap, Value};
-
-use crate::prelude::*;
 
 /// One server of a cluster in a script. Its type is `Server` there, and it always shows the current state.
 #[derive(Clone, Debug, PartialEq)]
@@ -86,22 +86,12 @@ impl fmt::Display for Shard {
     }
 }
 
-impl From<ClusterError> for NativeError {
-    fn from(error: ClusterError) -> Self {
-        let converted = Self::arango(error.kind(), error.error_code(), with_causes(&error));
-        match error {
-            ClusterError::Stopped(stop) => stop.into(),
-            ClusterError::Agency(error) => error.into(),
-            ClusterError::Dump(error) => error.into(),
-            ClusterError::InvalidArgument(message) => Self::bad_parameter(message),
-            ClusterError::Request {
-                source: HttpError::HostNotAllowed { endpoint },
-                ..
-            } => Permission::Network.denied(Some(&endpoint)),
-            ClusterError::Request { server, .. } => converted.with_context("server", server),
-            _ => converted,
-        }
-    }
+/// Returns the text with which a cluster, a server or a shard is printed; `None` for other values.
+pub(crate) fn label(value: &Dynamic) -> Option<String> {
+    let cluster = value.read_lock::<Cluster>().map(|cluster| format!("{:?}", *cluster));
+    cluster
+        .or_else(|| Some(value.read_lock::<ServerHandle>()?.label()))
+        .or_else(|| Some(value.read_lock::<Shard>()?.to_string()))
 }
 
 /// Creates clusters for scripts, within the permissions of their run.
@@ -134,6 +124,8 @@ pub struct Clusters {
     current: Option<Cluster>,
     launcher: Option<Arc<dyn ClusterLauncher>>,
     launched: Mutex<Vec<Cluster>>,
+    /// The time of the last call of [`Self::take_unsupported`]; `None` in a run that cannot have clusters.
+    unsupported_taken: Mutex<Option<SystemTime>>,
 }
 
 impl Clusters {
@@ -143,6 +135,7 @@ impl Clusters {
             current,
             launcher: Some(launcher),
             launched: Mutex::default(),
+            unsupported_taken: Mutex::new(Some(SystemTime::now())),
         }
     }
 
@@ -183,6 +176,20 @@ impl Clusters {
         // only the servers of a `cluster up` can fail to respond, and that process reports their crashes itself
         let clusters = self.started_clusters();
         clusters.iter().flat_map(Cluster::crashes).flatten().collect()
+    }
+
+    /// The unsupported features that a run has requested from the emulator since the last call, as sorted noun phrases
+    /// such as `POST /_api/view`. An option or a failure point without effect is returned while a server has it.
+    pub fn take_unsupported(run: &NativeContext) -> Vec<String> {
+        let clusters = run.extension::<Self>();
+        let now = SystemTime::now();
+        let start = lock(&clusters.unsupported_taken).replace(now).unwrap_or(now);
+
+        let mut entries = agencysh_client::unsupported::take(&run.control);
+        for cluster in clusters.started_clusters() {
+            entries.extend(cluster.unsupported_since(start));
+        }
+        entries.into_iter().collect()
     }
 
     fn launcher(&self) -> Result<&Arc<dyn ClusterLauncher>> {

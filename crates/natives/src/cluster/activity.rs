@@ -1,14 +1,13 @@
 //! What a script does to its clusters, and which of its requests go wrong: its part of a failed test's timeline.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::SystemTime;
 
-use agencysh_client::http::{RequestOutcome, RequestRecord};
+use agencysh_client::http::{RequestOutcome, RequestRecord, set_request_listener};
 use agencysh_cluster::{Action, Fault};
-
-use crate::link::{CurrentLine, ScriptLine};
-use crate::{NativeContext, lock};
+use agencysh_runtime::link::{CurrentLine, ScriptLine};
+use agencysh_runtime::{NativeContext, lock};
 
 /// Number of changes, and number of requests, that a recording keeps. The oldest ones are dropped.
 const MAX_STEPS: usize = 2000;
@@ -122,12 +121,12 @@ impl Activity {
         activity.restart();
         current_line.enable();
 
-        let environment = run.deadline.environment().clone();
-        run.deadline.set_request_listener(Arc::new(move |record| {
+        let environment = run.control.environment().clone();
+        set_request_listener(&run.control, move |record| {
             if let Some(recording) = &mut *lock(&activity.0) {
                 recording.add_request(environment.system_now(), current_line.get(), record);
             }
-        }));
+        });
     }
 
     /// Forgets all steps so far.
@@ -149,7 +148,7 @@ impl Activity {
         mut change: ClusterChange,
         apply: impl FnOnce() -> Result<T, E>,
     ) -> Result<T, E> {
-        let time = run.deadline.environment().system_now();
+        let time = run.control.environment().system_now();
         let value = apply()?;
 
         // The arguments of a server may have secrets.

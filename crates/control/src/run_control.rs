@@ -1,9 +1,9 @@
 //! The end of a run: its deadline, the script's own deadline, interrupts and limits.
 //!
-//! All waits of a run share one [`Deadline`]. They shorten their timeouts with [`Deadline::clamp`]
-//! and end as soon as [`Deadline::check`] returns an error.
+//! All waits of a run share one [`RunControl`]. They shorten their timeouts with [`RunControl::clamp`]
+//! and end as soon as [`RunControl::check`] returns an error.
 
-use std::collections::BTreeSet;
+use std::any::Any;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
@@ -12,10 +12,9 @@ use agencysh_os::detached::run_detached;
 use agencysh_os::memory::MemoryMeter;
 use agencysh_os::{POLL_INTERVAL, lock};
 
-use crate::http::RequestListener;
-use crate::{Environment, unsupported};
+use crate::Environment;
 
-/// Maximum time between two calls of the hook of [`Deadline::set_wait_hook`].
+/// Maximum time between two calls of the hook of [`RunControl::set_wait_hook`].
 pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Longer sleeps consist of several waits, because timers have a limited range.
@@ -73,7 +72,7 @@ pub const TIMEOUT_REASON: &str = "execution deadline reached";
 pub const INTERRUPT_REASON: &str = "interrupted by a signal";
 
 #[derive(Debug, Default)]
-struct DeadlineState {
+struct RunState {
     /// The run's deadline, on the clock of the environment.
     run_end: Option<Instant>,
     /// End of a simulated run on the system's clock.
@@ -87,7 +86,7 @@ struct DeadlineState {
     reason: Option<String>,
 }
 
-impl DeadlineState {
+impl RunState {
     fn reason(&self) -> String {
         self.reason.clone().unwrap_or_else(|| TIMEOUT_REASON.to_owned())
     }
@@ -118,16 +117,17 @@ impl DeadlineState {
     }
 }
 
-/// Cancellation token of a run: deadline, interrupts, limits of operations and memory. Clones share the state.
+/// Tells the work of a run when to stop: at its deadline, after an interrupt, or at its limits of operations and
+/// memory. Clones share the state.
 #[derive(Clone, Default, derive_more::Debug)]
-#[debug("Deadline({:?})", self.remaining())]
-pub struct Deadline {
-    inner: Arc<DeadlineInner>,
+#[debug("RunControl({:?})", self.remaining())]
+pub struct RunControl {
+    inner: Arc<ControlInner>,
 }
 
 #[derive(Default)]
-struct DeadlineInner {
-    state: Mutex<DeadlineState>,
+struct ControlInner {
+    state: Mutex<RunState>,
     changed: Condvar,
     environment: Environment,
     /// Whether the state has a reason to end the run; read without a lock.
@@ -138,25 +138,23 @@ struct DeadlineInner {
     real_limit: OnceLock<Instant>,
     memory: OnceLock<MemoryMeter>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
-    request_listener: OnceLock<RequestListener>,
-    /// It is kept here because the deadline is the one thing that all requests of a run have in common.
-    unsupported: Mutex<BTreeSet<String>>,
+    extensions: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
 }
 
-impl Deadline {
+impl RunControl {
     /// Ends the run `timeout` from now; `None` means never.
     pub fn after(timeout: Option<Duration>) -> Self {
-        let deadline = Self::default();
-        deadline.set_run_timeout(timeout);
-        deadline
+        let control = Self::default();
+        control.set_run_timeout(timeout);
+        control
     }
 
     /// No deadline yet; waits and requests take place in `environment`.
     pub fn in_environment(environment: Environment) -> Self {
         Self {
-            inner: Arc::new(DeadlineInner {
+            inner: Arc::new(ControlInner {
                 environment,
-                ..DeadlineInner::default()
+                ..ControlInner::default()
             }),
         }
     }
@@ -167,35 +165,25 @@ impl Deadline {
         self.inner.wait_hook.get_or_init(|| hook);
     }
 
-    /// Sets the listener for all requests under this deadline; a second one is ignored. An
-    /// [independent](Self::independent) deadline does not inherit it.
-    pub fn set_request_listener(&self, listener: RequestListener) {
-        self.inner.request_listener.get_or_init(|| listener);
-    }
-
-    pub(crate) fn request_listener(&self) -> Option<&RequestListener> {
-        self.inner.request_listener.get()
-    }
-
-    /// An independent deadline, not set yet, with the same environment and hook.
+    /// An independent control without a deadline, but with the same environment and hook.
     #[must_use]
     pub fn independent(&self) -> Self {
         let (environment, wait_hook) = (self.environment().clone(), self.inner.wait_hook.clone());
         Self {
-            inner: Arc::new(DeadlineInner {
+            inner: Arc::new(ControlInner {
                 environment,
                 wait_hook,
-                ..DeadlineInner::default()
+                ..ControlInner::default()
             }),
         }
     }
 
-    /// An [independent](Self::independent) deadline `timeout` from now.
+    /// An [independent](Self::independent) control whose deadline is `timeout` from now.
     #[must_use]
     pub fn independent_after(&self, timeout: Duration) -> Self {
-        let deadline = self.independent();
-        deadline.set_run_timeout(Some(timeout));
-        deadline
+        let control = self.independent();
+        control.set_run_timeout(Some(timeout));
+        control
     }
 
     /// Limits the operations of each run; a second limit is ignored.
@@ -209,7 +197,7 @@ impl Deadline {
         self.inner.real_limit.get_or_init(|| end);
     }
 
-    /// Limits the bytes that threads take while they check this deadline; a second limit is ignored.
+    /// Limits the bytes that threads take while they check this control; a second limit is ignored.
     pub fn limit_memory(&self, max: u64) {
         self.inner.memory.get_or_init(|| MemoryMeter::new(max));
     }
@@ -248,27 +236,27 @@ impl Deadline {
         operations
     }
 
-    /// Calls the hook of [`Deadline::set_wait_hook`], if there is one.
+    /// Calls the hook of [`RunControl::set_wait_hook`], if there is one.
     pub fn run_wait_hook(&self) {
         if let Some(hook) = self.inner.wait_hook.get() {
             hook();
         }
     }
 
-    /// Takes what the responses under this deadline have reported as [`unsupported`].
-    pub fn take_unsupported(&self) -> BTreeSet<String> {
-        std::mem::take(&mut lock(&self.inner.unsupported))
-    }
-
-    /// Adds an entry to those of [`Self::take_unsupported`].
-    pub fn add_unsupported(&self, entry: String) {
-        let mut entries = lock(&self.inner.unsupported);
-        if entries.len() < unsupported::MAX_ENTRIES {
-            entries.insert(entry);
+    /// Returns the state of type `T` that a higher layer keeps for this run, and creates it on first use. An
+    /// [independent](Self::independent) control has its own.
+    pub fn extension<T: Any + Default + Send + Sync>(&self) -> Arc<T> {
+        let mut extensions = lock(&self.inner.extensions);
+        if let Some(known) = extensions.iter().find_map(|known| Arc::clone(known).downcast().ok()) {
+            return known;
         }
+
+        let new = Arc::new(T::default());
+        extensions.push(Arc::clone(&new) as _);
+        new
     }
 
-    /// The environment in which waits and requests under this deadline take place.
+    /// The environment in which the waits and requests of this run take place.
     pub fn environment(&self) -> &Environment {
         &self.inner.environment
     }
@@ -288,10 +276,10 @@ impl Deadline {
         }
 
         self.update(|state| {
-            *state = DeadlineState {
+            *state = RunState {
                 run_end,
                 real_end,
-                ..DeadlineState::default()
+                ..RunState::default()
             };
         });
     }
@@ -338,7 +326,7 @@ impl Deadline {
 
     /// Interrupts the run: the waiting call and all later ones fail.
     ///
-    /// After [`Deadline::set_interrupt_expires_script`] it expires the script's own deadline instead.
+    /// After [`RunControl::set_interrupt_expires_script`] it expires the script's own deadline instead.
     pub fn interrupt(&self) {
         self.update(|state| {
             if state.interrupt_expires_script {
@@ -349,7 +337,7 @@ impl Deadline {
         });
     }
 
-    /// Stops the run, until the next [`Deadline::set_run_timeout`].
+    /// Stops the run, until the next [`RunControl::set_run_timeout`].
     pub fn stop_run(&self, reason: Stop) {
         self.update(|state| {
             state.stopped.get_or_insert(reason);
@@ -388,7 +376,7 @@ impl Deadline {
         self.inner.stopped.load(Ordering::Relaxed)
     }
 
-    /// [`Deadline::check`] without the script's own deadline.
+    /// [`RunControl::check`] without the script's own deadline.
     pub fn check_run(&self) -> Result<(), Stop> {
         match self.check() {
             Err(stop) if stop.ends_run() => Err(stop),
@@ -448,7 +436,7 @@ impl Deadline {
 
             let wait = state.remaining(now).map_or(left, |remaining| remaining.min(left));
             if let Some(simulation) = self.environment().simulation() {
-                // the simulation checks this deadline, which takes the lock
+                // the simulation checks this control, which takes the lock
                 drop(state);
                 simulation.sleep(wait.min(MAX_WAIT), self);
                 state = lock(&self.inner.state);
@@ -471,18 +459,20 @@ impl Deadline {
     ///
     /// # Errors
     /// The reason for detaching it.
+    ///
+    /// # Panics
+    /// If `work` panics.
     pub fn run_detached<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Stop> {
         self.check()?;
         let remaining = || self.check().map(|()| POLL_INTERVAL);
-        let deadline = self.clone();
+        let control = self.clone();
         let work = move || {
             let result = work();
-            deadline.count_memory();
+            control.count_memory();
             result
         };
 
-        // the panicking thread has reported the panic
-        run_detached("agencysh-detached", work, remaining, |_| Stop::Interrupted)
+        run_detached("agencysh-detached", work, remaining, |problem| panic!("{problem}"))
     }
 
     fn now(&self) -> Instant {
@@ -493,14 +483,14 @@ impl Deadline {
         self.now().checked_add(timeout?)
     }
 
-    fn check_state(&self, state: &mut DeadlineState, now: Instant) -> Result<(), Stop> {
+    fn check_state(&self, state: &mut RunState, now: Instant) -> Result<(), Stop> {
         let result = state.check(now);
         self.inner.stopped.store(state.stopped.is_some(), Ordering::Relaxed);
         result
     }
 
     /// Changes the state and wakes sleeping threads.
-    fn update<T>(&self, change: impl FnOnce(&mut DeadlineState) -> T) -> T {
+    fn update<T>(&self, change: impl FnOnce(&mut RunState) -> T) -> T {
         let mut state = lock(&self.inner.state);
         let result = change(&mut state);
         self.inner.stopped.store(state.stopped.is_some(), Ordering::Relaxed);
@@ -521,36 +511,36 @@ mod tests {
 
     #[test]
     fn no_deadline_never_stops() {
-        let deadline = Deadline::default();
-        assert_eq!(deadline.check(), Ok(()));
-        assert_eq!(deadline.remaining(), None);
-        assert_eq!(deadline.clamp(Duration::from_secs(7)), Duration::from_secs(7));
+        let control = RunControl::default();
+        assert_eq!(control.check(), Ok(()));
+        assert_eq!(control.remaining(), None);
+        assert_eq!(control.clamp(Duration::from_secs(7)), Duration::from_secs(7));
     }
 
     #[test]
     fn m9_a_deadline_within_another_never_extends_it_and_gives_it_back() {
-        let deadline = Deadline::in_environment(Environment::virtual_time());
-        deadline.set_script_timeout(Some(Duration::from_secs(10)));
-        deadline.with_script_timeout(Duration::from_secs(60), || {
-            assert_eq!(deadline.remaining(), Some(Duration::from_secs(10)));
+        let control = RunControl::in_environment(Environment::virtual_time());
+        control.set_script_timeout(Some(Duration::from_secs(10)));
+        control.with_script_timeout(Duration::from_secs(60), || {
+            assert_eq!(control.remaining(), Some(Duration::from_secs(10)));
         });
-        deadline.with_script_timeout(Duration::from_secs(2), || {
-            deadline.with_script_timeout(Duration::from_secs(5), || {
-                assert_eq!(deadline.sleep(Duration::from_secs(3)), Ok(()));
-                assert!(matches!(deadline.check(), Err(Stop::ScriptDeadline { .. })));
+        control.with_script_timeout(Duration::from_secs(2), || {
+            control.with_script_timeout(Duration::from_secs(5), || {
+                assert_eq!(control.sleep(Duration::from_secs(3)), Ok(()));
+                assert!(matches!(control.check(), Err(Stop::ScriptDeadline { .. })));
             });
-            assert!(matches!(deadline.check(), Err(Stop::ScriptDeadline { .. })));
+            assert!(matches!(control.check(), Err(Stop::ScriptDeadline { .. })));
         });
-        assert_eq!(deadline.remaining(), Some(Duration::from_secs(8)));
+        assert_eq!(control.remaining(), Some(Duration::from_secs(8)));
     }
 
     #[test]
     fn an_interrupt_under_an_inner_deadline_also_expires_the_outer_one() {
-        let deadline = Deadline::default();
-        deadline.set_interrupt_expires_script(true);
-        deadline.with_script_timeout(Duration::from_secs(60), || deadline.interrupt());
+        let control = RunControl::default();
+        control.set_interrupt_expires_script(true);
+        control.with_script_timeout(Duration::from_secs(60), || control.interrupt());
         assert_eq!(
-            deadline.check(),
+            control.check(),
             Err(Stop::ScriptDeadline {
                 reason: INTERRUPT_REASON.to_owned()
             })
@@ -566,89 +556,95 @@ mod tests {
         };
 
         for outer in [None, Some(Duration::from_secs(600))] {
-            let deadline = Deadline::in_environment(Environment::virtual_time());
-            deadline.set_script_timeout(outer);
-            deadline.with_script_timeout(Duration::from_secs(60), || {
-                deadline.with_script_timeout(Duration::from_secs(5), || {
-                    deadline.expire_script("agent1 ended".to_owned());
+            let control = RunControl::in_environment(Environment::virtual_time());
+            control.set_script_timeout(outer);
+            control.with_script_timeout(Duration::from_secs(60), || {
+                control.with_script_timeout(Duration::from_secs(5), || {
+                    control.expire_script("agent1 ended".to_owned());
                     // its own deadline has passed as well
-                    assert_eq!(deadline.sleep(Duration::from_secs(9)), passed("agent1 ended"));
+                    assert_eq!(control.sleep(Duration::from_secs(9)), passed("agent1 ended"));
                 });
-                assert_eq!(deadline.check(), passed("agent1 ended"));
+                assert_eq!(control.check(), passed("agent1 ended"));
                 // a later timeout does not extend an expired deadline
-                deadline.with_script_timeout(Duration::from_secs(7), || {
-                    assert_eq!(deadline.check(), passed("agent1 ended"));
-                    deadline.expire_script("agent2 ended".to_owned());
+                control.with_script_timeout(Duration::from_secs(7), || {
+                    assert_eq!(control.check(), passed("agent1 ended"));
+                    control.expire_script("agent2 ended".to_owned());
                 });
             });
 
-            assert_eq!(deadline.check(), passed("agent2 ended"));
-            assert!(deadline.set_script_timeout(None));
-            assert_eq!(deadline.check(), Ok(()));
+            assert_eq!(control.check(), passed("agent2 ended"));
+            assert!(control.set_script_timeout(None));
+            assert_eq!(control.check(), Ok(()));
         }
     }
 
     #[test]
     fn run_deadline_ends_a_pause_with_an_error() {
-        let deadline = Deadline::after(Some(Duration::from_millis(30)));
-        assert_eq!(deadline.sleep(Duration::from_secs(60)), Err(Stop::Deadline));
-        assert_eq!(deadline.check(), Err(Stop::Deadline));
+        let control = RunControl::after(Some(Duration::from_millis(30)));
+        assert_eq!(control.sleep(Duration::from_secs(60)), Err(Stop::Deadline));
+        assert_eq!(control.check(), Err(Stop::Deadline));
     }
 
     #[test]
     fn d3_script_deadline_lets_the_pause_end_normally_and_the_next_call_fail() {
-        let deadline = Deadline::in_environment(Environment::virtual_time());
-        deadline.set_script_timeout(Some(Duration::from_millis(30)));
-        assert_eq!(deadline.sleep(Duration::from_secs(60)), Ok(()));
+        let control = RunControl::in_environment(Environment::virtual_time());
+        control.set_script_timeout(Some(Duration::from_millis(30)));
+        assert_eq!(control.sleep(Duration::from_secs(60)), Ok(()));
         assert!(matches!(
-            deadline.sleep(Duration::ZERO),
+            control.sleep(Duration::ZERO),
             Err(Stop::ScriptDeadline { .. })
         ));
-        assert!(deadline.set_script_timeout(None), "the previous deadline had passed");
-        assert_eq!(deadline.check(), Ok(()));
+        assert!(control.set_script_timeout(None), "the previous deadline had passed");
+        assert_eq!(control.check(), Ok(()));
     }
 
     #[test]
     fn detached_work_returns_its_result_or_is_abandoned() {
-        let deadline = Deadline::default();
-        assert_eq!(deadline.run_detached(|| 7), Ok(7));
+        let control = RunControl::default();
+        assert_eq!(control.run_detached(|| 7), Ok(7));
         let (leave, left) = sync_channel::<()>(0);
-        deadline.set_script_timeout(Some(Duration::from_millis(30)));
-        let outcome = deadline.run_detached(move || left.recv());
+        control.set_script_timeout(Some(Duration::from_millis(30)));
+        let outcome = control.run_detached(move || left.recv());
         assert!(matches!(outcome, Err(Stop::ScriptDeadline { .. })), "{outcome:?}");
         drop(leave);
-        deadline.interrupt();
-        assert_eq!(deadline.run_detached(|| 7), Err(Stop::Interrupted));
+        control.interrupt();
+        assert_eq!(control.run_detached(|| 7), Err(Stop::Interrupted));
+    }
+
+    #[test]
+    #[should_panic(expected = "panicked")]
+    fn a_panic_in_detached_work_is_not_taken_for_an_interrupt() {
+        let _ = RunControl::default().run_detached(|| panic!("a bug"));
     }
 
     #[test]
     fn d12_an_expired_script_deadline_keeps_its_reason_until_it_is_reset() {
-        let deadline = Deadline::default();
-        let shared = deadline.clone();
+        let control = RunControl::default();
+        let shared = control.clone();
         let sleeper = std::thread::spawn(move || shared.sleep(Duration::from_secs(60)));
-        deadline.expire_script("process crashed - 7".to_owned());
+        control.expire_script("process crashed - 7".to_owned());
 
         // the sleep may begin after the deadline has expired, and ends in either case
         drop(sleeper.join().expect("sleeper does not panic"));
         assert_eq!(
-            deadline.check(),
+            control.check(),
             Err(Stop::ScriptDeadline {
                 reason: "process crashed - 7".to_owned()
             })
         );
 
-        deadline.set_script_timeout(None);
-        assert_eq!(deadline.reason(), TIMEOUT_REASON);
+        control.set_script_timeout(None);
+        assert_eq!(control.reason(), TIMEOUT_REASON);
     }
 
     #[test]
     fn interrupt_ends_a_pause_of_another_thread() {
-        let deadline = Deadline::default();
-        let shared = deadline.clone();
+        let control = RunControl::default();
+        let shared = control.clone();
         let sleeper = std::thread::spawn(move || shared.sleep(Duration::from_secs(60)));
-        deadline.interrupt();
+        control.interrupt();
         assert_eq!(sleeper.join().expect("sleeper does not panic"), Err(Stop::Interrupted));
-        deadline.clear_interrupt();
-        assert_eq!(deadline.check(), Ok(()));
+        control.clear_interrupt();
+        assert_eq!(control.check(), Ok(()));
     }
 }

@@ -1,0 +1,11 @@
+//! Decides when a run has to end, and on which clock it runs.
+//!
+//! A *run* is one execution of a script, a test or a command. Everything that waits or computes for it holds a clone of
+//! its [`RunControl`], and checks it regularly. The control also carries the run's [`Environment`], so that the same
+//! code waits in real time or in the virtual time of a simulation.
+
+mod environment;
+mod run_control;
+
+pub use environment::{Environment, Simulation, random_seed};
+pub use run_control::{INTERRUPT_REASON, RunControl, Stop, TIMEOUT_REASON, WAIT_HOOK_INTERVAL};
