@@ -64,8 +64,11 @@ type CommandResult<T = ExitCode> = Result<T, UsageError>;
 /// The message and exit code of a failed command.
 type Failure = (String, ExitCode);
 
-/// Version and, when built from a git checkout, the commit.
-const VERSION: &str = env!("AGENCYSH_VERSION");
+/// The version. A package adds its commit through the variable, which a checkout leaves unset to avoid rebuilds.
+const VERSION: &str = match option_env!("AGENCYSH_VERSION") {
+    Some(version) => version,
+    None => env!("CARGO_PKG_VERSION"),
+};
 
 /// Inspects and changes an ArangoDB cluster through its agency, and runs scripts and tests in Rhai.
 ///

@@ -80,6 +80,11 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     let parts = select_parts(&options.parts, &platform)?;
 
     let sh = workspace::shell()?;
+    if let Ok(commit) = cmd!(sh, "git rev-parse --short=10 HEAD").ignore_stderr().read() {
+        // `agencysh --version` prints this.
+        sh.set_var("AGENCYSH_VERSION", format!("{VERSION} ({commit})"));
+    }
+
     let work = sh.create_temp_dir()?;
     let packager = Packager {
         sh: &sh,
